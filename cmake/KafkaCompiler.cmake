@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# How C is compiled: the target kafka_compiler has the options of all code, kafka_module those of what Wireshark loads.
+# Compiler and linker options: kafka_compiler applies to all code, kafka_module to the plugins only.
 
 set(CMAKE_C_VISIBILITY_PRESET hidden)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
@@ -8,12 +8,16 @@ if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
 endif()
 
 add_library(kafka_compiler INTERFACE)
-# CMAKE_C_STANDARD knows 17 only since CMake 3.21.
+# CMAKE_C_STANDARD 17 would require CMake 3.21.
 target_compile_options(
     kafka_compiler INTERFACE
     -std=c17
     -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wold-style-definition
     -Wpointer-arith -Wwrite-strings -Wundef -Wvla -Wformat=2 -Wcast-align)
+if(CMAKE_C_COMPILER_ID MATCHES "Clang")
+    # Tables omit trailing members that have the default value, which GCC accepts in designated array elements.
+    target_compile_options(kafka_compiler INTERFACE -Wno-missing-field-initializers)
+endif()
 if(KAFKA_WARNINGS_AS_ERRORS)
     target_compile_options(kafka_compiler INTERFACE -Werror)
 endif()
@@ -26,15 +30,15 @@ if(KAFKA_SANITIZE OR KAFKA_FUZZ)
         if(NOT CMAKE_C_COMPILER_ID MATCHES "Clang")
             message(FATAL_ERROR "libFuzzer comes with clang: configure with -DCMAKE_C_COMPILER=clang.")
         endif()
-        list(APPEND KAFKA_SANITIZE_OPTIONS -fsanitize=fuzzer-no-link)
+        # Stack depth varies with address randomization, so as feedback it makes seeded runs irreproducible.
+        list(APPEND KAFKA_SANITIZE_OPTIONS -fsanitize=fuzzer-no-link -fno-sanitize-coverage=stack-depth)
     endif()
     target_compile_options(kafka_compiler INTERFACE ${KAFKA_SANITIZE_OPTIONS})
     target_link_libraries(kafka_compiler INTERFACE ${KAFKA_SANITIZE_OPTIONS})
 else()
-    # The plugin reads bytes from strangers, so it gets the hardening that Debian's own packages have; but the stack is
-    # watched where there are buffers, and not wherever something has an address: here that is nearly everywhere.
-    # All symbols are bound when the plugin is loaded, so calls need no stubs.
-    target_compile_options(kafka_compiler INTERFACE -fstack-protector -fno-plt)
+    # The plugin parses untrusted input, so it is hardened like a Debian package. The exception is -fstack-protector
+    # instead of -fstack-protector-strong, which would instrument nearly every function here.
+    target_compile_options(kafka_compiler INTERFACE -fstack-protector)
     target_compile_options(
         kafka_compiler INTERFACE
         $<$<NOT:$<CONFIG:Debug>>:-U_FORTIFY_SOURCE>
@@ -43,6 +47,13 @@ else()
         target_compile_options(kafka_module INTERFACE -flto=auto)
         target_link_options(kafka_module INTERFACE -flto=auto)
     endif()
-    # A symbol that nobody defines is an error here, not when Wireshark loads the plugin. Sanitizers leave some open.
-    target_link_libraries(kafka_module INTERFACE -Wl,-z,defs -Wl,-z,relro -Wl,-z,now)
+    if(NOT APPLE AND NOT WIN32)
+        # All symbols are bound at load time, so PLT stubs are unnecessary.
+        target_compile_options(kafka_compiler INTERFACE -fno-plt)
+        target_link_options(kafka_module INTERFACE -Wl,-z,relro -Wl,-z,now)
+        # Report undefined symbols at link time rather than load time. Sanitizer and release builds cannot do this.
+        if(NOT KAFKA_WIRESHARK_ROOT)
+            target_link_options(kafka_module INTERFACE -Wl,-z,defs)
+        endif()
+    endif()
 endif()

@@ -1,26 +1,33 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# A package for apt, made by "cpack" in the build folder (./install.sh --package does it all): the plugin and its profile, for
-# machines with the same series of Wireshark and without a compiler.
+# CPack settings for a Debian package of the plugin and profile (./install.sh --package).
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME wireshark-kafka)
-# A plugin fits one series only, so each series has a package of its own, and a newer one replaces an older.
+# A plugin works with one Wireshark series only. Including the series in the version lets apt upgrade between them.
 set(CPACK_PACKAGE_VERSION "${PROJECT_VERSION}+wireshark${KAFKA_WIRESHARK_SERIES}")
 set(CPACK_PACKAGE_CONTACT "wireshark-kafka")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "${PROJECT_DESCRIPTION}")
 set(CPACK_STRIP_FILES ON)
-set(CPACK_SET_DESTDIR ON) # Wireshark's folders are absolute.
+set(CPACK_SET_DESTDIR ON) # Wireshark's install paths are absolute.
 set(CPACK_INSTALL_PREFIX /usr)
 
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-# The libraries of two series can be installed side by side, and then an upgrade would leave the plugin behind without a word.
-# Their data cannot: apt has to say what it does with this package.
+# Depend on libwireshark-data, of which only one series can be installed. The libraries are co-installable, so with only
+# those as dependencies a Wireshark upgrade would silently disable the plugin.
 math(EXPR KAFKA_NEXT_MINOR "${Wireshark_MINOR_VERSION} + 1")
 string(
     CONCAT CPACK_DEBIAN_PACKAGE_DEPENDS
     "tshark | wireshark, libwireshark-data (>= ${KAFKA_WIRESHARK_SERIES}), "
     "libwireshark-data (<< ${Wireshark_MAJOR_VERSION}.${KAFKA_NEXT_MINOR}~)")
+
+# Only the package contains the license.
+install(
+    FILES LICENSE DESTINATION /usr/share/doc/${CPACK_PACKAGE_NAME} RENAME copyright
+    COMPONENT license EXCLUDE_FROM_ALL)
+set(
+    CPACK_INSTALL_CMAKE_PROJECTS
+    "${CMAKE_BINARY_DIR};${PROJECT_NAME};ALL;/" "${CMAKE_BINARY_DIR};${PROJECT_NAME};license;/")
 
 include(CPack)

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Compiles the schema into C: KAFKA_GENERATED_WIRE_SOURCES and KAFKA_GENERATED_VIEW_SOURCES, made by the target
-# kafka_schema; and <schema/keys.h>, which is found from KAFKA_GENERATED_DIR.
+# The target kafka_schema compiles the schema to KAFKA_GENERATED_WIRE_SOURCES, KAFKA_GENERATED_VIEW_SOURCES and the
+# header schema/keys.h in KAFKA_GENERATED_DIR.
 
-# The system's own Python comes first: Debian's package of pytest belongs to it.
+# Prefer the system Python, for which Debian's pytest package is installed.
 if(NOT DEFINED Python3_EXECUTABLE AND EXISTS /usr/bin/python3)
     set(Python3_EXECUTABLE /usr/bin/python3)
 endif()
@@ -23,7 +23,7 @@ file(MAKE_DIRECTORY "${KAFKA_GENERATED_DIR}")
 add_custom_command(
     OUTPUT ${KAFKA_GENERATED_WIRE_SOURCES} ${KAFKA_GENERATED_VIEW_SOURCES} "${KAFKA_GENERATED_DIR}/schema/keys.h"
     COMMAND "${CMAKE_COMMAND}" -E env PYTHONDONTWRITEBYTECODE=1
-            "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/tools/schema/compile.py"
+            "${Python3_EXECUTABLE}" -m tools.schema.compile
             --schema "${CMAKE_CURRENT_SOURCE_DIR}/schema"
             --keys-out "${KAFKA_GENERATED_DIR}/schema/keys.h"
             --schema-out "${KAFKA_GENERATED_DIR}/schema_data.c"
@@ -31,8 +31,9 @@ add_custom_command(
             --errors-out "${KAFKA_GENERATED_DIR}/errors_data.c"
             --password-configs-out "${KAFKA_GENERATED_DIR}/password_configs_data.c"
             --removed-out "${KAFKA_GENERATED_DIR}/removed_data.c"
+    WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}"
     DEPENDS ${KAFKA_SCHEMA_FILES}
     COMMENT "Compiling the schema"
     VERBATIM)
-# One target runs it, so that two libraries built at the same time do not both do.
+# A single target owns the command, so that parallel builds do not run it twice.
 add_custom_target(kafka_schema DEPENDS ${KAFKA_GENERATED_WIRE_SOURCES} ${KAFKA_GENERATED_VIEW_SOURCES})

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Everything that differs between the Wireshark versions that the plugin supports (4.0 to 4.6), and nothing else.
- * Included first by every file of the dissector.
- */
+/* Compatibility layer for Wireshark 4.0 to 4.6. Contains only version differences; include it before other headers. */
 #ifndef KAFKA_COMPAT_H
 #define KAFKA_COMPAT_H
 
@@ -27,8 +24,10 @@
 #define WS_DLL_PUBLIC_DEF __attribute__((visibility("default")))
 #endif
 
-/* The type behind a boolean preference: a pointer to the wrong one makes Wireshark write past it. And what a heuristic
- * returns. */
+/*
+ * Types of a Boolean preference and of a heuristic's result. A preference variable of the wrong type would make
+ * Wireshark write out of bounds.
+ */
 #if KAFKA_WIRESHARK_AT_LEAST(4, 4)
 typedef bool kafka_pref_bool;
 typedef bool kafka_heuristic_result;
@@ -37,69 +36,90 @@ typedef gboolean kafka_pref_bool;
 typedef gboolean kafka_heuristic_result;
 #endif
 
-/* Where a heuristic of "tls" puts the handle that gets what is decrypted from then on. */
-#if KAFKA_WIRESHARK_AT_LEAST(4, 4)
+/* Result type of the callback that validates a row of a preference table. */
+#if KAFKA_WIRESHARK_AT_LEAST(4, 2)
+typedef bool kafka_row_result;
+#else
+typedef gboolean kafka_row_result;
+#endif
+
+/* Returns where a TLS heuristic stores the dissector handle for subsequent application data. */
+#if KAFKA_WIRESHARK_AT_LEAST(4, 2)
 #include <epan/dissectors/packet-tls.h>
 #define kafka_tls_app_handle(data) (((struct tlsinfo *)(data))->app_handle)
 #else
 #define kafka_tls_app_handle(data) ((dissector_handle_t *)(data))
 #endif
 
-/* Whether an open subtree takes a time that grows with the square of its lines. */
+/* Returns whether the packet has a data source with this name. */
+#if KAFKA_WIRESHARK_AT_LEAST(4, 6)
+#define kafka_has_data_source(pinfo, name) (get_data_source_by_name(pinfo, name) != NULL)
+#else
+#define kafka_has_data_source(pinfo, name) (get_data_source_tvb_by_name(pinfo, name) != NULL)
+#endif
+
+/* Given an http_conv_t, returns the struct with the latest `request_uri` and `response_code`. */
+#if KAFKA_WIRESHARK_AT_LEAST(4, 2)
+#define kafka_http_latest(http) ((http)->req_res_tail)
+#else
+#define kafka_http_latest(http) (http)
+#endif
+
+/* Whether the cost of an expanded subtree is quadratic in its number of children. */
 #define KAFKA_HAS_SLOW_SIBLINGS (!KAFKA_WIRESHARK_AT_LEAST(4, 4))
 
-/* Between the names of a menu and its entries. */
+/* Separator in menu paths. */
 #if KAFKA_WIRESHARK_AT_LEAST(4, 4)
 #define KAFKA_MENU_SEPARATOR "//"
 #else
 #define KAFKA_MENU_SEPARATOR "/"
 #endif
 
-/* Defines a function that Wireshark calls to begin a table of -z, by one that does; since 4.6 it says whether it could.
- */
+/* Defines `name` as the init callback of a -z table, wrapping `init`. Since 4.6 the callback returns success. */
 #if KAFKA_WIRESHARK_AT_LEAST(4, 6)
-#define KAFKA_TABLE_CALLBACK(name, begin)                                                                              \
+#define KAFKA_TABLE_CALLBACK(name, init)                                                                               \
     static bool name(const char *argument, void *data)                                                                 \
     {                                                                                                                  \
-        begin(argument, data);                                                                                         \
+        init(argument, data);                                                                                          \
         return true;                                                                                                   \
     }
 #else
-#define KAFKA_TABLE_CALLBACK(name, begin)                                                                              \
+#define KAFKA_TABLE_CALLBACK(name, init)                                                                               \
     static void name(const char *argument, void *data)                                                                 \
     {                                                                                                                  \
-        begin(argument, data);                                                                                         \
+        init(argument, data);                                                                                          \
     }
 #endif
 
 /*
- * Defines what Wireshark calls to offer a filter for a packet, and registers it: make returns the filter, or NULL where
- * there is none. Since 4.4 its functions get data of their own.
+ * KAFKA_CONVERSATION_FILTER defines the callbacks of a conversation filter, and <name>_register() to register them.
+ * `build_filter` returns a filter allocated with g_malloc(), or NULL if none applies to the packet. Since 4.2 the
+ * callbacks take a user data argument.
  */
-#if KAFKA_WIRESHARK_AT_LEAST(4, 4)
+#if KAFKA_WIRESHARK_AT_LEAST(4, 2)
 #define KAFKA_FILTER_DATA    , void *data _U_
 #define KAFKA_NO_FILTER_DATA , NULL
 #else
 #define KAFKA_FILTER_DATA
 #define KAFKA_NO_FILTER_DATA
 #endif
-#define KAFKA_CONVERSATION_FILTER(name, title, make)                                                                   \
-    static kafka_pref_bool name##_is_there(packet_info *pinfo KAFKA_FILTER_DATA)                                       \
+#define KAFKA_CONVERSATION_FILTER(name, title, build_filter)                                                           \
+    static kafka_pref_bool name##_is_available(packet_info *pinfo KAFKA_FILTER_DATA)                                   \
     {                                                                                                                  \
-        char *filter = make(pinfo);                                                                                    \
+        char *filter = build_filter(pinfo);                                                                            \
         g_free(filter);                                                                                                \
         return filter != NULL;                                                                                         \
     }                                                                                                                  \
     static char *name##_build(packet_info *pinfo KAFKA_FILTER_DATA)                                                    \
     {                                                                                                                  \
-        return make(pinfo);                                                                                            \
+        return build_filter(pinfo);                                                                                    \
     }                                                                                                                  \
     static void name##_register(void)                                                                                  \
     {                                                                                                                  \
-        register_conversation_filter("kafka", title, name##_is_there, name##_build KAFKA_NO_FILTER_DATA);              \
+        register_conversation_filter("kafka", title, name##_is_available, name##_build KAFKA_NO_FILTER_DATA);          \
     }
 
-/* Makes a value_string_ext that lives as long as Wireshark does. */
+/* Creates a value_string_ext that lives until Wireshark exits. */
 #if KAFKA_WIRESHARK_AT_LEAST(4, 6)
 #define kafka_value_string_ext_new(strings, count, name)                                                               \
     value_string_ext_new(wmem_epan_scope(), (strings), (count), (name))
@@ -107,7 +127,7 @@ typedef gboolean kafka_heuristic_result;
 #define kafka_value_string_ext_new(strings, count, name) value_string_ext_new((strings), (count), (name))
 #endif
 
-/* From 4.6 on the text of an item says where in it the value stands, and how long it is; 0 for no value. */
+/* Records the byte range of the value within a label; `length` is 0 if there is no value. No-op before 4.6. */
 static inline void kafka_label_set_value(item_label_t *label, size_t offset, size_t length)
 {
 #if KAFKA_WIRESHARK_AT_LEAST(4, 6)
@@ -120,20 +140,21 @@ static inline void kafka_label_set_value(item_label_t *label, size_t offset, siz
 #endif
 }
 
-/* What the tap "credentials" takes: tap_credential_t of ui/tap-credentials.h, which no version installs and all have.
+/*
+ * Data for the "credentials" tap. Mirrors tap_credential_t from ui/tap-credentials.h, which Wireshark does not install.
  */
 struct kafka_credential {
     unsigned frame;
-    unsigned user_frame; /* in which the user is named */
-    unsigned hf;         /* of the field that a click selects */
+    unsigned user_frame; /* frame that contains the user name */
+    unsigned hf;         /* field selected when the row is clicked */
     char *user;
     const char *protocol;
     char *info;
 };
 
 /*
- * Writes the text that an item without one of its own has into the ITEM_LABEL_LENGTH bytes at text. Returns where its
- * value begins, as far as Wireshark says that.
+ * Writes an item's default label to `text`, which must hold ITEM_LABEL_LENGTH bytes. Returns the offset of the value in
+ * the label, or 0 before 4.6.
  */
 static inline size_t kafka_fill_label(field_info *info, char *text)
 {

@@ -1,44 +1,58 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What Wireshark looks for in a plugin. */
+/* Entry points of the dissector plugin. */
 #include "compat.h"
 
-#include "report/export.h"
+#include "report/frontends.h"
 #include "report/message.h"
-#include "report/statistics.h"
-#include "report/tables.h"
+#include "report/tables/tables.h"
 #include "segment/packet.h"
 #include "segment/reader.h"
 #include "view/record/ages.h"
-#include "view/record/buffers.h"
+#include "view/analysis/findings.h"
 #include "view/capture.h"
 #include "view/conversations.h"
 #include "view/errors.h"
-#include "view/heads.h"
+#include "view/headings.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
-#include "view/learned/lag.h"
+#include "view/analysis/isolation.h"
+#include "view/analysis/lag.h"
 #include "view/nested.h"
 #include "view/packet.h"
-#include "view/preferences.h"
-#include "view/learned/producers.h"
+#include "host/preferences.h"
+#include "view/analysis/producers.h"
 #include "view/record/records.h"
-#include "view/sasl/logins.h"
+#include "view/sasl/credentials.h"
 #include "view/sasl/sasl.h"
-#include "view/learned/who.h"
-#include "view/learned/sessions.h"
+#include "view/analysis/identity.h"
+#include "view/analysis/sessions.h"
 #include "view/show.h"
-#include "stream/takeover.h"
-#include "view/learned/brokers.h"
-#include "view/learned/created.h"
-#include "view/learned/times.h"
-#include "view/learned/topic_ids.h"
-#include "view/learned/transactions.h"
-#include "view/learned/unanswered.h"
-#include "view/item/value_items.h"
-#include "view/item/watched.h"
+#include "host/schema_sources.h"
+#include "view/payload/fields.h"
+#include "host/subdissectors.h"
+#include "host/takeover.h"
+#include "host/tcp_hook.h"
+#include "stream/foreign.h"
+#include "stream/framing.h"
+#include "stream/heuristics.h"
+#include "stream/proxy.h"
+#include "view/analysis/brokers.h"
+#include "view/analysis/auto_create.h"
+#include "view/analysis/times.h"
+#include "view/analysis/topic_ids.h"
+#include "view/analysis/transactions.h"
+#include "view/analysis/unanswered.h"
+#include "host/value_items.h"
+#include "view/item/field_group.h"
+#include "host/work_counts.h"
+#include "host/tree.h"
+#include "view/record/internal.h"
+#include "view/short_names.h"
 
-/* WS_PLUGIN_DESC_DISSECTOR, which only newer versions of wsutil/plugins.h have, and 4.0 does not install. */
-#define DESCRIBES_A_DISSECTOR 1
+/*
+ * Value of WS_PLUGIN_DESC_DISSECTOR. Older versions of wsutil/plugins.h lack it, and 4.0 does not install that header.
+ */
+#define PLUGIN_DESC_DISSECTOR 1
 
 WS_DLL_PUBLIC_DEF const char plugin_version[] = KAFKA_PLUGIN_VERSION;
 WS_DLL_PUBLIC_DEF const int plugin_want_major = WIRESHARK_VERSION_MAJOR;
@@ -49,28 +63,34 @@ WS_DLL_PUBLIC uint32_t plugin_describe(void);
 
 static void register_protoinfo(void)
 {
+    kafka_protocol_register();
     kafka_fields_register();
     kafka_expert_register(proto_kafka);
     kafka_errors_register(proto_kafka);
     kafka_records_fields_register(proto_kafka);
     kafka_internal_register(proto_kafka);
-    kafka_heads_register();
-    kafka_buffers_register();
+    kafka_payload_fields_register(proto_kafka);
+    kafka_subdissectors_register();
+    kafka_headings_register();
+    kafka_short_names_register();
     kafka_nested_register(proto_kafka);
     kafka_sasl_register(proto_kafka);
-    kafka_logins_register();
+    kafka_credentials_register();
     kafka_topic_ids_register(proto_kafka);
     kafka_sessions_register(proto_kafka);
     kafka_producers_register(proto_kafka);
     kafka_lag_register();
+    kafka_isolation_register(proto_kafka);
     kafka_ages_register(proto_kafka);
     kafka_times_register(proto_kafka);
     kafka_transactions_register();
     kafka_unanswered_register(proto_kafka);
     kafka_brokers_register();
-    kafka_created_register();
+    kafka_auto_create_register();
+    kafka_findings_register(proto_kafka);
     kafka_conversations_register();
     kafka_tap_register();
+    kafka_handles_register(&kafka_capture);
     kafka_tables_register();
     kafka_export_register(proto_kafka);
     kafka_statistics_register(proto_kafka);
@@ -81,15 +101,23 @@ static void register_protoinfo(void)
 static void register_handoff(void)
 {
     kafka_preferences_register();
-    kafka_references_handoff();
     kafka_packets_handoff();
-    kafka_capture_handoff(kafka_topic_ids_take_preference);
+    kafka_capture_handoff(kafka_topic_ids_seed_history);
+    kafka_tree_handoff();
     kafka_show_handoff();
     kafka_value_items_handoff();
-    kafka_records_handoff();
+    kafka_work_counts_handoff();
+    kafka_schema_sources_handoff();
+    kafka_subdissectors_handoff();
     kafka_sasl_handoff();
-    kafka_who_handoff();
-    kafka_takeover_handoff();
+    kafka_identity_handoff();
+
+    struct kafka_handles handles = kafka_take_over_ports(kafka_dissect_tcp, kafka_dissect_stream);
+    kafka_foreign_handoff(handles.stream);
+    kafka_proxy_handoff();
+    kafka_tcp_hook_handoff(kafka_tap_tls_failure);
+    kafka_tcp_hook_on_annotate(kafka_findings_show);
+    kafka_heuristics_handoff(handles.tcp, handles.stream);
 }
 
 void plugin_register(void)
@@ -103,5 +131,5 @@ void plugin_register(void)
 
 uint32_t plugin_describe(void)
 {
-    return DESCRIBES_A_DISSECTOR;
+    return PLUGIN_DESC_DISSECTOR;
 }

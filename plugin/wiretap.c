@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What wiretap looks for in a plugin of its own: capinfos, editcap and mergecap load no other ones. Wireshark and
- * tshark load this one as well, before the dissectors.
+ * Entry points of the wiretap plugin, the only kind that capinfos, editcap and mergecap load. Wireshark and tshark also
+ * load it, before the dissector plugin.
  */
 #include "segment/wiretap.h"
 
 #include "segment/reader.h"
 
-/* WS_PLUGIN_DESC_FILE_TYPE, which only newer versions of wsutil/plugins.h have, and 4.0 does not install. */
-#define DESCRIBES_A_FILE_TYPE 2
+/*
+ * Value of WS_PLUGIN_DESC_FILE_TYPE. Older versions of wsutil/plugins.h lack it, and 4.0 does not install that header.
+ */
+#define PLUGIN_DESC_FILE_TYPE 2
 
 WS_DLL_PUBLIC_DEF const char plugin_version[] = KAFKA_PLUGIN_VERSION;
 WS_DLL_PUBLIC_DEF const int plugin_want_major = WIRESHARK_VERSION_MAJOR;
@@ -26,5 +28,5 @@ void plugin_register(void)
 
 uint32_t plugin_describe(void)
 {
-    return DESCRIBES_A_FILE_TYPE;
+    return PLUGIN_DESC_FILE_TYPE;
 }

@@ -6,16 +6,18 @@
 #include <wsutil/wsjson.h>
 
 #include "history/list.h"
-#include "wire/facts.h"
+#include "wire/key_fields.h"
 #include "wire/header.h"
+#include "wire/iam.h"
 
 struct kafka_authentications {
     wmem_allocator_t *scope;
-    wmem_array_t *all; /* struct kafka_authentication *, in their order */
+    wmem_array_t *all; /* struct kafka_authentication *, oldest first */
     const struct kafka_authentication *accepted;
 };
 
-static struct kafka_authentications *list_of(struct kafka_authentications **authentications, wmem_allocator_t *scope)
+static struct kafka_authentications *ensure_list(struct kafka_authentications **authentications,
+                                                 wmem_allocator_t *scope)
 {
     if (*authentications == NULL) {
         *authentications = wmem_new0(scope, struct kafka_authentications);
@@ -33,41 +35,42 @@ static struct kafka_authentication *find(const struct kafka_authentications *lis
 
 static struct kafka_authentication *begin_authentication(struct kafka_authentications *list)
 {
-    struct kafka_authentication *begun = wmem_new0(list->scope, struct kafka_authentication);
+    struct kafka_authentication *authentication = wmem_new0(list->scope, struct kafka_authentication);
 
-    begun->before = list->accepted;
+    authentication->previous = list->accepted;
     if (list->accepted != NULL) {
-        begun->user = list->accepted->user;
+        authentication->user = list->accepted->user;
     }
-    kafka_list_add(&list->all, list->scope, &begun, sizeof(struct kafka_authentication *));
-    return begun;
+    kafka_list_add(&list->all, list->scope, &authentication, sizeof(struct kafka_authentication *));
+    return authentication;
 }
 
 static struct kafka_authentication *begin_with_handshake(struct kafka_authentications *list,
-                                                         const struct kafka_lesson *lesson,
-                                                         const struct kafka_facts *facts)
+                                                         const struct kafka_message_info *info,
+                                                         const struct kafka_key_fields *key_fields)
 {
-    struct kafka_authentication *begun = begin_authentication(list);
-    const struct kafka_span *mechanism = &facts->sasl_mechanism;
+    struct kafka_authentication *authentication = begin_authentication(list);
+    const struct kafka_span *mechanism = &key_fields->sasl_mechanism;
 
     if (mechanism->length > 0) {
-        begun->mechanism =
-            wmem_strndup(list->scope, (const char *)lesson->body.cursor.data + mechanism->offset, mechanism->length);
-        begun->family = kafka_sasl_family_find(begun->mechanism, strlen(begun->mechanism));
+        authentication->mechanism =
+            wmem_strndup(list->scope, (const char *)info->body.cursor.data + mechanism->offset, mechanism->length);
+        authentication->family = kafka_sasl_family_find(authentication->mechanism, strlen(authentication->mechanism));
     }
-    return begun;
+    return authentication;
 }
 
-/* Returns whether the message is or has a token, and makes the cursor that of the token. */
-static bool find_token(const struct kafka_lesson *lesson, const struct kafka_facts *facts, struct kafka_cursor *token)
+/* Points *token at the message's SASL token. Returns false if it has none. */
+static bool find_token(const struct kafka_message_info *info, const struct kafka_key_fields *key_fields,
+                       struct kafka_cursor *token)
 {
-    bool has_token = !facts->sasl_bytes.is_null;
+    bool has_token = !key_fields->sasl_bytes.is_null;
 
-    *token = has_token ? kafka_enter_span(&lesson->body.cursor, &facts->sasl_bytes) : lesson->body.cursor;
-    return has_token || lesson->api_key < 0;
+    *token = has_token ? kafka_enter_span(&info->body.cursor, &key_fields->sasl_bytes) : info->body.cursor;
+    return has_token || info->api_key < 0;
 }
 
-/* Returns the authentication that a message belongs to, which may begin with it. token is the client's, or NULL. */
+/* Returns the attempt that a message belongs to, starting one if needed. `token` is a client token or NULL. */
 static struct kafka_authentication *find_authentication(struct kafka_authentications *list,
                                                         const struct kafka_cursor *token)
 {
@@ -75,39 +78,49 @@ static struct kafka_authentication *find_authentication(struct kafka_authenticat
 
     if (current == NULL || (current->mechanism == NULL && current->family == KAFKA_SASL_UNKNOWN)) {
         enum kafka_sasl_family family = token != NULL ? kafka_sasl_guess(token) : KAFKA_SASL_UNKNOWN;
-        /* What earlier ones are taken for does not change. */
+        /* Start a new attempt, so that earlier tokens are dissected the same way in later passes. */
         if (current == NULL || family != KAFKA_SASL_UNKNOWN) {
             current = begin_authentication(list);
             current->family = family;
-            current->mechanism = family == KAFKA_SASL_GSSAPI ? "GSSAPI" : NULL;
+            current->mechanism = family == KAFKA_SASL_GSSAPI        ? "GSSAPI"
+                                 : family == KAFKA_SASL_AWS_MSK_IAM ? "AWS_MSK_IAM"
+                                                                    : NULL;
         }
     }
     return current;
 }
 
-/* Remembers what must not be read of a client's token, for the broker may repeat it. */
-static void learn_secret(const struct kafka_authentications *list, struct kafka_authentication *authentication,
+/* Stores the secret in a client token so that it can be redacted if the broker echoes it. */
+static void track_secret(const struct kafka_authentications *list, struct kafka_authentication *authentication,
                          const struct kafka_cursor *token)
 {
     struct kafka_sasl_secret secret = kafka_sasl_secret(authentication->family, token);
 
-    authentication->has_public = authentication->has_public || secret.bytes.is_null;
-    /* Of several tokens, the shorter ones acknowledge or go on. */
+    authentication->has_public_token = authentication->has_public_token || secret.bytes.is_null;
+    /* Use the longest secret: shorter tokens are acknowledgments or continuations. */
     if (!secret.bytes.is_null && secret.bytes.length > authentication->secret_length) {
-        authentication->secret = wmem_memdup(list->scope, token->data + secret.bytes.offset, secret.bytes.length);
+        struct kafka_iam_message iam;
+        uint8_t *copy = wmem_memdup(list->scope, token->data + secret.bytes.offset, secret.bytes.length);
+        authentication->secret = copy;
         authentication->secret_length = secret.bytes.length;
-        authentication->knows_secret = secret.is_exact && token->captured >= token->limit;
+        if (authentication->family == KAFKA_SASL_AWS_MSK_IAM && kafka_iam_read(token, &iam)) {
+            /* The broker may repeat the public members between the secrets. */
+            authentication->secret_length = kafka_iam_copy_secrets(token->data, &iam, copy);
+        }
+        /* A truncated SCRAM proof counts as exact: masking all long words would make the response unparsable. */
+        authentication->is_secret_exact =
+            secret.is_exact && (token->captured >= token->limit || authentication->family == KAFKA_SASL_SCRAM);
     }
 }
 
-/* Claims of a JSON Web Token that are taken apart: names, values and what is in them. */
+/* Limit on JSON tokens (names and values, including nested ones) when parsing JWT claims. */
 #define MAX_JSON_TOKENS 1024
 
-/* Writes the subject of claims, of length bytes and a NUL, over them. Returns how long it is, 0 for none. */
+/* Overwrites the NUL-terminated `claims` with the value of "sub". Returns its length, or 0 if it is absent. */
 static size_t read_subject(char *claims, size_t length)
 {
     jsmntok_t *tokens = wmem_alloc0_array(NULL, jsmntok_t, MAX_JSON_TOKENS);
-    /* A NUL would hide what is behind it. */
+    /* An embedded NUL would hide the rest from the parser. */
     int count = strlen(claims) == length ? json_parse(claims, tokens, MAX_JSON_TOKENS) : 0;
     const char *subject = count > 0 ? json_get_string(claims, tokens, "sub") : NULL;
     size_t subject_length = subject != NULL ? strlen(subject) : 0;
@@ -119,23 +132,25 @@ static size_t read_subject(char *claims, size_t length)
     return subject_length;
 }
 
-/* As kafka_sasl_user, of OAUTHBEARER: Kafka takes the subject of the token for the user unless it is told another claim
- * (KIP-255). */
+/*
+ * Writes the user of an OAUTHBEARER message to `out` and returns its length, or 0 if there is none. By default Kafka
+ * uses the token's subject as the principal (KIP-255).
+ */
 static size_t find_subject(const struct kafka_cursor *message, uint8_t *out)
 {
-    struct kafka_cursor at = *message;
+    struct kafka_cursor cursor = *message;
     struct kafka_gs2_header header;
     struct kafka_oauth_pair pair;
     struct kafka_span token;
     struct kafka_jwt jwt;
     size_t length;
 
-    if (kafka_gs2_header_read(&at, &header) != KAFKA_OK) {
+    if (kafka_gs2_header_read(&cursor, &header) != KAFKA_OK) {
         return 0;
     }
-    while (kafka_oauth_pair_read(&at, &pair) == KAFKA_OK) {
-        if (kafka_oauth_is_credential(&pair, at.data) && kafka_jwt_read(at.data, &pair.value, &token, &jwt) &&
-            kafka_base64_decode(at.data + jwt.claims.offset, jwt.claims.length, out, &length)) {
+    while (kafka_oauth_pair_read(&cursor, &pair) == KAFKA_OK) {
+        if (kafka_oauth_is_credential(&pair, cursor.data) && kafka_jwt_read(cursor.data, &pair.value, &token, &jwt) &&
+            kafka_base64_decode(cursor.data + jwt.claims.offset, jwt.claims.length, out, &length)) {
             out[length] = '\0';
             return read_subject((char *)out, length);
         }
@@ -143,14 +158,14 @@ static size_t find_subject(const struct kafka_cursor *message, uint8_t *out)
     return 0;
 }
 
-/* Remembers whom a client's token names. Of several tokens, one does. */
-static void learn_user(const struct kafka_authentications *list, struct kafka_authentication *authentication,
+/* Stores the user name if this client token contains one. */
+static void track_user(const struct kafka_authentications *list, struct kafka_authentication *authentication,
                        const struct kafka_cursor *token, uint32_t frame)
 {
     size_t end = token->limit < token->captured ? token->limit : token->captured;
-    size_t there = end > token->offset ? end - token->offset : 0;
-    /* Decoded base64 may take up to three bytes more than are there, and it gets a NUL. */
-    uint8_t *user = wmem_alloc(NULL, there + 4);
+    size_t captured = end > token->offset ? end - token->offset : 0;
+    /* Base64 decoding may need three extra bytes, plus one for the NUL. */
+    uint8_t *user = wmem_alloc(NULL, captured + 4);
     size_t length = authentication->family == KAFKA_SASL_OAUTHBEARER
                         ? find_subject(token, user)
                         : kafka_sasl_user(authentication->family, token, user);
@@ -162,54 +177,54 @@ static void learn_user(const struct kafka_authentications *list, struct kafka_au
     wmem_free(NULL, user);
 }
 
-/* Remembers the nonce that the broker gives, and whether the client repeats it. */
-static void learn_nonce(const struct kafka_authentications *list, struct kafka_authentication *authentication,
-                        const struct kafka_cursor *token, const struct kafka_lesson *lesson)
+/* Stores the broker's SCRAM nonce and checks that the client echoes it. */
+static void track_nonce(const struct kafka_authentications *list, struct kafka_authentication *authentication,
+                        const struct kafka_cursor *token, const struct kafka_message_info *info)
 {
-    struct kafka_span span = kafka_scram_common_nonce(token);
+    struct kafka_span span = kafka_scram_combined_nonce(token);
     struct kafka_name nonce = {token->data + span.offset, span.length};
 
     if (authentication->family != KAFKA_SASL_SCRAM || span.is_null) {
         return;
     }
-    if (!lesson->is_request) {
+    if (!info->is_request) {
         authentication->nonce = (struct kafka_name){wmem_memdup(list->scope, nonce.bytes, nonce.length), nonce.length};
-        authentication->nonce_frame = lesson->at.frame;
-    } else if (authentication->nonce_frame != 0 && !kafka_is_same_name(&authentication->nonce, &nonce)) {
-        authentication->wrong_nonce_frame = lesson->at.frame;
+        authentication->nonce_frame = info->at.frame;
+    } else if (authentication->nonce_frame != 0 && !kafka_names_equal(&authentication->nonce, &nonce)) {
+        authentication->wrong_nonce_frame = info->at.frame;
     }
 }
 
-uint32_t kafka_authentications_learn(struct kafka_authentications **authentications, wmem_allocator_t *scope,
-                                     const struct kafka_lesson *lesson)
+uint32_t kafka_authentications_track(struct kafka_authentications **authentications, wmem_allocator_t *scope,
+                                     const struct kafka_message_info *info)
 {
-    struct kafka_authentications *list = list_of(authentications, scope);
-    struct kafka_facts facts = {.sasl_mechanism = {.is_null = true}, .sasl_bytes = {.is_null = true}};
+    struct kafka_authentications *list = ensure_list(authentications, scope);
+    struct kafka_key_fields key_fields = {.sasl_mechanism = {.is_null = true}, .sasl_bytes = {.is_null = true}};
     struct kafka_authentication *current;
 
-    if (lesson->body.message != NULL) {
-        kafka_facts_read(&lesson->body, &facts);
+    if (info->body.message != NULL) {
+        kafka_key_fields_read(&info->body, &key_fields);
     }
-    if (lesson->is_request && lesson->api_key == KAFKA_API_SASL_HANDSHAKE) {
-        current = begin_with_handshake(list, lesson, &facts);
+    if (info->is_request && info->api_key == KAFKA_API_SASL_HANDSHAKE) {
+        current = begin_with_handshake(list, info, &key_fields);
     } else {
         struct kafka_cursor token;
-        bool has_token = find_token(lesson, &facts, &token);
-        current = find_authentication(list, has_token && lesson->is_request ? &token : NULL);
+        bool has_token = find_token(info, &key_fields, &token);
+        current = find_authentication(list, has_token && info->is_request ? &token : NULL);
         if (has_token) {
-            learn_nonce(list, current, &token, lesson);
+            track_nonce(list, current, &token, info);
         }
-        if (has_token && lesson->is_request) {
-            learn_secret(list, current, &token);
-            learn_user(list, current, &token, lesson->at.frame);
+        if (has_token && info->is_request) {
+            track_secret(list, current, &token);
+            track_user(list, current, &token, info->at.frame);
         }
     }
-    if (!lesson->is_request && lesson->api_key == KAFKA_API_SASL_AUTHENTICATE && facts.has_error) {
-        /* A mechanism may have several rounds, of which the last one decides. */
-        bool is_accepted = facts.error == 0;
-        current->done_frame = is_accepted ? lesson->at.frame : 0;
-        current->is_refused = !is_accepted;
-        list->accepted = is_accepted ? current : current->before;
+    if (!info->is_request && info->api_key == KAFKA_API_SASL_AUTHENTICATE && key_fields.has_error) {
+        /* A mechanism may need several round trips; the last one determines the result. */
+        bool is_accepted = key_fields.error == 0;
+        current->accepted_frame = is_accepted ? info->at.frame : 0;
+        current->is_rejected = !is_accepted;
+        list->accepted = is_accepted ? current : current->previous;
     }
     return kafka_list_count(list->all);
 }
@@ -225,5 +240,5 @@ const struct kafka_name *kafka_authentications_user(const struct kafka_authentic
     const struct kafka_authentication *last =
         authentications != NULL ? find(authentications, kafka_list_count(authentications->all)) : NULL;
 
-    return last != NULL && !last->is_refused && last->user.length > 0 ? &last->user : NULL;
+    return last != NULL && !last->is_rejected && last->user.length > 0 ? &last->user : NULL;
 }

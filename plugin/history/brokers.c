@@ -1,30 +1,30 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/brokers.h"
 
-#include <arpa/inet.h>
 #include <string.h>
-#include <strings.h>
+
+#include <wsutil/inet_addr.h>
 
 #include "history/authentications.h"
 #include "history/topics.h"
 #include "wire/header.h"
 #include "wire/walk.h"
 
-/* For so many seconds who leads a partition is taken to hold: it may move without a word of it in the capture. */
-#define LEADER_HOLDS 1.0
+/* Leader information expires, because leadership can move without any trace in the capture. */
+#define LEADER_TTL_SECONDS 1.0
 
-/* An address, and the broker that listens there. */
+/* Maps an endpoint to the broker listening on it. */
 struct broker {
     struct kafka_endpoint at;
-    int32_t id;       /* −1 where several were told */
-    const char *host; /* by which the address was told; NULL where its partitions told the broker */
+    int32_t id;       /* -1 if messages conflict */
+    const char *host; /* advertised host; NULL if the broker was identified as a partition leader */
 };
 
-/* Who leads a partition, of clusters whose brokers are reached by other addresses than Metadata tells. */
+/* The leader of a partition. Tracked only if the advertised addresses cannot identify the brokers. */
 struct leader {
     struct kafka_topic_partition at;
-    int32_t id;                   /* −1 where several were told: it moves, or there are several clusters */
-    const struct kafka_who *told; /* to whom, and when */
+    int32_t id;                          /* -1 if messages conflict (leader change or multiple clusters) */
+    const struct kafka_identity *client; /* last client that received this information */
     nstime_t time;
 };
 
@@ -32,11 +32,12 @@ struct kafka_brokers {
     wmem_allocator_t *scope;
     struct kafka_topics *topics;
     wmem_map_t *all;       /* struct kafka_endpoint → struct broker */
-    uint32_t known;        /* goes up with each new address */
+    wmem_map_t *active;    /* set of struct kafka_endpoint that have answered a request */
+    uint32_t generation;   /* incremented for each new address */
     wmem_map_t *leaders;   /* struct kafka_topic_partition → struct leader */
-    nstime_t leaders_time; /* when one was told last */
+    nstime_t leaders_time; /* time of the last update to `leaders` */
     const struct kafka_field *leader;
-    const struct kafka_field *accepted;
+    const struct kafka_field *produce_error;
 };
 
 static unsigned hash_endpoint(const void *key)
@@ -62,9 +63,10 @@ struct kafka_brokers *kafka_brokers_new(wmem_allocator_t *scope, struct kafka_to
     brokers->scope = scope;
     brokers->topics = topics;
     brokers->all = wmem_map_new(scope, hash_endpoint, endpoints_equal);
+    brokers->active = wmem_map_new(scope, hash_endpoint, endpoints_equal);
     brokers->leaders = wmem_map_new(scope, kafka_topic_partition_hash, kafka_topic_partitions_equal);
     brokers->leader = kafka_field_at(kafka_apis[KAFKA_API_METADATA].response, "Topics.Partitions.LeaderId");
-    brokers->accepted =
+    brokers->produce_error =
         kafka_field_at(kafka_apis[KAFKA_API_PRODUCE].response, "Responses.PartitionResponses.ErrorCode");
     return brokers;
 }
@@ -74,7 +76,20 @@ static struct broker *find_address(const struct kafka_brokers *brokers, const st
     return at->length > 0 ? wmem_map_lookup(brokers->all, at) : NULL;
 }
 
-static void take_address(struct kafka_brokers *brokers, const struct kafka_endpoint *at, int32_t id, const char *host)
+bool kafka_brokers_is_known(const struct kafka_brokers *brokers, const struct kafka_endpoint *at)
+{
+    return find_address(brokers, at) != NULL || wmem_map_contains(brokers->active, at);
+}
+
+/* An identified peer is in `all` already. */
+static void mark_active(struct kafka_brokers *brokers, const struct kafka_broker_peer *peer)
+{
+    if (peer->frame == 0 && peer->endpoint.length > 0 && !kafka_brokers_is_known(brokers, &peer->endpoint)) {
+        wmem_map_insert(brokers->active, wmem_memdup(brokers->scope, &peer->endpoint, sizeof peer->endpoint), NULL);
+    }
+}
+
+static void add_address(struct kafka_brokers *brokers, const struct kafka_endpoint *at, int32_t id, const char *host)
 {
     struct broker *broker = find_address(brokers, at);
 
@@ -82,262 +97,264 @@ static void take_address(struct kafka_brokers *brokers, const struct kafka_endpo
         broker = wmem_new(brokers->scope, struct broker);
         *broker = (struct broker){*at, id, host != NULL ? wmem_strdup(brokers->scope, host) : NULL};
         wmem_map_insert(brokers->all, &broker->at, broker);
-        brokers->known++;
+        brokers->generation++;
     } else if (broker->id != id) {
         broker->id = -1;
     }
 }
 
-/* Takes note of what broker the end is. */
-static void take_end(struct kafka_broker_end *end, int32_t id, uint32_t frame)
+/* Sets the peer's broker ID, or invalidates it on a conflict. */
+static void set_peer_id(struct kafka_broker_peer *peer, int32_t id, uint32_t frame)
 {
-    if (end->frame == 0) {
-        end->frame = frame;
-        end->id = id;
-    } else if (end->id != id) {
-        end->id = -1;
+    if (peer->frame == 0) {
+        peer->frame = frame;
+        peer->id = id;
+    } else if (peer->id != id) {
+        peer->id = -1;
     }
 }
 
-/* A message that tells addresses of brokers. */
-struct telling {
+/* State for walking a response that advertises broker addresses. */
+struct address_context {
     struct kafka_brokers *brokers;
-    const struct kafka_broker_end *end;
-    const struct broker *here; /* what is known of the address of that end, or NULL */
+    const struct kafka_broker_peer *peer;
+    const struct broker *known_peer; /* existing entry for the peer's address, or NULL */
     struct kafka_cursor cursor;
-    int32_t id;             /* of the structure at hand, or −1 */
-    struct kafka_span host; /* the same, or empty */
-    bool tells_addresses;
-    bool tells_names;  /* of hosts, which are no addresses */
-    bool is_here;      /* the message tells the address of that end */
-    bool is_elsewhere; /* the broker that was told to be there is somewhere else */
-    int32_t id_here;
+    int32_t id;             /* broker ID in the current struct, or -1 */
+    struct kafka_span host; /* host in the current struct, or empty */
+    bool has_addresses;
+    bool has_host_names; /* at least one host is not an IP address */
+    bool lists_peer;     /* the response advertises the peer's address */
+    bool peer_moved;     /* known_peer is now advertised with a different host */
+    int32_t peer_id;
 };
 
-/* Makes the endpoints that a host stands for. Returns how many there are: none for a name that only its network knows.
- */
-static unsigned find_endpoints(const char *host, uint16_t port, struct kafka_endpoint at[2])
+unsigned kafka_parse_endpoints(const char *host, uint16_t port, struct kafka_endpoint at[2])
 {
-    bool is_local = strcasecmp(host, "localhost") == 0;
+    bool is_local = g_ascii_strcasecmp(host, "localhost") == 0;
+    uint32_t ipv4;
+    ws_in6_addr ipv6;
+    unsigned count = 0;
 
-    at[0] = (struct kafka_endpoint){.length = 4, .port = port};
-    at[1] = (struct kafka_endpoint){.length = 16, .port = port};
-    if (inet_pton(AF_INET, is_local ? "127.0.0.1" : host, at[0].address) != 1) {
-        at[0] = at[1];
-        return inet_pton(AF_INET6, host, at[0].address) == 1 ? 1 : 0;
+    if (ws_inet_pton4(is_local ? "127.0.0.1" : host, &ipv4)) {
+        at[count] = (struct kafka_endpoint){.length = sizeof ipv4, .port = port};
+        memcpy(at[count++].address, &ipv4, sizeof ipv4);
     }
-    return is_local && inet_pton(AF_INET6, "::1", at[1].address) == 1 ? 2 : 1;
+    if (ws_inet_pton6(is_local ? "::1" : host, &ipv6)) {
+        at[count] = (struct kafka_endpoint){.length = sizeof ipv6, .port = port};
+        memcpy(at[count++].address, &ipv6, sizeof ipv6);
+    }
+    return count;
 }
 
-void kafka_brokers_take(struct kafka_brokers *brokers, int32_t id, const char *host, uint16_t port)
+void kafka_brokers_add_listener(struct kafka_brokers *brokers, int32_t id, const char *host, uint16_t port)
 {
     struct kafka_endpoint at[2];
-    unsigned count = find_endpoints(host, port, at);
+    unsigned count = kafka_parse_endpoints(host, port, at);
 
     for (unsigned i = 0; i < count; i++) {
-        take_address(brokers, &at[i], id, host);
+        add_address(brokers, &at[i], id, host);
     }
 }
 
-static void take_broker(struct telling *telling, int64_t port)
+static void add_broker(struct address_context *ctx, int64_t port)
 {
     struct kafka_endpoint at[2];
     char host[256];
 
-    if (telling->id < 0 || port <= 0 || port > UINT16_MAX || telling->host.length == 0 ||
-        telling->host.length >= sizeof host) {
+    if (ctx->id < 0 || port <= 0 || port > UINT16_MAX || ctx->host.length == 0 || ctx->host.length >= sizeof host) {
         return;
     }
-    memcpy(host, telling->cursor.data + telling->host.offset, telling->host.length);
-    host[telling->host.length] = '\0';
-    unsigned count = find_endpoints(host, (uint16_t)port, at);
-    telling->tells_addresses = true;
-    telling->tells_names = telling->tells_names || count == 0;
-    telling->is_elsewhere =
-        telling->is_elsewhere || (telling->here != NULL && telling->here->id == telling->id &&
-                                  telling->here->host != NULL && strcmp(telling->here->host, host) != 0);
+    memcpy(host, ctx->cursor.data + ctx->host.offset, ctx->host.length);
+    host[ctx->host.length] = '\0';
+    unsigned count = kafka_parse_endpoints(host, (uint16_t)port, at);
+    ctx->has_addresses = true;
+    ctx->has_host_names = ctx->has_host_names || count == 0;
+    ctx->peer_moved = ctx->peer_moved || (ctx->known_peer != NULL && ctx->known_peer->id == ctx->id &&
+                                          ctx->known_peer->host != NULL && strcmp(ctx->known_peer->host, host) != 0);
     for (unsigned i = 0; i < count; i++) {
-        take_address(telling->brokers, &at[i], telling->id, host);
-        if (endpoints_equal(&at[i], &telling->end->at)) {
-            telling->id_here = telling->is_here && telling->id_here != telling->id ? -1 : telling->id;
-            telling->is_here = true;
+        add_address(ctx->brokers, &at[i], ctx->id, host);
+        if (endpoints_equal(&at[i], &ctx->peer->endpoint)) {
+            ctx->peer_id = ctx->lists_peer && ctx->peer_id != ctx->id ? -1 : ctx->id;
+            ctx->lists_peer = true;
         }
     }
 }
 
-static void take_leaf(void *context, const struct kafka_leaf *leaf)
+static void on_leaf(void *context, const struct kafka_leaf *leaf)
 {
-    struct telling *telling = context;
+    struct address_context *ctx = context;
 
-    if (leaf->value.offset + leaf->value.length > telling->cursor.captured) {
+    if (leaf->value.offset + leaf->value.length > ctx->cursor.captured) {
         return;
     }
     switch (leaf->field->meaning) {
     case KAFKA_MEANING_BROKER_ID:
     case KAFKA_MEANING_SUBJECT_BROKER:
-        telling->id = (int32_t)leaf->integer;
+        ctx->id = (int32_t)leaf->integer;
         break;
     case KAFKA_MEANING_HOST:
-        telling->host = leaf->value;
+        ctx->host = leaf->value;
         break;
     case KAFKA_MEANING_PORT:
-        take_broker(telling, leaf->integer);
+        add_broker(ctx, leaf->integer);
         break;
     default:
         break;
     }
 }
 
-static void begin_struct(void *context, const struct kafka_field *field, int32_t index, size_t offset, bool is_null)
+static void on_struct_begin(void *context, const struct kafka_field *field, int32_t index, size_t offset, bool is_null)
 {
-    struct telling *telling = context;
+    struct address_context *ctx = context;
 
     (void)field;
     (void)index;
     (void)offset;
     (void)is_null;
-    telling->id = -1;
-    telling->host = (struct kafka_span){0};
+    ctx->id = -1;
+    ctx->host = (struct kafka_span){0};
 }
 
-/* Behind the brokers Metadata lists all topics. */
-static void begin_array(void *context, const struct kafka_field *field, size_t offset, size_t prefix, int32_t count)
+/* Stops after the broker list, which in Metadata is followed by all topics. */
+static void on_array_begin(void *context, const struct kafka_field *field, size_t offset, size_t prefix, int32_t count)
 {
-    struct telling *telling = context;
+    struct address_context *ctx = context;
 
     (void)field;
     (void)offset;
     (void)prefix;
     (void)count;
-    if (telling->tells_addresses) {
-        kafka_walk_stop(&telling->cursor);
+    if (ctx->has_addresses) {
+        kafka_walk_stop(&ctx->cursor);
     }
 }
 
-/* The Metadata response, or the Produce response, whose partitions are gone over. */
-struct partitions {
+/* State for walking the partitions of a Metadata or Produce response. */
+struct leader_context {
     struct kafka_brokers *brokers;
-    const struct kafka_who *who; /* that asked */
-    struct kafka_topic_at_hand topic;
+    const struct kafka_identity *identity; /* sender of the request */
+    struct kafka_topic_cache topic;
     nstime_t time;
-    int32_t id; /* that leads the partitions, −1 while none is known */
-    bool is_unsure;
+    int32_t id; /* leader of the partitions, or -1 if not yet known */
+    bool is_ambiguous;
 };
 
-static struct leader *find_leader(struct partitions *partitions, const struct kafka_partition_ref *place,
+static struct leader *find_leader(struct leader_context *ctx, const struct kafka_partition_ref *ref,
                                   struct kafka_topic_partition *at)
 {
-    *at = (struct kafka_topic_partition){
-        kafka_topic_keep_next(partitions->brokers->topics, &partitions->topic, &place->topic), place->partition};
-    return at->topic != NULL ? wmem_map_lookup(partitions->brokers->leaders, at) : NULL;
+    *at = (struct kafka_topic_partition){kafka_topic_intern_cached(ctx->brokers->topics, &ctx->topic, &ref->topic),
+                                         ref->partition};
+    return at->topic != NULL ? wmem_map_lookup(ctx->brokers->leaders, at) : NULL;
 }
 
-static bool holds(const nstime_t *told, const nstime_t *now)
+static bool is_fresh(const nstime_t *updated, const nstime_t *now)
 {
-    nstime_t since;
+    nstime_t age;
 
-    nstime_delta(&since, now, told);
-    return nstime_to_sec(&since) <= LEADER_HOLDS;
+    nstime_delta(&age, now, updated);
+    return nstime_to_sec(&age) <= LEADER_TTL_SECONDS;
 }
 
-static void learn_leader(void *context, const struct kafka_partition_ref *place, const struct kafka_leaf *leaf)
+static void on_metadata_leaf(void *context, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)
 {
-    struct partitions *partitions = context;
+    struct leader_context *ctx = context;
     struct kafka_topic_partition at;
 
-    if (leaf->field != partitions->brokers->leader) {
+    if (leaf->field != ctx->brokers->leader) {
         return;
     }
-    struct leader *leader = find_leader(partitions, place, &at);
+    struct leader *leader = find_leader(ctx, ref, &at);
     if (at.topic == NULL) {
         return;
     }
     if (leader == NULL) {
-        leader = wmem_new(partitions->brokers->scope, struct leader);
+        leader = wmem_new(ctx->brokers->scope, struct leader);
         *leader = (struct leader){.at = at, .id = (int32_t)leaf->integer};
-        wmem_map_insert(partitions->brokers->leaders, &leader->at, leader);
+        wmem_map_insert(ctx->brokers->leaders, &leader->at, leader);
     }
     leader->id = leader->id == leaf->integer ? leader->id : -1;
-    leader->told = partitions->who;
-    leader->time = partitions->time;
+    leader->client = ctx->identity;
+    leader->time = ctx->time;
 }
 
-static bool is_same_client(const struct kafka_who *one, const struct kafka_who *other)
+static bool is_same_client(const struct kafka_identity *one, const struct kafka_identity *other)
 {
     return one != NULL && other != NULL &&
-           kafka_is_same_name(&one->names[KAFKA_WHO_CLIENT_ID], &other->names[KAFKA_WHO_CLIENT_ID]);
+           kafka_names_equal(&one->names[KAFKA_IDENTITY_CLIENT_ID], &other->names[KAFKA_IDENTITY_CLIENT_ID]);
 }
 
-static void learn_accepted(void *context, const struct kafka_partition_ref *place, const struct kafka_leaf *leaf)
+static void on_produce_leaf(void *context, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)
 {
-    struct partitions *partitions = context;
+    struct leader_context *ctx = context;
     struct kafka_topic_partition at;
 
-    if (leaf->field != partitions->brokers->accepted || leaf->integer != 0) {
+    if (leaf->field != ctx->brokers->produce_error || leaf->integer != 0) {
         return;
     }
-    const struct leader *leader = find_leader(partitions, place, &at);
-    if (leader != NULL && leader->id >= 0 && holds(&leader->time, &partitions->time) &&
-        is_same_client(leader->told, partitions->who)) {
-        partitions->is_unsure = partitions->is_unsure || (partitions->id >= 0 && partitions->id != leader->id);
-        partitions->id = leader->id;
+    const struct leader *leader = find_leader(ctx, ref, &at);
+    if (leader != NULL && leader->id >= 0 && is_fresh(&leader->time, &ctx->time) &&
+        is_same_client(leader->client, ctx->identity)) {
+        ctx->is_ambiguous = ctx->is_ambiguous || (ctx->id >= 0 && ctx->id != leader->id);
+        ctx->id = leader->id;
     }
 }
 
-static void learn_leaders(struct kafka_brokers *brokers, const struct kafka_lesson *lesson, const struct kafka_who *who)
+static void track_leaders(struct kafka_brokers *brokers, const struct kafka_message_info *info,
+                          const struct kafka_identity *identity)
 {
-    struct partitions partitions = {.brokers = brokers, .who = who, .time = lesson->at.time};
+    struct leader_context ctx = {.brokers = brokers, .identity = identity, .time = info->at.time};
 
-    (void)kafka_walk_places(&lesson->body, learn_leader, &partitions);
-    brokers->leaders_time = lesson->at.time;
+    (void)kafka_walk_partitions(&info->body, on_metadata_leaf, &ctx);
+    brokers->leaders_time = info->at.time;
 }
 
-/* Whoever accepts records leads the partition. */
-static void learn_produced(struct kafka_brokers *brokers, struct kafka_broker_end *end,
-                           const struct kafka_lesson *lesson, const struct kafka_who *who)
+/* A broker that accepts records for a partition is its leader. */
+static void track_produce_response(struct kafka_brokers *brokers, struct kafka_broker_peer *peer,
+                                   const struct kafka_message_info *info, const struct kafka_identity *identity)
 {
-    struct partitions partitions = {.brokers = brokers, .who = who, .time = lesson->at.time, .id = -1};
+    struct leader_context ctx = {.brokers = brokers, .identity = identity, .time = info->at.time, .id = -1};
 
-    if (end->frame != 0 || wmem_map_size(brokers->leaders) == 0 || !holds(&brokers->leaders_time, &lesson->at.time)) {
+    if (peer->frame != 0 || wmem_map_size(brokers->leaders) == 0 || !is_fresh(&brokers->leaders_time, &info->at.time)) {
         return;
     }
-    (void)kafka_walk_places(&lesson->body, learn_accepted, &partitions);
-    if (partitions.id >= 0 && !partitions.is_unsure) {
-        take_end(end, partitions.id, lesson->at.frame);
-        if (end->at.length > 0) {
-            take_address(brokers, &end->at, partitions.id, NULL);
+    (void)kafka_walk_partitions(&info->body, on_produce_leaf, &ctx);
+    if (ctx.id >= 0 && !ctx.is_ambiguous) {
+        set_peer_id(peer, ctx.id, info->at.frame);
+        if (peer->endpoint.length > 0) {
+            add_address(brokers, &peer->endpoint, ctx.id, NULL);
         }
     }
 }
 
-static void learn_addresses(struct kafka_brokers *brokers, struct kafka_broker_end *end,
-                            const struct kafka_lesson *lesson, const struct kafka_who *who)
+static void track_addresses(struct kafka_brokers *brokers, struct kafka_broker_peer *peer,
+                            const struct kafka_message_info *info, const struct kafka_identity *identity)
 {
-    struct kafka_visitor visitor = kafka_visit_nothing;
-    struct telling telling = {.brokers = brokers,
-                              .end = end,
-                              .here = find_address(brokers, &end->at),
-                              .cursor = lesson->body.cursor,
-                              .id = -1};
+    struct kafka_visitor visitor = kafka_noop_visitor;
+    struct address_context ctx = {.brokers = brokers,
+                                  .peer = peer,
+                                  .known_peer = find_address(brokers, &peer->endpoint),
+                                  .cursor = info->body.cursor,
+                                  .id = -1};
 
-    visitor.leaf = take_leaf;
-    visitor.struct_begin = begin_struct;
-    visitor.array_begin = begin_array;
-    (void)kafka_walk(&telling.cursor, lesson->body.message, lesson->body.version, &visitor, &telling);
-    if (telling.is_here) {
-        take_end(end, telling.id_here, lesson->at.frame);
-    } else if (telling.is_elsewhere) {
-        take_end(end, -1, lesson->at.frame);
+    visitor.leaf = on_leaf;
+    visitor.struct_begin = on_struct_begin;
+    visitor.array_begin = on_array_begin;
+    (void)kafka_walk(&ctx.cursor, info->body.message, info->body.version, &visitor, &ctx);
+    if (ctx.lists_peer) {
+        set_peer_id(peer, ctx.peer_id, info->at.frame);
+    } else if (ctx.peer_moved) {
+        set_peer_id(peer, -1, info->at.frame);
     }
-    /* Behind a proxy or a mapped port no address of the cluster is that of the connection either. */
-    if ((telling.tells_names || !telling.is_here) && lesson->api_key == KAFKA_API_METADATA) {
-        learn_leaders(brokers, lesson, who);
+    /* With a proxy or port mapping, even numeric addresses do not match the connection. */
+    if ((ctx.has_host_names || !ctx.lists_peer) && info->api_key == KAFKA_API_METADATA) {
+        track_leaders(brokers, info, identity);
     }
 }
 
 /*
- * Addresses in the tags of a response stand last, and behind a port there are a rack and an empty tag section: where
- * the last bytes are zeros, as nearly always, there is none.
+ * Cheap test that avoids walking most responses. Tagged node endpoints come last, and only a rack and an empty tag
+ * section follow the port, so a response that ends in three zero bytes has no endpoints.
  */
 static bool may_end_with_address(const struct kafka_body *body)
 {
@@ -349,24 +366,25 @@ static bool may_end_with_address(const struct kafka_body *body)
            memcmp(cursor->data + cursor->limit - sizeof zeros, zeros, sizeof zeros) != 0;
 }
 
-/* Returns whether any broker answers the request: clients begin with such ones, wherever that is. */
-static bool is_for_anybody(int16_t api_key)
+/* Returns whether any broker can serve the API. Clients send these requests while bootstrapping. */
+static bool is_bootstrap_api(int16_t api_key)
 {
-    return api_key == KAFKA_API_API_VERSIONS || kafka_is_login_api(api_key) || api_key == KAFKA_API_METADATA ||
+    return api_key == KAFKA_API_API_VERSIONS || kafka_is_sasl_api(api_key) || api_key == KAFKA_API_METADATA ||
            api_key == KAFKA_API_DESCRIBE_CLUSTER;
 }
 
-void kafka_brokers_learn(struct kafka_brokers *brokers, struct kafka_broker_end *end, const struct kafka_lesson *lesson,
-                         const struct kafka_who *who)
+void kafka_brokers_track(struct kafka_brokers *brokers, struct kafka_broker_peer *peer,
+                         const struct kafka_message_info *info, const struct kafka_identity *identity)
 {
-    switch (lesson->api_key) {
+    mark_active(brokers, peer);
+    switch (info->api_key) {
     case KAFKA_API_METADATA:
     case KAFKA_API_FIND_COORDINATOR:
     case KAFKA_API_DESCRIBE_CLUSTER:
-        learn_addresses(brokers, end, lesson, who);
+        track_addresses(brokers, peer, info, identity);
         return;
     case KAFKA_API_PRODUCE:
-        learn_produced(brokers, end, lesson, who);
+        track_produce_response(brokers, peer, info, identity);
         break;
     case KAFKA_API_FETCH:
     case KAFKA_API_SHARE_FETCH:
@@ -375,30 +393,30 @@ void kafka_brokers_learn(struct kafka_brokers *brokers, struct kafka_broker_end 
     default:
         return;
     }
-    if (may_end_with_address(&lesson->body)) {
-        learn_addresses(brokers, end, lesson, who);
+    if (may_end_with_address(&info->body)) {
+        track_addresses(brokers, peer, info, identity);
     }
 }
 
-void kafka_brokers_settle(const struct kafka_brokers *brokers, struct kafka_broker_end *end, int16_t api_key,
-                          uint32_t frame)
+void kafka_brokers_resolve(const struct kafka_brokers *brokers, struct kafka_broker_peer *peer, int16_t api_key,
+                           uint32_t frame)
 {
-    if (end->frame != 0 || end->checked == brokers->known || is_for_anybody(api_key)) {
+    if (peer->frame != 0 || peer->checked_generation == brokers->generation || is_bootstrap_api(api_key)) {
         return;
     }
-    const struct broker *broker = find_address(brokers, &end->at);
-    end->checked = brokers->known;
+    const struct broker *broker = find_address(brokers, &peer->endpoint);
+    peer->checked_generation = brokers->generation;
     if (broker != NULL && broker->id >= 0) {
-        take_end(end, broker->id, frame);
+        set_peer_id(peer, broker->id, frame);
     }
 }
 
-int32_t kafka_brokers_find(const struct kafka_brokers *brokers, const struct kafka_broker_end *end, uint32_t frame,
+int32_t kafka_brokers_find(const struct kafka_brokers *brokers, const struct kafka_broker_peer *peer, uint32_t frame,
                            bool is_later_pass)
 {
-    if (end->frame != 0) {
-        return is_later_pass || end->frame <= frame ? end->id : -1;
+    if (peer->frame != 0) {
+        return is_later_pass || peer->frame <= frame ? peer->id : -1;
     }
-    const struct broker *broker = is_later_pass ? find_address(brokers, &end->at) : NULL;
+    const struct broker *broker = is_later_pass ? find_address(brokers, &peer->endpoint) : NULL;
     return broker != NULL ? broker->id : -1;
 }

@@ -1,57 +1,66 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Which broker a connection leads to. Metadata and its relatives tell the addresses of brokers; where they have names
- * of hosts instead, a broker that accepts records leads the partition.
+ * Identifies the broker at the other end of a connection.
  *
- * A connection leads to one broker for as long as it lasts, so what an address means is decided once for it: not before
- * it asks for more than any broker can answer, since a client that has just begun may belong to another cluster.
+ * Metadata and similar responses map addresses to broker IDs. If they advertise host names instead, a broker that
+ * accepts a Produce request is identified as the leader of the partition.
+ *
+ * A connection never changes brokers, so its address is resolved only once. The lookup is deferred until the first
+ * non-bootstrap request, because a newly started client may belong to a different cluster.
  */
 #ifndef KAFKA_HISTORY_BROKERS_H
 #define KAFKA_HISTORY_BROKERS_H
 
 #include <wsutil/wmem/wmem.h>
 
-#include "history/lesson.h"
-#include "history/who.h"
+#include "history/message_info.h"
+#include "history/identity.h"
 
 struct kafka_topics;
 
-/* Where a broker listens. */
+/* An IP address and TCP port. */
 struct kafka_endpoint {
     uint8_t address[16];
-    uint8_t length; /* of the address: 4, 16, or 0 where it is not known */
+    uint8_t length; /* address length: 4, 16, or 0 if unknown */
     uint16_t port;
 };
 
-/* Of a connection; begins with zeros. */
-struct kafka_broker_end {
-    struct kafka_endpoint at;
-    uint32_t frame;   /* from which on it is known which broker that is; 0 while it is not */
-    int32_t id;       /* of that broker, or −1 where messages contradict each other */
-    uint32_t checked; /* how much was known of all brokers when it was looked for last */
+/* Converts a host to endpoints and returns their number: 1 for an IP address, 2 for "localhost", otherwise 0. */
+unsigned kafka_parse_endpoints(const char *host, uint16_t port, struct kafka_endpoint at[2]);
+
+/* The broker side of a connection. Must be zero-initialized. */
+struct kafka_broker_peer {
+    struct kafka_endpoint endpoint;
+    uint32_t frame;              /* frame in which the broker was identified, or 0 */
+    int32_t id;                  /* broker ID, or -1 if messages conflict */
+    uint32_t checked_generation; /* generation of the address table at the last lookup */
 };
 
-/* What is known of all brokers. */
+/* Broker addresses and partition leaders seen in a capture. */
 struct kafka_brokers;
 
+/* Allocates empty state that lives as long as `scope`. Borrows `topics`. */
 struct kafka_brokers *kafka_brokers_new(wmem_allocator_t *scope, struct kafka_topics *topics);
 
-/* Learns from a response to that client, over the connection that has that end. */
-void kafka_brokers_learn(struct kafka_brokers *brokers, struct kafka_broker_end *end, const struct kafka_lesson *lesson,
-                         const struct kafka_who *who);
+/* Tracks a response that `peer` sent to the client `identity` (may be NULL). First pass only. */
+void kafka_brokers_track(struct kafka_brokers *brokers, struct kafka_broker_peer *peer,
+                         const struct kafka_message_info *info, const struct kafka_identity *identity);
 
-/* Learns that a broker listens there; the host may be a name, which tells nothing. */
-void kafka_brokers_take(struct kafka_brokers *brokers, int32_t id, const char *host, uint16_t port);
+/* Registers a broker's listener. Ignored unless `host` is an IP address or "localhost". */
+void kafka_brokers_add_listener(struct kafka_brokers *brokers, int32_t id, const char *host, uint16_t port);
 
-/* Decides what broker the end is, if that can be said by now; to be called for each request and response. */
-void kafka_brokers_settle(const struct kafka_brokers *brokers, struct kafka_broker_end *end, int16_t api_key,
-                          uint32_t frame);
+/* Returns whether the endpoint has been advertised as a broker or has answered a request. First pass only. */
+bool kafka_brokers_is_known(const struct kafka_brokers *brokers, const struct kafka_endpoint *at);
+
+/* Tries to identify `peer` by its address. Call for every request and response in the first pass. */
+void kafka_brokers_resolve(const struct kafka_brokers *brokers, struct kafka_broker_peer *peer, int16_t api_key,
+                           uint32_t frame);
 
 /*
- * Returns the id of the broker at that end as it is known in that frame, or −1. Later passes know it of the messages
- * before, too.
+ * Returns the broker ID of `peer`, or -1 if unknown. In the first pass the result is limited to what is known at
+ * `frame`; later passes also use information from later frames.
  */
-int32_t kafka_brokers_find(const struct kafka_brokers *brokers, const struct kafka_broker_end *end, uint32_t frame,
+int32_t kafka_brokers_find(const struct kafka_brokers *brokers, const struct kafka_broker_peer *peer, uint32_t frame,
                            bool is_later_pass);
 
 #endif

@@ -3,6 +3,11 @@
 
 #include "wire/header.h"
 #include "history/authentications.h"
+#include "history/tcp/connections.h"
+
+/* Fewer missing bytes than these may be just a FIN or a TLS alert. */
+#define MIN_LOST_RESPONSE     8
+#define MIN_LOST_TLS_RESPONSE 45
 
 struct kafka_connection *kafka_connection_new(wmem_allocator_t *scope)
 {
@@ -12,25 +17,26 @@ struct kafka_connection *kafka_connection_new(wmem_allocator_t *scope)
     return connection;
 }
 
-/* Takes note of whether the broker answers the request, behind whose header the cursor stands, and when. */
-static void take_acks(struct kafka_exchange *exchange, const struct kafka_cursor *cursor,
+/* Determines whether and when the broker responds to a request. `cursor` is positioned after the header. */
+static void read_acks(struct kafka_exchange *exchange, const struct kafka_cursor *cursor,
                       const struct kafka_request_header *header)
 {
     struct kafka_cursor body = *cursor;
-    bool is_produce = header->api_key == KAFKA_API_PRODUCE && kafka_pass_request_tags(&body, header);
+    bool is_produce = header->api_key == KAFKA_API_PRODUCE && kafka_skip_request_tags(&body, header);
     int16_t acks = (int16_t)(is_produce ? kafka_produce_acks(&body, header->known_version) : 1);
 
     exchange->expects_response = acks != 0;
     exchange->awaits_followers = acks < 0;
 }
 
-/* Versions that a mask of 32 bits has room for; no release has a greater one. */
-#define NOTED_VERSIONS 32
+/* No released API has a version that exceeds the mask. */
+#define VERSION_MASK_BITS 32
 
-/* Returns whether no request of that API and version came before. */
-static bool note_version(struct kafka_connection *connection, const struct kafka_request_header *header, uint32_t frame)
+/* Returns true for the connection's first request with this API and version. */
+static bool track_version(struct kafka_connection *connection, const struct kafka_request_header *header,
+                          uint32_t frame)
 {
-    if (header->api == NULL || header->api_version < 0 || header->api_version >= NOTED_VERSIONS) {
+    if (header->api == NULL || header->api_version < 0 || header->api_version >= VERSION_MASK_BITS) {
         return false;
     }
     if (connection->versions == NULL) {
@@ -42,7 +48,7 @@ static bool note_version(struct kafka_connection *connection, const struct kafka
         return false;
     }
     struct kafka_seen_versions *seen = wmem_new(connection->scope, struct kafka_seen_versions);
-    *seen = (struct kafka_seen_versions){.before = *last, .frame = frame, .versions = versions};
+    *seen = (struct kafka_seen_versions){.previous = *last, .frame = frame, .versions = versions};
     *last = seen;
     return true;
 }
@@ -53,161 +59,185 @@ uint32_t kafka_connection_versions(const struct kafka_connection *connection, in
         connection->versions != NULL && kafka_api_find(api_key) != NULL ? connection->versions[api_key] : NULL;
 
     while (seen != NULL && seen->frame >= frame) {
-        seen = seen->before;
+        seen = seen->previous;
     }
     return seen != NULL ? seen->versions : 0;
 }
 
-void kafka_connection_learn_who(struct kafka_connection *connection, struct kafka_exchange *exchange,
-                                const struct kafka_cursor *cursor)
+void kafka_connection_track_identity(struct kafka_connection *connection, struct kafka_exchange *exchange,
+                                     const struct kafka_cursor *cursor)
 {
-    struct kafka_cursor at = *cursor;
+    struct kafka_cursor reader = *cursor;
     struct kafka_request_header header;
 
-    if (kafka_read_request_header(&at, &header) == KAFKA_OK) {
-        exchange->who = kafka_who_learn(&connection->who, connection->scope, &header, &at,
-                                        kafka_authentications_user(connection->authentications));
+    if (kafka_read_request_header(&reader, &header) == KAFKA_OK) {
+        exchange->identity = kafka_identity_track(&connection->identity, connection->scope, &header, &reader,
+                                                  kafka_authentications_user(connection->authentications));
     }
 }
 
+uint32_t kafka_connection_last_responded(const struct kafka_connection *connection)
+{
+    uint32_t last = MAX(connection->last_answered, connection->last_responded);
+
+    if (connection->tcp == NULL || last >= connection->request_count) {
+        return last;
+    }
+    const struct kafka_tcp_flow *broker = kafka_tcp_peer(connection->tcp->client);
+    bool is_tls = connection->tcp->is_decrypted;
+    int64_t start = MAX(connection->response_floor, is_tls ? 0 : broker->awaited.end);
+    int64_t since_gap = broker->sent.end - kafka_ranges_next_gap(&broker->captured, start);
+    return last + (since_gap >= (is_tls ? MIN_LOST_TLS_RESPONSE : MIN_LOST_RESPONSE));
+}
+
 struct kafka_exchange *kafka_connection_add_request(struct kafka_connection *connection,
-                                                    const struct kafka_moment *moment,
+                                                    const struct kafka_frame_time *now,
                                                     const struct kafka_cursor *cursor)
 {
-    struct kafka_cursor at = *cursor;
+    struct kafka_cursor reader = *cursor;
     struct kafka_request_header header;
 
-    if (kafka_read_request_header(&at, &header) != KAFKA_OK) {
+    if (kafka_read_request_header(&reader, &header) != KAFKA_OK) {
         return NULL;
     }
     struct kafka_exchange *exchange = wmem_new0(connection->scope, struct kafka_exchange);
     exchange->api_key = header.api_key;
     exchange->api_version = header.api_version;
     exchange->correlation_id = header.correlation_id;
-    exchange->request_frame = moment->frame;
-    exchange->request_time = moment->time;
-    take_acks(exchange, &at, &header);
-    exchange->begins_version = note_version(connection, &header, moment->frame);
+    exchange->request_frame = now->frame;
+    exchange->request_time = now->time;
+    read_acks(exchange, &reader, &header);
+    exchange->is_first_of_version = track_version(connection, &header, now->frame);
     if (!exchange->expects_response) {
-        exchange->outstanding_behind_request = connection->asked - connection->answered;
-        connection->is_silent = true;
+        exchange->in_flight_after_request = connection->request_count - connection->last_answered;
+        connection->last_was_acks_zero = true;
         return exchange;
     }
-    exchange->is_next = !connection->is_silent;
-    connection->is_silent = false;
-    exchange->number = ++connection->asked;
-    exchange->outstanding_behind_request = connection->asked - connection->answered;
-    kafka_outstanding_add(&connection->outstanding, connection->scope, exchange);
+    exchange->is_consecutive = !connection->last_was_acks_zero;
+    connection->last_was_acks_zero = false;
+    if (connection->tcp != NULL) {
+        connection->last_responded = kafka_connection_last_responded(connection);
+        connection->response_floor = kafka_tcp_peer(connection->tcp->client)->sent.end;
+    }
+    exchange->number = ++connection->request_count;
+    exchange->in_flight_after_request = connection->request_count - connection->last_answered;
+    kafka_in_flight_add(&connection->in_flight, connection->scope, exchange);
     return exchange;
 }
 
 void kafka_connection_complete_request(struct kafka_connection *connection, struct kafka_exchange *exchange,
-                                       const struct kafka_moment *moment, const struct kafka_cursor *cursor)
+                                       const struct kafka_frame_time *now, const struct kafka_cursor *cursor)
 {
-    struct kafka_cursor at = *cursor;
+    struct kafka_cursor reader = *cursor;
     struct kafka_request_header header;
 
-    exchange->request_frame = moment->frame;
-    exchange->request_time = moment->time;
-    if (kafka_read_request_header(&at, &header) != KAFKA_OK) {
+    exchange->request_frame = now->frame;
+    exchange->request_time = now->time;
+    if (kafka_read_request_header(&reader, &header) != KAFKA_OK) {
         return;
     }
-    bool is_outstanding = exchange->expects_response && exchange->response_frame == 0;
-    take_acks(exchange, &at, &header);
+    bool is_in_flight = exchange->expects_response && exchange->response_frame == 0;
+    read_acks(exchange, &reader, &header);
     if (!exchange->expects_response) {
-        if (is_outstanding) {
-            kafka_outstanding_remove(&connection->outstanding, exchange);
+        if (is_in_flight) {
+            kafka_in_flight_remove(&connection->in_flight, exchange);
         }
-        connection->is_silent = true;
-        connection->asked -= exchange->number == connection->asked && connection->asked > connection->answered;
-        exchange->outstanding_behind_request = connection->asked - connection->answered;
+        connection->last_was_acks_zero = true;
+        connection->request_count -=
+            exchange->number == connection->request_count && connection->request_count > connection->last_answered;
+        exchange->in_flight_after_request = connection->request_count - connection->last_answered;
     }
 }
 
 struct kafka_exchange *kafka_connection_peek(const struct kafka_connection *connection, int32_t correlation_id)
 {
-    return kafka_outstanding_peek(&connection->outstanding, correlation_id);
+    return kafka_in_flight_peek(&connection->in_flight, correlation_id);
 }
 
 bool kafka_connection_awaits_response(const struct kafka_connection *connection)
 {
-    return !kafka_outstanding_is_empty(&connection->outstanding);
+    return !kafka_in_flight_is_empty(&connection->in_flight);
 }
 
-void kafka_connection_begin_response(const struct kafka_connection *connection, const struct kafka_moment *moment,
+void kafka_connection_begin_response(const struct kafka_connection *connection, const struct kafka_frame_time *now,
                                      const struct kafka_cursor *cursor)
 {
-    struct kafka_cursor at = *cursor;
+    struct kafka_cursor reader = *cursor;
     int32_t correlation_id;
 
-    if (kafka_read_int32(&at, &correlation_id) != KAFKA_OK) {
+    if (kafka_read_int32(&reader, &correlation_id) != KAFKA_OK) {
         return;
     }
     struct kafka_exchange *exchange = kafka_connection_peek(connection, correlation_id);
     if (exchange != NULL && exchange->response_frame == 0) {
-        struct kafka_begun *begun = wmem_new(connection->scope, struct kafka_begun);
-        *begun = (struct kafka_begun){(uint32_t)(cursor->limit - cursor->offset), moment->time};
-        exchange->response_frame = moment->frame;
-        exchange->begun = begun;
+        struct kafka_partial_response *partial = wmem_new(connection->scope, struct kafka_partial_response);
+        *partial = (struct kafka_partial_response){(uint32_t)(cursor->limit - cursor->offset), now->time};
+        exchange->response_frame = now->frame;
+        exchange->partial_response = partial;
     }
 }
 
-/* Returns whether requests that the capture lacks may stand before this one: no response tells that they were done. */
-static bool may_follow_others(const struct kafka_connection *connection, const struct kafka_exchange *exchange)
+/* Returns whether uncaptured requests may be queued ahead of this one: no response has been seen since the loss. */
+static bool may_follow_lost_requests(const struct kafka_connection *connection, const struct kafka_exchange *exchange)
 {
     return exchange->request_frame >= connection->lost_frame && connection->response_frame < connection->lost_frame;
 }
 
-struct kafka_exchange *kafka_connection_take(struct kafka_connection *connection, uint32_t frame,
-                                             int32_t correlation_id)
+struct kafka_exchange *kafka_connection_match_response(struct kafka_connection *connection, uint32_t frame,
+                                                       int32_t correlation_id)
 {
     struct kafka_exchange *head = kafka_connection_peek(connection, correlation_id);
 
+    if (connection->tcp != NULL) {
+        connection->response_floor =
+            MAX(connection->response_floor, kafka_tcp_peer(connection->tcp->client)->segment_end);
+    }
     if (head == NULL) {
         return NULL;
     }
     head->response_frame = frame;
-    head->begun = NULL;
-    kafka_outstanding_remove(&connection->outstanding, head);
-    head->is_next = head->is_next && head->number == connection->answered + 1 && !may_follow_others(connection, head);
-    /* What was asked before and not answered lost its response. */
-    if (head->number > connection->answered) {
-        connection->answered = head->number;
+    head->partial_response = NULL;
+    kafka_in_flight_remove(&connection->in_flight, head);
+    head->is_consecutive = head->is_consecutive && head->number == connection->last_answered + 1 &&
+                           !may_follow_lost_requests(connection, head);
+    /* Brokers respond in order, so the responses to earlier unanswered requests were lost. */
+    if (head->number > connection->last_answered) {
+        connection->last_answered = head->number;
     }
-    head->outstanding_behind_response = connection->asked - connection->answered;
+    head->in_flight_after_response = connection->request_count - connection->last_answered;
     return head;
 }
 
-/* Returns the part that has the PDU of that index, below 2^32 − KAFKA_FIRST_PDUS: frames have numbers of 32 bits. */
-static unsigned part_of(uint32_t index)
+/* Returns the block that contains a PDU. Assumes index < 2^32 - KAFKA_FIRST_PDU_BLOCK (frame numbers are 32 bits). */
+static unsigned find_block(uint32_t index)
 {
-    return 31U - (unsigned)__builtin_clz(index / KAFKA_FIRST_PDUS + 1);
+    return 31U - (unsigned)__builtin_clz(index / KAFKA_FIRST_PDU_BLOCK + 1);
 }
 
 struct kafka_pdu *kafka_connection_pdu(const struct kafka_connection *connection, uint32_t index)
 {
-    unsigned part = part_of(index);
+    unsigned block = find_block(index);
 
-    return &connection->pdus[part][index - KAFKA_FIRST_PDUS * ((UINT32_C(1) << part) - 1)];
+    return &connection->pdus[block][index - KAFKA_FIRST_PDU_BLOCK * ((UINT32_C(1) << block) - 1)];
 }
 
 struct kafka_pdu *kafka_pdu_store(struct kafka_connection *connection, uint32_t frame, enum kafka_pdu_kind kind,
                                   uint32_t key)
 {
     uint32_t index = connection->pdu_count++;
-    unsigned part = part_of(index);
+    unsigned block = find_block(index);
 
-    if (connection->pdus[part] == NULL) {
-        connection->pdus[part] =
-            wmem_alloc(connection->scope, ((size_t)KAFKA_FIRST_PDUS << part) * sizeof *connection->pdus[part]);
+    if (connection->pdus[block] == NULL) {
+        connection->pdus[block] =
+            wmem_alloc(connection->scope, ((size_t)KAFKA_FIRST_PDU_BLOCK << block) * sizeof *connection->pdus[block]);
     }
     struct kafka_pdu *pdu = kafka_connection_pdu(connection, index);
     *pdu = (struct kafka_pdu){.frame = frame, .key = key, .kind = kind};
     return pdu;
 }
 
-/* Returns the index behind the last PDU of that frame or an earlier one. */
-static uint32_t end_of_frame(const struct kafka_connection *connection, uint32_t frame)
+/* Returns the index of the first PDU after `frame`, or pdu_count. */
+static uint32_t find_frame_end(const struct kafka_connection *connection, uint32_t frame)
 {
     uint32_t low = 0;
     uint32_t high = connection->pdu_count;
@@ -224,11 +254,11 @@ static uint32_t end_of_frame(const struct kafka_connection *connection, uint32_t
 }
 
 uint32_t kafka_connection_find_pdu(const struct kafka_connection *connection, uint32_t frame, uint32_t key,
-                                   const uint32_t *before)
+                                   const uint32_t *previous)
 {
-    if (before == NULL) {
-        /* Packets that a read filter refused leave their number, and what was stored for it, to the next one. */
-        for (uint32_t i = end_of_frame(connection, frame); i > 0; i--) {
+    if (previous == NULL) {
+        /* Search backward: the frame number of a packet dropped by a read filter is reused, which leaves stale PDUs. */
+        for (uint32_t i = find_frame_end(connection, frame); i > 0; i--) {
             const struct kafka_pdu *pdu = kafka_connection_pdu(connection, i - 1);
             if (pdu->frame != frame || pdu->key == key) {
                 return pdu->frame == frame ? i - 1 : KAFKA_NO_PDU;
@@ -236,8 +266,9 @@ uint32_t kafka_connection_find_pdu(const struct kafka_connection *connection, ui
         }
         return KAFKA_NO_PDU;
     }
-    /* A later pass comes by in the order of the first, so that it is nearly always the next one. */
-    for (uint32_t i = *before; i < connection->pdu_count && kafka_connection_pdu(connection, i)->frame == frame; i++) {
+    /* Later passes visit PDUs in the same order, so this nearly always finds the next one. */
+    for (uint32_t i = *previous; i < connection->pdu_count && kafka_connection_pdu(connection, i)->frame == frame;
+         i++) {
         if (kafka_connection_pdu(connection, i)->key == key) {
             return i;
         }

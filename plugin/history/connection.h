@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What is remembered of a connection: who the client is, which requests wait for a response, and what the first pass
- * decided about each PDU. The first pass stores, later passes read; everything lasts as long as the scope that the
- * connection is made with.
+ * Per-connection state: the client, the requests in flight, and the framing decision for each PDU. The first pass
+ * writes it and later passes read it. All of it is allocated in the connection's scope.
  */
 #ifndef KAFKA_HISTORY_CONNECTION_H
 #define KAFKA_HISTORY_CONNECTION_H
 
 #include "history/brokers.h"
-#include "history/lesson.h"
-#include "history/outstanding.h"
+#include "history/message_info.h"
+#include "history/in_flight.h"
 #include "history/times.h"
-#include "history/who.h"
+#include "history/identity.h"
 #include "wire/cursor.h"
 #include "wire/guess.h"
 
@@ -19,180 +18,203 @@ enum kafka_pdu_kind {
     KAFKA_PDU_REQUEST,
     KAFKA_PDU_RESPONSE,
     KAFKA_PDU_SASL_TOKEN,
-    KAFKA_PDU_BEGINNING,  /* less of a PDU than its length, and no more to come */
-    KAFKA_PDU_SKIP,       /* not a PDU: bytes of an earlier one, or of one whose beginning is lost */
-    KAFKA_PDU_BAD_LENGTH, /* a length that cannot be, and what is behind it */
+    KAFKA_PDU_STUB,       /* a fragment shorter than a header that cannot be reassembled */
+    KAFKA_PDU_SKIP,       /* continuation of an earlier PDU, or of one whose start is missing */
+    KAFKA_PDU_BAD_LENGTH, /* an invalid length prefix and the bytes after it */
 };
 
-/* What the first pass decided about one PDU, or about other bytes. */
+/* The first pass's framing decision for a PDU or another range of bytes. */
 struct kafka_pdu {
-    struct kafka_exchange *exchange; /* NULL for a response without request */
+    struct kafka_exchange *exchange; /* NULL if there is no matching request */
     uint32_t frame;
-    uint32_t key;            /* sequence number of its first byte, or its number within the frame (locate.c) */
-    uint32_t size;           /* bytes that it takes */
-    uint32_t authentication; /* the number of the authentication that it belongs to, from 1, or 0 */
+    uint32_t key;            /* sequence number of the first byte, or index within the frame (stream/locate.c) */
+    uint32_t sequence;       /* kafka_sequence_at() of the first byte */
+    uint32_t size;           /* in bytes */
+    uint32_t authentication; /* 1-based number of the authentication attempt, or 0 */
     enum kafka_pdu_kind kind;
 };
 
-/* How much is known of where the next message of a direction begins. */
-enum kafka_step {
-    KAFKA_STEP_LOST,    /* nothing */
-    KAFKA_STEP_FOUND,   /* where bytes alone look like a message */
-    KAFKA_STEP_SURE,    /* and more than that speaks for it */
-    KAFKA_STEP_DOUBTED, /* where a length says that contradicts its message */
+/* Confidence in the position of the next message boundary. */
+enum kafka_sync {
+    KAFKA_SYNC_LOST,      /* no boundary is known */
+    KAFKA_SYNC_TENTATIVE, /* the bytes look like a message, but there is no other evidence */
+    KAFKA_SYNC_CONFIRMED, /* the boundary is confirmed by other evidence */
+    KAFKA_SYNC_SUSPECT,   /* the boundary comes from a length that contradicts its message */
 };
 
 /*
- * Where a message was to begin or to go on when bytes behind it came. From 4.6 on, Wireshark's TCP brings a message
- * that it had begun to reassemble even so, once the missing bytes come.
+ * Framing state saved when data arrives after a hole in the TCP stream. Since Wireshark 4.6, the TCP dissector still
+ * delivers a partly reassembled message once the missing bytes arrive.
  */
 struct kafka_gap {
     bool is_open;
-    uint32_t begin;       /* sequence number of the message's first byte, or of bytes in which none was found yet */
-    uint32_t end;         /* and of the first byte that came behind it */
-    enum kafka_step step; /* of begin */
-    struct kafka_exchange *announced;
-    struct kafka_message_end *rest; /* of the message at begin, where it came, else NULL */
+    uint32_t start;       /* sequence number of the message, or of the bytes being searched for one */
+    uint32_t end;         /* sequence number of the first byte after the hole */
+    enum kafka_sync sync; /* confidence that `start` is a boundary */
+    struct kafka_exchange *partial_request;
+    struct kafka_message_tail *tail; /* tail of the message at `start`, or NULL if not received */
 };
 
-/* The end of a message that came before what is missing of it. */
-struct kafka_message_end {
-    struct kafka_message_end *before; /* another one that made a message of the same frame whole, or NULL */
-    uint32_t sequence;                /* of the message's first byte */
+/* The tail of a message, received ahead of a missing segment. */
+struct kafka_message_tail {
+    struct kafka_message_tail *previous; /* another tail that completed a message in the same frame, or NULL */
+    uint32_t sequence;                   /* sequence number of the message's first byte */
     uint32_t size;
     uint8_t bytes[];
 };
 
-/* How many gaps are remembered at a time. */
-#define KAFKA_GAPS 4
+/* Number of gaps tracked per direction. */
+#define KAFKA_MAX_GAPS 4
 
-/* One direction of a connection; used in the first pass only. */
+/* Framing state for one direction of a connection. First pass only. */
 struct kafka_direction {
-    enum kafka_step step; /* of next */
-    bool awaits_end;      /* the message that began at next ends at end, and has not arrived whole */
-    uint32_t next;        /* sequence number at which the next message begins */
+    enum kafka_sync sync; /* confidence that `next` is a boundary */
+    bool awaits_end;      /* the message from `next` to `end` is still incomplete */
+    uint32_t next;        /* sequence number of the next message */
     uint32_t end;
-    uint32_t kept;                    /* bytes that are there of the last segment that the capture cut; 0 for none */
-    uint32_t asked_at;                /* where the bytes begin that more was asked for, */
-    uint32_t asked;                   /* and how many there were; 0 when none was */
-    bool asked_at_start;              /* and something else than they themselves lets a message begin there */
-    unsigned looks;                   /* how often one more segment was asked for of many bytes (decide.c) */
-    struct kafka_exchange *announced; /* of the request whose first bytes came and whose rest is awaited */
-    uint32_t announced_at;            /* where that one begins */
-    bool has_begun;                   /* the first bytes came of a message whose rest is awaited, */
-    uint32_t begun_at;                /* there, */
-    nstime_t begun;                   /* and then */
-    struct kafka_gap gaps[KAFKA_GAPS];
-    uint32_t gap_count; /* how many there were; the next one takes the place of the oldest */
+    uint32_t framed_bytes;                  /* total size of the PDUs so far, modulo 2^32 */
+    uint32_t truncated_length;              /* captured length of the last truncated segment, or 0 */
+    uint32_t pending_sequence;              /* sequence number of the bytes held for reassembly */
+    uint32_t pending_length;                /* number of bytes held for reassembly, or 0 */
+    bool pending_at_start;                  /* pending_sequence is a known boundary or the start of a segment */
+    unsigned lookahead_count;               /* times a large buffer was extended by one segment (stream/decide.c) */
+    struct kafka_exchange *partial_request; /* request registered before it was complete, or NULL */
+    uint32_t partial_request_sequence;      /* sequence number of partial_request */
+    bool has_started;                       /* the start of an incomplete message has arrived */
+    uint32_t start_sequence;                /* sequence number of the incomplete message */
+    nstime_t start_time;                    /* arrival time of the incomplete message's first byte */
+    uint64_t start_zero_window;             /* the receiver's kafka_tcp_zero_window() at start_time */
+    struct kafka_gap gaps[KAFKA_MAX_GAPS];
+    uint32_t gap_count; /* total number of gaps; `gaps` is a ring buffer */
 };
 
 #define KAFKA_NO_PDU UINT32_MAX
 
 struct kafka_authentications;
 struct kafka_client;
+struct kafka_tcp;
 struct tcp_analysis;
 
-/* The versions in which a connection's requests of one API were sent. */
+/* The versions of one API used on a connection. Each new version adds a node to the list. */
 struct kafka_seen_versions {
-    struct kafka_seen_versions *before; /* the last of them came; NULL when it was the first */
-    uint32_t frame;                     /* in which it came */
-    uint32_t versions;                  /* bit n stands for version n */
+    struct kafka_seen_versions *previous; /* state before `frame`, or NULL */
+    uint32_t frame;                       /* frame that introduced the new version */
+    uint32_t versions;                    /* bit n is set for version n */
 };
 
-/* The first part has room for so many PDUs, and each other one for twice as many as the one before. */
-#define KAFKA_FIRST_PDUS 16
-#define KAFKA_PDU_PARTS  29
+/* PDUs are stored in blocks, each twice as large as the previous one. */
+#define KAFKA_FIRST_PDU_BLOCK 16
+#define KAFKA_PDU_BLOCKS      29
 
 struct kafka_connection {
-    wmem_allocator_t *scope;           /* of all that is learned of it */
-    const struct tcp_analysis *tcp;    /* what Wireshark's TCP knows of it; NULL before it was asked for */
-    uint32_t first_frame;              /* the first in which bytes were taken for Kafka's; 0 while none were */
-    const struct kafka_client *client; /* of ends.c; NULL while it is not known */
-    struct kafka_endpoint client_at;   /* its address; one of length 0 is not known */
-    struct kafka_origin *origin;       /* its client, over all connections; NULL before somebody asked */
-    struct kafka_broker_end broker;
-    uint32_t proxy_size; /* of a PROXY header before the client's first message */
-    bool has_client_id;  /* its client has one: then all of its requests do */
-    bool sasl_asked;     /* the client's last request was SaslHandshake version 0, and no response came */
-    bool sasl_tokens;    /* SaslHandshake version 0 was answered: tokens without header follow (KIP-43, KIP-152) */
-    struct kafka_authentications *authentications; /* authentications.c's, or NULL */
-    const struct kafka_who *who;                   /* that sent a request which no other had sent before, or NULL */
-    wmem_map_t *groups;                            /* group id → struct kafka_group (groups.h), or NULL */
-    struct kafka_direction directions[2];          /* to the client, to the broker */
-    /* In the order of the frames. A capture has many, so without list or map, and without copying them to make room. */
-    struct kafka_pdu *pdus[KAFKA_PDU_PARTS];
+    wmem_allocator_t *scope;                 /* owns all state of the connection */
+    const struct kafka_tcp *tcp;             /* its client is known; NULL if the packets have no TCP header */
+    struct kafka_connection_blocks *blocks;  /* private to fetch/blocked.c */
+    const struct tcp_analysis *tcp_analysis; /* the TCP dissector's state; NULL until first needed */
+    uint32_t first_frame;                    /* first frame recognized as Kafka, or 0 */
+    const struct kafka_client *client;       /* client side (stream/roles.c); NULL if unknown */
+    struct kafka_endpoint client_endpoint;   /* length 0 if unknown */
+    struct kafka_client_state *client_state; /* shared by a client's connections; NULL until first needed */
+    struct kafka_broker_peer broker;
+    uint32_t proxy_size;                           /* size of the PROXY header before the first request */
+    bool is_replication;                           /* a follower has sent a Fetch request on this connection */
+    bool has_client_id;                            /* a request had a client ID, so all are expected to */
+    bool sasl_handshake_pending;                   /* the last request was SaslHandshake v0 and is unanswered */
+    bool sasl_tokens;                              /* raw tokens follow a SaslHandshake v0 response (KIP-43, KIP-152) */
+    struct kafka_authentications *authentications; /* NULL until SASL is seen */
+    const struct kafka_identity *identity;         /* list of identities, newest first, or NULL */
+    wmem_map_t *groups;                            /* group ID → struct kafka_group, or NULL */
+    struct kafka_direction directions[2];          /* [0] to the client, [1] to the broker */
+    /* PDUs in frame order. Blocks avoid both per-PDU overhead and copying on growth. */
+    struct kafka_pdu *pdus[KAFKA_PDU_BLOCKS];
     uint32_t pdu_count;
-    struct kafka_outstanding outstanding;
-    uint32_t asked;          /* requests so far that expect a response */
-    uint32_t answered;       /* of these, the last one that got it: brokers answer in order */
-    uint32_t missed;         /* how many were asked when bytes to the broker were last missing */
-    uint32_t lost_frame;     /* in which it was last seen that requests before it may be missing, or 0 */
-    uint32_t response_frame; /* of the last response, or 0: last_response is learned, and that may be later */
-    bool is_silent;          /* the last request expects no response: nothing tells when it was done */
+    struct kafka_in_flight in_flight;
+    uint32_t request_count;         /* number of requests that expect a response */
+    uint32_t last_answered;         /* number of the last answered request; brokers respond in order */
+    uint32_t last_responded;        /* kafka_connection_last_responded() at the latest request */
+    int64_t response_floor;         /* offset in the broker's TCP stream before which all losses are accounted for */
+    uint32_t request_count_at_loss; /* request_count when request bytes were last lost */
+    uint32_t lost_frame;            /* latest frame before which requests may be missing, or 0 */
+    uint32_t response_frame;        /* frame of the last response, or 0 */
+    uint32_t paired_frame;          /* from this frame on, responses are to requests sent during the capture; or 0 */
+    bool last_was_acks_zero;        /* the last request had acks=0, so its completion time is unknown */
     struct kafka_last_response last_response;
-    enum kafka_throttling throttling; /* that the broker is known for */
+    enum kafka_throttling throttling; /* how this broker throttles clients */
     struct kafka_last_fetch last_fetch;
-    struct kafka_seen_versions **versions; /* by API key; NULL before the first request */
-    const char *foreign;                   /* what the broker's side sent that is not Kafka's (foreign.c) */
-    uint32_t foreign_frame;                /* and the frame that it last came in; 0 when there was none */
-    struct kafka_layout last_fit;          /* of a response whose request is not there; for the first pass */
-    wmem_map_t *assumptions; /* of responses whose request is not there (assume.h); NULL when none was shown */
-    struct kafka_connection_sessions *sessions; /* sessions.c's, or NULL */
-    wmem_map_t *ends; /* frame → the last struct kafka_message_end that made a message whole there; or NULL */
+    struct kafka_fetcher *fetcher;              /* NULL unless is_replication */
+    struct kafka_seen_versions **versions;      /* indexed by API key; NULL before the first request */
+    const char *foreign;                        /* description of non-Kafka data from the server (stream/foreign.c) */
+    uint32_t foreign_frame;                     /* last frame with non-Kafka data, or 0 */
+    struct kafka_layout last_fit;               /* layout that last fit an unmatched response; first pass only */
+    wmem_map_t *assumptions;                    /* cache for unmatched responses (inference.h), or NULL */
+    struct kafka_connection_sessions *sessions; /* fetch and share sessions, or NULL */
+    wmem_map_t *tails;                          /* frame → list of struct kafka_message_tail, or NULL */
 };
 
-/* Returns a new connection, which lasts as long as the scope. */
+/* Allocates a connection that lives as long as `scope`. */
 struct kafka_connection *kafka_connection_new(wmem_allocator_t *scope);
 
-/* Adds a request that begins at the cursor, behind its length; for the first pass. NULL when its header is not there.
+/*
+ * Creates the exchange for a request. `cursor` is positioned after the length prefix. Returns NULL if the request
+ * header cannot be read. First pass only.
  */
 struct kafka_exchange *kafka_connection_add_request(struct kafka_connection *connection,
-                                                    const struct kafka_moment *moment,
+                                                    const struct kafka_frame_time *now,
                                                     const struct kafka_cursor *cursor);
 
 /*
- * Takes note that a request that was added when its first bytes came is whole with this packet, from which times count,
- * and which shows whether it expects a response.
+ * Updates a request that was added while incomplete. Its response time is now measured from `now`, and whether it
+ * expects a response is reevaluated. `cursor` is positioned after the length prefix. First pass only.
  */
 void kafka_connection_complete_request(struct kafka_connection *connection, struct kafka_exchange *exchange,
-                                       const struct kafka_moment *moment, const struct kafka_cursor *cursor);
+                                       const struct kafka_frame_time *now, const struct kafka_cursor *cursor);
 
-/* Takes note of who sends the request that begins at the cursor, behind its length. */
-void kafka_connection_learn_who(struct kafka_connection *connection, struct kafka_exchange *exchange,
-                                const struct kafka_cursor *cursor);
+/* Sets exchange->identity from a request. `cursor` is positioned after the length prefix. First pass only. */
+void kafka_connection_track_identity(struct kafka_connection *connection, struct kafka_exchange *exchange,
+                                     const struct kafka_cursor *cursor);
 
-/* Returns the versions of the API in which requests were sent before that frame: bit n stands for version n. */
+/* Returns the versions of an API used in requests before `frame`, as a mask with bit n set for version n. */
 uint32_t kafka_connection_versions(const struct kafka_connection *connection, int16_t api_key, uint32_t frame);
 
-/* Returns the oldest request with that correlation id that has no response, or NULL; it stays where it is. */
+/* Returns the oldest in-flight request with the correlation ID without removing it, or NULL. */
 struct kafka_exchange *kafka_connection_peek(const struct kafka_connection *connection, int32_t correlation_id);
 
-/* Returns whether any request of the connection has no response. */
+/*
+ * Returns the number of the last request that the broker responded to, even if only TCP's sequence or acknowledgment
+ * numbers show it. Bytes that go missing between two captured messages count as one response.
+ */
+uint32_t kafka_connection_last_responded(const struct kafka_connection *connection);
+
+/* Returns whether any request is in flight. */
 bool kafka_connection_awaits_response(const struct kafka_connection *connection);
 
 /*
- * Takes note that a response begins at the cursor, behind its length, which may never be whole: until it is taken, its
- * request was answered in this packet.
+ * Records the start of a response that may never be completed. The request stays in flight but refers to this frame
+ * until kafka_connection_match_response() is called. `cursor` starts after the length prefix and is limited to the
+ * declared length.
  */
-void kafka_connection_begin_response(const struct kafka_connection *connection, const struct kafka_moment *moment,
+void kafka_connection_begin_response(const struct kafka_connection *connection, const struct kafka_frame_time *now,
                                      const struct kafka_cursor *cursor);
 
-/* Pairs the oldest request with that correlation id with a response in this packet; NULL when there is none. */
-struct kafka_exchange *kafka_connection_take(struct kafka_connection *connection, uint32_t frame,
-                                             int32_t correlation_id);
+/*
+ * Matches a response in `frame` to the oldest in-flight request with the correlation ID and removes that request from
+ * the in-flight set. Returns NULL if there is none. First pass only.
+ */
+struct kafka_exchange *kafka_connection_match_response(struct kafka_connection *connection, uint32_t frame,
+                                                       int32_t correlation_id);
 
-/* Stores what was decided about a PDU in this frame; for the first pass. */
+/* Appends a framing decision. The pointer stays valid for the lifetime of the connection. First pass only. */
 struct kafka_pdu *kafka_pdu_store(struct kafka_connection *connection, uint32_t frame, enum kafka_pdu_kind kind,
                                   uint32_t key);
 
-/* Returns the PDU of that index. */
+/* `index` must be less than connection->pdu_count. */
 struct kafka_pdu *kafka_connection_pdu(const struct kafka_connection *connection, uint32_t index);
 
 /*
- * Returns the index of what the first pass decided about the bytes of that frame with that key, or KAFKA_NO_PDU. before
- * is the index of the one of the same frame that was found last, or NULL.
+ * Returns the index of the PDU stored for `frame` and `key`, or KAFKA_NO_PDU. `previous` points to the result of the
+ * previous lookup in the same frame, or is NULL for the first lookup.
  */
 uint32_t kafka_connection_find_pdu(const struct kafka_connection *connection, uint32_t frame, uint32_t key,
-                                   const uint32_t *before);
+                                   const uint32_t *previous);
 
 #endif

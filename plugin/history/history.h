@@ -1,46 +1,65 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * All that earlier messages of a capture tell about later ones, whichever connection they came on. The first pass
- * learns it (learn.h), in the order of the capture; every pass asks the modules.
+ * Capture-wide state, shared by all connections. The first pass builds it in capture order (track.h) and any pass may
+ * query it.
+ *
+ * Each module allocates from the scope passed to its constructor. Unless documented otherwise, that scope owns the
+ * pointers a module returns, and callers do not free them.
  */
 #ifndef KAFKA_HISTORY_HISTORY_H
 #define KAFKA_HISTORY_HISTORY_H
 
+#include <stdint.h>
+
 #include <wsutil/wmem/wmem.h>
 
 struct kafka_history {
-    wmem_allocator_t *scope;       /* of all that is learned */
-    struct kafka_backlog *backlog; /* of backlog.c; NULL before there was any */
+    wmem_allocator_t *scope; /* owns all tracked state */
+    struct kafka_tcp_connections *tcp;
+    struct kafka_coverage *coverage; /* only the counts that are final at once; see kafka_coverage_count() */
     struct kafka_topic_ids *topic_ids;
+    struct kafka_topic_inference *topic_inference; /* private to fetch/topic_inference.c */
     struct kafka_topics *topics;
     struct kafka_sessions *sessions;
     struct kafka_producers *producers;
     struct kafka_members *members;
-    struct kafka_silences *silences;
+    struct kafka_session_timeouts *session_timeouts;
     struct kafka_transactions *transactions;
     struct kafka_transaction_log *transaction_log;
     struct kafka_watermarks *watermarks;
     struct kafka_followers *followers;
     struct kafka_brokers *brokers;
-    struct kafka_creations *creations;
-    wmem_map_t *origins; /* of struct kafka_origin (origins.h) */
+    struct kafka_auto_create *auto_create;
+    wmem_array_t *blocks;                            /* struct kafka_block * (fetch/blocked.h), or NULL */
+    wmem_map_t *clients;                             /* address and client ID → struct kafka_client_state */
+    wmem_array_t *payload_rules;                     /* private to payload/rules.c */
+    wmem_map_t *payload_evidence;                    /* private to payload/evidence.c */
+    wmem_map_t *attempts;                            /* private to produce/outcome.c */
+    wmem_map_t *rebalances;                          /* private to group/rebalances.c */
+    wmem_map_t *offsets;                             /* private to group/offsets.c */
+    struct kafka_log_transactions *log_transactions; /* private to records/log_transactions.c */
+    wmem_map_t *subjects;                            /* private to findings/subjects.c */
+    wmem_map_t *senders;                             /* private to findings/subjects.c */
+    struct kafka_findings *findings;                 /* NULL unless the detectors run */
+    uint64_t findings_dropped;                       /* items that a detector forgot or ignored because of a bound */
     struct kafka_internal_log *internal;
-    /* Fields of Fetch responses (fetched.h). */
+    struct kafka_schemas *schemas; /* borrowed, because it can outlive `scope`; may be NULL */
+    /* Schema fields of Fetch responses, for fetch/response.c. */
     struct {
         const struct kafka_field *error;
         const struct kafka_field *session_id;
         const struct kafka_field *high_watermark;
         const struct kafka_field *last_stable_offset;
-    } fetched;
-    /* Fields of Produce responses (placed.h). */
+    } fetch_fields;
+    /* Schema fields of Produce responses, for produce/acks.c. */
     struct {
         const struct kafka_field *error;
         const struct kafka_field *base_offset;
         const struct kafka_field *append_time;
-    } produced;
+    } produce_fields;
 };
 
-/* Returns the history of a capture that is about to be read; it lasts as long as the scope. */
+/* Allocates an empty history that lives as long as `scope`. */
 struct kafka_history *kafka_history_new(wmem_allocator_t *scope);
 
 #endif

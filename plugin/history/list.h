@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Lists that are made with their first item; most messages have none. */
+/* Lazily allocated arrays. NULL represents an empty list, which is the common case. */
 #ifndef KAFKA_HISTORY_LIST_H
 #define KAFKA_HISTORY_LIST_H
 
@@ -9,7 +9,7 @@
 
 #include <wsutil/wmem/wmem.h>
 
-/* Adds a copy of the item of that size to the list, which is NULL before it has any. */
+/* Appends a copy of `item` (`size` bytes), allocating *list in `scope` if it is NULL. */
 static inline void kafka_list_add(wmem_array_t **list, wmem_allocator_t *scope, const void *item, size_t size)
 {
     if (*list == NULL) {
@@ -18,11 +18,13 @@ static inline void kafka_list_add(wmem_array_t **list, wmem_allocator_t *scope, 
     wmem_array_append(*list, item, 1);
 }
 
+/* Returns the number of items. `list` may be NULL. */
 static inline uint32_t kafka_list_count(wmem_array_t *list)
 {
     return list != NULL ? wmem_array_get_count(list) : 0;
 }
 
+/* bsearch() comparator for items whose first member is a size_t offset. */
 static inline int kafka_compare_offsets(const void *a, const void *b)
 {
     const size_t *one = a;
@@ -31,7 +33,10 @@ static inline int kafka_compare_offsets(const void *a, const void *b)
     return (*one > *other) - (*one < *other);
 }
 
-/* Returns the item that begins with that offset, a size_t, or NULL; offsets ascend in the list, which may be NULL. */
+/*
+ * Returns the item with the given offset, or NULL. Items are `size` bytes long, have a size_t offset as their first
+ * member, and are sorted by it.
+ */
 static inline void *kafka_list_find(wmem_array_t *list, size_t offset, size_t size)
 {
     return list != NULL

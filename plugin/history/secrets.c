@@ -6,12 +6,12 @@
 struct search {
     struct kafka_cursor bytes;
     wmem_allocator_t *scope;
-    bool is_inner; /* the message stands in an Envelope, and holds none */
+    bool is_inner; /* inside an Envelope; nested Envelopes are not followed */
     struct kafka_config config;
     struct kafka_secrets found;
 };
 
-static void add(struct search *search, struct kafka_span value)
+static void add_secret(struct search *search, struct kafka_span value)
 {
     if (value.length > 0 && search->found.count < KAFKA_MAX_SECRETS) {
         search->found.all[search->found.count++] = (struct kafka_secret){
@@ -23,7 +23,7 @@ static void add(struct search *search, struct kafka_span value)
 
 static void walk(struct search *search, const struct kafka_body *body);
 
-static void look_inside(struct search *search, struct kafka_span request)
+static void walk_envelope(struct search *search, struct kafka_span request)
 {
     const struct kafka_cursor inner = kafka_enter_span(&search->bytes, &request);
     struct kafka_body body;
@@ -34,14 +34,14 @@ static void look_inside(struct search *search, struct kafka_span request)
     }
 }
 
-static void note_leaf(void *context, const struct kafka_leaf *leaf)
+static void on_leaf(void *context, const struct kafka_leaf *leaf)
 {
     struct search *search = context;
     size_t captured = search->bytes.captured;
     struct kafka_span value = leaf->value;
 
     if (leaf->field->meaning == KAFKA_MEANING_ENVELOPE_REQUEST) {
-        look_inside(search, value);
+        walk_envelope(search, value);
         return;
     }
     if (value.offset + value.length > captured) {
@@ -51,20 +51,20 @@ static void note_leaf(void *context, const struct kafka_leaf *leaf)
         search->config.name = value;
     } else if (kafka_may_be_secret(leaf->field) &&
                kafka_is_secret(&search->config, search->bytes.data, leaf, captured)) {
-        add(search, value);
+        add_secret(search, value);
     }
 }
 
 static void walk(struct search *search, const struct kafka_body *body)
 {
-    struct kafka_visitor visitor = kafka_visit_nothing;
+    struct kafka_visitor visitor = kafka_noop_visitor;
     struct kafka_cursor cursor = body->cursor;
 
-    visitor.leaf = note_leaf;
+    visitor.leaf = on_leaf;
     (void)kafka_walk(&cursor, body->message, body->version, &visitor, search);
 }
 
-struct kafka_secrets *kafka_secrets_learn(wmem_allocator_t *scope, const struct kafka_body *body)
+struct kafka_secrets *kafka_secrets_track(wmem_allocator_t *scope, const struct kafka_body *body)
 {
     struct search search = {.bytes = body->cursor, .scope = scope};
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The secrets of a request, which the broker may repeat when it refuses them. */
+/* Stores the secrets in a request so that they can be redacted if the broker echoes them in an error message. */
 #ifndef KAFKA_HISTORY_SECRETS_H
 #define KAFKA_HISTORY_SECRETS_H
 
@@ -8,20 +8,20 @@
 #include "wire/body.h"
 
 struct kafka_secret {
-    const uint8_t *bytes; /* what was captured of it */
+    const uint8_t *bytes; /* captured part of the value */
     size_t length;
 };
 
-/* More than the configs of a broker with many listeners have; each is searched for in the response. */
+/* Bounds the cost of searching the response. Enough for the configuration of a broker with many listeners. */
 #define KAFKA_MAX_SECRETS 32
 
 struct kafka_secrets {
     struct kafka_secret all[KAFKA_MAX_SECRETS];
     size_t count;
-    bool has_more; /* for which there was no room */
+    bool has_more; /* the request has more than KAFKA_MAX_SECRETS secrets */
 };
 
-/* Returns the secrets of a request, also of one in an Envelope, or NULL when it has none. */
-struct kafka_secrets *kafka_secrets_learn(wmem_allocator_t *scope, const struct kafka_body *body);
+/* Copies a request's secrets, including those inside an Envelope, into `scope`. Returns NULL if there are none. */
+struct kafka_secrets *kafka_secrets_track(wmem_allocator_t *scope, const struct kafka_body *body);
 
 #endif

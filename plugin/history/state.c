@@ -3,7 +3,7 @@
 
 #include "history/fetch/sessions.h"
 
-struct kafka_state *kafka_state_of(struct kafka_history *history, struct kafka_exchange *exchange)
+struct kafka_state *kafka_state_ensure(struct kafka_history *history, struct kafka_exchange *exchange)
 {
     if (exchange->state == NULL) {
         exchange->state = wmem_new0(history->scope, struct kafka_state);
@@ -11,12 +11,12 @@ struct kafka_state *kafka_state_of(struct kafka_history *history, struct kafka_e
     return exchange->state;
 }
 
-void kafka_state_answer_session(const struct kafka_learning *learning, int16_t error, int32_t session_id)
+void kafka_state_track_session_response(const struct kafka_tracking *tracking, int16_t error, int32_t session_id)
 {
-    struct kafka_state *state = learning->exchange->state;
+    struct kafka_state *state = tracking->exchange->state;
 
     if (state != NULL && state->fetch.session != NULL &&
-        !kafka_sessions_learn_response(learning->history->sessions, learning->connection->sessions,
+        !kafka_sessions_track_response(tracking->history->sessions, tracking->connection->sessions,
                                        state->fetch.session, error, session_id)) {
         state->fetch.session = NULL;
     }

@@ -1,46 +1,50 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the first pass learns from messages, in the order of the capture and without a tree. What concerns one message
- * is kept with its exchange, so that every pass shows the same.
+ * API-specific results of the first pass. They are stored with the exchange so that every pass shows the same output.
  */
 #ifndef KAFKA_HISTORY_STATE_H
 #define KAFKA_HISTORY_STATE_H
 
 #include "history/connection.h"
 #include "history/history.h"
-#include "history/lesson.h"
+#include "history/message_info.h"
 #include "history/fetch/sessions.h"
 #include "history/produce/transactions.h"
 
-/* What was learned of a request and its response; NULL for nothing. Lists are as their modules say. */
+/* Members that do not apply to the exchange are NULL or zero. */
 struct kafka_state {
-    struct kafka_fetch_request fetch;           /* of a request of a Fetch or share session (sessions.h) */
-    struct kafka_transaction_uses transactions; /* of a request (transactions.h) */
-    wmem_array_t *lags;                         /* of a Fetch response: struct kafka_fetch_lag (fetched.h) */
-    wmem_array_t *batches;                      /* of a Produce request: struct kafka_batch_remark (producers.h) */
-    wmem_array_t *created;                      /* of a Metadata response: struct kafka_created_topic (created.h) */
-    wmem_array_t *commits;                      /* of a request that commits offsets: struct kafka_commit_lag (lag.h) */
-    wmem_array_t *markers;               /* of a Fetch response: struct kafka_transaction_marker (transaction_log.h) */
-    struct kafka_group_use *group;       /* of a message about a group (groups.h) */
-    struct kafka_membership *membership; /* of a request to join or leave a group: the last one in it (members.h) */
-    const struct kafka_silence *silence; /* of a member, before its request (silences.h) */
-    struct kafka_forwarded *forwarded;   /* of an Envelope: the request in it (forwarded.h) */
-    struct kafka_secrets *secrets;       /* of a request, for the response (secrets.h) */
+    struct kafka_fetch_request fetch;           /* Fetch, ShareFetch or ShareAcknowledge request */
+    struct kafka_transaction_refs transactions; /* transactions that the request belongs to */
+    wmem_array_t *positions;                    /* Fetch response: struct kafka_fetch_position */
+    wmem_array_t *blocked;                      /* Fetch response: struct kafka_blocked_fetch */
+    wmem_array_t *anomalies;                    /* Produce request: struct kafka_batch_anomaly */
+    wmem_array_t *retries;                      /* Produce request: private to produce/outcome.c */
+    wmem_array_t *offsets;                   /* response that confirms committed offsets: struct kafka_group_offset */
+    wmem_array_t *created;                   /* Metadata response: struct kafka_created_topic */
+    wmem_array_t *commits;                   /* offset commit request: struct kafka_commit_lag */
+    wmem_array_t *markers;                   /* Fetch response: struct kafka_transaction_marker */
+    struct kafka_group_exchange *group;      /* JoinGroup or SyncGroup exchange */
+    struct kafka_member_event *member_event; /* last join or leave event in the request */
+    const struct kafka_member_change *member_change;     /* the response changed a generation or assignment */
+    const struct kafka_session_timeout *session_timeout; /* the member timed out before this request */
+    struct kafka_forwarded *forwarded;                   /* request embedded in an Envelope */
+    struct kafka_secrets *secrets;                       /* request secrets to redact in the response */
+    int8_t coordinator_type;                             /* key type of a FindCoordinator request */
 };
 
-/* Returns the exchange's state, which is made when there is none. */
-struct kafka_state *kafka_state_of(struct kafka_history *history, struct kafka_exchange *exchange);
+/* Returns the exchange's state, allocating it on first use. */
+struct kafka_state *kafka_state_ensure(struct kafka_history *history, struct kafka_exchange *exchange);
 
-/* A message that is being learned from, and all that it can add to. */
-struct kafka_learning {
+/* The message being tracked and the state that it may update. */
+struct kafka_tracking {
     struct kafka_history *history;
     struct kafka_connection *connection;
     struct kafka_exchange *exchange;
-    struct kafka_lesson lesson;
-    struct kafka_wait *wait; /* of a response: what the broker may have waited for, to be found out */
+    struct kafka_message_info info;
+    struct kafka_wait *wait; /* output for responses: what the broker may have waited for */
 };
 
-/* Takes note of what a response says of the session that its request named: an error, and an id or 0. */
-void kafka_state_answer_session(const struct kafka_learning *learning, int16_t error, int32_t session_id);
+/* Applies a response's error code and session ID (0 if none) to the fetch or share session of its request. */
+void kafka_state_track_session_response(const struct kafka_tracking *tracking, int16_t error, int32_t session_id);
 
 #endif

@@ -1,45 +1,59 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/times.h"
 
-#include "history/outstanding.h"
+#include "history/in_flight.h"
+#include "history/tcp/connections.h"
 
-#define NANOSECONDS_OF_SECOND INT64_C(1000000000)
+/* Clamp that prevents overflow from durations in messages. */
+#define MAX_MILLISECONDS INT64_C(1000000000)
 
-/* Moments of a damaged capture, and what a message says, may be further away than there is room for. */
-#define MOST_SECONDS INT64_C(1000000000)
-
-int64_t kafka_time_between(const nstime_t *from, const nstime_t *to)
+static int64_t ms_to_ns(int64_t milliseconds)
 {
-    int64_t seconds = (int64_t)((uint64_t)to->secs - (uint64_t)from->secs);
+    return MIN(milliseconds, MAX_MILLISECONDS) * KAFKA_MILLISECOND;
+}
 
-    if (seconds <= -MOST_SECONDS) {
-        return -MOST_SECONDS * NANOSECONDS_OF_SECOND;
+/*
+ * Coordinators write offsets, group state and transaction state to their internal topics with acks=all before they
+ * respond. Since Kafka 4.0, even a heartbeat that writes nothing waits for the earlier writes.
+ */
+static bool awaits_replication(const struct kafka_exchange *exchange)
+{
+    switch (exchange->api_key) {
+    case KAFKA_API_HEARTBEAT:
+    case KAFKA_API_CONSUMER_GROUP_HEARTBEAT:
+    case KAFKA_API_SHARE_GROUP_HEARTBEAT:
+    case KAFKA_API_STREAMS_GROUP_HEARTBEAT:
+    case KAFKA_API_SYNC_GROUP:
+    case KAFKA_API_LEAVE_GROUP:
+    case KAFKA_API_OFFSET_COMMIT:
+    case KAFKA_API_TXN_OFFSET_COMMIT:
+    case KAFKA_API_ADD_PARTITIONS_TO_TXN:
+    case KAFKA_API_ADD_OFFSETS_TO_TXN:
+    case KAFKA_API_END_TXN:
+    case KAFKA_API_WRITE_TXN_MARKERS:
+        return true;
+    default:
+        return exchange->awaits_followers;
     }
-    return seconds < MOST_SECONDS ? seconds * NANOSECONDS_OF_SECOND + to->nsecs - from->nsecs
-                                  : MOST_SECONDS * NANOSECONDS_OF_SECOND;
 }
 
-static int64_t nanoseconds_of(int64_t milliseconds)
+struct kafka_times kafka_times_get(const struct kafka_exchange *exchange)
 {
-    return milliseconds < MOST_SECONDS ? milliseconds * KAFKA_MILLISECOND : MOST_SECONDS * KAFKA_MILLISECOND;
+    const struct kafka_times queued = {
+        .queued = exchange->queued, .queued_frame = exchange->queued_frame, .queued_api = exchange->queued_api};
+    struct kafka_times times = exchange->times != NULL ? *exchange->times : queued;
+
+    times.includes_replication = !times.is_replication_known && awaits_replication(exchange);
+    return times;
 }
 
-struct kafka_times kafka_times_of(const struct kafka_exchange *exchange)
+int64_t kafka_times_processing(const struct kafka_times *times, const nstime_t *elapsed)
 {
-    const struct kafka_times behind = {
-        .behind = exchange->behind, .behind_frame = exchange->behind_frame, .behind_api = exchange->behind_api};
-
-    return exchange->times != NULL ? *exchange->times : behind;
+    return kafka_time_between(&(nstime_t){0}, elapsed) - times->queued - times->throttled - times->waiting -
+           times->network - times->unknown - times->transfer;
 }
 
-int64_t kafka_times_own(const struct kafka_times *times, const nstime_t *elapsed)
-{
-    return kafka_time_between(&(nstime_t){0}, elapsed) - times->behind - times->throttled - times->waiting -
-           times->unknown - times->transfer;
-}
-
-/* Returns the exchange's times, which are made when there are none. */
-static struct kafka_times *times_of(wmem_allocator_t *scope, struct kafka_exchange *exchange)
+static struct kafka_times *ensure_times(wmem_allocator_t *scope, struct kafka_exchange *exchange)
 {
     if (exchange->times == NULL) {
         exchange->times = wmem_new0(scope, struct kafka_times);
@@ -47,147 +61,260 @@ static struct kafka_times *times_of(wmem_allocator_t *scope, struct kafka_exchan
     return exchange->times;
 }
 
-void kafka_times_learn_request(wmem_allocator_t *scope, struct kafka_exchange *exchange, const nstime_t *first)
+void kafka_times_track_request(wmem_allocator_t *scope, struct kafka_exchange *exchange, const nstime_t *first)
 {
     int64_t arrival = kafka_time_between(first, &exchange->request_time);
 
     if (arrival > 0) {
-        times_of(scope, exchange)->arrival = arrival;
+        ensure_times(scope, exchange)->request_transfer = arrival;
     }
 }
 
-/* What is left of the time up to a response's first byte, in nanoseconds since its request. */
-struct rest {
-    int64_t begin;
+/* The part of the response time not yet attributed, in nanoseconds since the request. */
+struct interval {
+    int64_t start;
     int64_t end;
 };
 
-/* Takes what is before that moment, and returns how much that is. */
-static int64_t take_until(struct rest *rest, int64_t moment)
+/* Advances the start of the interval to `until`, at most to its end. Returns the time consumed. */
+static int64_t consume_until(struct interval *remaining, int64_t until)
 {
-    int64_t begin = rest->begin;
+    int64_t start = remaining->start;
 
-    if (moment > begin) {
-        rest->begin = moment < rest->end ? moment : rest->end;
+    if (until > start) {
+        remaining->start = until < remaining->end ? until : remaining->end;
     }
-    return rest->begin - begin;
+    return remaining->start - start;
 }
 
-/* Finds how long the client was throttled: by what the response before says, or by what this one does. */
-static void find_throttling(struct kafka_times *times, struct rest *rest, const struct kafka_exchange *exchange,
-                            const struct kafka_last_response *before, const struct kafka_seen_response *seen)
+/* Attributes time to throttling reported by the previous response (muting) or by this one (delaying). */
+static void compute_throttling(struct kafka_times *times, struct interval *remaining,
+                               const struct kafka_exchange *exchange, const struct kafka_last_response *previous,
+                               const struct kafka_response_timing *response)
 {
-    if (before->throttle_time > 0 && before->throttling != KAFKA_THROTTLING_HOLDS) {
-        int64_t muted = take_until(rest, kafka_time_between(&exchange->request_time, &before->first) +
-                                             nanoseconds_of(before->throttle_time));
-        if (before->throttling == KAFKA_THROTTLING_MUTES) {
+    if (previous->throttle_time > 0 && previous->throttling != KAFKA_THROTTLING_DELAYS) {
+        int64_t muted = consume_until(remaining, kafka_time_between(&exchange->request_time, &previous->first) +
+                                                     ms_to_ns(previous->throttle_time));
+        if (previous->throttling == KAFKA_THROTTLING_MUTES) {
             times->throttled = muted;
-            times->throttled_frame = before->frame;
+            times->throttled_frame = previous->frame;
         } else {
             times->unknown = muted;
         }
     }
-    if (seen->throttle_time <= 0) {
+    if (response->throttle_time <= 0) {
         return;
     }
-    int64_t throttle = nanoseconds_of(seen->throttle_time);
-    bool is_early = rest->end - rest->begin < throttle;
+    int64_t throttle = ms_to_ns(response->throttle_time);
+    /* A broker that delays responses did not mute the connection, so the unknown time counts toward the delay. */
+    bool is_early = remaining->end - remaining->start + times->unknown < throttle;
     times->throttling =
-        seen->throttling == KAFKA_THROTTLING_UNKNOWN && is_early ? KAFKA_THROTTLING_MUTES : seen->throttling;
+        response->throttling == KAFKA_THROTTLING_UNKNOWN && is_early ? KAFKA_THROTTLING_MUTES : response->throttling;
     if (times->throttling != KAFKA_THROTTLING_MUTES) {
-        int64_t held = take_until(rest, rest->begin + throttle);
-        if (times->throttling == KAFKA_THROTTLING_HOLDS) {
-            times->throttled += held;
-            times->throttled_frame = seen->arrival.last.frame;
+        int64_t delayed = consume_until(remaining, remaining->start + throttle);
+        if (times->throttling == KAFKA_THROTTLING_DELAYS) {
+            times->throttled += delayed;
+            times->throttled_frame = response->arrival.last.frame;
         } else {
-            times->unknown += held;
+            times->unknown += delayed;
         }
     }
 }
 
-static struct kafka_times find_times(const struct kafka_exchange *exchange, const struct kafka_last_response *before,
-                                     const struct kafka_seen_response *seen)
+static bool has_losses(const struct kafka_exchange *exchange, const struct kafka_tcp *tcp)
 {
-    int64_t whole = kafka_time_between(&exchange->request_time, &seen->arrival.last.time);
-    int64_t first = kafka_time_between(&exchange->request_time, &seen->arrival.first);
-    struct rest rest = {.end = first < whole ? first : whole};
+    return tcp != NULL && MAX(tcp->flows[0].loss_frame, tcp->flows[1].loss_frame) > exchange->request_frame;
+}
+
+/* Returns for how many nanoseconds after `time` the flow was held up by a loss that had occurred by then. */
+static int64_t loss_after(const struct kafka_tcp_flow *flow, const nstime_t *time)
+{
+    const struct kafka_period *loss;
+
+    for (uint32_t age = 0; (loss = kafka_periods_get(&flow->losses, age)) != NULL; age++) {
+        if (kafka_time_between(&loss->start, time) >= 0) {
+            return kafka_period_length((struct kafka_period){*time, loss->end});
+        }
+    }
+    return 0;
+}
+
+/*
+ * Returns the time within `window` that the flow lost, if the response arrived promptly afterwards. Otherwise, the loss
+ * only coincided with a slow broker.
+ */
+static int64_t loss_before_response(const struct kafka_tcp_flow *flow, struct kafka_period window)
+{
+    const struct kafka_period *last = kafka_periods_get(&flow->losses, 0);
+    int64_t lost = kafka_periods_overlap(&flow->losses, window);
+
+    return last != NULL && kafka_time_between(&last->end, &window.end) < lost / 4 ? lost : 0;
+}
+
+/* Attributes time to an outage that held back the response, and to the loss of its later segments. */
+static void compute_response_losses(struct kafka_times *times, int64_t unattributed,
+                                    const struct kafka_exchange *exchange, const struct kafka_response_timing *response)
+{
+    const struct kafka_tcp_flow *client = response->tcp->client;
+    const struct kafka_tcp_flow *broker = kafka_tcp_peer(client);
+    const struct kafka_period before = {exchange->request_time, response->arrival.first};
+    const struct kafka_period during = {response->arrival.first, response->arrival.last.time};
+    int64_t outbound = loss_before_response(client, before) - loss_after(client, &before.start);
+    int64_t inbound = loss_before_response(broker, before);
+    int64_t outage = MIN(MAX(outbound, inbound), unattributed);
+    int64_t in_transfer = kafka_periods_overlap(&broker->losses, during);
+
+    in_transfer = MIN(in_transfer, times->transfer - times->zero_window);
+    times->transfer -= in_transfer;
+    times->network += in_transfer + outage;
+    /* An outage shows only once a packet is retransmitted, so it may have started earlier. */
+    times->unknown += outage > 0 ? unattributed - outage : 0;
+    times->network_frame = MAX(client->loss_frame, broker->loss_frame);
+}
+
+static void compute_waiting(struct kafka_times *times, struct interval *remaining,
+                            const struct kafka_exchange *exchange, const struct kafka_wait *wait)
+{
+    if (wait->follower.cause.kind != KAFKA_CAUSE_NONE) {
+        int64_t until_confirmed =
+            consume_until(remaining, kafka_time_between(&exchange->request_time, &wait->follower.until));
+        times->waiting = MIN(until_confirmed, wait->follower.limit);
+        times->replication = wait->follower.cause;
+        times->is_replication_known = wait->follower.is_complete;
+        return;
+    }
+    int64_t waited = consume_until(remaining, remaining->start + ms_to_ns(wait->max_ms));
+    if (wait->is_uncertain) {
+        times->unknown += waited;
+        times->maybe_waiting = waited;
+    } else {
+        times->waiting = waited;
+    }
+}
+
+static struct kafka_times compute_times(const struct kafka_exchange *exchange,
+                                        const struct kafka_last_response *previous,
+                                        const struct kafka_response_timing *response)
+{
+    int64_t total = kafka_time_between(&exchange->request_time, &response->arrival.last.time);
+    int64_t first = kafka_time_between(&exchange->request_time, &response->arrival.first);
+    struct interval remaining = {.end = first < total ? first : total};
     struct kafka_times times = {0};
 
-    if (whole <= 0) {
+    if (total <= 0) {
         return times;
     }
-    rest.end = rest.end > 0 ? rest.end : 0;
-    times.transfer = whole - rest.end;
-    struct rest transfer = {.end = times.transfer};
-    times.closed = take_until(&transfer, kafka_time_between(&(nstime_t){0}, &seen->arrival.closed));
-    if (before->frame != 0) {
-        times.behind = take_until(&rest, kafka_time_between(&exchange->request_time, &before->last));
-        times.behind_frame = before->request_frame != 0 ? before->request_frame : before->frame;
-        times.behind_api = before->api_key;
+    remaining.end = remaining.end > 0 ? remaining.end : 0;
+    times.transfer = total - remaining.end;
+    struct interval transfer = {.end = times.transfer};
+    times.zero_window = consume_until(&transfer, response->arrival.zero_window);
+    if (previous->frame != 0) {
+        times.queued = consume_until(&remaining, kafka_time_between(&exchange->request_time, &previous->last));
+        times.queued_frame = previous->request_frame != 0 ? previous->request_frame : previous->frame;
+        times.queued_api = previous->api_key;
+        const struct kafka_period queued = {exchange->request_time, previous->last};
+        if (times.queued > 0 && kafka_periods_overlap(&previous->delays, queued) > times.queued / 2) {
+            times.queued_cause = previous->cause;
+        }
     }
-    if (!exchange->is_next) {
-        struct rest wait = rest;
-        times.doubtful = take_until(&wait, wait.begin + nanoseconds_of(seen->wait.most));
-        times.unknown = take_until(&rest, rest.end);
-        return times;
+    bool is_lossy = has_losses(exchange, response->tcp);
+    if (is_lossy) {
+        times.network = consume_until(&remaining, loss_after(response->tcp->client, &exchange->request_time));
     }
-    find_throttling(&times, &rest, exchange, before, seen);
-    if (seen->wait.follower.at.frame != 0) {
-        times.waiting = take_until(&rest, kafka_time_between(&exchange->request_time, &seen->wait.follower.at.time));
-        times.follower_frame = seen->wait.follower.at.frame;
-        times.follower = seen->wait.follower.replica;
-        return times;
-    }
-    int64_t waited = take_until(&rest, rest.begin + nanoseconds_of(seen->wait.most));
-    if (seen->wait.is_doubtful) {
-        times.unknown += waited;
-        times.doubtful = waited;
+    if (exchange->is_consecutive) {
+        compute_throttling(&times, &remaining, exchange, previous, response);
+        compute_waiting(&times, &remaining, exchange, &response->wait);
     } else {
-        times.waiting = waited;
+        struct interval wait = remaining;
+        times.maybe_waiting = consume_until(&wait, wait.start + ms_to_ns(response->wait.max_ms));
+        times.unknown = consume_until(&remaining, remaining.end);
+    }
+    if (is_lossy) {
+        compute_response_losses(&times, remaining.end - remaining.start, exchange, response);
     }
     return times;
 }
 
-/* Returns whether nothing but the broker can have taken the time: so it is with most responses. */
-static bool is_all_own(const struct kafka_exchange *exchange, const struct kafka_last_response *before,
-                       const struct kafka_seen_response *seen)
+/* Detects the common case in which the entire response time is processing time. */
+static bool is_processing_only(const struct kafka_exchange *exchange, const struct kafka_last_response *previous,
+                               const struct kafka_response_timing *response)
 {
-    return exchange->is_next && before->throttle_time <= 0 && seen->throttle_time <= 0 && seen->wait.most == 0 &&
-           seen->wait.follower.at.frame == 0 && kafka_time_between(&exchange->request_time, &before->last) <= 0 &&
-           kafka_time_between(&seen->arrival.first, &seen->arrival.last.time) == 0;
+    return exchange->is_consecutive && previous->throttle_time <= 0 && response->throttle_time <= 0 &&
+           response->wait.max_ms == 0 && response->wait.follower.cause.kind == KAFKA_CAUSE_NONE &&
+           !has_losses(exchange, response->tcp) && kafka_time_between(&exchange->request_time, &previous->last) <= 0 &&
+           kafka_time_between(&response->arrival.first, &response->arrival.last.time) == 0;
 }
 
-static void learn_times(wmem_allocator_t *scope, struct kafka_exchange *exchange, const struct kafka_times *found)
+static void store_times(wmem_allocator_t *scope, struct kafka_exchange *exchange, const struct kafka_times *computed)
 {
-    if (exchange->times == NULL && found->throttling == KAFKA_THROTTLING_UNKNOWN && found->throttled == 0 &&
-        found->waiting == 0 && found->unknown == 0 && found->transfer == 0) {
-        exchange->behind = found->behind;
-        exchange->behind_frame = found->behind_frame;
-        exchange->behind_api = found->behind_api;
+    if (exchange->times == NULL && computed->throttling == KAFKA_THROTTLING_UNKNOWN && computed->throttled == 0 &&
+        computed->waiting == 0 && computed->unknown == 0 && computed->transfer == 0 && computed->network == 0 &&
+        computed->queued_cause.kind == KAFKA_CAUSE_NONE) {
+        exchange->queued = computed->queued;
+        exchange->queued_frame = computed->queued_frame;
+        exchange->queued_api = computed->queued_api;
         return;
     }
-    struct kafka_times *times = times_of(scope, exchange);
-    int64_t arrival = times->arrival;
-    *times = *found;
-    times->arrival = arrival;
+    struct kafka_times *times = ensure_times(scope, exchange);
+    int64_t arrival = times->request_transfer;
+    *times = *computed;
+    times->request_transfer = arrival;
 }
 
-void kafka_times_learn_response(wmem_allocator_t *scope, struct kafka_exchange *exchange,
-                                struct kafka_last_response *before, const struct kafka_seen_response *seen)
+/* Returns what accounts for most of the `handling` nanoseconds that a request spent at the head of the queue. */
+static struct kafka_cause main_cause(const struct kafka_times *times, int64_t handling)
 {
-    struct kafka_times found = {0};
-
-    if (exchange != NULL && !is_all_own(exchange, before, seen)) {
-        found = find_times(exchange, before, seen);
-        learn_times(scope, exchange, &found);
+    if (times->throttled > handling / 2) {
+        return (struct kafka_cause){.kind = KAFKA_CAUSE_THROTTLING, .frame = times->throttled_frame};
     }
-    *before = (struct kafka_last_response){
-        .frame = seen->arrival.last.frame,
+    if (times->network > handling / 2) {
+        return (struct kafka_cause){.kind = KAFKA_CAUSE_NETWORK, .frame = times->network_frame};
+    }
+    return times->waiting > MAX(handling / 2, KAFKA_NOTABLE_DELAY) ? times->replication : (struct kafka_cause){0};
+}
+
+/* Remembers what held up a request, for the requests that are queued behind it. */
+static void track_delay(wmem_allocator_t *scope, struct kafka_last_response *previous, const struct kafka_times *times,
+                        struct kafka_period exchange)
+{
+    const struct kafka_period handling = {times->queued > 0 ? previous->last : exchange.start, exchange.end};
+    int64_t length = kafka_period_length(handling);
+    const struct kafka_cause cause = main_cause(times, length);
+
+    if (cause.kind == KAFKA_CAUSE_NONE) {
+        return;
+    }
+    if (cause.kind != previous->cause.kind || cause.follower != previous->cause.follower) {
+        /* A short delay does not replace the cause of a backlog that is still draining. */
+        if (times->queued_cause.kind != KAFKA_CAUSE_NONE && length < times->queued) {
+            return;
+        }
+        previous->delays.count = 0;
+    }
+    previous->cause = cause;
+    kafka_periods_add(&previous->delays, scope, handling);
+}
+
+void kafka_times_track_response(wmem_allocator_t *scope, struct kafka_exchange *exchange,
+                                struct kafka_last_response *previous, const struct kafka_response_timing *response)
+{
+    struct kafka_times computed = {0};
+
+    if (exchange != NULL && !is_processing_only(exchange, previous, response)) {
+        computed = compute_times(exchange, previous, response);
+        store_times(scope, exchange, &computed);
+        track_delay(scope, previous, &computed,
+                    (struct kafka_period){exchange->request_time, response->arrival.last.time});
+    }
+    *previous = (struct kafka_last_response){
+        .frame = response->arrival.last.frame,
         .request_frame = exchange != NULL ? exchange->request_frame : 0,
         .api_key = (int16_t)(exchange != NULL ? exchange->api_key : -1),
-        .throttling = found.throttling,
-        .throttle_time = seen->throttle_time,
-        .first = seen->arrival.first,
-        .last = seen->arrival.last.time,
+        .throttling = computed.throttling,
+        .throttle_time = response->throttle_time,
+        .first = response->arrival.first,
+        .last = response->arrival.last.time,
+        .cause = previous->cause,
+        .delays = previous->delays,
     };
 }

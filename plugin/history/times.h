@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Where the time of a response goes, from the last byte of its request to its own last byte. A broker works on one
- * request of a connection at a time: first it answers what was asked before, it may read nothing for a while because
- * the client is throttled, and it may wait for what the request wants. The rest is its own time, and that of sending.
+ * Breaks down the response time, measured from the last byte of the request to the last byte of the response.
+ *
+ * A broker handles one request per connection at a time. A request may be queued behind earlier ones, go unread while
+ * the client is throttled, and then wait for data, followers or group members. The remainder is processing and transfer
+ * time.
  */
 #ifndef KAFKA_HISTORY_TIMES_H
 #define KAFKA_HISTORY_TIMES_H
@@ -13,93 +15,119 @@
 #include <wsutil/nstime.h>
 #include <wsutil/wmem/wmem.h>
 
-#include "history/lesson.h"
+#include "history/message_info.h"
+#include "history/tcp/periods.h"
 
 struct kafka_exchange;
+struct kafka_tcp;
 
-/* What a broker does where it throttles a client (KIP-219). */
+/* Shorter delays are ordinary on a healthy cluster, so their cause is not traced further. */
+#define KAFKA_NOTABLE_DELAY (100 * KAFKA_MILLISECOND)
+
+/* The comments describe kafka_cause.frame. */
+enum kafka_cause_kind {
+    KAFKA_CAUSE_NONE,
+    KAFKA_CAUSE_THROTTLING,       /* the response that reported the throttle time */
+    KAFKA_CAUSE_NETWORK,          /* a TCP retransmission */
+    KAFKA_CAUSE_FOLLOWER,         /* the Fetch request with which the last follower confirmed the records */
+    KAFKA_CAUSE_STALLED_FOLLOWER, /* the last Fetch request before the follower stopped fetching */
+};
+
+/* A cause of delay other than the broker's own work, and its evidence. */
+struct kafka_cause {
+    enum kafka_cause_kind kind;
+    uint32_t frame;
+    int32_t follower; /* broker ID, for the two kinds that name one */
+};
+
+/* How a broker throttles a client (KIP-219). */
 enum kafka_throttling {
     KAFKA_THROTTLING_UNKNOWN,
-    KAFKA_THROTTLING_MUTES, /* from 2.0 on: it answers at once, and reads no further request for that time */
-    KAFKA_THROTTLING_HOLDS, /* before: it holds the response back */
+    KAFKA_THROTTLING_MUTES,  /* since Kafka 2.0: responds at once, then stops reading for the throttle time */
+    KAFKA_THROTTLING_DELAYS, /* before Kafka 2.0: delays the response */
 };
 
-/* Nanoseconds of a response's time that are not the broker's own. */
+/* The components of a response time other than broker processing. Durations are in nanoseconds. */
 struct kafka_times {
-    int64_t behind;                   /* until the response before it had left */
-    int64_t throttled;                /* then */
-    int64_t waiting;                  /* for data, for other members of a group */
-    int64_t unknown;                  /* of which the capture cannot tell what they were */
-    int64_t doubtful;                 /* of these: it may have waited for data */
-    int64_t transfer;                 /* from the response's first to its last byte */
-    int64_t closed;                   /* of that: the client had no room */
-    int64_t arrival;                  /* from the request's first to its last byte: before all that */
-    enum kafka_throttling throttling; /* what the throttle time of this response means, where it has one */
-    uint32_t behind_frame;            /* with the request that was answered before, or with its response */
-    uint32_t throttled_frame;         /* with the response that says so */
-    uint32_t follower_frame;          /* with the Fetch of the follower that the broker waited for last, or 0 */
-    int32_t follower;
-    int16_t behind_api; /* the key of that request's API, or −1 */
+    int64_t queued;                   /* waiting for the previous response to be sent */
+    int64_t throttled;                /* delayed by a quota */
+    int64_t waiting;                  /* waiting for data, followers or other group members */
+    int64_t network;                  /* waiting for TCP retransmissions */
+    int64_t unknown;                  /* not attributable from the capture */
+    int64_t maybe_waiting;            /* part of `unknown` that may have been a wait for data */
+    int64_t transfer;                 /* first to last byte of the response, except for `network` */
+    int64_t zero_window;              /* part of `transfer` in which the client's TCP window was zero */
+    int64_t request_transfer;         /* first to last byte of the request; not part of the response time */
+    enum kafka_throttling throttling; /* how this response's throttle time, if any, was applied */
+    uint32_t queued_frame;            /* frame of the preceding request or, if missing, of its response */
+    uint32_t throttled_frame;         /* frame of the response that reported the throttling */
+    uint32_t network_frame;           /* frame of the last retransmission */
+    struct kafka_cause replication;   /* the follower that `waiting` is due to, if any */
+    struct kafka_cause queued_cause;  /* what held up the earlier requests for most of `queued`, if known */
+    bool is_replication_known;        /* `waiting` is all the time spent waiting for followers */
+    bool includes_replication;        /* the processing time may include waiting for followers */
+    int16_t queued_api;               /* API key of the preceding request, or -1 */
 };
 
-/* The response that a connection had last. */
+/* The most recent response on a connection. */
 struct kafka_last_response {
-    uint32_t frame; /* 0 before there was any */
+    uint32_t frame; /* 0 before the first response */
     uint32_t request_frame;
     int16_t api_key;
     enum kafka_throttling throttling;
-    int64_t throttle_time; /* milliseconds */
-    nstime_t first;        /* when its first byte came, */
-    nstime_t last;         /* and its last one */
+    int64_t throttle_time;       /* milliseconds */
+    nstime_t first;              /* arrival time of the first byte */
+    nstime_t last;               /* arrival time of the last byte */
+    struct kafka_cause cause;    /* what most recently held up the connection */
+    struct kafka_periods delays; /* when it did so */
 };
 
-/* The follower that had some records last, by its Fetch. */
-struct kafka_last_follower {
-    struct kafka_moment at; /* frame 0 for none */
-    int32_t replica;
+/* The wait for a follower to replicate the records of a Produce request. All zero if unknown. */
+struct kafka_follower_wait {
+    struct kafka_cause cause;
+    nstime_t until;
+    int64_t limit;    /* at most this many nanoseconds before `until` are due to the follower */
+    bool is_complete; /* no other time was spent waiting for followers */
 };
 
-/* What the broker may have waited for before it answered; all zero for nothing. */
+/* What the broker may have waited for before responding. All zero if it did not wait. */
 struct kafka_wait {
-    struct kafka_last_follower follower;
-    int64_t most; /* milliseconds */
-    bool is_doubtful;
+    struct kafka_follower_wait follower;
+    int64_t max_ms; /* upper bound of the wait */
+    bool is_uncertain;
 };
 
-#define KAFKA_WAIT_FOR_OTHERS INT64_MAX
+/* Value of kafka_wait.max_ms while waiting for the other members of a group. */
+#define KAFKA_WAIT_UNBOUNDED INT64_MAX
 
-/* What the last Fetch response of a connection left in the log. */
+/* The most recent Fetch response on a connection. */
 struct kafka_last_fetch {
-    uint32_t frame;   /* 0 where that is not known */
-    bool leaves_data; /* that the next one finds at once */
+    uint32_t frame;     /* 0 if has_more_data is unknown */
+    bool has_more_data; /* data remained in the log, so the next Fetch need not wait */
 };
 
-struct kafka_seen_response {
+struct kafka_response_timing {
     struct kafka_arrival arrival;
-    int64_t throttle_time; /* milliseconds for which it says that the client is throttled */
+    int64_t throttle_time; /* reported throttle time in milliseconds */
     enum kafka_throttling throttling;
     struct kafka_wait wait;
+    const struct kafka_tcp *tcp; /* its client is known; may be NULL */
 };
 
-/* Returns the parts of a response's time, which are 0 where nothing but the broker took any. */
-struct kafka_times kafka_times_of(const struct kafka_exchange *exchange);
+/* Returns the breakdown of the response time. All components are 0 if it was entirely processing time. */
+struct kafka_times kafka_times_get(const struct kafka_exchange *exchange);
 
-#define KAFKA_MILLISECOND INT64_C(1000000) /* in nanoseconds */
+/* Returns the broker's processing time in nanoseconds, given the total response time `elapsed`. */
+int64_t kafka_times_processing(const struct kafka_times *times, const nstime_t *elapsed);
 
-/* Returns the nanoseconds from one moment to another, which may be the earlier one: some 30 years at most. */
-int64_t kafka_time_between(const nstime_t *from, const nstime_t *to);
-
-/* Returns the broker's own part of the time that a response took, in nanoseconds. */
-int64_t kafka_times_own(const struct kafka_times *times, const nstime_t *elapsed);
-
-/* Takes note of how long a request took to arrive, whose first byte came at `first`; for the first pass. */
-void kafka_times_learn_request(wmem_allocator_t *scope, struct kafka_exchange *exchange, const nstime_t *first);
+/* Records the transfer time of a request whose first byte arrived at `first`. First pass only. */
+void kafka_times_track_request(wmem_allocator_t *scope, struct kafka_exchange *exchange, const nstime_t *first);
 
 /*
- * Finds where the time of a response went, and keeps that with its exchange, which is NULL where the request is not
- * known. before is the connection's last response, and becomes this one. For the first pass.
+ * Computes the breakdown of a response time and stores it in `exchange`, which is NULL for an unmatched response.
+ * *previous is the connection's last response and is updated to this one. First pass only.
  */
-void kafka_times_learn_response(wmem_allocator_t *scope, struct kafka_exchange *exchange,
-                                struct kafka_last_response *before, const struct kafka_seen_response *seen);
+void kafka_times_track_response(wmem_allocator_t *scope, struct kafka_exchange *exchange,
+                                struct kafka_last_response *previous, const struct kafka_response_timing *response);
 
 #endif

@@ -3,12 +3,12 @@
 
 #include <string.h>
 
-#include "wire/uuid.h"
+#include "wire/text/uuid.h"
 
-/* Versions that a set of versions has room for; no API has more. */
-#define VERSIONS 64
+/* No API has a version that exceeds the mask. */
+#define VERSION_MASK_BITS 64
 
-/* Of one API, those versions that tell names: bit n stands for version n. */
+/* The versions of an API that pair topic IDs with names. Bit n is set for version n. */
 struct naming_versions {
     uint64_t requests;
     uint64_t responses;
@@ -16,14 +16,15 @@ struct naming_versions {
 
 struct kafka_topic_ids {
     wmem_allocator_t *scope;
-    wmem_map_t *learned;              /* id → struct kafka_topic_name */
-    wmem_map_t *preferred;            /* the same, of what people say */
-    bool has_several;                 /* some id has several names */
-    struct naming_versions *versions; /* by API key */
+    wmem_map_t *tracked;              /* ID → struct kafka_topic_name, from messages */
+    wmem_map_t *fallbacks;            /* ID → struct kafka_topic_name, from preferences or earlier captures */
+    wmem_map_t *inferred;             /* ID → struct kafka_topic_name, from fetch/topic_inference.c */
+    wmem_map_t *known_names;          /* set of the names in `tracked` and `fallbacks` */
+    bool has_conflicts;               /* some ID has more than one name */
+    struct naming_versions *versions; /* indexed by API key */
 };
 
-/* A message that is being learned from. */
-struct lesson {
+struct walk_context {
     struct kafka_topic_ids *ids;
     uint32_t frame;
 };
@@ -38,12 +39,13 @@ static gboolean ids_equal(const void *a, const void *b)
     return memcmp(a, b, KAFKA_UUID_SIZE) == 0;
 }
 
-static uint64_t versions_naming_topics(const struct kafka_message *message)
+static uint64_t find_naming_versions(const struct kafka_message *message)
 {
     uint64_t versions = 0;
 
-    for (int version = message->versions.first; version <= message->versions.last && version < VERSIONS; version++) {
-        if (kafka_message_names_topics(message, (int16_t)version)) {
+    for (int version = message->versions.first; version <= message->versions.last && version < VERSION_MASK_BITS;
+         version++) {
+        if (kafka_message_has_topic_mappings(message, (int16_t)version)) {
             versions |= UINT64_C(1) << version;
         }
     }
@@ -55,22 +57,29 @@ struct kafka_topic_ids *kafka_topic_ids_new(wmem_allocator_t *scope)
     struct kafka_topic_ids *ids = wmem_new0(scope, struct kafka_topic_ids);
 
     ids->scope = scope;
-    ids->learned = wmem_map_new(scope, hash_id, ids_equal);
-    ids->preferred = wmem_map_new(scope, hash_id, ids_equal);
+    ids->tracked = wmem_map_new(scope, hash_id, ids_equal);
+    ids->fallbacks = wmem_map_new(scope, hash_id, ids_equal);
+    ids->inferred = wmem_map_new(scope, hash_id, ids_equal);
+    ids->known_names = wmem_map_new(scope, wmem_str_hash, g_str_equal);
     ids->versions = wmem_alloc_array(scope, struct naming_versions, kafka_api_count);
     for (size_t i = 0; i < kafka_api_count; i++) {
-        ids->versions[i].requests = versions_naming_topics(kafka_apis[i].request);
-        ids->versions[i].responses = versions_naming_topics(kafka_apis[i].response);
+        ids->versions[i].requests = find_naming_versions(kafka_apis[i].request);
+        ids->versions[i].responses = find_naming_versions(kafka_apis[i].response);
     }
     return ids;
 }
 
-bool kafka_topic_ids_are_told(const struct kafka_topic_ids *ids, int16_t api_key, bool is_request, int16_t version)
+bool kafka_topic_ids_api_has_names(const struct kafka_topic_ids *ids, int16_t api_key, bool is_request, int16_t version)
 {
     const struct naming_versions *versions = &ids->versions[api_key];
 
-    return version >= 0 && version < VERSIONS &&
+    return version >= 0 && version < VERSION_MASK_BITS &&
            ((is_request ? versions->requests : versions->responses) >> version & 1) != 0;
+}
+
+static bool is_named(const struct kafka_topic_name *topic, const char *name, size_t length)
+{
+    return strlen(topic->name) == length && memcmp(topic->name, name, length) == 0;
 }
 
 static struct kafka_topic_name *add_name(const struct kafka_topic_ids *ids, wmem_map_t *names, const uint8_t *id,
@@ -80,36 +89,52 @@ static struct kafka_topic_name *add_name(const struct kafka_topic_ids *ids, wmem
 
     topic->name = wmem_strndup(ids->scope, name, length);
     wmem_map_insert(names, wmem_memdup(ids->scope, id, KAFKA_UUID_SIZE), topic);
+    topic->is_inferred = names == ids->inferred;
+    if (!topic->is_inferred) {
+        wmem_map_insert(ids->known_names, topic->name, topic);
+    }
     return topic;
 }
 
-void kafka_topic_ids_prefer(struct kafka_topic_ids *ids, const uint8_t id[KAFKA_UUID_SIZE], const char *name)
+void kafka_topic_ids_add_fallback(struct kafka_topic_ids *ids, const uint8_t id[KAFKA_UUID_SIZE], const char *name)
 {
-    if (!wmem_map_contains(ids->preferred, id)) {
-        add_name(ids, ids->preferred, id, name, strlen(name));
+    if (!wmem_map_contains(ids->fallbacks, id)) {
+        add_name(ids, ids->fallbacks, id, name, strlen(name));
     }
 }
 
-/* So many are kept: a capture can name as many as it has room for. */
-#define MOST_KEPT 100000
+void kafka_topic_ids_set_inferred(struct kafka_topic_ids *ids, const uint8_t id[KAFKA_UUID_SIZE],
+                                  const struct kafka_topic_ref *name, uint32_t frame)
+{
+    const struct kafka_topic_name *current = wmem_map_lookup(ids->inferred, id);
 
-static void prefer_name(void *id, void *topic, void *ids)
+    if (name == NULL || !kafka_is_valid_topic_name((const char *)name->bytes, name->length)) {
+        wmem_map_remove(ids->inferred, id);
+    } else if (current == NULL || !is_named(current, (const char *)name->bytes, name->length)) {
+        add_name(ids, ids->inferred, id, (const char *)name->bytes, name->length)->frame = frame;
+    }
+}
+
+/* Bounds the cache, since a capture can contain any number of names. */
+#define MAX_CACHED_NAMES 100000
+
+static void on_copy_name(void *id, void *topic, void *ids)
 {
     struct kafka_topic_ids *to = ids;
 
-    if (wmem_map_size(to->preferred) < MOST_KEPT) {
-        kafka_topic_ids_prefer(to, id, ((const struct kafka_topic_name *)topic)->name);
+    if (wmem_map_size(to->fallbacks) < MAX_CACHED_NAMES) {
+        kafka_topic_ids_add_fallback(to, id, ((const struct kafka_topic_name *)topic)->name);
     }
 }
 
-void kafka_topic_ids_keep(struct kafka_topic_ids *kept, const struct kafka_topic_ids *ids)
+void kafka_topic_ids_save(struct kafka_topic_ids *cache, const struct kafka_topic_ids *ids)
 {
-    wmem_map_foreach(ids->learned, prefer_name, kept);
+    wmem_map_foreach(ids->tracked, on_copy_name, cache);
 }
 
-void kafka_topic_ids_recall(struct kafka_topic_ids *ids, const struct kafka_topic_ids *kept)
+void kafka_topic_ids_restore(struct kafka_topic_ids *ids, const struct kafka_topic_ids *cache)
 {
-    wmem_map_foreach(kept->preferred, prefer_name, ids);
+    wmem_map_foreach(cache->fallbacks, on_copy_name, ids);
 }
 
 const struct kafka_topic_name *kafka_topic_ids_find(const struct kafka_topic_ids *ids,
@@ -120,13 +145,47 @@ const struct kafka_topic_name *kafka_topic_ids_find(const struct kafka_topic_ids
     if (kafka_topic_id_is_reserved(id)) {
         return id[KAFKA_UUID_SIZE - 1] == 1 ? &metadata : NULL;
     }
-    const struct kafka_topic_name *found = wmem_map_lookup(ids->learned, id);
-    return found != NULL ? found : wmem_map_lookup(ids->preferred, id);
+    const struct kafka_topic_name *found = wmem_map_lookup(ids->tracked, id);
+    found = found != NULL ? found : wmem_map_lookup(ids->fallbacks, id);
+    found = found != NULL ? found : wmem_map_lookup(ids->inferred, id);
+    return found != NULL && found->is_inferred && wmem_map_contains(ids->known_names, found->name) ? NULL : found;
 }
 
-static bool is_named(const struct kafka_topic_name *topic, const char *name, size_t length)
+struct listing {
+    const struct kafka_topic_ids *ids;
+    GSList *list;
+};
+
+static void on_list_id(void *id, void *topic, void *context)
 {
-    return strlen(topic->name) == length && memcmp(topic->name, name, length) == 0;
+    struct listing *listing = context;
+
+    if (kafka_topic_ids_find(listing->ids, id) == topic) {
+        listing->list = g_slist_prepend(listing->list, id);
+    }
+}
+
+static int compare_ids(const void *a, const void *b)
+{
+    return memcmp(a, b, KAFKA_UUID_SIZE);
+}
+
+GSList *kafka_topic_ids_list(const struct kafka_topic_ids *ids)
+{
+    struct listing listing = {ids, NULL};
+
+    wmem_map_foreach(ids->tracked, on_list_id, &listing);
+    wmem_map_foreach(ids->fallbacks, on_list_id, &listing);
+    wmem_map_foreach(ids->inferred, on_list_id, &listing);
+    return g_slist_sort(listing.list, compare_ids);
+}
+
+bool kafka_topic_ids_is_inferred(const struct kafka_topic_ids *ids, const struct kafka_topic_ref *topic)
+{
+    const struct kafka_topic_name *named =
+        topic->is_id && topic->bytes != NULL ? kafka_topic_ids_find(ids, topic->bytes) : NULL;
+
+    return named != NULL && named->is_inferred;
 }
 
 const char *kafka_topic_ids_text(const struct kafka_topic_ids *ids, wmem_allocator_t *scope,
@@ -145,39 +204,39 @@ const char *kafka_topic_ids_text(const struct kafka_topic_ids *ids, wmem_allocat
     return text;
 }
 
-const struct kafka_topic_name *kafka_topic_ids_find_other(const struct kafka_topic_ids *ids,
-                                                          const uint8_t id[KAFKA_UUID_SIZE], const char *name,
-                                                          size_t length)
+const struct kafka_topic_name *kafka_topic_ids_find_conflict(const struct kafka_topic_ids *ids,
+                                                             const uint8_t id[KAFKA_UUID_SIZE], const char *name,
+                                                             size_t length)
 {
-    const struct kafka_topic_name *topic = ids->has_several ? wmem_map_lookup(ids->learned, id) : NULL;
+    const struct kafka_topic_name *topic = ids->has_conflicts ? wmem_map_lookup(ids->tracked, id) : NULL;
 
-    return topic != NULL && topic->other_frame != 0 && !is_named(topic, name, length) ? topic : NULL;
+    return topic != NULL && topic->conflict_frame != 0 && !is_named(topic, name, length) ? topic : NULL;
 }
 
-static void learn_name(void *context, const struct kafka_topic_naming *naming)
+static void on_topic_name(void *context, const struct kafka_topic_mapping *naming)
 {
-    const struct lesson *lesson = context;
-    struct kafka_topic_ids *ids = lesson->ids;
-    struct kafka_topic_name *topic = wmem_map_lookup(ids->learned, naming->id);
+    const struct walk_context *ctx = context;
+    struct kafka_topic_ids *ids = ctx->ids;
+    struct kafka_topic_name *topic = wmem_map_lookup(ids->tracked, naming->id);
 
     if (topic == NULL) {
-        add_name(ids, ids->learned, naming->id, naming->name, naming->name_length)->frame = lesson->frame;
-    } else if (topic->other_frame == 0 && !is_named(topic, naming->name, naming->name_length)) {
-        topic->other_frame = lesson->frame;
-        ids->has_several = true;
+        add_name(ids, ids->tracked, naming->id, naming->name, naming->name_length)->frame = ctx->frame;
+    } else if (topic->conflict_frame == 0 && !is_named(topic, naming->name, naming->name_length)) {
+        topic->conflict_frame = ctx->frame;
+        ids->has_conflicts = true;
     }
 }
 
-void kafka_topic_ids_learn(struct kafka_topic_ids *ids, const struct kafka_body *body, uint32_t frame)
+void kafka_topic_ids_track(struct kafka_topic_ids *ids, const struct kafka_body *body, uint32_t frame)
 {
-    struct lesson lesson = {ids, frame};
+    struct walk_context ctx = {ids, frame};
 
-    kafka_find_topic_names(body, learn_name, &lesson);
+    kafka_find_topic_names(body, on_topic_name, &ctx);
 }
 
-void kafka_topic_ids_take(struct kafka_topic_ids *ids, const struct kafka_topic_naming *naming, uint32_t frame)
+void kafka_topic_ids_add(struct kafka_topic_ids *ids, const struct kafka_topic_mapping *naming, uint32_t frame)
 {
-    struct lesson lesson = {ids, frame};
+    struct walk_context ctx = {ids, frame};
 
-    learn_name(&lesson, naming);
+    on_topic_name(&ctx, naming);
 }

@@ -1,57 +1,80 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Names of topics that messages have only the id of (KIP-516). Ids are unique, so that one connection's names serve all
- * of the capture. What the capture shows comes before what people say.
+ * Resolves topic IDs (KIP-516) to names. IDs are globally unique, so one table serves all connections. Names found in
+ * the capture take precedence over configured ones, and both over inferred ones.
  */
 #ifndef KAFKA_HISTORY_TOPIC_IDS_H
 #define KAFKA_HISTORY_TOPIC_IDS_H
 
 #include <wsutil/wmem/wmem.h>
 
-#include "wire/places.h"
+#include "wire/partitions.h"
 #include "wire/topic_names.h"
 
 struct kafka_topic_name {
     const char *name;
-    uint32_t frame;       /* in which the name was learned, or 0 when it comes from elsewhere */
-    uint32_t other_frame; /* the first one that gave the id another name, or 0 */
+    bool is_inferred;        /* derived from the traffic; `frame` completed the evidence */
+    uint32_t frame;          /* frame that supplied the name, or 0 if it is not from this capture */
+    uint32_t conflict_frame; /* first frame that gave the ID a different name, or 0 */
 };
 
-/* The names of all ids. */
+/* Returns the text that follows a name in labels: " (inferred)" or "". */
+static inline const char *kafka_topic_name_suffix(const struct kafka_topic_name *topic)
+{
+    return topic->is_inferred ? " (inferred)" : "";
+}
+
 struct kafka_topic_ids;
 
+/* Allocates empty state that lives as long as `scope`. */
 struct kafka_topic_ids *kafka_topic_ids_new(wmem_allocator_t *scope);
 
-/* Gives an id a name that holds as long as no message gives it one; the first such name counts. */
-void kafka_topic_ids_prefer(struct kafka_topic_ids *ids, const uint8_t id[KAFKA_UUID_SIZE], const char *name);
+/* Sets the name to use until a message supplies one. Copies `name`. The first fallback for an ID wins. */
+void kafka_topic_ids_add_fallback(struct kafka_topic_ids *ids, const uint8_t id[KAFKA_UUID_SIZE], const char *name);
 
 /*
- * Ids outlast a capture, and mean the same topic in every one: these keep what messages said of them, up to a limit,
- * and give a capture that begins what was kept, to hold as a preference does.
+ * Sets the inferred name of an ID, copying both, or withdraws it if `name` is NULL. The name is ignored while it is
+ * known to belong to another ID. First pass only.
  */
-void kafka_topic_ids_keep(struct kafka_topic_ids *kept, const struct kafka_topic_ids *ids);
-void kafka_topic_ids_recall(struct kafka_topic_ids *ids, const struct kafka_topic_ids *kept);
+void kafka_topic_ids_set_inferred(struct kafka_topic_ids *ids, const uint8_t id[KAFKA_UUID_SIZE],
+                                  const struct kafka_topic_ref *name, uint32_t frame);
 
-/* Returns the name of the topic as far as it is known now, or NULL. */
+/* Adds the names found in a capture to `cache`, up to a limit. Inferred names are not saved. */
+void kafka_topic_ids_save(struct kafka_topic_ids *cache, const struct kafka_topic_ids *ids);
+
+/* Adds the names saved in `cache` to a new capture's table as fallbacks. */
+void kafka_topic_ids_restore(struct kafka_topic_ids *ids, const struct kafka_topic_ids *cache);
+
+/* Returns the name currently known for an ID, or NULL. */
 const struct kafka_topic_name *kafka_topic_ids_find(const struct kafka_topic_ids *ids,
                                                     const uint8_t id[KAFKA_UUID_SIZE]);
 
-/* Returns the topic's name where it is known, else Kafka's form of its id; as long as the scope lasts. */
+/* Returns the IDs that currently have a name, in byte order. Free the list, but not the IDs, with g_slist_free(). */
+GSList *kafka_topic_ids_list(const struct kafka_topic_ids *ids);
+
+/* Returns whether `topic` is an ID whose current name is inferred. */
+bool kafka_topic_ids_is_inferred(const struct kafka_topic_ids *ids, const struct kafka_topic_ref *topic);
+
+/*
+ * Returns a topic's name or, if that is unknown, its ID in Kafka's text form. The string is valid as long as
+ * both `scope` and `ids` are.
+ */
 const char *kafka_topic_ids_text(const struct kafka_topic_ids *ids, wmem_allocator_t *scope,
                                  const struct kafka_topic_ref *topic);
 
-/* Returns the name that the id had first, where messages give it several and that is not this one; else NULL. */
-const struct kafka_topic_name *kafka_topic_ids_find_other(const struct kafka_topic_ids *ids,
-                                                          const uint8_t id[KAFKA_UUID_SIZE], const char *name,
-                                                          size_t length);
+/* Returns the first name seen for an ID if messages conflict and that name differs from `name`; otherwise NULL. */
+const struct kafka_topic_name *kafka_topic_ids_find_conflict(const struct kafka_topic_ids *ids,
+                                                             const uint8_t id[KAFKA_UUID_SIZE], const char *name,
+                                                             size_t length);
 
-/* Returns whether messages of that API and version tell names. */
-bool kafka_topic_ids_are_told(const struct kafka_topic_ids *ids, int16_t api_key, bool is_request, int16_t version);
+/* Returns whether a message type pairs topic IDs with names. `api_key` must be a known API. */
+bool kafka_topic_ids_api_has_names(const struct kafka_topic_ids *ids, int16_t api_key, bool is_request,
+                                   int16_t version);
 
-/* Learns what the body says about names; for the first pass, of messages that name topics. */
-void kafka_topic_ids_learn(struct kafka_topic_ids *ids, const struct kafka_body *body, uint32_t frame);
+/* Records all pairs of topic ID and name in a message body. First pass only. */
+void kafka_topic_ids_track(struct kafka_topic_ids *ids, const struct kafka_body *body, uint32_t frame);
 
-/* The same of a single naming. */
-void kafka_topic_ids_take(struct kafka_topic_ids *ids, const struct kafka_topic_naming *naming, uint32_t frame);
+/* Records one pair of topic ID and name, copying both. First pass only. */
+void kafka_topic_ids_add(struct kafka_topic_ids *ids, const struct kafka_topic_mapping *naming, uint32_t frame);
 
 #endif

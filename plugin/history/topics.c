@@ -8,7 +8,7 @@
 struct kafka_topics {
     wmem_allocator_t *scope;
     const struct kafka_topic_ids *ids;
-    wmem_map_t *all; /* struct kafka_topic_ref of a topic → struct kafka_topic */
+    wmem_map_t *all; /* struct kafka_topic_ref → struct kafka_topic */
 };
 
 static unsigned hash_ref(const void *key)
@@ -37,7 +37,7 @@ struct kafka_topics *kafka_topics_new(wmem_allocator_t *scope, const struct kafk
     return topics;
 }
 
-const struct kafka_topic *kafka_topic_keep(struct kafka_topics *topics, const struct kafka_topic_ref *ref)
+const struct kafka_topic *kafka_topic_intern(struct kafka_topics *topics, const struct kafka_topic_ref *ref)
 {
     if (ref->bytes == NULL) {
         return NULL;
@@ -57,16 +57,16 @@ const struct kafka_topic *kafka_topic_find(const struct kafka_topics *topics, co
     return ref->bytes != NULL ? wmem_map_lookup(topics->all, ref) : NULL;
 }
 
-const struct kafka_topic *kafka_topic_keep_name(struct kafka_topics *topics, const struct kafka_topic_ref *ref)
+const struct kafka_topic *kafka_topic_intern_name(struct kafka_topics *topics, const struct kafka_topic_ref *ref)
 {
     const struct kafka_topic_name *named =
         ref->bytes != NULL && ref->is_id ? kafka_topic_ids_find(topics->ids, ref->bytes) : NULL;
 
     if (named == NULL) {
-        return kafka_topic_keep(topics, ref);
+        return kafka_topic_intern(topics, ref);
     }
     struct kafka_topic_ref name = {.bytes = (const uint8_t *)named->name, .length = strlen(named->name)};
-    return kafka_topic_keep(topics, &name);
+    return kafka_topic_intern(topics, &name);
 }
 
 unsigned kafka_topic_partition_hash(const void *key)
@@ -88,7 +88,7 @@ unsigned kafka_producer_partition_hash(const void *key)
 {
     const struct kafka_producer_partition *partition = key;
 
-    return kafka_int64_hash(&partition->producer_id) ^ kafka_topic_partition_hash(&partition->at);
+    return kafka_int64_hash(&partition->producer_id) ^ kafka_topic_partition_hash(&partition->topic_partition);
 }
 
 gboolean kafka_producer_partitions_equal(const void *a, const void *b)
@@ -96,5 +96,6 @@ gboolean kafka_producer_partitions_equal(const void *a, const void *b)
     const struct kafka_producer_partition *one = a;
     const struct kafka_producer_partition *other = b;
 
-    return one->producer_id == other->producer_id && kafka_topic_partitions_equal(&one->at, &other->at);
+    return one->producer_id == other->producer_id &&
+           kafka_topic_partitions_equal(&one->topic_partition, &other->topic_partition);
 }

@@ -1,76 +1,75 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Topics as messages give them, by name or by id, each kept once a capture: equal ones are the same pointer. */
+/* Interns topic names and IDs for the lifetime of a capture, so that topics can be compared by pointer. */
 #ifndef KAFKA_HISTORY_TOPICS_H
 #define KAFKA_HISTORY_TOPICS_H
 
 #include <wsutil/wmem/wmem.h>
 
-#include "wire/places.h"
+#include "wire/partitions.h"
 
 struct kafka_topic_ids;
 
 struct kafka_topic {
-    struct kafka_topic_ref ref; /* bytes last as long as the topic */
+    struct kafka_topic_ref ref; /* points to an interned copy */
 };
 
-/* All topics. */
 struct kafka_topics;
 
+/* Allocates empty state that lives as long as `scope`. Borrows `ids`. */
 struct kafka_topics *kafka_topics_new(wmem_allocator_t *scope, const struct kafka_topic_ids *ids);
 
-/* Returns the topic; for the first pass. NULL where the message gave none. */
-const struct kafka_topic *kafka_topic_keep(struct kafka_topics *topics, const struct kafka_topic_ref *ref);
+/* Returns the interned topic, adding it if needed, or NULL if ref->bytes is NULL. */
+const struct kafka_topic *kafka_topic_intern(struct kafka_topics *topics, const struct kafka_topic_ref *ref);
 
-/* Returns the topic if a message of the first pass had it, or NULL; for every pass. */
+/* Returns the topic if it has been interned, otherwise NULL. */
 const struct kafka_topic *kafka_topic_find(const struct kafka_topics *topics, const struct kafka_topic_ref *ref);
 
 /*
- * Returns the topic, or, where its name is known by now, the topic of that name, so that messages that give its id and
- * such that give its name mean the same; for the first pass. NULL where the message gave none.
+ * Like kafka_topic_intern(), but first resolves an ID to its name if that is known, so that both forms yield the same
+ * topic. The result depends on the names known so far.
  */
-const struct kafka_topic *kafka_topic_keep_name(struct kafka_topics *topics, const struct kafka_topic_ref *ref);
+const struct kafka_topic *kafka_topic_intern_name(struct kafka_topics *topics, const struct kafka_topic_ref *ref);
 
-/* The topic of a message at hand; begins with zeros. */
-struct kafka_topic_at_hand {
-    const uint8_t *bytes; /* by which the message gives it */
+/* Caches the last topic lookup within one message. Must be zero-initialized. */
+struct kafka_topic_cache {
+    const uint8_t *bytes; /* location of the name or ID in the message */
     const struct kafka_topic *topic;
 };
 
-/* As kafka_topic_keep_name: messages list partitions by topic, so that each is looked up once for all of them. */
-static inline const struct kafka_topic *kafka_topic_keep_next(struct kafka_topics *topics,
-                                                              struct kafka_topic_at_hand *at_hand,
-                                                              const struct kafka_topic_ref *ref)
+/* Cached kafka_topic_intern_name(). Messages group partitions by topic, so each topic is looked up only once. */
+static inline const struct kafka_topic *kafka_topic_intern_cached(struct kafka_topics *topics,
+                                                                  struct kafka_topic_cache *cache,
+                                                                  const struct kafka_topic_ref *ref)
 {
-    if (ref->bytes != at_hand->bytes) {
-        *at_hand = (struct kafka_topic_at_hand){ref->bytes, kafka_topic_keep_name(topics, ref)};
+    if (ref->bytes != cache->bytes) {
+        *cache = (struct kafka_topic_cache){ref->bytes, kafka_topic_intern_name(topics, ref)};
     }
-    return at_hand->topic;
+    return cache->topic;
 }
 
-/* A partition of a topic: the key of maps. */
+/* Map key for per-partition state. */
 struct kafka_topic_partition {
     const struct kafka_topic *topic;
     int32_t partition;
 };
 
-/*
- * Returns the hash of an int64_t, for ids that a capture gives: nobody can choose many that fall into one place.
- * wmem_int64_hash is a weak one from Wireshark 4.6 on.
- */
+/* Hashes an untrusted int64_t in a way that resists hash flooding. Since Wireshark 4.6, wmem_int64_hash() does not. */
 static inline unsigned kafka_int64_hash(const void *key)
 {
     return wmem_strong_hash(key, sizeof(int64_t));
 }
 
+/* Hash and equality functions for maps keyed by struct kafka_topic_partition. */
 unsigned kafka_topic_partition_hash(const void *key);
 gboolean kafka_topic_partitions_equal(const void *a, const void *b);
 
-/* What a producer does in a partition is kept by this. */
+/* Map key for the state of one producer in one partition. */
 struct kafka_producer_partition {
     int64_t producer_id;
-    struct kafka_topic_partition at;
+    struct kafka_topic_partition topic_partition;
 };
 
+/* Hash and equality functions for maps keyed by struct kafka_producer_partition. */
 unsigned kafka_producer_partition_hash(const void *key);
 gboolean kafka_producer_partitions_equal(const void *a, const void *b);
 

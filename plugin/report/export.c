@@ -1,78 +1,166 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "compat.h"
 
-#include "report/export.h"
+#include "report/frontends.h"
 
 #include <epan/export_object.h>
 #include <epan/tap.h>
 
+#include "history/topic_ids.h"
+#include "host/process.h"
 #include "report/names.h"
-#include "report/record_sets.h"
-#include "wire/text_kind.h"
+#include "wire/text/kind.h"
+
+/* tshark shortens long file names at the end, which would remove the offset. */
+#define MAX_TOPIC_LENGTH 180
+
+static int export_tap;
+static struct kafka_scan scan;
+static bool has_started; /* the dialog has received a message since it was reset */
 
 /* A packet whose records are being exported. */
-struct exported {
+struct export_context {
     const export_object_list_t *list;
-    const packet_info *pinfo;
-    const char *client;
-    const struct kafka_tapped_entry *entry;
-    struct kafka_buffer buffer;
-    unsigned count; /* of the packet's records */
+    const struct kafka_tapped *message;
+    const struct kafka_entries *entries;
+    unsigned count; /* records so far */
 };
 
-/* Names a file by where the record stands in the log; what is sent has no such place before the response came. */
-static char *name_file(const struct exported *exported, const struct kafka_tapped_record *record)
+/* Adds a file with a copy of `bytes`. Takes ownership of `name`. */
+static void add_file(const struct export_context *ctx, char *name, const char *type, const void *bytes, size_t length)
 {
-    const struct kafka_tapped_entry *entry = exported->entry;
-    const char *topic = entry->topic != NULL ? entry->topic : entry->topic_id;
-
-    if (record->offset >= 0) {
-        return g_strdup_printf("%s-%d-%" PRId64, topic != NULL ? topic : "unknown", entry->partition, record->offset);
-    }
-    return g_strdup_printf("%s-%d-sent-%u-%u", topic != NULL ? topic : "unknown", entry->partition,
-                           exported->pinfo->num, exported->count);
-}
-
-static void take_record(void *context, const struct kafka_tapped_record *record)
-{
-    struct exported *exported = context;
-    const uint8_t *value = record->value_data + record->value.offset;
-
-    exported->count++;
-    if (record->value.is_null) {
-        return;
-    }
     export_object_entry_t *file = g_new0(export_object_entry_t, 1);
-    file->pkt_num = exported->pinfo->num;
-    file->hostname = g_strdup(exported->client);
-    file->content_type = g_strdup(kafka_is_text(value, record->value.length) ? "text" : "data");
-    file->filename = name_file(exported, record);
-    file->payload_len = record->value.length;
-    file->payload_data = g_malloc(record->value.length + 1);
-    memcpy(file->payload_data, value, record->value.length);
-    exported->list->add_entry(exported->list->gui_data, file);
+
+    file->pkt_num = ctx->message->pinfo->num;
+    file->hostname = g_strdup(kafka_identity_name(ctx->message, KAFKA_IDENTITY_CLIENT_ID));
+    file->content_type = g_strdup(type);
+    file->filename = name;
+    file->payload_len = length;
+    file->payload_data = memcpy(g_malloc(length + 1), bytes, length);
+    ctx->list->add_entry(ctx->list->gui_data, file);
 }
 
-static void take_entry(void *context, const struct kafka_tapped_entry *entry)
+/* Names a file after the record's log offset, if it has one, and its status, if that is not the normal one. */
+static char *name_file(const struct export_context *ctx, const struct kafka_data_record *record)
 {
-    struct exported *exported = context;
+    const struct kafka_record_set *set = ctx->entries->set;
+    const packet_info *pinfo = ctx->message->pinfo;
+    const char *topic = set->ref.topic.bytes != NULL
+                            ? kafka_topic_ids_text(ctx->message->history->topic_ids, pinfo->pool, &set->ref.topic)
+                            : "unknown";
+    enum kafka_record_status status = kafka_record_status(set, record->offset).status;
+    int64_t offset = kafka_entries_offset(ctx->entries, record);
+    GString *name = g_string_new_len(topic, (gssize)MIN(strlen(topic), MAX_TOPIC_LENGTH));
 
-    exported->entry = entry;
-    (void)kafka_each_record(entry, &exported->buffer, take_record, exported);
+    g_strcanon(name->str, G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "._-", '_');
+    g_string_append(name,
+                    kafka_topic_ids_is_inferred(ctx->message->history->topic_ids, &set->ref.topic) ? "(inferred)" : "");
+    if (offset >= 0) {
+        g_string_append_printf(name, "-%d-%" PRId64, set->ref.partition, offset);
+    } else {
+        g_string_append_printf(name, "-%d-sent-%u-%u", set->ref.partition, pinfo->num, ctx->count);
+    }
+    if (status != KAFKA_STATUS_UNKNOWN && !kafka_status_is_normal(status)) {
+        g_string_append_printf(name, "-%s", kafka_record_status_names[status]);
+    }
+    return g_string_free(name, FALSE);
 }
 
-static tap_packet_status take_packet(void *data, packet_info *pinfo, epan_dissect_t *edt _U_, const void *tapped,
-                                     tap_flags_t flags _U_)
+static void on_record(void *context, const struct kafka_data_record *record)
 {
-    struct exported exported = {
-        .list = data, .pinfo = pinfo, .client = kafka_who_name(pinfo, tapped, KAFKA_WHO_CLIENT_ID)};
+    struct export_context *ctx = context;
 
-    kafka_each_entry(tapped, pinfo->pool, take_entry, &exported);
-    kafka_buffer_free(&exported.buffer);
-    return exported.count > 0 ? TAP_PACKET_REDRAW : TAP_PACKET_DONT_REDRAW;
+    ctx->count++;
+    if (!record->value.is_null) {
+        add_file(ctx, name_file(ctx, record),
+                 kafka_is_text(record->value_bytes, record->value.length) ? "text" : "data", record->value_bytes,
+                 record->value.length);
+    }
+}
+
+static void on_entry(void *context, struct kafka_entries *entries)
+{
+    struct export_context *ctx = context;
+
+    ctx->entries = entries;
+    kafka_scan_records(ctx->message, entries, on_record, ctx);
+}
+
+/* The dialog can only list files, so each warning becomes one. */
+static void list_warnings(const struct export_context *ctx)
+{
+    struct kafka_warnings warnings = {0};
+
+    if (!has_started) {
+        has_started = true;
+        kafka_warn_about_input(&warnings);
+    }
+    kafka_scan_warn(&scan, &warnings);
+    for (const GSList *line = warnings.lines; line != NULL; line = line->next) {
+        add_file(ctx, g_strconcat("WARNING: ", line->data, NULL), "warning", line->data, strlen(line->data));
+    }
+    kafka_warnings_clear(&warnings);
+}
+
+static void export_message(struct export_context *ctx, const struct kafka_tapped *message)
+{
+    wmem_array_t *sets = kafka_scan_sets(message);
+
+    ctx->message = message;
+    kafka_scan_begin(&scan, message);
+    kafka_scan_check_abort(&scan, message);
+    for (uint32_t i = 0; i < kafka_list_count(sets); i++) {
+        const struct kafka_record_set *set = wmem_array_index(sets, i);
+        if (!set->is_replication) {
+            kafka_scan_entries(&scan, message, set, on_entry, ctx);
+        }
+    }
+}
+
+static tap_packet_status on_packet(void *list, packet_info *pinfo _U_, epan_dissect_t *edt _U_, const void *tapped,
+                                   tap_flags_t flags _U_)
+{
+    struct export_context ctx = {.list = list};
+    const struct kafka_tapped *message = tapped;
+
+    do {
+        export_message(&ctx, message);
+        message = message->next;
+    } while (message != NULL);
+    kafka_scan_clear(&scan);
+    if (kafka_has_gui()) {
+        list_warnings(&ctx);
+    }
+    return TAP_PACKET_REDRAW;
+}
+
+static void on_reset(void)
+{
+    scan = (struct kafka_scan){0};
+    has_started = false;
+}
+
+static void print_warnings(void *context _U_)
+{
+    struct kafka_warnings warnings = {0};
+
+    if (have_tap_listener(export_tap)) {
+        kafka_scan_warn(&scan, &warnings);
+        kafka_warn_about_input(&warnings);
+        kafka_warnings_print(&warnings, "kafka export");
+        kafka_warnings_clear(&warnings);
+    }
 }
 
 void kafka_export_register(int proto)
 {
-    kafka_tap_add(register_export_object(proto, take_packet, NULL));
+    export_tap = register_export_object(proto, on_packet, on_reset);
+    kafka_tap_add(export_tap);
+    if (!kafka_has_gui()) {
+        /* An export has no callback for its end, but tshark draws every listener after the last packet. */
+        (void)register_tap("kafka_export_end");
+        GString *error = register_tap_listener("kafka_export_end", &scan, NULL, TL_IS_DISSECTOR_HELPER, NULL, NULL,
+                                               print_warnings, NULL);
+        g_assert(error == NULL);
+    }
 }

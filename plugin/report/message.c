@@ -3,9 +3,16 @@
 
 #include "report/message.h"
 
+#include <epan/proto_data.h>
 #include <epan/tap.h>
 
-/* "kafka", and that of Export Objects. */
+#include "host/registration.h"
+#include "report/handles.h"
+
+/* Key of the packet's last tapped message in its protocol data. */
+#define LAST_MESSAGE_KEY UINT32_MAX
+
+/* The "kafka" tap and the Export Objects tap. */
 static int taps[2];
 static size_t tap_count;
 
@@ -30,24 +37,104 @@ bool kafka_tap_is_wanted(void)
     return is_wanted;
 }
 
+static void on_problem(void *context, const struct kafka_problem *problem)
+{
+    /* The other problems hide no fields, except for truncation, which is reported for the capture as a whole. */
+    if (problem->kind >= KAFKA_PROBLEM_SHORT && problem->kind <= KAFKA_PROBLEM_PRESENCE) {
+        *(bool *)context = true;
+    }
+}
+
+static bool is_malformed(const struct kafka_tapped *message)
+{
+    struct kafka_visitor visitor = kafka_noop_visitor;
+    struct kafka_body body;
+    bool has_problem = false;
+
+    visitor.problem = on_problem;
+    if (kafka_tapped_body(message, &body)) {
+        (void)kafka_walk(&body.cursor, body.message, body.version, &visitor, &has_problem);
+    }
+    return has_problem;
+}
+
 void kafka_tap_message(packet_info *pinfo, const struct kafka_tapped *message)
 {
     struct kafka_tapped *tapped = wmem_new(pinfo->pool, struct kafka_tapped);
 
     *tapped = *message;
+    tapped->pinfo = pinfo;
+    tapped->is_later_pass = pinfo->fd->visited;
+    tapped->is_malformed = is_malformed(tapped);
+    if (message->connection != NULL) {
+        kafka_handles_observe(&message->connection->broker);
+    }
+    struct kafka_tapped *previous = p_get_proto_data(pinfo->pool, pinfo, proto_kafka, LAST_MESSAGE_KEY);
+    p_set_proto_data(pinfo->pool, pinfo, proto_kafka, LAST_MESSAGE_KEY, tapped);
+    if (previous != NULL) {
+        previous->next = tapped;
+        return;
+    }
     for (size_t i = 0; i < tap_count; i++) {
         tap_queue_packet(taps[i], pinfo, tapped);
     }
 }
 
+void kafka_tap_tls_failure(packet_info *pinfo, const struct kafka_tls_failure *failure)
+{
+    static const struct kafka_pdu empty = {.kind = KAFKA_PDU_SKIP};
+    const struct kafka_tapped tapped = {.pinfo = pinfo, .pdu = &empty, .tls_failure = failure};
+
+    tap_queue_packet(taps[0], pinfo, wmem_memdup(pinfo->pool, &tapped, sizeof tapped));
+}
+
+bool kafka_tapped_api(const struct kafka_tapped *message, int16_t *api_key, int16_t *version)
+{
+    return (message->pdu->kind == KAFKA_PDU_REQUEST || message->pdu->kind == KAFKA_PDU_RESPONSE) &&
+           kafka_response_api(message->pdu, message->assumption, api_key, version);
+}
+
+int16_t kafka_tapped_api_key(const struct kafka_tapped *message)
+{
+    int16_t api_key = -1;
+    int16_t version;
+
+    (void)kafka_tapped_api(message, &api_key, &version);
+    return api_key;
+}
+
+bool kafka_tapped_is_assumed(const struct kafka_tapped *message)
+{
+    return message->pdu->exchange == NULL && kafka_tapped_api_key(message) >= 0;
+}
+
 bool kafka_tapped_body(const struct kafka_tapped *message, struct kafka_body *body)
 {
-    const struct kafka_exchange *exchange = message->pdu->exchange;
+    int16_t api_key;
+    int16_t version;
 
     if (message->pdu->kind == KAFKA_PDU_REQUEST) {
         return kafka_find_request_body(&message->bytes, body);
     }
-    const struct kafka_api *api = exchange != NULL ? kafka_api_find(exchange->api_key) : NULL;
-    return message->pdu->kind == KAFKA_PDU_RESPONSE && api != NULL &&
-           kafka_find_response_body(&message->bytes, api, exchange->api_version, body);
+    const struct kafka_api *api = kafka_tapped_api(message, &api_key, &version) ? kafka_api_find(api_key) : NULL;
+    return api != NULL && kafka_find_response_body(&message->bytes, api, version, body);
+}
+
+struct kafka_error_totals kafka_tapped_errors(const struct kafka_tapped *message, kafka_error_cb *callback,
+                                              void *context)
+{
+    struct kafka_body body;
+
+    if (message->pdu->kind != KAFKA_PDU_RESPONSE || !kafka_tapped_body(message, &body)) {
+        return (struct kafka_error_totals){0};
+    }
+    return kafka_each_error(message->pdu->exchange, kafka_tapped_api_key(message), &body, callback, context);
+}
+
+const struct kafka_state *kafka_tapped_state(const struct kafka_tapped *message)
+{
+    static const struct kafka_state none;
+    const struct kafka_exchange *exchange = message->pdu->exchange;
+
+    return exchange != NULL && exchange->state != NULL ? exchange->state : &none;
 }

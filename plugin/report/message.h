@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Messages on their way to those who make tables of them: each message that was shown is handed to Wireshark's tap
- * "kafka", with what the first pass decided about it. Nobody's table needs a tree.
+ * The "kafka" tap, which passes each dissected message and its first-pass state to the tables. No table needs a
+ * protocol tree.
  */
 #ifndef KAFKA_REPORT_MESSAGE_H
 #define KAFKA_REPORT_MESSAGE_H
@@ -11,33 +11,67 @@
 #include "history/connection.h"
 #include "history/history.h"
 #include "wire/body.h"
-#include "wire/places.h"
+#include "wire/partitions.h"
+#include "history/inference.h"
+#include "history/errors.h"
+#include "history/state.h"
+#include "history/tcp/tls_state.h"
 
-/* What a tap gets; it lasts as long as the packet is at hand. */
+/* Data passed to tap listeners, valid for the current packet. */
 struct kafka_tapped {
-    const struct kafka_history *history;
-    struct kafka_connection *connection;
+    packet_info *pinfo; /* set by kafka_tap_message() */
+    struct kafka_history *history;
+    struct kafka_connection *connection; /* NULL in a log file */
     const struct kafka_pdu *pdu;
-    struct kafka_cursor bytes;                /* behind the length */
-    const struct kafka_partition_ref *stored; /* bytes are no message but a record set of this partition; else NULL */
-    int64_t position;                         /* and then, where that begins in its file, */
-    bool is_broken;                           /* and that no entry can be told of it */
-    bool shows_secrets;                       /* the preference says so */
+    const struct kafka_assumption *assumption;   /* of a response without a request, or NULL */
+    struct kafka_cursor bytes;                   /* the message after its length prefix, or a chunk's record set */
+    const struct kafka_partition_ref *stored;    /* the partition of a log file; NULL in a capture */
+    int64_t position;                            /* file offset of the chunk */
+    bool is_corrupt;                             /* the chunk contains no recognizable entry */
+    wmem_array_t *sets;                          /* the chunk as a struct kafka_record_set; use kafka_scan_sets() */
+    const struct kafka_tls_failure *tls_failure; /* if not NULL, only pinfo and an empty pdu are set too */
+    /* Set by kafka_tap_message(). */
+    bool is_later_pass;              /* pinfo->fd->visited is always set by the time taps run */
+    bool is_malformed;               /* fields of the body could not be decoded */
+    const struct kafka_tapped *next; /* the packet's next message, or NULL */
 };
 
-/* Registers the tap; to be called once, when the protocol is registered. */
+/* Registers the tap. Call once, when the protocol is registered. */
 void kafka_tap_register(void);
 
-/* Has another tap get the same, one of those that Wireshark registers itself. */
+/* Also sends messages to a tap that Wireshark has registered for the plugin. */
 void kafka_tap_add(int tap);
 
-/* Returns whether there is a table of any kind: else there is nothing to do. */
+/* Returns whether any tap has a listener. */
 bool kafka_tap_is_wanted(void);
 
-/* Hands a message on. */
+/*
+ * Queues a copy of `message`. Listeners are called once per packet and must follow `next`, because Wireshark's queue
+ * holds only 5,000 entries for all protocols and drops the rest.
+ */
 void kafka_tap_message(packet_info *pinfo, const struct kafka_tapped *message);
 
-/* Finds the message's body, where it is a request or response of an API and version that are known. */
+/* Queues a failed TLS handshake, so that the tables receive it in frame order and subject to their filters. */
+void kafka_tap_tls_failure(packet_info *pinfo, const struct kafka_tls_failure *failure);
+
+/* Gets the API and version of a request or response, including an assumed one. Returns false if they are unknown. */
+bool kafka_tapped_api(const struct kafka_tapped *message, int16_t *api_key, int16_t *version);
+
+/* Returns the API key from kafka_tapped_api(), or -1. */
+int16_t kafka_tapped_api_key(const struct kafka_tapped *message);
+
+/* Returns whether this is a response whose API was inferred from its layout. Its pdu->exchange is NULL. */
+bool kafka_tapped_is_assumed(const struct kafka_tapped *message);
+
+/* Finds the body of a request or response, including an assumed one. Returns false if its layout is unknown. */
 bool kafka_tapped_body(const struct kafka_tapped *message, struct kafka_body *body);
+
+/* Applies kafka_each_error() to a response. For anything without a readable response body, the totals are incomplete.
+ */
+struct kafka_error_totals kafka_tapped_errors(const struct kafka_tapped *message, kafka_error_cb *callback,
+                                              void *context);
+
+/* Returns the state of the message's exchange, or an empty one. Never NULL. */
+const struct kafka_state *kafka_tapped_state(const struct kafka_tapped *message);
 
 #endif

@@ -5,153 +5,130 @@
 
 #include <epan/to_str.h>
 
-#include "history/topic_ids.h"
 #include "wire/schema/errors.h"
 #include "wire/topic_names.h"
+#include "wire/text/builder.h"
 
-const char *kafka_text_called(packet_info *pinfo, const uint8_t *bytes, size_t length)
+static const char *name_text(wmem_allocator_t *scope, const uint8_t *bytes, size_t length)
 {
     const char *name = (const char *)bytes;
-    bool is_cut = length > KAFKA_TOPIC_NAME_MAX;
-
-    if (is_cut) {
-        /* It may stand in thousands of rows. */
-        const char *end = g_utf8_find_prev_char(name, name + KAFKA_TOPIC_NAME_MAX + 1);
-        length = end != NULL ? (size_t)(end - name) : 0;
-    }
-    char *valid = g_utf8_make_valid(name, (gssize)length);
-    const char *text = wmem_strdup_printf(pinfo->pool, "%s%s", valid, is_cut ? "\xe2\x80\xa6" : "");
+    bool is_truncated = length > KAFKA_TOPIC_NAME_MAX;
+    char *valid = g_utf8_make_valid(name, (gssize)kafka_utf8_prefix(name, length, KAFKA_TOPIC_NAME_MAX));
+    const char *text = wmem_strdup_printf(scope, "%s%s", valid, is_truncated ? KAFKA_ELLIPSIS : "");
 
     g_free(valid);
     return text;
 }
 
-const char *kafka_client_address(packet_info *pinfo, const struct kafka_tapped *message)
+const char *kafka_name_text(const struct kafka_tapped *message, const uint8_t *bytes, size_t length)
 {
-    return address_to_str(pinfo->pool, message->pdu->kind == KAFKA_PDU_REQUEST ? &pinfo->src : &pinfo->dst);
+    return name_text(message->pinfo->pool, bytes, length);
 }
 
-const char *kafka_client_key(packet_info *pinfo, const struct kafka_tapped *message)
+const char *kafka_client_address(const struct kafka_tapped *message)
 {
-    const char *id = kafka_who_name(pinfo, message, KAFKA_WHO_CLIENT_ID);
-
-    return wmem_strdup_printf(pinfo->pool, "%s %s", kafka_client_address(pinfo, message), id != NULL ? id : "");
+    return address_to_str(message->pinfo->pool,
+                          message->pdu->kind == KAFKA_PDU_REQUEST ? &message->pinfo->src : &message->pinfo->dst);
 }
 
-const char *kafka_broker_address(packet_info *pinfo, const struct kafka_tapped *message)
+const char *kafka_client_key(const struct kafka_tapped *message)
 {
-    bool to_broker = message->pdu->kind == KAFKA_PDU_REQUEST;
+    const char *id = kafka_identity_name(message, KAFKA_IDENTITY_CLIENT_ID);
 
-    return wmem_strdup_printf(pinfo->pool, "%s:%u", address_to_str(pinfo->pool, to_broker ? &pinfo->dst : &pinfo->src),
-                              to_broker ? pinfo->destport : pinfo->srcport);
+    return wmem_strdup_printf(message->pinfo->pool, "%s %s", kafka_client_address(message), id != NULL ? id : "");
 }
 
-const char *kafka_broker_name(packet_info *pinfo, const struct kafka_tapped *message)
+const char *kafka_identity_name(const struct kafka_tapped *message, enum kafka_identity_kind kind)
 {
-    int32_t id =
-        kafka_brokers_find(message->history->brokers, &message->connection->broker, pinfo->num, pinfo->fd->visited);
-
-    return id >= 0 ? wmem_strdup_printf(pinfo->pool, "%d", id) : kafka_broker_address(pinfo, message);
+    return kafka_exchange_name(message->pinfo->pool, message->pdu->exchange, kind);
 }
 
-const char *kafka_who_name(packet_info *pinfo, const struct kafka_tapped *message, enum kafka_who_kind kind)
+const char *kafka_exchange_name(wmem_allocator_t *scope, const struct kafka_exchange *exchange,
+                                enum kafka_identity_kind kind)
 {
-    const struct kafka_exchange *exchange = message->pdu->exchange;
-    const struct kafka_name *name = exchange != NULL && exchange->who != NULL ? &exchange->who->names[kind] : NULL;
+    const struct kafka_name *name =
+        exchange != NULL && exchange->identity != NULL ? &exchange->identity->names[kind] : NULL;
 
-    return name != NULL && name->length > 0 ? kafka_text_called(pinfo, name->bytes, name->length) : NULL;
+    return name != NULL && name->length > 0 ? name_text(scope, name->bytes, name->length) : NULL;
 }
 
-const char *kafka_topic_called(packet_info *pinfo, const struct kafka_tapped *message,
-                               const struct kafka_topic_ref *topic)
-{
-    static const uint8_t none[16];
-
-    if (topic->bytes == NULL || (topic->is_id && memcmp(topic->bytes, none, sizeof none) == 0)) {
-        return NULL;
-    }
-    return kafka_topic_ids_text(message->history->topic_ids, pinfo->pool, topic);
-}
-
-/* A message whose topics are being told. */
-struct topics {
-    packet_info *pinfo;
-    const struct kafka_tapped *message;
-    const uint8_t *bytes; /* by which the message gives the last one, */
-    const char *topic;    /* and what that is called */
-    kafka_take_topic *take;
+struct topic_walk {
+    const uint8_t *bytes;                      /* location of the previous topic's name or ID in the message */
+    const struct kafka_topic_handle *previous; /* resolved */
+    kafka_topic_cb *callback;
     void *context;
 };
 
-static void take_leaf(void *context, const struct kafka_partition_ref *place, const struct kafka_leaf *leaf _U_)
+static void on_leaf(void *context, const struct kafka_partition_ref *partition, const struct kafka_leaf *leaf _U_)
 {
-    struct topics *topics = context;
+    struct topic_walk *walk = context;
 
-    if (place->topic.bytes == topics->bytes) {
+    if (partition->topic.bytes == walk->bytes) {
         return;
     }
-    topics->bytes = place->topic.bytes;
-    const char *topic = kafka_topic_called(topics->pinfo, topics->message, &place->topic);
-    /* Some messages have both name and id. */
-    if (topic != NULL && g_strcmp0(topic, topics->topic) != 0) {
-        topics->topic = topic;
-        topics->take(topics->context, topic);
+    walk->bytes = partition->topic.bytes;
+    const struct kafka_topic_handle *topic = kafka_topic_handle(&partition->topic);
+    const struct kafka_topic_handle *resolved = kafka_topic_resolve(topic);
+    /* Some messages have both the name and the ID. */
+    if (topic != NULL && resolved != walk->previous) {
+        walk->previous = resolved;
+        walk->callback(walk->context, topic);
     }
 }
 
-void kafka_each_topic(packet_info *pinfo, const struct kafka_tapped *message, kafka_take_topic *take, void *context)
+void kafka_each_topic(const struct kafka_tapped *message, kafka_topic_cb *callback, void *context)
 {
-    struct topics topics = {.pinfo = pinfo, .message = message, .take = take, .context = context};
+    struct topic_walk walk = {.callback = callback, .context = context};
     struct kafka_body body;
 
     if (kafka_tapped_body(message, &body)) {
-        (void)kafka_walk_places(&body, take_leaf, &topics);
+        (void)kafka_walk_partitions(&body, on_leaf, &walk);
     }
 }
 
-/* Returns a word and the number behind it, once for each: there are no more than an int16_t has values. */
-static const char *keep_number(const char *word, int16_t number)
+/* Interned strings are never freed, but the range of `number` bounds their count. */
+static const char *intern_number(const char *prefix, int16_t number)
 {
-    char *text = g_strdup_printf("%s%d", word, number);
-    const char *kept = g_intern_string(text);
+    char *text = g_strdup_printf("%s%d", prefix, number);
+    const char *interned = g_intern_string(text);
 
     g_free(text);
-    return kept;
+    return interned;
 }
 
 const char *kafka_api_text(int16_t api_key)
 {
     const struct kafka_api *api = kafka_api_find(api_key);
 
-    return api != NULL ? api->name : keep_number("API ", api_key);
+    return api != NULL ? api->name : intern_number("API ", api_key);
 }
 
 const char *kafka_error_text(int16_t code)
 {
     const struct kafka_error *error = kafka_error_find(code);
 
-    return error != NULL ? error->name : keep_number("", code);
+    return error != NULL ? error->name : intern_number("", code);
 }
 
-#define MOST_LISTED 20
-
-void kafka_listing_add(struct kafka_listing *listing, const char *name)
+struct kafka_cell kafka_cell_api(const struct kafka_tapped *message)
 {
-    if (listing->text == NULL) {
-        listing->text = g_string_new(NULL);
-    }
-    if (++listing->count <= MOST_LISTED) {
-        g_string_append_printf(listing->text, "%s%s", listing->count > 1 ? ", " : "", name);
-    }
+    int16_t api_key;
+    int16_t version;
+
+    return kafka_cell_string(kafka_tapped_api(message, &api_key, &version) ? kafka_api_text(api_key) : NULL);
 }
 
-char *kafka_listing_end(struct kafka_listing *listing)
+struct kafka_cell kafka_cell_client_id(const struct kafka_tapped *message)
 {
-    GString *text = listing->text;
+    return kafka_cell_string(kafka_identity_name(message, KAFKA_IDENTITY_CLIENT_ID));
+}
 
-    if (listing->count > MOST_LISTED) {
-        g_string_append_printf(text, " and %u more", listing->count - MOST_LISTED);
-    }
-    *listing = (struct kafka_listing){0};
-    return text != NULL ? g_string_free(text, FALSE) : NULL;
+struct kafka_cell kafka_cell_name(const struct kafka_tapped *message, struct kafka_name name)
+{
+    return kafka_cell_string(name.length > 0 ? kafka_name_text(message, name.bytes, name.length) : NULL);
+}
+
+struct kafka_cell kafka_cell_error(int64_t code)
+{
+    return kafka_cell_string(code != 0 ? kafka_error_text((int16_t)code) : NULL);
 }

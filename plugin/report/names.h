@@ -1,57 +1,50 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* How tables call those who take part. What is returned lasts as long as the packet is at hand. */
+/* Names, cells and columns that several tables share. Returned strings are valid for the current packet. */
 #ifndef KAFKA_REPORT_NAMES_H
 #define KAFKA_REPORT_NAMES_H
 
-#include "compat.h"
-
-#include "history/who.h"
 #include "report/message.h"
-#include "wire/places.h"
+#include "report/row.h"
 
-/*
- * Returns bytes that should be text, with a mark where they are none; of a name longer than those of topics the
- * beginning, and "…".
- */
-const char *kafka_text_called(packet_info *pinfo, const uint8_t *bytes, size_t length);
+/* clang-format off */
+#define KAFKA_TIME_COLUMN {"time", KAFKA_CELL_SECONDS, "Time since the start of the capture", .text = KAFKA_SHOW_ALWAYS}
+#define KAFKA_ASSUMED_COLUMN {"assumed", KAFKA_CELL_BOOLEAN, \
+    "The request was not captured, so the API was inferred from the response", .text = KAFKA_SHOW_IF_NOTABLE}
+#define KAFKA_FOLLOWERS_OPTION {"followers", KAFKA_OPTION_CHOICE, "Include replication between brokers", \
+    .default_value = "no", .choices = "no|yes"}
+#define KAFKA_FORWARDED_COLUMN {"forwarded", KAFKA_CELL_BOOLEAN, \
+    "A broker forwarded the client's request to the controller in an Envelope", .text = KAFKA_SHOW_IF_NOTABLE}
+/* clang-format on */
 
-/* Returns the client's address. */
-const char *kafka_client_address(packet_info *pinfo, const struct kafka_tapped *message);
+/* Returns an untrusted name as valid UTF-8. Beyond KAFKA_TOPIC_NAME_MAX bytes, it ends with an ellipsis. */
+const char *kafka_name_text(const struct kafka_tapped *message, const uint8_t *bytes, size_t length);
 
-/* Returns what tells a client from others: its address and its client id. */
-const char *kafka_client_key(packet_info *pinfo, const struct kafka_tapped *message);
+/* Returns the client's address, without the port. */
+const char *kafka_client_address(const struct kafka_tapped *message);
 
-/* Returns the broker's address and port. */
-const char *kafka_broker_address(packet_info *pinfo, const struct kafka_tapped *message);
+/* Returns a string that identifies a client by its address and client ID. */
+const char *kafka_client_key(const struct kafka_tapped *message);
 
-/* Returns the broker's id where it is known, else its address and port. */
-const char *kafka_broker_name(packet_info *pinfo, const struct kafka_tapped *message);
+/* Returns the client ID, user, group or other name of the request's sender, or NULL if unknown. */
+const char *kafka_identity_name(const struct kafka_tapped *message, enum kafka_identity_kind kind);
 
-/* Returns what the request says of who sends it, or NULL. */
-const char *kafka_who_name(packet_info *pinfo, const struct kafka_tapped *message, enum kafka_who_kind kind);
+/* Like kafka_identity_name(), but allocated in `scope`. `exchange` may be NULL. */
+const char *kafka_exchange_name(wmem_allocator_t *scope, const struct kafka_exchange *exchange,
+                                enum kafka_identity_kind kind);
 
-/* Returns the name of a topic, its id where no message has told its name, or NULL. */
-const char *kafka_topic_called(packet_info *pinfo, const struct kafka_tapped *message,
-                               const struct kafka_topic_ref *topic);
+typedef void kafka_topic_cb(void *context, const struct kafka_topic_handle *topic);
 
-typedef void kafka_take_topic(void *context, const char *topic);
+/* Invokes the callback for each topic in the message, skipping consecutive mentions of the same topic. */
+void kafka_each_topic(const struct kafka_tapped *message, kafka_topic_cb *callback, void *context);
 
-/* Tells the topics that a message speaks of, as kafka_topic_called returns them. */
-void kafka_each_topic(packet_info *pinfo, const struct kafka_tapped *message, kafka_take_topic *take, void *context);
-
-/* These return the name of the API, and Kafka's of the error; without one, the number. They last for ever. */
+/* These return the name of an API or error, or its number if it has none. The strings are never freed. */
 const char *kafka_api_text(int16_t api_key);
 const char *kafka_error_text(int16_t code);
 
-/* Names in one cell, of which a message may have thousands: the first ones, and how many more there are. */
-struct kafka_listing {
-    GString *text; /* NULL before the first one */
-    unsigned count;
-};
-
-void kafka_listing_add(struct kafka_listing *listing, const char *name);
-
-/* Ends the listing, and returns what was listed, or NULL where that is nothing; g_free frees it. */
-char *kafka_listing_end(struct kafka_listing *listing);
+/* These return a string cell, which is null if the value is unknown or the error code is 0. */
+struct kafka_cell kafka_cell_api(const struct kafka_tapped *message);
+struct kafka_cell kafka_cell_client_id(const struct kafka_tapped *message);
+struct kafka_cell kafka_cell_name(const struct kafka_tapped *message, struct kafka_name name);
+struct kafka_cell kafka_cell_error(int64_t code);
 
 #endif

@@ -1,50 +1,204 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "compat.h"
+
 #include "report/options.h"
 
-#include <stdbool.h>
-#include <string.h>
+#define NAME_CHARACTERS G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "_-"
 
-#include <glib.h>
-
-/* Returns the name that text begins with, followed by "=" and not by "==", as filters have it; or NULL. */
-static const char *const *find_name(const char *text, const char *const *names)
+void kafka_arguments_declare(struct kafka_arguments *arguments, const struct kafka_option *option)
 {
-    for (; *names != NULL; names++) {
-        size_t length = strlen(*names);
-        if (strncmp(text, *names, length) == 0 && text[length] == '=' && text[length + 1] != '=') {
-            return names;
+    size_t index = arguments->count++;
+
+    arguments->options = g_renew(struct kafka_option, arguments->options, arguments->count);
+    arguments->values = g_renew(struct kafka_option_value, arguments->values, arguments->count);
+    arguments->options[index] = *option;
+    arguments->values[index] = (struct kafka_option_value){0};
+}
+
+void kafka_arguments_clear(struct kafka_arguments *arguments)
+{
+    for (size_t i = 0; i < arguments->count; i++) {
+        g_free(arguments->values[i].text);
+    }
+    g_free(arguments->values);
+    g_free(arguments->options);
+}
+
+const char *kafka_option_syntax(const struct kafka_option *option)
+{
+    static const char *const placeholders[] = {
+        [KAFKA_OPTION_STRING] = "TEXT",
+        [KAFKA_OPTION_INTEGER] = "N",
+        [KAFKA_OPTION_RANGE] = "N[-M]",
+        [KAFKA_OPTION_TIME] = "TIME",
+    };
+
+    return option->type == KAFKA_OPTION_CHOICE ? option->choices : placeholders[option->type];
+}
+
+/* Returns the value of the option whose name `text` starts with, or NULL. */
+static struct kafka_option_value *find_value(const struct kafka_arguments *arguments, const char *text)
+{
+    size_t length = strspn(text, NAME_CHARACTERS);
+
+    for (size_t i = 0; i < arguments->count; i++) {
+        if (strlen(arguments->options[i].name) == length && g_str_has_prefix(text, arguments->options[i].name)) {
+            return &arguments->values[i];
         }
     }
     return NULL;
 }
 
-/* Reads a value, and moves behind it and the comma that ends it. In quotation marks, a backslash keeps the next one. */
-static char *read_value(const char **text)
+bool kafka_arguments_contain(const struct kafka_arguments *arguments, const char *assignment)
 {
-    GString *value = g_string_new(NULL);
-    const char *at = *text;
-    bool is_quoted = *at == '"';
+    const struct kafka_option_value *value = find_value(arguments, assignment);
 
-    for (at += is_quoted; *at != '\0' && *at != (is_quoted ? '"' : ','); at++) {
-        if (is_quoted && *at == '\\' && at[1] != '\0') {
-            at++;
-        }
-        g_string_append_c(value, *at);
-    }
-    at += is_quoted && *at == '"';
-    *text = at + (*at == ',');
-    return g_string_free(value, FALSE);
+    return value != NULL && g_strcmp0(value->text, strchr(assignment, '=') + 1) == 0;
 }
 
-const char *kafka_read_options(const char *text, const char *const *names, char **values)
+static bool parse_integer(const char *text, int64_t min, int64_t max, int64_t *number)
 {
-    const char *const *name;
+    gint64 parsed = 0;
+    bool is_valid = g_ascii_string_to_signed(text, 10, min, max, &parsed, NULL);
 
-    while ((name = find_name(text, names)) != NULL) {
-        size_t index = (size_t)(name - names);
-        text += strlen(*name) + 1;
-        g_free(values[index]);
-        values[index] = read_value(&text);
+    *number = parsed;
+    return is_valid;
+}
+
+static bool parse_choice(const char *choices, struct kafka_option_value *value)
+{
+    char **names = g_strsplit(choices, "|", -1);
+
+    while (names[value->number] != NULL && strcmp(names[value->number], value->text) != 0) {
+        value->number++;
     }
-    return *text != '\0' ? text : NULL;
+    bool is_valid = names[value->number] != NULL;
+    g_strfreev(names);
+    return is_valid;
+}
+
+static bool parse_range(struct kafka_option_value *value)
+{
+    const char *dash = strchr(value->text, '-');
+    const char *last = dash != NULL ? dash + 1 : value->text;
+    char *first = g_strndup(value->text, strcspn(value->text, "-"));
+
+    value->last = INT64_MAX;
+    bool is_valid = (*first != '\0' || *last != '\0') &&
+                    (*first == '\0' || parse_integer(first, 0, INT64_MAX, &value->number)) &&
+                    (*last == '\0' || parse_integer(last, value->number, INT64_MAX, &value->last));
+    g_free(first);
+    return is_valid;
+}
+
+/* A plain date includes the whole local day. */
+static bool parse_time(struct kafka_option_value *value, bool is_upper_bound)
+{
+    /* Fewer digits are probably a year or a date, and more are probably milliseconds. */
+    if (g_regex_match_simple("^(0|[0-9]{9,10})(\\.[0-9]+)?$", value->text, G_REGEX_RAW, 0)) {
+        char *rest;
+        value->number = g_ascii_strtoll(value->text, &rest, 10);
+        rest += *rest == '.';
+        for (int i = 0; i < 3; i++) {
+            value->number = value->number * 10 + (g_ascii_isdigit(*rest) ? *rest++ - '0' : 0);
+        }
+        return true;
+    }
+    bool is_date = g_regex_match_simple("^[0-9]{4}-[0-9]{2}-[0-9]{2}$", value->text, G_REGEX_RAW, 0);
+    const char *time_of_day = is_upper_bound ? "T23:59:59.9999" : "T00:00:00";
+    char *text = g_strconcat(value->text, is_date ? time_of_day : "", NULL);
+    GTimeZone *local = g_time_zone_new_local();
+    GDateTime *time = g_date_time_new_from_iso8601(text, local);
+    g_free(text);
+    g_time_zone_unref(local);
+    if (time == NULL) {
+        return false;
+    }
+    value->number = g_date_time_to_unix(time) * 1000 + g_date_time_get_microsecond(time) / 1000;
+    g_date_time_unref(time);
+    return true;
+}
+
+/* Converts value->text. Returns an error message, or NULL. */
+static char *convert(const struct kafka_option *option, struct kafka_option_value *value)
+{
+    char limits[64];
+    const char *expected = NULL;
+
+    if (option->type == KAFKA_OPTION_CHOICE && !parse_choice(option->choices, value)) {
+        expected = option->choices;
+    } else if (option->type == KAFKA_OPTION_RANGE && !parse_range(value)) {
+        expected = "N, N-, -M or N-M with N <= M";
+    } else if (option->type == KAFKA_OPTION_TIME && !parse_time(value, option->not_below != NULL)) {
+        expected = "a date or time such as 2026-05-01 or 2026-05-01T10:00:00Z, or seconds since the Unix epoch";
+    } else if (option->type == KAFKA_OPTION_INTEGER &&
+               !parse_integer(value->text, option->min, option->max, &value->number)) {
+        snprintf(limits, sizeof limits, "%" PRId64 " to %" PRId64, option->min, option->max);
+        expected = limits;
+    }
+    return expected != NULL ? g_strdup_printf("invalid %s=%s: expected %s", option->name, value->text, expected) : NULL;
+}
+
+/* Reads a value and advances to the comma or NUL after it. Returns NULL if it is missing or badly quoted. */
+static char *read_value(const char **text)
+{
+    const char *at = *text;
+
+    if (*at != '"') {
+        *text += strcspn(at, ",");
+        return *text > at ? g_strndup(at, (size_t)(*text - at)) : NULL;
+    }
+    GString *value = g_string_new(NULL);
+    for (at++; *at != '\0' && *at != '"'; at++) {
+        /* Other backslashes are literal, as in Windows paths. */
+        at += *at == '\\' && (at[1] == '\\' || at[1] == '"');
+        g_string_append_c(value, *at);
+    }
+    *text = at + (*at == '"');
+    return g_string_free(value, *at != '"' || (**text != ',' && **text != '\0'));
+}
+
+static char *split(struct kafka_arguments *arguments, const char *text)
+{
+    while (*text == ',') {
+        const char *name = text + 1;
+        int length = (int)strspn(name, NAME_CHARACTERS);
+        /* Display filters have "==" but no "=". */
+        if (name[length] != '=' || name[length + 1] == '=') {
+            arguments->filter = *name != '\0' ? name : NULL;
+            return NULL;
+        }
+        struct kafka_option_value *value = find_value(arguments, name);
+        if (value == NULL || value->text != NULL) {
+            return g_strdup_printf("%s option \"%.*s\"", value == NULL ? "unknown" : "repeated", length, name);
+        }
+        text = name + length + 1;
+        value->text = read_value(&text);
+        if (value->text == NULL) {
+            return g_strdup_printf("missing or badly quoted value for \"%.*s\"", length, name);
+        }
+    }
+    return *text != '\0' ? g_strdup_printf("expected a comma before \"%s\"", text) : NULL;
+}
+
+char *kafka_arguments_parse(struct kafka_arguments *arguments, const char *text)
+{
+    char *error = split(arguments, text);
+
+    for (size_t i = 0; i < arguments->count && error == NULL; i++) {
+        struct kafka_option_value *value = &arguments->values[i];
+        value->text = value->text != NULL ? value->text : g_strdup(arguments->options[i].default_value);
+        error = value->text != NULL ? convert(&arguments->options[i], value) : NULL;
+    }
+    for (size_t i = 0; i < arguments->count && error == NULL; i++) {
+        const struct kafka_option *option = &arguments->options[i];
+        const struct kafka_option_value *upper = &arguments->values[i];
+        const struct kafka_option_value *lower =
+            option->not_below != NULL ? find_value(arguments, option->not_below) : NULL;
+        if (lower != NULL && lower->text != NULL && upper->text != NULL && upper->number < lower->number) {
+            error =
+                g_strdup_printf("%s=%s contradicts %s=%s", option->name, upper->text, option->not_below, lower->text);
+        }
+    }
+    return error;
 }

@@ -1,13 +1,63 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What stands behind the name of a table: options, and a display filter. */
+/* Parses and validates the text after a table's name: [,OPTION=VALUE]...[,FILTER]. */
 #ifndef KAFKA_REPORT_OPTIONS_H
 #define KAFKA_REPORT_OPTIONS_H
 
+#include "compat.h"
+
+enum kafka_option_type {
+    KAFKA_OPTION_STRING,
+    KAFKA_OPTION_CHOICE,  /* `number` is the index of the choice; "no|yes" makes it a Boolean */
+    KAFKA_OPTION_INTEGER, /* `number` is between `min` and `max` */
+    KAFKA_OPTION_RANGE,   /* nonnegative integers from `number` to `last`, inclusive */
+    KAFKA_OPTION_TIME,    /* `number` is in milliseconds since the Unix epoch */
+};
+
+struct kafka_option {
+    const char *name;
+    enum kafka_option_type type;
+    const char *description;
+    const char *default_value; /* as a user would write it, or NULL */
+    const char *choices;       /* separated by "|" */
+    int64_t min;
+    int64_t max;
+    const char *not_below; /* name of an option whose `number` must not exceed this one's, or NULL */
+};
+
+struct kafka_option_value {
+    char *text; /* NULL if the option is absent and has no default */
+    int64_t number;
+    int64_t last;
+};
+
+/* Returns whether a range option is absent or contains `value`. */
+static inline bool kafka_option_includes(const struct kafka_option_value *range, int64_t value)
+{
+    return range->text == NULL || (value >= range->number && value <= range->last);
+}
+
+/* A list of options and their values. */
+struct kafka_arguments {
+    struct kafka_option *options;
+    struct kafka_option_value *values;
+    size_t count;
+    const char *filter; /* points into the parsed text; NULL if there is none */
+};
+
+/* Declares another option. `arguments` starts zero-initialized and is freed with kafka_arguments_clear(). */
+void kafka_arguments_declare(struct kafka_arguments *arguments, const struct kafka_option *option);
+void kafka_arguments_clear(struct kafka_arguments *arguments);
+
 /*
- * Reads "name=value,name="a value, with commas",filter". names ends with NULL; values gets a string for each name that
- * is there, which g_free frees, and NULL for the others. Returns the filter, which is text from the first part on that
- * is no option, or NULL when nothing is left.
+ * Parses `text`, which is empty or starts with a comma. A value may be in double quotes, within which a backslash
+ * escapes the next character. Returns NULL on success, otherwise a message to be freed with g_free().
  */
-const char *kafka_read_options(const char *text, const char *const *names, char **values);
+char *kafka_arguments_parse(struct kafka_arguments *arguments, const char *text);
+
+/* Returns whether an option has a certain value. `assignment` has the form "name=value". */
+bool kafka_arguments_contain(const struct kafka_arguments *arguments, const char *assignment);
+
+/* Returns a placeholder for the option's value in usage messages, such as "N" or "no|yes". */
+const char *kafka_option_syntax(const struct kafka_option *option);
 
 #endif

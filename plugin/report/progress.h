@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tables are printed when all packets were read, which may take long: a line on the terminal shows that it goes on. */
+/* Shows a packet count on the terminal while tshark computes a table. */
 #ifndef KAFKA_REPORT_PROGRESS_H
 #define KAFKA_REPORT_PROGRESS_H
 
-/* To be called for each table that prints nothing until then. */
-void kafka_progress_begin(void);
+#include <stdbool.h>
 
-/* Clears the line, before something is printed. */
+/* Enables the count if standard error is a terminal, unless rows are streamed to a terminal too. */
+void kafka_progress_begin(bool is_streaming);
+
+/* Erases the count. Call before printing. */
 void kafka_progress_end(void);
 
 #endif

@@ -5,16 +5,18 @@
 
 #include "view/item/expert.h"
 #include "view/item/fields.h"
-#include "view/item/values.h"
+#include "host/value_names.h"
+#include "host/value_items.h"
 
 static int hf_offset_index = -1;
 static int hf_time_index = -1;
 static int hf_transaction_index = -1;
 
-static expert_field ei_wrong_index = EI_INIT;
+static expert_field ei_bad_index = EI_INIT;
+static expert_field ei_bad_offset = EI_INIT;
+static expert_field ei_topic_inferred = EI_INIT;
 
-/* Shows an entry of the offset index. */
-static void show_offset_index(struct kafka_show *show, const struct kafka_stored *stored,
+static void show_offset_index(struct kafka_show *show, const struct kafka_pseudo_header *header,
                               const struct kafka_index_entry *entry)
 {
     proto_item *item = show->item;
@@ -24,13 +26,13 @@ static void show_offset_index(struct kafka_show *show, const struct kafka_stored
                                                  "%" PRId64 " at byte %" PRId64, entry->offset, entry->position);
         proto_item_set_generated(item);
     }
-    if (entry->is_wrong) {
-        kafka_expert_add_format(show->pinfo, item, &ei_wrong_index,
+    if (entry->is_invalid) {
+        kafka_expert_add_format(show->pinfo, item, &ei_bad_index,
                                 "The offset index has offset %" PRId64 " at byte %" PRId64 ", %s", entry->offset,
                                 entry->position,
-                                entry->position >= stored->position + stored->size ? "behind the end of the segment"
-                                : entry->position != stored->position              ? "where no batch begins"
-                                                                                   : "which is not in this batch");
+                                entry->position >= header->position + header->size ? "past the end of the segment"
+                                : entry->position != header->position              ? "which is not the start of a batch"
+                                                                      : "but this batch does not contain that offset");
     }
 }
 
@@ -40,14 +42,14 @@ static void show_time_index(struct kafka_show *show, const struct kafka_index_en
     proto_item *item = show->item;
 
     if (kafka_is_wanted(show, hf_time_index)) {
-        item = proto_tree_add_time(show->tree, hf_time_index, show->tvb, 0, 0, &time);
+        item = kafka_add_time(show->tree, hf_time_index, show->tvb, 0, 0, &time);
         proto_item_append_text(item, " up to offset %" PRId64, entry->offset);
         proto_item_set_generated(item);
     }
-    if (entry->is_wrong) {
-        kafka_expert_add_format(show->pinfo, item, &ei_wrong_index,
-                                "The time index has %" PRId64 " as the greatest timestamp up to offset %" PRId64
-                                ", which is not that of the batch there",
+    if (entry->is_invalid) {
+        kafka_expert_add_format(show->pinfo, item, &ei_bad_index,
+                                "The time index has %" PRId64 " as the maximum timestamp up to offset %" PRId64
+                                ", which does not match the batch at that offset",
                                 entry->timestamp, entry->offset);
     }
 }
@@ -57,45 +59,95 @@ static void show_transaction_index(struct kafka_show *show, const struct kafka_i
     proto_item *item = show->item;
 
     if (entry->is_missing) {
-        kafka_expert_add_format(show->pinfo, item, &ei_wrong_index,
-                                "The transaction index lacks the transaction of producer id %" PRId64
-                                " that is aborted here and has records from offset %" PRId64 " on",
+        kafka_expert_add_format(show->pinfo, item, &ei_bad_index,
+                                "The transaction index is missing the aborted transaction of producer ID %" PRId64
+                                " (first offset %" PRId64 ")",
                                 entry->producer_id, entry->first_offset);
         return;
     }
     if (kafka_is_wanted(show, hf_transaction_index)) {
         item = proto_tree_add_int64_format_value(
             show->tree, hf_transaction_index, show->tvb, 0, 0, entry->producer_id,
-            "producer id %" PRId64 ", offsets %" PRId64 " to %" PRId64 ", last stable offset %" PRId64,
+            "producer ID %" PRId64 ", offsets %" PRId64 " to %" PRId64 ", last stable offset %" PRId64,
             entry->producer_id, entry->first_offset, entry->offset, entry->stable_offset);
         proto_item_set_generated(item);
     }
-    if (entry->is_wrong) {
-        kafka_expert_add_format(show->pinfo, item, &ei_wrong_index,
-                                "The transaction index says that producer id %" PRId64
-                                " aborted a transaction at offset %" PRId64 ", where no such marker is",
+    if (entry->is_invalid) {
+        kafka_expert_add_format(show->pinfo, item, &ei_bad_index,
+                                "The transaction index reports that producer ID %" PRId64
+                                " aborted a transaction at offset %" PRId64 ", but there is no matching abort marker",
                                 entry->producer_id, entry->offset);
     }
 }
 
-void kafka_indexes_show(struct kafka_show *show, const struct kafka_stored *stored)
+static void show_note(struct kafka_show *show, const struct kafka_log_note *note)
 {
-    const uint8_t *at = stored->index;
-    const uint8_t *end = at + stored->index_size;
-    struct kafka_index_entry entry;
+    const char *suffix = kafka_index_suffix(note->index);
 
-    while (kafka_index_entry_next(&at, end, stored->base_offset, &entry)) {
+    switch (note->kind) {
+    case KAFKA_NOTE_OFFSET_BACKWARDS:
+        kafka_expert_add_format(show->pinfo, show->item, &ei_bad_offset,
+                                "Offsets go backwards: %" PRId64 " follows %" PRId64, note->value, note->bound);
+        break;
+    case KAFKA_NOTE_OFFSET_BELOW_BASE:
+        kafka_expert_add_format(show->pinfo, show->item, &ei_bad_offset,
+                                "Offset %" PRId64 " is below the file's base offset %" PRId64, note->value,
+                                note->bound);
+        break;
+    case KAFKA_NOTE_OFFSET_OVERFLOW:
+        kafka_expert_add_format(show->pinfo, show->item, &ei_bad_offset,
+                                "Offset %" PRId64 " is too far above the file's base offset %" PRId64, note->value,
+                                note->bound);
+        break;
+    case KAFKA_NOTE_INDEX_UNORDERED:
+        kafka_expert_add_format(show->pinfo, show->item, &ei_bad_index,
+                                "The .%s file is out of order at entry %" PRId64, suffix, note->value);
+        break;
+    case KAFKA_NOTE_INDEX_TRUNCATED:
+        kafka_expert_add_format(show->pinfo, show->item, &ei_bad_index,
+                                "The .%s file is truncated after byte %" PRId64 " of its last entry", suffix,
+                                note->value);
+        break;
+    case KAFKA_NOTE_INDEX_BEYOND_END:
+        kafka_expert_add_format(show->pinfo, show->item, &ei_bad_index,
+                                "The offset index has offset %" PRId64 ", but the log ends at offset %" PRId64,
+                                note->value, note->bound);
+        break;
+    case KAFKA_NOTE_INDEX_UNREADABLE:
+        kafka_expert_add_format(show->pinfo, show->item, &ei_bad_index,
+                                "The .%s file was not checked: it is unreadable, too large or not a regular file",
+                                suffix);
+        break;
+    default:
+        kafka_expert_add(show->pinfo, show->item, &ei_topic_inferred);
+        break;
+    }
+}
+
+void kafka_indexes_show(struct kafka_show *show, const struct kafka_pseudo_header *header)
+{
+    const uint8_t *next = header->index;
+    const uint8_t *end = next + header->index_size;
+    struct kafka_index_entry entry;
+    struct kafka_log_note note;
+
+    while (kafka_index_entry_next(&next, end, header->base_offset, &entry)) {
         switch (entry.kind) {
         case KAFKA_INDEX_OFFSETS:
-            show_offset_index(show, stored, &entry);
+            show_offset_index(show, header, &entry);
             break;
         case KAFKA_INDEX_TIMES:
             show_time_index(show, &entry);
             break;
         default:
-            show_transaction_index(show, &entry);
+            if (!entry.is_reference) {
+                show_transaction_index(show, &entry);
+            }
             break;
         }
+    }
+    while (kafka_log_note_next(&next, end, &note)) {
+        show_note(show, &note);
     }
 }
 
@@ -104,17 +156,23 @@ void kafka_indexes_register(int proto)
     const struct kafka_field_row fields[] = {
         {&hf_offset_index,
          {"Offset Index", "kafka.segment.offset_index", FT_INT64, BASE_DEC, NULL, 0,
-          "Offset that the .index file beside the segment has for this place", HFILL}},
+          "Offset that the segment's .index file maps to this file position", HFILL}},
         {&hf_time_index,
          {"Time Index", "kafka.segment.time_index", FT_ABSOLUTE_TIME, ABSOLUTE_TIME_UTC, NULL, 0,
-          "Greatest timestamp that the .timeindex file beside the segment has up to this batch", HFILL}},
+          "Maximum timestamp up to this batch, from the segment's .timeindex file", HFILL}},
         {&hf_transaction_index,
          {"Transaction Index", "kafka.segment.transaction_index", FT_INT64, BASE_DEC, NULL, 0,
-          "Producer id of an aborted transaction that the .txnindex file beside the segment has", HFILL}},
+          "Producer ID of an aborted transaction, from the segment's .txnindex file", HFILL}},
     };
     static ei_register_info infos[] = {
-        {&ei_wrong_index,
-         {"kafka.segment.wrong_index", PI_PROTOCOL, PI_WARN, "An index contradicts the segment", EXPFILL}},
+        {&ei_bad_index,
+         {"kafka.segment.bad_index", PI_PROTOCOL, PI_WARN, "Index does not match the log segment", EXPFILL}},
+        {&ei_bad_offset,
+         {"kafka.segment.bad_offset", PI_SEQUENCE, PI_WARN, "Offset is out of order or outside the segment's range",
+          EXPFILL}},
+        {&ei_topic_inferred,
+         {"kafka.segment.topic_inferred", PI_ASSUMPTION, PI_NOTE, "Topic inferred: the file contains cluster metadata",
+          EXPFILL}},
     };
 
     kafka_register_rows(fields, array_length(fields));

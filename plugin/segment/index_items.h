@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the indexes beside a segment say of a piece of it, as items. */
+/* Shows the offset, time and transaction index entries, and the notes, that refer to a log segment chunk. */
 #ifndef KAFKA_SEGMENT_INDEX_ITEMS_H
 #define KAFKA_SEGMENT_INDEX_ITEMS_H
 
 #include "view/show.h"
-#include "wire/segment/stored.h"
+#include "wire/segment/pseudo_header.h"
 
-/* Shows that, and where it is wrong. */
-void kafka_indexes_show(struct kafka_show *show, const struct kafka_stored *stored);
+/* Adds an item for each index entry in `header`, and an expert info for each mismatch and note. */
+void kafka_indexes_show(struct kafka_show *show, const struct kafka_pseudo_header *header);
 
-/* Registers fields and expert infos; once. */
+/* Registers the fields and expert infos. Call once. */
 void kafka_indexes_register(int proto);
 
 #endif

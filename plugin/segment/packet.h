@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The packets that reader.c makes of a segment: shown like the record sets of messages. */
+/* Dissects the packets that reader.c creates from a log segment, showing them like record sets in messages. */
 #ifndef KAFKA_SEGMENT_PACKET_H
 #define KAFKA_SEGMENT_PACKET_H
 
-/* Registers their dissector, fields and expert infos; once, after kafka_fields_register. */
+/* Registers the dissector, its fields and its expert infos. Call once, after kafka_fields_register(). */
 void kafka_segment_register(int proto);
 
 #endif

@@ -8,11 +8,12 @@
 
 #include <wsutil/exported_pdu_tlvs.h>
 
-#include "segment/beside.h"
+#include "segment/source.h"
 #include "wire/record/record_set.h"
-#include "wire/segment/stored.h"
+#include "wire/segment/metadata.h"
+#include "wire/segment/pseudo_header.h"
 
-/* What an exported PDU begins with: the name of its dissector, and that nothing else is told. */
+/* Exported PDU tags that start every packet: the dissector name and the end-of-options marker. */
 static const uint8_t tags[] = {
     0, EXP_PDU_TAG_DISSECTOR_NAME, 0, 13, 'k', 'a', 'f', 'k', 'a', '.', 's', 'e', 'g', 'm', 'e', 'n', 't',
     0, EXP_PDU_TAG_END_OF_OPT,     0, 0,
@@ -20,34 +21,35 @@ static const uint8_t tags[] = {
 
 static int file_type = -1;
 
-/* What a piece of the file does not tell again when it alone is read. */
-struct noted {
+/* Chunk metadata that cannot be recovered by rereading the chunk alone. */
+struct seek_entry {
     int64_t position;
     int64_t size;
-    enum kafka_piece_kind kind;
+    enum kafka_chunk_kind kind;
     uint32_t index_size;
-    size_t index_at; /* in told */
+    size_t index_offset; /* into segment.index_data */
 };
 
-/* A file that is open. */
+/* State of an open file. */
 struct segment {
-    struct kafka_pieces pieces;
+    struct kafka_chunk_reader chunks;
     struct kafka_indexes indexes;
-    GArray *noted;    /* of struct noted, in the order of the file, for random access */
-    GByteArray *told; /* what indexes say of these pieces */
-    struct kafka_beside beside;
+    struct kafka_log_notes notes;
+    GArray *seek_table;     /* struct seek_entry, sorted by position */
+    GByteArray *index_data; /* encoded index entries of the chunks in seek_table */
+    struct kafka_log_source source;
 };
 
-/* The kafka_read_on of such a file; what goes wrong is asked for at the end. */
-static size_t read_on(void *file, uint8_t *to, size_t size)
+/* Read callback for the chunk parser. An error looks like end of file; read_next() then checks file_error(). */
+static size_t on_read(void *file, uint8_t *dest, size_t size)
 {
-    int got = file_read(to, (unsigned)size, file);
+    int bytes_read = file_read(dest, (unsigned)size, file);
 
-    return got > 0 ? (size_t)got : 0;
+    return bytes_read > 0 ? (size_t)bytes_read : 0;
 }
 
-/* Gives the packet the time of its entry, where that has one. */
-static void put_time(wtap_rec *rec, const uint8_t *data, size_t size)
+/* Sets the packet's timestamp to that of the entry, if it has one. */
+static void set_timestamp(wtap_rec *rec, const uint8_t *data, size_t size)
 {
     struct kafka_cursor cursor = {.data = data, .limit = size, .captured = size};
     struct kafka_record_set_entry entry;
@@ -56,8 +58,8 @@ static void put_time(wtap_rec *rec, const uint8_t *data, size_t size)
     (void)kafka_record_set_next(&cursor, &entry);
     if (entry.kind == KAFKA_ENTRY_BATCH && kafka_batch_has_header(&entry.batch)) {
         time = entry.batch.max_timestamp;
-    } else if (entry.kind == KAFKA_ENTRY_OLD_MESSAGE && entry.old_message.parts > KAFKA_OLD_TIMESTAMP) {
-        time = entry.old_message.timestamp;
+    } else if (entry.kind == KAFKA_ENTRY_LEGACY_RECORD && entry.legacy_record.parts > KAFKA_LEGACY_TIMESTAMP) {
+        time = entry.legacy_record.timestamp;
     }
     if (time >= 0) {
         rec->presence_flags |= WTAP_HAS_TS;
@@ -66,52 +68,54 @@ static void put_time(wtap_rec *rec, const uint8_t *data, size_t size)
     }
 }
 
-/* Returns the size of an entry, as its first KAFKA_BATCH_LEADER_EPOCH bytes say it. */
+/* Returns the declared total size of an entry. Reads its first KAFKA_BATCH_LEADER_EPOCH bytes. */
 static int64_t size_of_entry(const uint8_t *bytes)
 {
     return (int64_t)kafka_load32(bytes + KAFKA_BATCH_LENGTH) + KAFKA_BATCH_LEADER_EPOCH;
 }
 
-/* Begins the packet of a piece, all but the piece's own bytes. Returns where those go. */
+/* Sets up the packet and writes its tags and pseudo-header. Returns where the caller must write the chunk data. */
 static uint8_t *begin_packet(const struct segment *segment, wtap_rec *rec, Buffer *buffer,
-                             const struct kafka_piece *piece, const uint8_t *index, size_t index_size)
+                             const struct kafka_chunk *chunk, const uint8_t *index, size_t index_size)
 {
-    const struct kafka_stored stored = {
-        .kind = piece->kind,
-        .partition = segment->beside.partition,
-        .position = piece->position,
-        .size = piece->size,
+    const struct kafka_pseudo_header header = {
+        .kind = chunk->kind,
+        .partition = segment->source.partition,
+        .position = chunk->position,
+        .size = chunk->size,
         .base_offset = segment->indexes.base_offset,
-        .topic_length = segment->beside.topic_length,
-        .topic = segment->beside.topic,
+        .topic_length = segment->source.topic_length,
+        .topic = segment->source.topic,
         .index_size = index_size,
         .index = index,
     };
-    size_t bytes = kafka_piece_has_bytes(piece->kind) ? (size_t)piece->size : 0;
+    size_t bytes = kafka_chunk_has_bytes(chunk->kind) ? (size_t)chunk->size : 0;
 
     kafka_wtap_begin_packet(rec, WTAP_ENCAP_WIRESHARK_UPPER_PDU);
     rec->block = wtap_block_create(WTAP_BLOCK_PACKET);
     rec->presence_flags = WTAP_HAS_CAP_LEN | WTAP_HAS_INTERFACE_ID;
     rec->rec_header.packet_header.interface_id = 0;
-    ws_buffer_assure_space(buffer, sizeof tags + KAFKA_STORED_MAX_SIZE + bytes);
+    ws_buffer_assure_space(buffer, sizeof tags + KAFKA_PSEUDO_HEADER_MAX_SIZE + bytes);
     uint8_t *data = ws_buffer_start_ptr(buffer);
     memcpy(data, tags, sizeof tags);
-    size_t head = sizeof tags + kafka_stored_write(&stored, data + sizeof tags);
-    rec->rec_header.packet_header.caplen = (uint32_t)(head + bytes);
-    rec->rec_header.packet_header.len = (uint32_t)(head + bytes);
-    kafka_wtap_end_packet(rec, head + bytes);
-    return data + head;
+    size_t header_size = sizeof tags + kafka_pseudo_header_write(&header, data + sizeof tags);
+    rec->rec_header.packet_header.caplen = (uint32_t)(header_size + bytes);
+    rec->rec_header.packet_header.len = (uint32_t)(header_size + bytes);
+    kafka_wtap_end_packet(rec, header_size + bytes);
+    return data + header_size;
 }
 
-/* Takes note of a piece that is not to be found again by its length, or of which indexes tell. */
-static void note(struct segment *segment, const struct kafka_piece *piece, const uint8_t *index, size_t index_size)
+/* Adds the chunk to the seek table if it has index entries or cannot be delimited by its length field. */
+static void add_seek_entry(struct segment *segment, const struct kafka_chunk *chunk, const uint8_t *index,
+                           size_t index_size)
 {
-    const struct noted noted = {piece->position, piece->size, piece->kind, (uint32_t)index_size, segment->told->len};
+    const struct seek_entry seek_entry = {chunk->position, chunk->size, chunk->kind, (uint32_t)index_size,
+                                          segment->index_data->len};
 
-    if (index_size > 0 || piece->kind != KAFKA_PIECE_ENTRY || piece->data == NULL ||
-        piece->size < KAFKA_BATCH_LEADER_EPOCH || size_of_entry(piece->data) != piece->size) {
-        g_array_append_val(segment->noted, noted);
-        g_byte_array_append(segment->told, index, (unsigned)index_size);
+    if (index_size > 0 || chunk->kind != KAFKA_CHUNK_ENTRY || chunk->data == NULL ||
+        chunk->size < KAFKA_BATCH_LEADER_EPOCH || size_of_entry(chunk->data) != chunk->size) {
+        g_array_append_val(segment->seek_table, seek_entry);
+        g_byte_array_append(segment->index_data, index, (unsigned)index_size);
     }
 }
 
@@ -119,88 +123,92 @@ static kafka_wtap_bool read_next(struct wtap *wth, wtap_rec *rec KAFKA_WTAP_BUFF
                                  kafka_wtap_int64 *data_offset)
 {
     struct segment *segment = wth->priv;
-    struct kafka_piece piece;
-    uint8_t index[KAFKA_INDEX_MAX_TOLD];
+    struct kafka_chunk chunk;
+    uint8_t index[KAFKA_INDEX_MAX_ENCODED_SIZE + KAFKA_NOTES_MAX_ENCODED_SIZE];
 
-    if (!kafka_pieces_next(&segment->pieces, &piece)) {
+    if (!kafka_chunk_reader_next(&segment->chunks, &chunk)) {
         *err = file_error(wth->fh, err_info);
         return false;
     }
-    *data_offset = piece.position;
-    size_t index_size = kafka_indexes_tell(&segment->indexes, &piece, kafka_pieces_are_over(&segment->pieces), index);
-    uint8_t *to = begin_packet(segment, rec, KAFKA_WTAP_BUFFER(rec), &piece, index, index_size);
-    if (piece.data != NULL) {
-        memcpy(to, piece.data, (size_t)piece.size);
+    *data_offset = chunk.position;
+    bool is_last = kafka_chunk_reader_at_eof(&segment->chunks);
+    size_t index_size = kafka_indexes_encode(&segment->indexes, &chunk, is_last, index);
+    index_size += kafka_log_notes_encode(&segment->notes, &segment->indexes, &chunk, is_last, index + index_size);
+    uint8_t *dest = begin_packet(segment, rec, KAFKA_WTAP_BUFFER(rec), &chunk, index, index_size);
+    if (chunk.data != NULL) {
+        memcpy(dest, chunk.data, (size_t)chunk.size);
     }
-    if (piece.kind == KAFKA_PIECE_ENTRY) {
-        put_time(rec, to, (size_t)piece.size);
+    if (chunk.kind == KAFKA_CHUNK_ENTRY) {
+        set_timestamp(rec, dest, (size_t)chunk.size);
     }
     if (wth->random_fh != NULL) {
-        note(segment, &piece, index, index_size);
+        add_seek_entry(segment, &chunk, index, index_size);
     }
     return true;
 }
 
-static int compare_positions(const void *position, const void *noted)
+static int compare_positions(const void *position, const void *seek_entry)
 {
     int64_t a = *(const int64_t *)position;
-    int64_t b = ((const struct noted *)noted)->position;
+    int64_t b = ((const struct seek_entry *)seek_entry)->position;
 
     return (a > b) - (a < b);
 }
 
-/* Reads a piece again that was read before. */
-static kafka_wtap_bool read_again(struct wtap *wth, kafka_wtap_int64 position, wtap_rec *rec KAFKA_WTAP_BUFFER_ARGUMENT,
-                                  int *err, char **err_info)
+/* Rereads a chunk that read_next() returned earlier. */
+static kafka_wtap_bool seek_read(struct wtap *wth, kafka_wtap_int64 position, wtap_rec *rec KAFKA_WTAP_BUFFER_ARGUMENT,
+                                 int *err, char **err_info)
 {
     const struct segment *segment = wth->priv;
-    const GArray *all = segment->noted;
-    struct kafka_piece piece = {.kind = KAFKA_PIECE_ENTRY, .position = position};
-    const struct noted *noted =
-        all->len > 0 ? bsearch(&piece.position, all->data, all->len, sizeof *noted, compare_positions) : NULL;
-    uint8_t head[KAFKA_BATCH_LEADER_EPOCH];
-    size_t there = 0;
+    const GArray *table = segment->seek_table;
+    struct kafka_chunk chunk = {.kind = KAFKA_CHUNK_ENTRY, .position = position};
+    const struct seek_entry *seek_entry =
+        table->len > 0 ? bsearch(&chunk.position, table->data, table->len, sizeof *seek_entry, compare_positions)
+                       : NULL;
+    uint8_t header[KAFKA_BATCH_LEADER_EPOCH];
+    size_t header_size = 0;
 
     if (file_seek(wth->random_fh, position, SEEK_SET, err) == -1) {
         return false;
     }
-    if (noted != NULL) {
-        piece.kind = noted->kind;
-        piece.size = noted->size;
+    if (seek_entry != NULL) {
+        chunk.kind = seek_entry->kind;
+        chunk.size = seek_entry->size;
     } else {
-        there = sizeof head;
-        if (!wtap_read_bytes(wth->random_fh, head, sizeof head, err, err_info)) {
+        header_size = sizeof header;
+        if (!wtap_read_bytes(wth->random_fh, header, sizeof header, err, err_info)) {
             return false;
         }
-        piece.size = size_of_entry(head);
-        if (piece.size > (int64_t)KAFKA_PIECE_MAX_SIZE) {
+        chunk.size = size_of_entry(header);
+        if (chunk.size > (int64_t)KAFKA_CHUNK_MAX_SIZE) {
             *err = WTAP_ERR_BAD_FILE;
             *err_info = g_strdup("kafka: the file has changed since it was opened");
             return false;
         }
     }
-    uint8_t *to = begin_packet(segment, rec, KAFKA_WTAP_BUFFER(rec), &piece,
-                               noted != NULL ? segment->told->data + noted->index_at : NULL,
-                               noted != NULL ? noted->index_size : 0);
-    if (!kafka_piece_has_bytes(piece.kind)) {
+    uint8_t *dest = begin_packet(segment, rec, KAFKA_WTAP_BUFFER(rec), &chunk,
+                                 seek_entry != NULL ? segment->index_data->data + seek_entry->index_offset : NULL,
+                                 seek_entry != NULL ? seek_entry->index_size : 0);
+    if (!kafka_chunk_has_bytes(chunk.kind)) {
         return true;
     }
-    memcpy(to, head, there);
-    if (!wtap_read_bytes(wth->random_fh, to + there, (unsigned)((size_t)piece.size - there), err, err_info)) {
+    memcpy(dest, header, header_size);
+    if (!wtap_read_bytes(wth->random_fh, dest + header_size, (unsigned)((size_t)chunk.size - header_size), err,
+                         err_info)) {
         return false;
     }
-    if (piece.kind == KAFKA_PIECE_ENTRY) {
-        put_time(rec, to, (size_t)piece.size);
+    if (chunk.kind == KAFKA_CHUNK_ENTRY) {
+        set_timestamp(rec, dest, (size_t)chunk.size);
     }
     return true;
 }
 
-/* The file was read to its end, or for the last time but for pieces of it. */
+/* Frees the state needed only for sequential reading. Random access remains possible. */
 static void end_first_pass(struct wtap *wth)
 {
     struct segment *segment = wth->priv;
 
-    kafka_pieces_end(&segment->pieces);
+    kafka_chunk_reader_free(&segment->chunks);
     kafka_indexes_free(&segment->indexes);
 }
 
@@ -209,12 +217,12 @@ static void close_segment(struct wtap *wth)
     struct segment *segment = wth->priv;
 
     end_first_pass(wth);
-    g_array_free(segment->noted, TRUE);
-    g_byte_array_free(segment->told, TRUE);
+    g_array_free(segment->seek_table, TRUE);
+    g_byte_array_free(segment->index_data, TRUE);
 }
 
-/* Describes the file as what packets were captured on: the partition is the interface's name. */
-static void add_interface(struct wtap *wth, const struct kafka_beside *beside)
+/* Adds the capture interface for the file's packets, named after the partition. */
+static void add_interface(struct wtap *wth, const struct kafka_log_source *source)
 {
     wtap_block_t block = wtap_block_create(WTAP_BLOCK_IF_ID_AND_INFO);
     wtapng_if_descr_mandatory_t *description = wtap_block_get_mandatory_data(block);
@@ -224,33 +232,49 @@ static void add_interface(struct wtap *wth, const struct kafka_beside *beside)
     description->tsprecision = WTAP_TSPREC_MSEC;
     description->snap_len = 0;
     wtap_block_add_uint8_option(block, OPT_IDB_TSRESOL, 3);
-    if (beside->partition >= 0) {
-        wtap_block_add_string_option_format(block, OPT_IDB_NAME, "%.*s-%d", (int)beside->topic_length, beside->topic,
-                                            beside->partition);
+    if (source->partition >= 0) {
+        wtap_block_add_string_option_format(block, OPT_IDB_NAME, "%.*s-%d", (int)source->topic_length, source->topic,
+                                            source->partition);
     }
     g_array_append_val(wth->interface_data, block);
 }
 
+/* The content overrides the path: a directory such as "kafka-1" only looks like a partition. */
+static void infer_topic(struct segment *segment)
+{
+    struct kafka_log_source *source = &segment->source;
+    const size_t length = sizeof KAFKA_METADATA_TOPIC - 1;
+    bool is_named = source->topic_length == length && memcmp(source->topic, KAFKA_METADATA_TOPIC, length) == 0;
+
+    if (!is_named &&
+        (source->base_offset == KAFKA_BASE_OFFSET_SNAPSHOT || kafka_is_metadata_log(&segment->chunks.input))) {
+        memcpy(source->topic, KAFKA_METADATA_TOPIC, length + 1);
+        source->topic_length = length;
+        source->partition = 0;
+        segment->notes.is_topic_inferred = true;
+    }
+}
+
 static wtap_open_return_val open_segment(struct wtap *wth, int *err, char **err_info)
 {
-    uint8_t head[KAFKA_BATCH_RECORDS];
-    int got = file_read(head, sizeof head, wth->fh);
+    uint8_t header[KAFKA_BATCH_RECORDS];
+    int bytes_read = file_read(header, sizeof header, wth->fh);
 
-    if (got < 0) {
+    if (bytes_read < 0) {
         *err = file_error(wth->fh, err_info);
         return WTAP_OPEN_ERROR;
     }
-    bool is_likely = kafka_begins_entry(head, (size_t)got);
-    /* So far only the first field was used, which is the same in all versions. */
-    if (!kafka_wtap_is_known(wth)) {
-        if (is_likely) {
-            ws_warning("kafka: segments cannot be opened: this Wireshark is not as the plugin expects");
+    bool starts_with_entry = kafka_is_plausible_entry(header, (size_t)bytes_read);
+    /* Only wth->fh has been used so far, which is the first member in every version. */
+    if (!kafka_wtap_layout_matches(wth)) {
+        if (starts_with_entry) {
+            ws_warning("kafka: cannot open log segments: unsupported wiretap ABI in this Wireshark build");
         }
         return WTAP_OPEN_NOT_MINE;
     }
     struct segment *segment = g_new0(struct segment, 1);
-    kafka_beside_read(&segment->beside, wth->pathname);
-    if (!segment->beside.is_named && !is_likely) {
+    kafka_log_source_read(&segment->source, wth->pathname);
+    if (!segment->source.has_log_name && !starts_with_entry) {
         g_free(segment);
         return WTAP_OPEN_NOT_MINE;
     }
@@ -258,29 +282,30 @@ static wtap_open_return_val open_segment(struct wtap *wth, int *err, char **err_
         g_free(segment);
         return WTAP_OPEN_ERROR;
     }
-    kafka_pieces_begin(&segment->pieces, read_on, wth->fh);
-    /* Called like a segment, it may be empty, or begin with what is broken. */
-    if (!segment->beside.is_named && !kafka_pieces_begin_well(&segment->pieces)) {
-        kafka_pieces_end(&segment->pieces);
+    kafka_chunk_reader_init(&segment->chunks, on_read, wth->fh);
+    /* A file named like a segment is accepted even if it is empty or starts with corrupt data. */
+    if (!segment->source.has_log_name && !kafka_chunk_reader_probe_entry(&segment->chunks)) {
+        kafka_chunk_reader_free(&segment->chunks);
         g_free(segment);
         return WTAP_OPEN_NOT_MINE;
     }
-    if (kafka_pieces_begin_snapshot(&segment->pieces)) {
-        segment->beside.base_offset = KAFKA_OF_SNAPSHOT;
+    if (kafka_chunk_reader_probe_snapshot(&segment->chunks)) {
+        segment->source.base_offset = KAFKA_BASE_OFFSET_SNAPSHOT;
     }
-    kafka_beside_read_indexes(&segment->beside, wth->pathname, &segment->indexes);
-    segment->told = g_byte_array_new();
-    segment->noted = g_array_new(FALSE, FALSE, sizeof(struct noted));
+    infer_topic(segment);
+    kafka_log_source_read_indexes(&segment->source, wth->pathname, &segment->indexes);
+    segment->index_data = g_byte_array_new();
+    segment->seek_table = g_array_new(FALSE, FALSE, sizeof(struct seek_entry));
     wth->priv = segment;
     wth->file_type_subtype = file_type;
     wth->file_encap = WTAP_ENCAP_WIRESHARK_UPPER_PDU;
     wth->file_tsprec = WTAP_TSPREC_MSEC;
     wth->snapshot_length = 0;
     wth->subtype_read = read_next;
-    wth->subtype_seek_read = read_again;
+    wth->subtype_seek_read = seek_read;
     wth->subtype_sequential_close = end_first_pass;
     wth->subtype_close = close_segment;
-    add_interface(wth, &segment->beside);
+    add_interface(wth, &segment->source);
     return WTAP_OPEN_MINE;
 }
 
@@ -300,8 +325,8 @@ void kafka_reader_register(void)
         .supported_blocks = blocks,
     };
     /*
-     * Behind all types that are known by their first bytes, and before those that are guessed: one of these takes the
-     * zeros at the beginning of a segment for its own. The checksum makes that safe.
+     * Register after the other magic-number formats but before the heuristic ones, one of which would claim the zeros
+     * at the start of a segment. The checksum prevents false positives.
      */
     static struct open_info info = {.name = "Kafka log segment",
                                     .type = OPEN_INFO_MAGIC,

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Lets Wireshark open a broker's log segments and snapshots like captures: each piece of the file is a packet. */
+/* Wiretap reader that opens log segments and snapshots as capture files, with one packet per chunk. */
 #ifndef KAFKA_SEGMENT_READER_H
 #define KAFKA_SEGMENT_READER_H
 
-/* Registers the type of file, where the program does not have it yet from the other plugin. */
+/* Registers the file type. Both the wiretap plugin and the dissector plugin call this; the second call is a no-op. */
 void kafka_reader_register(void);
 
 #endif

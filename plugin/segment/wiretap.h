@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What a reader of files needs of Wireshark's wiretap, for 4.0 to 4.6, and what differs between these. From 4.6 on,
- * struct wtap is public. Before, its beginning is declared here, and kafka_wtap_is_known() asks wiretap's own functions
- * whether it is so.
+ * Compatibility layer for the wiretap API of Wireshark 4.0 to 4.6.
+ *
+ * struct wtap is public since 4.6. For earlier versions its leading members are declared here, and
+ * kafka_wtap_layout_matches() verifies the layout at run time.
  */
 #ifndef KAFKA_SEGMENT_WIRETAP_H
 #define KAFKA_SEGMENT_WIRETAP_H
@@ -35,7 +36,7 @@ typedef gint64 kafka_wtap_int64;
 #include <wiretap/wtap.h>
 #include <wsutil/buffer.h>
 
-/* The packet's bytes: an argument of their own before 4.6, then a part of the record. */
+/* The packet buffer is a separate argument before 4.6 and a member of the record since then. */
 #if KAFKA_WIRETAP_AT_LEAST(4, 6)
 #define KAFKA_WTAP_BUFFER_ARGUMENT
 #define KAFKA_WTAP_BUFFER(rec) (&(rec)->data)
@@ -48,17 +49,19 @@ typedef gint64 kafka_wtap_int64;
 #include <wiretap/wtap_module.h>
 #include <wiretap/file_wrappers.h>
 
-static inline bool kafka_wtap_is_known(const struct wtap *wth _U_)
+/* Always true, because Wireshark's own header declares the layout. */
+static inline bool kafka_wtap_layout_matches(const struct wtap *wth _U_)
 {
     return true;
 }
 
+/* Initializes `rec` as a packet with the encapsulation `encap`. */
 static inline void kafka_wtap_begin_packet(wtap_rec *rec, int encap)
 {
     wtap_setup_packet_rec(rec, encap);
 }
 
-/* Takes note that so many bytes were put into the buffer. */
+/* Commits `size` bytes written to the record's buffer. */
 static inline void kafka_wtap_end_packet(wtap_rec *rec, size_t size)
 {
     ws_buffer_increase_length(&rec->data, size);
@@ -66,14 +69,15 @@ static inline void kafka_wtap_end_packet(wtap_rec *rec, size_t size)
 
 #else
 
-/* wiretap exports these; the header that declares them is not there in all versions, or includes one that is not. */
+/* Wiretap exports these functions, but some versions do not install their header or one that it includes. */
 WS_DLL_PUBLIC kafka_wtap_int64 file_seek(FILE_T stream, kafka_wtap_int64 offset, int whence, int *err);
 WS_DLL_PUBLIC int file_read(void *buf, unsigned int count, FILE_T file);
 WS_DLL_PUBLIC kafka_wtap_bool wtap_read_bytes(FILE_T fh, void *buf, unsigned int count, int *err, char **err_info);
 WS_DLL_PUBLIC int file_error(FILE_T fh, char **err_info);
 
-typedef kafka_wtap_bool (*kafka_wtap_read)(struct wtap *, wtap_rec *, Buffer *, int *, char **, kafka_wtap_int64 *);
-typedef kafka_wtap_bool (*kafka_wtap_seek_read)(struct wtap *, kafka_wtap_int64, wtap_rec *, Buffer *, int *, char **);
+typedef kafka_wtap_bool (*kafka_wtap_read_cb)(struct wtap *, wtap_rec *, Buffer *, int *, char **, kafka_wtap_int64 *);
+typedef kafka_wtap_bool (*kafka_wtap_seek_read_cb)(struct wtap *, kafka_wtap_int64, wtap_rec *, Buffer *, int *,
+                                                   char **);
 
 struct wtap {
     FILE_T fh;
@@ -82,29 +86,32 @@ struct wtap {
     int file_type_subtype;
     unsigned snapshot_length;
     GArray *shb_hdrs;
-#if KAFKA_WIRETAP_AT_LEAST(4, 2)
+#if KAFKA_WIRETAP_AT_LEAST(4, 4)
     GArray *shb_iface_to_global;
 #endif
     GArray *interface_data;
     unsigned next_interface_data;
     GArray *nrb_hdrs;
     GArray *dsbs;
-#if KAFKA_WIRETAP_AT_LEAST(4, 4)
+#if KAFKA_WIRETAP_AT_LEAST(4, 2)
     GArray *meta_events;
 #endif
     char *pathname;
     void *priv;
     void *wslua_data;
-    kafka_wtap_read subtype_read;
-    kafka_wtap_seek_read subtype_seek_read;
+    kafka_wtap_read_cb subtype_read;
+    kafka_wtap_seek_read_cb subtype_seek_read;
     void (*subtype_sequential_close)(struct wtap *);
     void (*subtype_close)(struct wtap *);
     int file_encap;
     int file_tsprec;
 };
 
-/* Writes through the struct, and reads through wiretap's functions, before and behind the fields that matter. */
-static inline bool kafka_wtap_is_known(struct wtap *wth)
+/*
+ * Checks the declared layout of a newly opened `wth` against wiretap's accessors, using members on both sides of those
+ * that the reader needs. Temporarily writes marker values.
+ */
+static inline bool kafka_wtap_layout_matches(struct wtap *wth)
 {
     int encap = wth->file_encap;
     int precision = wth->file_tsprec;

@@ -3,24 +3,13 @@
 
 #include "stream/call.h"
 
-#include <epan/dissectors/packet-tcp.h>
-
 #include "wire/header.h"
-#include "view/preferences.h"
-
-const struct tcp_analysis *kafka_call_tcp(const struct kafka_call *call)
-{
-    struct kafka_connection *connection = call->connection;
-
-    if (connection->tcp == NULL) {
-        connection->tcp = get_tcp_conversation_data(NULL, call->pinfo);
-    }
-    return connection->tcp;
-}
+#include "history/tcp/connections.h"
+#include "host/preferences.h"
 
 uint32_t kafka_size_limit(bool to_broker)
 {
-    return to_broker ? kafka_max_request_size() : kafka_max_response_size();
+    return to_broker ? kafka_options().max_request_size : kafka_options().max_response_size;
 }
 
 struct kafka_cursor kafka_pdu_at(const struct kafka_call *call, size_t offset, int32_t length)
@@ -35,20 +24,30 @@ struct kafka_cursor kafka_pdu_at(const struct kafka_call *call, size_t offset, i
     };
 }
 
+uint32_t kafka_sequence_at(const struct kafka_call *call, size_t offset)
+{
+    const struct kafka_tcp_flow *flow = call->flow;
+
+    if (!call->has_sequence) {
+        return (flow != NULL ? flow->origin : 0) + call->direction->framed_bytes;
+    }
+    return (flow != NULL ? flow->origin + (uint32_t)call->flow_offset : call->sequence) + (uint32_t)offset;
+}
+
 bool kafka_can_wait(const struct kafka_call *call)
 {
     return call->pinfo->can_desegment > 0 && call->captured == call->length;
 }
 
-/* Brokers write the header of a Fetch response, its records and what is behind them each by itself. */
-#define PIECES_BEHIND_HEADER ((size_t)2)
+/* Brokers send a Fetch response in separate writes: the header, the records and the remaining fields. */
+#define WRITES_AFTER_HEADER ((size_t)2)
 
 bool kafka_can_wait_for(const struct kafka_call *call, size_t end)
 {
-    uint32_t kept = call->direction->kept;
-    bool comes_in_small_segments = call->kept > 0 || call->length <= KAFKA_TINY_SEGMENT;
-    size_t in_whole_segments = call->length + PIECES_BEHIND_HEADER * kept;
+    uint32_t snap_length = call->direction->truncated_length;
+    bool has_small_segments = call->buffered > 0 || call->length <= KAFKA_TINY_SEGMENT;
+    size_t reachable_end = call->length + WRITES_AFTER_HEADER * snap_length;
 
-    return kafka_can_wait(call) && (kept == 0 || comes_in_small_segments || end <= in_whole_segments) &&
+    return kafka_can_wait(call) && (snap_length == 0 || has_small_segments || end <= reachable_end) &&
            (call->gap == NULL || (int32_t)(call->sequence + (uint32_t)end - call->gap->end) <= 0);
 }

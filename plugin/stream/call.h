@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a call by TCP or TLS brings, and whether more can come. */
+/* State of one invocation of the dissector by TCP or TLS. */
 #ifndef KAFKA_STREAM_CALL_H
 #define KAFKA_STREAM_CALL_H
 
@@ -7,51 +7,59 @@
 
 #include "history/connection.h"
 
-/* Segments so small that hardly any of them shows a whole header. */
+/* Segments of at most this many bytes rarely contain a complete message header. */
 #define KAFKA_TINY_SEGMENT 32
 
-/* One call by TCP or TLS: some bytes of one direction. */
+/* One dissector invocation: contiguous bytes from one direction of a connection. Offsets are relative to `data`. */
 struct kafka_call {
     tvbuff_t *tvb;
     packet_info *pinfo;
     proto_tree *tree;
     struct kafka_connection *connection;
-    struct kafka_direction *direction; /* in the first pass */
+    struct kafka_direction *direction; /* used only in the first pass */
     const uint8_t *data;
-    size_t length;   /* of the bytes that were sent */
-    size_t captured; /* of those, in the capture */
+    size_t length;   /* bytes on the wire */
+    size_t captured; /* bytes available at `data`; less than `length` if the capture truncated the packet */
     bool has_sequence;
-    uint32_t sequence; /* number of the first byte */
+    uint32_t sequence; /* absolute TCP sequence number of data[0]; valid if has_sequence (not over TLS) */
     bool to_broker;
     bool first_pass;
-    bool is_looked_at; /* somebody wants more of its messages in this pass than that they are there */
-    /* In the first pass, for those who find messages. */
-    bool begins_segment;          /* its first byte is that of a segment, or of a message that was found before */
-    struct kafka_gap *gap;        /* that bytes which came late fill, or NULL */
-    struct kafka_direction *late; /* is the direction then: what it is at itself came behind the gap */
-    size_t kept;                  /* bytes at its beginning that an earlier call had, and asked for more */
-    size_t begins_at;             /* where what is known of the direction says that its next message begins, else 0 */
-    size_t waits_at;              /* where more has to be asked for, else its length */
-    uint32_t waits_for;           /* and how much, or 0 for one more segment */
-    unsigned tries;               /* bodies that were held against their schema; see MAX_TRIES (search.c) */
+    bool is_wanted; /* a visible tree, filter, column or tap needs the messages' contents in this pass */
+    /* Framing state, used only in the first pass. */
+    struct kafka_tcp_flow *flow;           /* NULL if the packet has no TCP header */
+    int64_t flow_offset;                   /* offset of data[0] in `flow`; valid if has_sequence */
+    bool at_segment_start;                 /* data[0] starts a TCP segment or a previously located message */
+    struct kafka_gap *gap;                 /* the gap that these out-of-order bytes fill, or NULL */
+    struct kafka_direction *gap_direction; /* temporary direction state while filling `gap` */
+    size_t buffered;                       /* leading bytes already seen in an earlier call that requested more */
+    size_t start_offset;                   /* bytes before this offset are skipped as a continuation */
+    size_t wait_offset;                    /* offset at which to request more data; `length` if none */
+    uint32_t wait_size;                    /* bytes to request at wait_offset; 0 for one more segment */
+    unsigned probe_count;                  /* schema checks so far; see MAX_PROBES in search.c */
 };
 
-/* Returns what Wireshark's TCP knows of the connection, or NULL; it is looked up once. */
-const struct tcp_analysis *kafka_call_tcp(const struct kafka_call *call);
-
-/* Returns the largest length of a message in that direction. */
+/* Returns the configured maximum value of the length prefix of a request (`to_broker`) or response. */
 uint32_t kafka_size_limit(bool to_broker);
 
-/* The message at offset, as far as it is there: behind its length, up to its end. */
+/*
+ * Returns a cursor over the message whose length prefix is at `offset` and has the value `length`. The cursor starts
+ * after the prefix; its limit may lie beyond the captured bytes.
+ */
 struct kafka_cursor kafka_pdu_at(const struct kafka_call *call, size_t offset, int32_t length);
 
-/* Returns whether TCP can bring more than there is. */
+/*
+ * Returns the sequence number of the next PDU, which starts at `offset`. It is the same in every capture of the
+ * connection. Over TLS, it counts decrypted bytes from the first sequence number of the stream. First pass only.
+ */
+uint32_t kafka_sequence_at(const struct kafka_call *call, size_t offset);
+
+/* Returns whether more data can be requested: reassembly is enabled and the packet is not truncated. */
 bool kafka_can_wait(const struct kafka_call *call);
 
 /*
- * The same up to offset end: where the call fills a gap, what is behind the gap came before and does not come again.
- * And TCP puts no segment together that the capture cut: where more lacks than it leaves of those to come, they are cut
- * too, unless the sender uses smaller ones.
+ * Returns whether reassembly can be expected to deliver the bytes up to offset `end`. It cannot reach past the gap that
+ * the call fills, because those bytes have already been delivered. TCP also does not reassemble truncated segments, so
+ * once the snapshot length has truncated this direction, the missing bytes must be few or arrive in small segments.
  */
 bool kafka_can_wait_for(const struct kafka_call *call, size_t end);
 

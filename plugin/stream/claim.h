@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Whether bytes on a port of Kafka's are Kafka's, and begin with a message. */
+/* Decides whether traffic on a Kafka port really is Kafka. */
 #ifndef KAFKA_STREAM_CLAIM_H
 #define KAFKA_STREAM_CLAIM_H
 
@@ -7,13 +7,22 @@
 
 #include "stream/call.h"
 
-/* Returns whether a message begins at the start of a direction: on a connection of Kafka's it does. */
+/*
+ * Returns whether the call is at the start of its direction's byte stream and a message can be assumed there. On a
+ * connection not yet recognized as Kafka, the bytes must also resemble a request.
+ */
 bool kafka_is_first_message(const struct kafka_call *call);
 
-/* Returns whether the bytes of a connection that was not seen to speak Kafka are Kafka's. */
-bool kafka_is_ours(struct kafka_call *call);
+/*
+ * Returns whether to claim a connection not yet recognized as Kafka. May update the direction's sync state. First pass
+ * only.
+ */
+bool kafka_should_claim(struct kafka_call *call);
 
-/* Returns whether the byte at offset is the first of its direction: the capture has the SYN before it. */
-bool kafka_begins_stream(const struct kafka_call *call, size_t offset);
+/*
+ * Returns whether the byte at `offset` is the first after the sender's SYN and any PROXY header. False if the handshake
+ * was not captured.
+ */
+bool kafka_is_stream_start(const struct kafka_call *call, size_t offset);
 
 #endif

@@ -7,140 +7,152 @@
 #include "wire/guess.h"
 #include "wire/header.h"
 #include "stream/foreign.h"
-#include "stream/judge.h"
+#include "stream/probe.h"
 #include "stream/search.h"
 
-/* So much is asked of TCP at a time, or as much as there is: a wrong length that fits its message so far does not take
- * the rest of a connection. */
-#define PROVEN_STEP ((size_t)4 * 1024 * 1024)
+/*
+ * Large messages are reassembled in steps of this many bytes, or of the amount already buffered if that is more, so
+ * that a wrong but plausible length cannot swallow the rest of the connection.
+ */
+#define REASSEMBLY_STEP ((size_t)4 * 1024 * 1024)
 
-/* A message that lacks no more than this is waited for, whatever stands in it. */
+/* A message missing at most this many bytes is reassembled regardless of its contents. */
 #define SHORT_WAIT 4096
 
-/* Bytes in which no message begins for certain are kept until there are so many. */
-#define MAX_KEPT 8192
+/* Below this many bytes, unconfirmed data is cheap enough to buffer and probe again with every segment. */
+#define SMALL_BUFFER_SIZE 8192
 
-/* So many segments are looked at one by one before as many bytes more are asked for as there are: each may bring the
- * message that proves this one wrong, which is shown late when it is not looked at, and never when the capture ends. */
-#define MOST_LOOKS 16
-
-/* Bytes that are kept until they tell whether a message begins: TCP puts all of them together again with each segment.
+/*
+ * Beyond SMALL_BUFFER_SIZE, this many segments are requested one at a time before the buffer is doubled instead. Any
+ * segment may contain a message that disproves the candidate; if the segment is not probed, that message is shown late,
+ * or never if the capture ends first.
  */
-#define MAX_UNSURE ((size_t)64 * 1024)
+#define MAX_SINGLE_SEGMENTS 16
 
-struct kafka_place kafka_place_of(enum kafka_place_kind kind, size_t size)
+/* Maximum bytes buffered for an undecided probe. TCP copies the entire buffer again for each new segment. */
+#define MAX_UNSURE_SIZE ((size_t)64 * 1024)
+
+struct kafka_boundary kafka_boundary_of(enum kafka_boundary_kind kind, size_t size)
 {
-    return (struct kafka_place){.kind = kind, .size = size};
+    return (struct kafka_boundary){.kind = kind, .size = size};
 }
 
-/* Asks for more from offset on. */
-static struct kafka_place wait_at(struct kafka_call *call, size_t offset, uint32_t wanted)
+/* Requests reassembly starting at `offset` and records the request in the direction's state. */
+static struct kafka_boundary wait_at(struct kafka_call *call, size_t offset, uint32_t needed)
 {
     struct kafka_direction *direction = call->direction;
 
-    direction->asked_at = call->sequence + (uint32_t)offset;
-    direction->asked = (uint32_t)(call->length - offset);
-    direction->asked_at_start = direction->step != KAFKA_STEP_LOST || (offset == 0 && call->begins_segment);
-    return (struct kafka_place){.kind = KAFKA_PLACE_WAIT, .wanted = wanted};
+    direction->pending_sequence = call->sequence + (uint32_t)offset;
+    direction->pending_length = (uint32_t)(call->length - offset);
+    direction->pending_at_start = direction->sync != KAFKA_SYNC_LOST || (offset == 0 && call->at_segment_start);
+    return (struct kafka_boundary){.kind = KAFKA_BOUNDARY_WAIT, .needed = needed};
 }
 
-struct kafka_place kafka_step_over(struct kafka_call *call, size_t offset, size_t size)
+struct kafka_boundary kafka_advance(struct kafka_call *call, size_t offset, size_t size)
 {
     struct kafka_direction *direction = call->direction;
 
     direction->awaits_end = false;
     direction->next = call->sequence + (uint32_t)(offset + size);
-    return kafka_place_of(KAFKA_PLACE_PDU, size);
+    return kafka_boundary_of(KAFKA_BOUNDARY_PDU, size);
 }
 
 /*
- * A message whose length is wrong, or whose body is: what there is of it here is shown, and what its length says is not
- * relied on. The next one begins wherever one does, or where this one says that it ends. What was not refuted, and has
- * no other message in it, keeps its size.
+ * Frames a message whose length or body may be wrong, without waiting for the rest of it. The next message starts at
+ * the first match of a search, or else at the declared end. The declared size is kept only if the message does not
+ * violate its schema and the search finds no other message.
  */
-static struct kafka_place doubt(struct kafka_call *call, size_t offset, size_t size, bool is_refuted)
+static struct kafka_boundary frame_suspect_pdu(struct kafka_call *call, size_t offset, size_t size,
+                                               bool violates_schema)
 {
     size_t unsure;
     size_t next = kafka_search(call, offset + KAFKA_LENGTH_SIZE, KAFKA_HINT_NONE, &unsure);
 
-    (void)kafka_step_over(call, offset, size);
-    call->direction->step = KAFKA_STEP_DOUBTED;
-    return kafka_place_of(KAFKA_PLACE_PDU, next < call->length || is_refuted ? next - offset : size);
+    (void)kafka_advance(call, offset, size);
+    call->direction->sync = KAFKA_SYNC_SUSPECT;
+    return kafka_boundary_of(KAFKA_BOUNDARY_PDU, next < call->length || violates_schema ? next - offset : size);
 }
 
-/* Returns whether the next segment is to be looked at by itself, behind so many bytes of a message without proof. */
-static bool looks_at_next(struct kafka_direction *direction, size_t there)
+/* Returns whether to request just one more segment for an unconfirmed message with `available` bytes buffered. */
+static bool should_probe_next_segment(struct kafka_direction *direction, size_t available)
 {
-    if (there < MAX_KEPT) {
-        direction->looks = 0;
+    if (available < SMALL_BUFFER_SIZE) {
+        direction->lookahead_count = 0;
         return true;
     }
-    if (there >= MAX_UNSURE || direction->looks == MOST_LOOKS) {
-        direction->looks = 0;
+    if (available >= MAX_UNSURE_SIZE || direction->lookahead_count == MAX_SINGLE_SEGMENTS) {
+        direction->lookahead_count = 0;
         return false;
     }
-    direction->looks++;
+    direction->lookahead_count++;
     return true;
 }
 
-/* Returns how much more to ask for of a message that is one for certain, and lacks so many bytes behind those there. */
-static uint32_t next_step(const struct kafka_call *call, size_t there, size_t lacking)
+/* Returns how many of the `missing` bytes of a confirmed message to request next. */
+static uint32_t reassembly_step(const struct kafka_call *call, size_t available, size_t missing)
 {
-    size_t step = there > PROVEN_STEP ? there : PROVEN_STEP;
+    size_t step = available > REASSEMBLY_STEP ? available : REASSEMBLY_STEP;
 
-    /* Wireshark's TLS loses the rest of a record in which a step ends, and what it decrypted needs no doubt. */
-    return (uint32_t)(lacking < step || !call->has_sequence ? lacking : step);
+    /*
+     * Over TLS, request everything: Wireshark drops the rest of a record in which a step ends, and lengths in decrypted
+     * data are reliable.
+     */
+    return (uint32_t)(missing < step || !call->has_sequence ? missing : step);
 }
 
-/* What begins at offset, where a message is known to, and is not whole. */
-static struct kafka_place place_cut_pdu(struct kafka_call *call, size_t offset, int32_t length, bool is_certain)
+/* Frames a message that extends past the end of the call. */
+static struct kafka_boundary frame_incomplete_pdu(struct kafka_call *call, size_t offset, int32_t length,
+                                                  bool is_certain)
 {
     struct kafka_direction *direction = call->direction;
     size_t size = KAFKA_LENGTH_SIZE + (size_t)length;
-    size_t there = call->length - offset;
-    size_t lacking = size - there;
-    bool is_long = lacking > SHORT_WAIT && call->has_sequence;
+    size_t available = call->length - offset;
+    size_t missing = size - available;
+    bool is_long = missing > SHORT_WAIT && call->has_sequence;
 
     if (is_long) {
-        bool is_refuted = direction->step == KAFKA_STEP_SURE && kafka_is_refuted(call, offset, length);
-        if (is_refuted || (direction->step != KAFKA_STEP_SURE && !kafka_can_wait(call))) {
-            return doubt(call, offset, size, is_refuted);
+        bool violates_schema = direction->sync == KAFKA_SYNC_CONFIRMED && kafka_violates_schema(call, offset, length);
+        if (violates_schema || (direction->sync != KAFKA_SYNC_CONFIRMED && !kafka_can_wait(call))) {
+            return frame_suspect_pdu(call, offset, size, violates_schema);
         }
     }
     if (!kafka_can_wait_for(call, offset + size)) {
-        struct kafka_place place = kafka_step_over(call, offset, size);
+        struct kafka_boundary boundary = kafka_advance(call, offset, size);
         size_t header = call->to_broker ? KAFKA_REQUEST_FIXED_SIZE : KAFKA_RESPONSE_FIXED_SIZE;
         bool is_stub = call->gap != NULL && call->length < offset + KAFKA_LENGTH_SIZE + header;
-        return is_stub ? kafka_place_of(KAFKA_PLACE_STUB, call->length - offset) : place;
+        return is_stub ? kafka_boundary_of(KAFKA_BOUNDARY_TRUNCATED, call->length - offset) : boundary;
     }
     direction->awaits_end = true;
     direction->end = direction->next + (uint32_t)size;
     struct kafka_cursor bytes = kafka_pdu_at(call, offset, length);
-    bool needs_header = call->to_broker ? there <= KAFKA_TINY_SEGMENT && !kafka_has_request_header(&bytes)
+    bool needs_header = call->to_broker ? available <= KAFKA_TINY_SEGMENT && !kafka_has_request_header(&bytes)
                                         : kafka_need(&bytes, KAFKA_RESPONSE_FIXED_SIZE) != KAFKA_OK;
     if (is_certain && !needs_header) {
-        return wait_at(call, offset, next_step(call, there, lacking));
+        return wait_at(call, offset, reassembly_step(call, available, missing));
     }
-    /* Each segment may refute it, or bring the header without which a response is not known; but where it goes on for
-     * long, putting them together each time takes too long. */
-    if (looks_at_next(direction, there)) {
+    /*
+     * Any segment may disprove the message or complete the header needed to identify it, but reassembling after every
+     * segment is too slow for long messages.
+     */
+    if (should_probe_next_segment(direction, available)) {
         return wait_at(call, offset, DESEGMENT_ONE_MORE_SEGMENT);
     }
-    return wait_at(call, offset, (uint32_t)(lacking < there ? lacking : there));
+    return wait_at(call, offset, (uint32_t)(missing < available ? missing : available));
 }
 
-/* Returns whether another protocol's bytes stand at offset: what they say as a length is not waited for. */
+/* Returns whether another protocol starts at `offset`, in which case the bytes must not be used as a length. */
 static bool is_foreign(const struct kafka_call *call, size_t offset)
 {
-    /* Nearly every length of a message begins with a zero, and none of theirs does. */
-    return call->data[offset] != 0 && kafka_foreign_beginning(call->data + offset, call->captured - offset) != NULL;
+    /* Almost every Kafka length starts with a zero byte, and no foreign signature does. */
+    return call->data[offset] != 0 &&
+           kafka_foreign_protocol_or_text(call->data + offset, call->captured - offset) != NULL;
 }
 
 /*
- * Returns the size of a message at offset that contradicts its length: where all of one is there up to where the next
- * begins, or up to the call's end, its length is too small.
+ * Corrects a declared `size` that is too small. If the bytes up to the next message or the end of the call fit the
+ * schema exactly, returns their size; otherwise returns `size`.
  */
-static size_t size_beyond(struct kafka_call *call, size_t offset, size_t size)
+static size_t corrected_size(struct kafka_call *call, size_t offset, size_t size)
 {
     size_t unsure;
     size_t next = kafka_search(call, offset + size, KAFKA_HINT_NONE, &unsure);
@@ -150,253 +162,256 @@ static size_t size_beyond(struct kafka_call *call, size_t offset, size_t size)
                : size;
 }
 
-/* Places what is there of a length. */
-static struct kafka_place place_cut_length(struct kafka_call *call, size_t offset)
+static struct kafka_boundary frame_incomplete_length(struct kafka_call *call, size_t offset)
 {
     if (kafka_can_wait_for(call, offset + KAFKA_LENGTH_SIZE)) {
         return wait_at(call, offset, DESEGMENT_ONE_MORE_SEGMENT);
     }
-    call->direction->step = KAFKA_STEP_LOST;
-    return kafka_place_of(KAFKA_PLACE_STUB, call->length - offset);
+    call->direction->sync = KAFKA_SYNC_LOST;
+    return kafka_boundary_of(KAFKA_BOUNDARY_TRUNCATED, call->length - offset);
 }
 
-/* Places a length that no message has, and all up to the next message. */
-static struct kafka_place place_bad_length(struct kafka_call *call, size_t offset)
+/* Frames an invalid length prefix together with all bytes up to the next message. */
+static struct kafka_boundary frame_bad_length(struct kafka_call *call, size_t offset)
 {
     size_t unsure;
     size_t next = kafka_search(call, offset + 1, KAFKA_HINT_NONE, &unsure);
 
-    call->direction->step = KAFKA_STEP_LOST;
-    return kafka_place_of(KAFKA_PLACE_BAD_LENGTH, next - offset);
+    call->direction->sync = KAFKA_SYNC_LOST;
+    return kafka_boundary_of(KAFKA_BOUNDARY_BAD_LENGTH, next - offset);
 }
 
-/* What may be a message, by its length. */
+/* A possible message, delimited by its length prefix. */
 struct candidate {
     size_t offset;
     int32_t length;
     size_t end;
-    bool is_whole;
-    bool is_known; /* a message ends before it, and its header is one */
+    bool is_complete;
+    bool is_known; /* at a confirmed boundary, with a plausible header */
 };
 
-/* Responses need no name. */
-static bool has_name(const struct kafka_call *call, const struct candidate *pdu)
+static bool is_response_or_has_client_id(const struct kafka_call *call, const struct candidate *pdu)
 {
     struct kafka_cursor bytes = kafka_pdu_at(call, pdu->offset, pdu->length);
 
-    return !call->to_broker || kafka_request_is_named(&bytes);
+    return !call->to_broker || kafka_request_has_client_id(&bytes);
 }
 
-/* Returns whether a request without a name has a wrong body, and nothing begins where it ends. */
-static bool is_no_request(const struct kafka_call *call, const struct candidate *pdu)
+/* Returns whether a request is a false match: it has no client ID, violates its schema, and no header follows it. */
+static bool is_false_request(const struct kafka_call *call, const struct candidate *pdu)
 {
     struct kafka_cursor bytes = kafka_pdu_at(call, pdu->offset, pdu->length);
-    bool may_end = pdu->is_whole && kafka_has_known_header(call, pdu->end);
+    bool may_end = pdu->is_complete && kafka_has_known_header(call, pdu->end);
 
-    return !may_end && !has_name(call, pdu) && kafka_has_request_header(&bytes) &&
-           kafka_is_refuted(call, pdu->offset, pdu->length);
+    return !may_end && !is_response_or_has_client_id(call, pdu) && kafka_has_request_header(&bytes) &&
+           kafka_violates_schema(call, pdu->offset, pdu->length);
 }
 
-/* Returns how many bytes come before a message that begins for certain inside of the candidate; 0 where none does. */
-static size_t size_before_proof(struct kafka_call *call, const struct candidate *pdu)
+/* Returns the distance from the start of the candidate to the first anchor inside it, or 0 if there is none. */
+static size_t distance_to_anchor(struct kafka_call *call, const struct candidate *pdu)
 {
-    size_t last = pdu->is_whole ? pdu->end : call->captured;
-    size_t proof = kafka_find_proof(call, pdu->offset + 1, last);
+    size_t last = pdu->is_complete ? pdu->end : call->captured;
+    size_t anchor = kafka_find_anchor(call, pdu->offset + 1, last);
 
-    return proof < last ? proof - pdu->offset : 0;
+    return anchor < last ? anchor - pdu->offset : 0;
 }
 
-/* Places a message that has the size that it says, as far as anybody can tell. */
-static struct kafka_place place_by_length(struct kafka_call *call, const struct candidate *pdu, bool is_certain)
+/* Frames a candidate that has been accepted as a message. */
+static struct kafka_boundary frame_by_length(struct kafka_call *call, const struct candidate *pdu, bool is_certain)
 {
     size_t size = pdu->end - pdu->offset;
 
-    if (!pdu->is_whole) {
-        return place_cut_pdu(call, pdu->offset, pdu->length, is_certain);
+    if (!pdu->is_complete) {
+        return frame_incomplete_pdu(call, pdu->offset, pdu->length, is_certain);
     }
-    call->direction->step = is_certain ? KAFKA_STEP_SURE : KAFKA_STEP_FOUND;
+    call->direction->sync = is_certain ? KAFKA_SYNC_CONFIRMED : KAFKA_SYNC_TENTATIVE;
     if (pdu->is_known && !is_certain && pdu->end < call->length) {
-        size = size_beyond(call, pdu->offset, size);
+        size = corrected_size(call, pdu->offset, size);
     }
-    return kafka_step_over(call, pdu->offset, size);
+    return kafka_advance(call, pdu->offset, size);
 }
 
-/* Places what has a known header; false when it is no message after all. */
-static bool place_known(struct kafka_call *call, const struct candidate *pdu, struct kafka_place *place)
+/* Frames a candidate with a known header. Returns false if it turns out not to be a message. */
+static bool frame_known(struct kafka_call *call, const struct candidate *pdu, struct kafka_boundary *boundary)
 {
-    bool is_certain = !kafka_is_contradicted(call, pdu->offset, pdu->length);
+    bool is_certain = !kafka_is_suspect(call, pdu->offset, pdu->length);
 
     if (!is_certain) {
-        size_t size = size_before_proof(call, pdu);
-        if (size > 0 && has_name(call, pdu)) {
-            /* Its length is wrong. */
-            *place = kafka_step_over(call, pdu->offset, size);
-            call->direction->step = KAFKA_STEP_FOUND;
+        size_t size = distance_to_anchor(call, pdu);
+        if (size > 0 && is_response_or_has_client_id(call, pdu)) {
+            /* The length is too large: end the message at the anchor. */
+            *boundary = kafka_advance(call, pdu->offset, size);
+            call->direction->sync = KAFKA_SYNC_TENTATIVE;
             return true;
         }
-        if (size > 0 || is_no_request(call, pdu)) {
+        if (size > 0 || is_false_request(call, pdu)) {
             return false;
         }
     }
-    *place = place_by_length(call, pdu, is_certain);
+    *boundary = frame_by_length(call, pdu, is_certain);
     return true;
 }
 
-/* Returns whether one message ends where the candidate begins, and the next begins where it ends. */
-static bool is_between(const struct kafka_call *call, const struct candidate *pdu)
+/* Returns whether the candidate starts at a confirmed boundary and ends at another header or the end of the call. */
+static bool is_between_messages(const struct kafka_call *call, const struct candidate *pdu)
 {
-    return call->direction->step == KAFKA_STEP_SURE && pdu->is_whole &&
+    return call->direction->sync == KAFKA_SYNC_CONFIRMED && pdu->is_complete &&
            (pdu->end == call->length || kafka_has_known_header(call, pdu->end));
 }
 
-/* Places what only its bytes, or those around it, can tell to be a message; false when they do not. */
-static bool place_judged(struct kafka_call *call, const struct candidate *pdu, struct kafka_place *place)
+/* Frames a candidate based on its contents and its neighbors. Returns false if it is not a message. */
+static bool frame_by_probe(struct kafka_call *call, const struct candidate *pdu, struct kafka_boundary *boundary)
 {
-    enum kafka_verdict verdict = kafka_judge(call, pdu->offset, KAFKA_HINT_END);
+    enum kafka_match match = kafka_probe(call, pdu->offset, KAFKA_HINT_END);
     int32_t length;
 
-    if (verdict == KAFKA_VERDICT_NO && !is_between(call, pdu)) {
+    if (match == KAFKA_MATCH_NO && !is_between_messages(call, pdu)) {
         return false;
     }
-    if (verdict == KAFKA_VERDICT_NO && kafka_judge_length(call, pdu->offset, &length) == KAFKA_VERDICT_YES &&
-        !kafka_goes_on_behind(call, pdu->end) && kafka_can_wait_for(call, call->length + 1)) {
-        /* Too few bytes are behind it to tell. */
-        *place = wait_at(call, pdu->offset, DESEGMENT_ONE_MORE_SEGMENT);
+    if (match == KAFKA_MATCH_NO && kafka_probe_length(call, pdu->offset, &length) == KAFKA_MATCH_YES &&
+        !kafka_is_confirmed_end(call, pdu->end) && kafka_can_wait_for(call, call->length + 1)) {
+        /* Too few bytes follow the candidate to decide. */
+        *boundary = wait_at(call, pdu->offset, DESEGMENT_ONE_MORE_SEGMENT);
         return true;
     }
-    call->direction->step = KAFKA_STEP_FOUND;
-    bool is_certain = pdu->is_whole && kafka_is_proof(call, pdu->offset, pdu->length);
-    if (!is_certain && (size_before_proof(call, pdu) > 0 || is_no_request(call, pdu))) {
+    call->direction->sync = KAFKA_SYNC_TENTATIVE;
+    bool is_certain = pdu->is_complete && kafka_is_anchor(call, pdu->offset, pdu->length);
+    if (!is_certain && (distance_to_anchor(call, pdu) > 0 || is_false_request(call, pdu))) {
         return false;
     }
-    if (verdict == KAFKA_VERDICT_UNSURE && call->length - pdu->offset < MAX_UNSURE &&
+    if (match == KAFKA_MATCH_UNSURE && call->length - pdu->offset < MAX_UNSURE_SIZE &&
         kafka_can_wait_for(call, call->length + 1)) {
-        *place = wait_at(call, pdu->offset, DESEGMENT_ONE_MORE_SEGMENT);
+        *boundary = wait_at(call, pdu->offset, DESEGMENT_ONE_MORE_SEGMENT);
     } else {
-        *place = place_by_length(call, pdu, is_certain);
+        *boundary = frame_by_length(call, pdu, is_certain);
     }
     return true;
 }
 
-/* What begins at offset, where a message is known to; false when none does after all. */
-static bool place_pdu(struct kafka_call *call, size_t offset, struct kafka_place *place)
+/* Frames the message expected at `offset`. Returns false if there is none. */
+static bool frame_pdu(struct kafka_call *call, size_t offset, struct kafka_boundary *boundary)
 {
-    bool is_sure = call->direction->step == KAFKA_STEP_SURE;
+    bool is_sure = call->direction->sync == KAFKA_SYNC_CONFIRMED;
 
     if (call->captured < offset + KAFKA_LENGTH_SIZE) {
-        *place = place_cut_length(call, offset);
+        *boundary = frame_incomplete_length(call, offset);
         return true;
     }
     int32_t length = (int32_t)kafka_load32(call->data + offset);
     if (is_sure && (!kafka_is_possible_length(call, length) || is_foreign(call, offset))) {
-        *place = place_bad_length(call, offset);
+        *boundary = frame_bad_length(call, offset);
         return true;
     }
     size_t end = offset + KAFKA_LENGTH_SIZE + (size_t)length;
     const struct candidate pdu = {offset, length, end, end <= call->length,
                                   is_sure && kafka_has_known_header(call, offset)};
-    return pdu.is_known ? place_known(call, &pdu, place) : place_judged(call, &pdu, place);
+    return pdu.is_known ? frame_known(call, &pdu, boundary) : frame_by_probe(call, &pdu, boundary);
 }
 
 /*
- * What stands at offset where nobody knows whether a message begins: bytes to be skipped, at first. Messages are
- * searched at and behind from, of which hint is known.
+ * Searches for a message starting at `from`, to which `hint` applies, and classifies the bytes at `offset` accordingly.
+ * Bytes before the first match are skipped.
  */
-static struct kafka_place place_unknown(struct kafka_call *call, size_t offset, size_t from, enum kafka_hint hint)
+static struct kafka_boundary resynchronize(struct kafka_call *call, size_t offset, size_t from, enum kafka_hint hint)
 {
     struct kafka_direction *direction = call->direction;
-    struct kafka_place place;
+    struct kafka_boundary boundary;
     size_t unsure;
     size_t found = kafka_search(call, from, hint, &unsure);
 
     if (found < call->length) {
-        direction->step = KAFKA_STEP_FOUND;
+        direction->sync = KAFKA_SYNC_TENTATIVE;
         direction->awaits_end = false;
         direction->next = call->sequence + (uint32_t)found;
         if (found > offset) {
-            return kafka_place_of(KAFKA_PLACE_SKIP, found - offset);
+            return kafka_boundary_of(KAFKA_BOUNDARY_SKIP, found - offset);
         }
-        if (place_pdu(call, offset, &place)) {
-            return place;
+        if (frame_pdu(call, offset, &boundary)) {
+            return boundary;
         }
-        direction->step = KAFKA_STEP_LOST;
-        return place_unknown(call, offset, offset + 1, KAFKA_HINT_NONE);
+        direction->sync = KAFKA_SYNC_LOST;
+        return resynchronize(call, offset, offset + 1, KAFKA_HINT_NONE);
     }
-    if (unsure < call->length && call->length - unsure < MAX_UNSURE && kafka_can_wait_for(call, call->length + 1)) {
-        call->waits_at = unsure;
-        return unsure > offset ? kafka_place_of(KAFKA_PLACE_SKIP, unsure - offset)
+    if (unsure < call->length && call->length - unsure < MAX_UNSURE_SIZE &&
+        kafka_can_wait_for(call, call->length + 1)) {
+        call->wait_offset = unsure;
+        return unsure > offset ? kafka_boundary_of(KAFKA_BOUNDARY_SKIP, unsure - offset)
                                : wait_at(call, offset, DESEGMENT_ONE_MORE_SEGMENT);
     }
-    return kafka_place_of(KAFKA_PLACE_SKIP, call->length - offset);
+    return kafka_boundary_of(KAFKA_BOUNDARY_SKIP, call->length - offset);
 }
 
-struct kafka_place kafka_decide(struct kafka_call *call, size_t offset)
+struct kafka_boundary kafka_decide(struct kafka_call *call, size_t offset)
 {
     struct kafka_direction *direction = call->direction;
     enum kafka_hint hint = kafka_hint_at(call, offset);
-    struct kafka_place place;
+    struct kafka_boundary boundary;
 
-    if (offset < call->begins_at) {
-        return kafka_place_of(KAFKA_PLACE_SKIP, call->begins_at - offset);
+    if (offset < call->start_offset) {
+        return kafka_boundary_of(KAFKA_BOUNDARY_SKIP, call->start_offset - offset);
     }
-    if (offset == call->waits_at) {
-        return wait_at(call, offset, call->waits_for > 0 ? call->waits_for : DESEGMENT_ONE_MORE_SEGMENT);
+    if (offset == call->wait_offset) {
+        return wait_at(call, offset, call->wait_size > 0 ? call->wait_size : DESEGMENT_ONE_MORE_SEGMENT);
     }
-    if (direction->step == KAFKA_STEP_DOUBTED) {
+    if (direction->sync == KAFKA_SYNC_SUSPECT) {
         int32_t ahead = (int32_t)(direction->next - (call->sequence + (uint32_t)offset));
         if (ahead > 0) {
-            place = place_unknown(call, offset, offset, hint);
-            if (direction->step == KAFKA_STEP_DOUBTED && place.kind == KAFKA_PLACE_SKIP && place.size > (size_t)ahead) {
-                place.size = (size_t)ahead;
+            boundary = resynchronize(call, offset, offset, hint);
+            if (direction->sync == KAFKA_SYNC_SUSPECT && boundary.kind == KAFKA_BOUNDARY_SKIP &&
+                boundary.size > (size_t)ahead) {
+                boundary.size = (size_t)ahead;
             }
-            return place;
+            return boundary;
         }
-        direction->step = KAFKA_STEP_FOUND;
+        direction->sync = KAFKA_SYNC_TENTATIVE;
     }
-    if (direction->step == KAFKA_STEP_LOST) {
-        return place_unknown(call, offset, offset, hint);
+    if (direction->sync == KAFKA_SYNC_LOST) {
+        return resynchronize(call, offset, offset, hint);
     }
-    if (place_pdu(call, offset, &place)) {
-        return place;
+    if (frame_pdu(call, offset, &boundary)) {
+        return boundary;
     }
-    direction->step = KAFKA_STEP_LOST;
-    return place_unknown(call, offset, offset + 1, KAFKA_HINT_NONE);
+    direction->sync = KAFKA_SYNC_LOST;
+    return resynchronize(call, offset, offset + 1, KAFKA_HINT_NONE);
 }
 
-/* Returns where the call would end up asking for more, and how much, or its length; and changes nothing. */
-static size_t plan_wait(struct kafka_call *call, uint32_t *wanted)
+/*
+ * Dry-runs the call. Returns the offset at which it would request more data and sets `*needed`, or returns at least
+ * call->length if it would not.
+ */
+static size_t predict_wait(struct kafka_call *call, uint32_t *needed)
 {
     struct kafka_direction saved_direction = *call->direction;
     struct kafka_call saved_call = *call;
     size_t offset = 0;
 
     while (offset < call->length) {
-        struct kafka_place place = kafka_decide(call, offset);
-        if (place.kind == KAFKA_PLACE_WAIT) {
-            *wanted = place.wanted;
+        struct kafka_boundary boundary = kafka_decide(call, offset);
+        if (boundary.kind == KAFKA_BOUNDARY_WAIT) {
+            *needed = boundary.needed;
             break;
         }
-        offset += place.size;
+        offset += boundary.size;
     }
     *call = saved_call;
     *call->direction = saved_direction;
     return offset;
 }
 
-void kafka_use_new_bytes(struct kafka_call *call)
+void kafka_adjust_reassembly(struct kafka_call *call)
 {
-    uint32_t wanted = 0;
-    size_t waits_at = plan_wait(call, &wanted);
+    uint32_t needed = 0;
+    size_t wait_offset = predict_wait(call, &needed);
 
-    if (waits_at == 0 || waits_at > call->kept) {
+    if (wait_offset == 0 || wait_offset > call->buffered) {
         return;
     }
-    call->direction->step = KAFKA_STEP_LOST;
-    if (call->length <= MAX_KEPT || kafka_is_named(call, waits_at)) {
-        /* What was kept before the message comes along until that is whole. */
-        call->waits_at = 0;
-        call->waits_for = wanted;
+    call->direction->sync = KAFKA_SYNC_LOST;
+    if (call->length <= SMALL_BUFFER_SIZE || kafka_has_identifying_header(call, wait_offset)) {
+        /* Keep the bytes before the message buffered until the message is complete. */
+        call->wait_offset = 0;
+        call->wait_size = needed;
     } else {
-        call->begins_at = call->length;
+        call->start_offset = call->length;
     }
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The first pass's decision about what stands at a place, which moves the direction on. */
+/* The first-pass framing state machine: classifies the bytes at an offset and advances the direction's state. */
 #ifndef KAFKA_STREAM_DECIDE_H
 #define KAFKA_STREAM_DECIDE_H
 
@@ -7,32 +7,36 @@
 
 #include "stream/call.h"
 
-enum kafka_place_kind {
-    KAFKA_PLACE_PDU,        /* a message; of one that goes on behind the call, no more is to come */
-    KAFKA_PLACE_SKIP,       /* bytes of an earlier message, or of one whose beginning is lost */
-    KAFKA_PLACE_STUB,       /* less of a message than its header, and no more to come */
-    KAFKA_PLACE_BAD_LENGTH, /* a length that cannot be, and what is behind it */
-    KAFKA_PLACE_WAIT,       /* a message that is not whole: TCP has to bring more */
+enum kafka_boundary_kind {
+    KAFKA_BOUNDARY_PDU,        /* a message; if it extends past the call, the rest will not arrive */
+    KAFKA_BOUNDARY_SKIP,       /* continuation of an earlier message, or of one whose start was lost */
+    KAFKA_BOUNDARY_TRUNCATED,  /* an incomplete header whose remainder will not arrive */
+    KAFKA_BOUNDARY_BAD_LENGTH, /* an invalid length prefix and the bytes up to the next message */
+    KAFKA_BOUNDARY_WAIT,       /* an incomplete message that needs reassembly */
 };
 
-/* What stands at an offset of a call. */
-struct kafka_place {
-    enum kafka_place_kind kind;
-    size_t size;                 /* bytes that it takes; a message's own size, which may go beyond the call */
-    uint32_t wanted;             /* of KAFKA_PLACE_WAIT: bytes to ask for, or DESEGMENT_ONE_MORE_SEGMENT */
-    const struct kafka_pdu *pdu; /* of KAFKA_PLACE_PDU in later passes */
+/* Classification of the bytes at an offset in a call. */
+struct kafka_boundary {
+    enum kafka_boundary_kind kind;
+    size_t size;                 /* bytes covered, including any length prefix; may extend past the call */
+    uint32_t needed;             /* KAFKA_BOUNDARY_WAIT: bytes to request, or DESEGMENT_ONE_MORE_SEGMENT */
+    const struct kafka_pdu *pdu; /* KAFKA_BOUNDARY_PDU in later passes: the stored PDU */
 };
 
-/* A place of that kind, which takes size bytes. */
-struct kafka_place kafka_place_of(enum kafka_place_kind kind, size_t size);
+/* Returns a boundary of the given kind and size in bytes, with all other members zero. */
+struct kafka_boundary kafka_boundary_of(enum kafka_boundary_kind kind, size_t size);
 
-/* Steps behind a message of that size. */
-struct kafka_place kafka_step_over(struct kafka_call *call, size_t offset, size_t size);
+/* Advances the direction past the message at `offset` and returns its boundary. `size` includes the length prefix. */
+struct kafka_boundary kafka_advance(struct kafka_call *call, size_t offset, size_t size);
 
-/* Decides what stands at offset, and keeps the state of the direction; the first pass's part of kafka_locate. */
-struct kafka_place kafka_decide(struct kafka_call *call, size_t offset);
+/* Classifies the bytes at `offset` and updates the direction's state. This is the slow path of kafka_locate(). */
+struct kafka_boundary kafka_decide(struct kafka_call *call, size_t offset);
 
-/* TCP brings bytes that were kept once more, in this frame, only when something of the new ones is used too. */
-void kafka_use_new_bytes(struct kafka_call *call);
+/*
+ * Prevents a call from requesting reassembly in the middle of its buffered bytes: TCP delivers those again only if some
+ * of the new segment is consumed too. If that would happen, the call is set up to wait from offset 0 or to skip all its
+ * bytes instead. Call before kafka_decide() when call->buffered > 0.
+ */
+void kafka_adjust_reassembly(struct kafka_call *call);
 
 #endif

@@ -8,15 +8,13 @@
 #include <string.h>
 
 #include "wire/header.h"
+#include "wire/tls.h"
 #include "view/packet.h"
+#include "host/tcp.h"
 
-/* packet-tls-utils.h, which declares it, needs headers of gcrypt that are not part of Wireshark's development files. */
+/* Declared in packet-tls-utils.h, which needs gcrypt headers that Wireshark's development files do not include. */
 WS_DLL_PUBLIC void tls_set_appdata_dissector(dissector_handle_t tls_handle, packet_info *pinfo,
                                              dissector_handle_t app_handle);
-
-#define TLS_RECORD_HEADER_SIZE 5
-#define TLS_RECORD_MAX_LENGTH  (16384 + 2048)
-#define TLS_ALERT              21
 
 static dissector_handle_t tls_handle;
 static dissector_handle_t stream_handle;
@@ -27,20 +25,7 @@ void kafka_foreign_handoff(dissector_handle_t stream)
     stream_handle = stream;
 }
 
-/* Returns whether the bytes are a TLS record's, as far as they go (RFC 8446, 5.1: content type, version, length). */
-static bool may_begin_tls_record(const uint8_t *bytes, size_t length)
-{
-    return length > 0 && bytes[0] >= 20 && bytes[0] <= 24 && (length < 2 || bytes[1] == 3) &&
-           (length < 3 || bytes[2] <= 4) &&
-           (length < TLS_RECORD_HEADER_SIZE || ((unsigned)bytes[3] << 8 | bytes[4]) <= TLS_RECORD_MAX_LENGTH);
-}
-
-static bool is_tls_record(const uint8_t *bytes, size_t length)
-{
-    return length >= TLS_RECORD_HEADER_SIZE && may_begin_tls_record(bytes, length);
-}
-
-bool kafka_ask_for_more(tvbuff_t *tvb, packet_info *pinfo)
+bool kafka_request_next_segment(tvbuff_t *tvb, packet_info *pinfo)
 {
     if (pinfo->can_desegment == 0 || tvb_captured_length(tvb) < tvb_reported_length(tvb)) {
         return false;
@@ -50,87 +35,92 @@ bool kafka_ask_for_more(tvbuff_t *tvb, packet_info *pinfo)
     return true;
 }
 
+/* Expands to a string literal, which may contain NUL bytes, and its length. */
+#define SIGNATURE(literal) (literal), (sizeof(literal) - 1)
+
 const char *kafka_foreign_protocol(const uint8_t *bytes, size_t length)
 {
     static const struct {
         const char *start;
+        size_t length;
         const char *protocol;
-    } texts[] = {
-        {"GET ", "HTTP"},
-        {"HEAD ", "HTTP"},
-        {"POST ", "HTTP"},
-        {"PUT ", "HTTP"},
-        {"DELETE ", "HTTP"},
-        {"OPTIONS ", "HTTP"},
-        {"PATCH ", "HTTP"},
-        {"CONNECT ", "HTTP"},
-        {"HTTP/", "HTTP"},
-        {"PRI * HTTP/2", "HTTP/2"},
-        {"SSH-", "SSH"},
-        {"PROXY ", "the PROXY protocol"},
-        {"\r\n\r\n\0\r\nQUIT\n", "the PROXY protocol"},
-        {"*1\r\n$", "Redis"},
-        {"+OK\r\n", "Redis"},
-        {"-ERR ", "Redis"},
+    } signatures[] = {
+        {SIGNATURE("GET "), "HTTP"},
+        {SIGNATURE("HEAD "), "HTTP"},
+        {SIGNATURE("POST "), "HTTP"},
+        {SIGNATURE("PUT "), "HTTP"},
+        {SIGNATURE("DELETE "), "HTTP"},
+        {SIGNATURE("OPTIONS "), "HTTP"},
+        {SIGNATURE("PATCH "), "HTTP"},
+        {SIGNATURE("CONNECT "), "HTTP"},
+        {SIGNATURE("HTTP/"), "HTTP"},
+        {SIGNATURE("PRI * HTTP/2"), "HTTP/2"},
+        {SIGNATURE("SSH-"), "SSH"},
+        {SIGNATURE("PROXY "), "the PROXY protocol"},
+        {SIGNATURE("\r\n\r\n\0\r\nQUIT\n"), "the PROXY protocol"},
+        {SIGNATURE("*1\r\n$"), "Redis"},
+        {SIGNATURE("+OK\r\n"), "Redis"},
+        {SIGNATURE("-ERR "), "Redis"},
     };
 
-    for (size_t i = 0; i < array_length(texts); i++) {
-        size_t start_length = strlen(texts[i].start);
-        if (length >= start_length && memcmp(bytes, texts[i].start, start_length) == 0) {
-            return texts[i].protocol;
+    for (size_t i = 0; i < array_length(signatures); i++) {
+        size_t start_length = signatures[i].length;
+        if (length >= start_length && memcmp(bytes, signatures[i].start, start_length) == 0) {
+            return signatures[i].protocol;
         }
     }
-    if (!is_tls_record(bytes, length)) {
+    if (!kafka_is_tls_record(bytes, length)) {
         return NULL;
     }
-    return bytes[0] == TLS_ALERT ? "a TLS alert: this port speaks TLS" : "TLS";
+    return bytes[0] == KAFKA_TLS_ALERT ? "a TLS alert (this port uses TLS)" : "TLS";
 }
 
-/* Bytes of printable text that are enough to call the beginning of a stream text. */
-#define TEXT_LOOKED_AT 32
+/* Number of leading bytes examined to classify data as text. */
+#define TEXT_PROBE_SIZE 32
 
-const char *kafka_foreign_beginning(const uint8_t *bytes, size_t length)
+const char *kafka_foreign_protocol_or_text(const uint8_t *bytes, size_t length)
 {
     const char *protocol = kafka_foreign_protocol(bytes, length);
     bool is_text = length >= KAFKA_LENGTH_SIZE;
 
-    for (size_t i = 0; is_text && i < length && i < TEXT_LOOKED_AT; i++) {
+    for (size_t i = 0; is_text && i < length && i < TEXT_PROBE_SIZE; i++) {
         is_text = g_ascii_isprint((char)bytes[i]) || g_ascii_isspace((char)bytes[i]);
     }
     return protocol == NULL && is_text ? "text" : protocol;
 }
 
 /*
- * Returns whether what was taken for Kafka's may as well be encrypted: where a capture begins inside of a record, some
- * of its bytes look like a message's beginning. For the first pass, from which later ones know it.
+ * Returns whether a connection claimed as Kafka may actually be TLS: if the capture starts inside a record, ciphertext
+ * can resemble the start of a message. Always false in later passes, which use the dissector assigned in the first.
  */
-static bool may_be_mistaken(const struct kafka_connection *connection, const packet_info *pinfo)
+static bool may_be_misidentified(const struct kafka_connection *connection, const packet_info *pinfo)
 {
-    return !pinfo->fd->visited && connection->versions == NULL && connection->directions[0].step < KAFKA_STEP_SURE &&
-           connection->directions[1].step < KAFKA_STEP_SURE;
+    return !pinfo->fd->visited && connection->versions == NULL &&
+           connection->directions[0].sync < KAFKA_SYNC_CONFIRMED &&
+           connection->directions[1].sync < KAFKA_SYNC_CONFIRMED;
 }
 
-int kafka_hand_to_tls(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data, uint32_t first_frame)
+int kafka_try_tls(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data, uint32_t first_frame)
 {
     int length = (int)tvb_captured_length(tvb);
 
-    if (tls_handle == NULL || length == 0 || !may_begin_tls_record(tvb_get_ptr(tvb, 0, length), (size_t)length)) {
+    if (tls_handle == NULL || length == 0 || !kafka_may_begin_tls_record(tvb_get_ptr(tvb, 0, length), (size_t)length)) {
         return 0;
     }
-    /* What TLS decrypts belongs to the same connection, later. */
+    /* Decrypted data also sets first_frame, so later passes must compare it with the current frame. */
     const struct kafka_connection *connection = kafka_connection_get(pinfo);
     if (connection->first_frame != 0 && connection->first_frame <= pinfo->num) {
-        if (length < TLS_RECORD_HEADER_SIZE || !may_be_mistaken(connection, pinfo)) {
+        if (length < KAFKA_TLS_HEADER_SIZE || !may_be_misidentified(connection, pinfo)) {
             return 0;
         }
         first_frame = pinfo->num;
     }
-    if (length < TLS_RECORD_HEADER_SIZE) {
-        return kafka_ask_for_more(tvb, pinfo) ? length : 0;
+    if (length < KAFKA_TLS_HEADER_SIZE) {
+        return kafka_request_next_segment(tvb, pinfo) ? length : 0;
     }
     conversation_set_dissector_from_frame_number(kafka_conversation_get(pinfo), first_frame, tls_handle);
     tls_set_appdata_dissector(tls_handle, pinfo, stream_handle);
-    /* Wireshark lets only the dissector right above TCP ask for more, which TLS is from the next packet on. */
+    /* Wireshark allows reassembly only for the dissector directly above TCP, which TLS becomes with the next packet. */
     pinfo->can_desegment = pinfo->saved_can_desegment;
     return call_dissector_with_data(tls_handle, tvb, pinfo, tree, data);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Wireshark's tcp_dissect_pdus waits for ever on a length of zero, calls short messages malformed and cannot skip, so
- * the loop is our own. Where messages begin is decided in locate.c; here they are paired and shown.
+ * The framing loop: pairs and shows the messages that locate.c finds. It does not use tcp_dissect_pdus(), which waits
+ * forever on a zero length, reports short messages as malformed and cannot skip bytes.
  */
 #include "compat.h"
 
@@ -14,76 +14,79 @@
 #include "wire/fit.h"
 #include "wire/header.h"
 #include "wire/sasl.h"
-#include "wire/text_kind.h"
+#include "wire/text/kind.h"
 #include "wire/walk.h"
+#include "view/analysis/findings.h"
 #include "view/capture.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
 #include "stream/claim.h"
-#include "stream/ends.h"
+#include "stream/roles.h"
 #include "stream/foreign.h"
 #include "stream/gaps.h"
 #include "stream/locate.h"
 #include "view/packet.h"
 #include "view/pdu/columns.h"
 #include "view/pdu/pdu.h"
-#include "view/preferences.h"
-#include "view/printed_fields.h"
+#include "host/preferences.h"
+#include "host/printed_fields.h"
 #include "stream/proxy.h"
-#include "stream/windows.h"
-#include "history/backlog.h"
+#include "host/tcp_hook.h"
+#include "history/track.h"
 #include "view/secrets.h"
 #include "report/message.h"
+#include "host/tree.h"
+#include "host/tcp.h"
 
-/* Items of a PDU that are added without asking for room: its header, and some expert infos. */
+/* Upper bound on the items that a PDU adds without checking the item limit: its header and a few expert infos. */
 #define PDU_ITEMS 60
 
 /*
- * Returns the call's tree, or NULL when it has no room for the header of one more PDU: Wireshark takes more items than
- * its limit for a bug of the dissector. The first time in a frame it says so.
+ * Returns the call's tree, or NULL if another PDU header might exceed Wireshark's item limit, which would be reported
+ * as a dissector bug. Adds an expert info the first time this happens in a frame.
  */
-static proto_tree *tree_with_room(const struct kafka_call *call)
+static proto_tree *tree_unless_full(const struct kafka_call *call)
 {
     struct kafka_frame_budget *budget;
 
-    if (call->tree == NULL || PTREE_DATA(call->tree)->count + PDU_ITEMS < kafka_most_items()) {
+    if (call->tree == NULL || kafka_tree_item_count(call->tree) + PDU_ITEMS < kafka_hard_item_limit()) {
         return call->tree;
     }
     budget = kafka_frame_budget(call->pinfo);
-    if (!budget->is_full) {
+    if (!budget->item_limit_reported) {
         proto_item *item = proto_tree_add_item(call->tree, proto_kafka, call->tvb, 0, 0, ENC_NA);
-        budget->is_full = true;
-        proto_item_append_text(item, " (no room for further messages of this packet)");
-        kafka_expert_add_format(call->pinfo, item, &ei_kafka_items_left_out,
-                                "Further messages of this packet are left out: it has %u fields, nearly as many as "
-                                "Wireshark takes (gui.max_tree_items)",
-                                PTREE_DATA(call->tree)->count);
+        budget->item_limit_reported = true;
+        proto_item_append_text(item, " (remaining messages in this packet omitted)");
+        kafka_expert_add_format(
+            call->pinfo, item, &ei_kafka_items_omitted,
+            "Remaining messages omitted: this packet has %u fields, close to Wireshark's limit (gui.max_tree_items)",
+            kafka_tree_item_count(call->tree));
     }
     return NULL;
 }
 
-/* Shows bytes that are not the beginning of a message, with an expert info that says what they are. */
+/* Shows bytes that cannot be dissected as a message. `text` describes them in the tree, expert info and Info column. */
 static void show_bytes(struct kafka_call *call, size_t offset, size_t length, int hf, expert_field *ei,
                        const char *text)
 {
     if (offset >= call->captured) {
-        /* To add an item there would end the whole call, and what is still to be noted of it. */
+        /* Adding an item past the captured bytes would throw and skip the call's remaining state updates. */
         return;
     }
-    size_t there = call->captured - offset < length ? call->captured - offset : length;
+    size_t available = call->captured - offset < length ? call->captured - offset : length;
     char *info = wmem_strdup_printf(call->pinfo->pool, "%s, %zu bytes", text, length);
 
     proto_item *root =
-        proto_tree_add_item(tree_with_room(call), proto_kafka, call->tvb, (int)offset, (int)there, ENC_NA);
+        proto_tree_add_item(tree_unless_full(call), proto_kafka, call->tvb, (int)offset, (int)available, ENC_NA);
     proto_item_append_text(root, " (%s)", info);
     proto_tree *tree = proto_item_add_subtree(root, ett_kafka);
-    proto_item *item = kafka_add_raw(call->pinfo, tree, hf, call->tvb, offset, there);
+    proto_item *item = kafka_add_raw(call->pinfo, tree, hf, call->tvb, offset, available);
     kafka_expert_add_format(call->pinfo, item, ei, "%s", info);
     kafka_columns_add(call->pinfo, info);
 }
 
-/* Takes note of what the broker's side sent that is not Kafka's, if it is: it came instead of a response. */
-static void note_foreign(const struct kafka_call *call, const char *protocol)
+/* Records that the server replied in another protocol, to explain unanswered requests. No-op if `protocol` is NULL. */
+static void track_foreign(const struct kafka_call *call, const char *protocol)
 {
     if (protocol != NULL && call->first_pass && !call->to_broker) {
         call->connection->foreign = protocol;
@@ -96,42 +99,42 @@ static void show_continuation(struct kafka_call *call, size_t offset, size_t len
     const char *protocol =
         offset < call->captured ? kafka_foreign_protocol(call->data + offset, call->captured - offset) : NULL;
 
-    note_foreign(call, protocol);
+    track_foreign(call, protocol);
     if (protocol != NULL) {
         show_bytes(call, offset, length, hf_kafka_undecoded, &ei_kafka_other_protocol,
-                   wmem_strdup_printf(call->pinfo->pool, "Not Kafka, but %s", protocol));
-    } else if (call->to_broker && kafka_begins_stream(call, offset)) {
+                   wmem_strdup_printf(call->pinfo->pool, "Not Kafka: looks like %s", protocol));
+    } else if (call->to_broker && kafka_is_stream_start(call, offset)) {
         show_bytes(call, offset, length, hf_kafka_undecoded, &ei_kafka_other_protocol,
-                   "Not Kafka: the connection begins with no message");
+                   "Not Kafka: the connection does not start with a request");
     } else {
         show_bytes(call, offset, length, hf_kafka_continuation, &ei_kafka_continuation,
                    "Continuation of an earlier message");
     }
 }
 
-/* A length that no message can have, and what is behind it up to the next one. */
+/* Shows an invalid length prefix and the bytes up to the next message. */
 static void show_bad_length(struct kafka_call *call, size_t offset, size_t size)
 {
-    const char *protocol = kafka_foreign_beginning(call->data + offset, call->captured - offset);
-    size_t there = call->captured - offset < size ? call->captured - offset : size;
+    const char *protocol = kafka_foreign_protocol_or_text(call->data + offset, call->captured - offset);
+    size_t available = call->captured - offset < size ? call->captured - offset : size;
     int32_t length = (int32_t)kafka_load32(call->data + offset);
-    /* Behind missing bytes, what is taken for a length may be some of a password. */
-    bool is_masked = !kafka_shows_passwords() && kafka_is_text(call->data + offset, KAFKA_LENGTH_SIZE);
-    size_t shown = is_masked ? 0 : KAFKA_LENGTH_SIZE;
+    /* After packet loss, the supposed length may be part of a password. */
+    bool is_masked = !kafka_options().show_passwords && kafka_is_text(call->data + offset, KAFKA_LENGTH_SIZE);
+    size_t prefix_size = is_masked ? 0 : KAFKA_LENGTH_SIZE;
     char *text;
 
-    note_foreign(call, protocol);
+    track_foreign(call, protocol);
     if (protocol != NULL) {
-        text = wmem_strdup_printf(call->pinfo->pool, "Not Kafka, but %s", protocol);
+        text = wmem_strdup_printf(call->pinfo->pool, "Not Kafka: looks like %s", protocol);
     } else if (is_masked) {
-        text = wmem_strdup_printf(call->pinfo->pool, "Text where the length of a %s should be",
+        text = wmem_strdup_printf(call->pinfo->pool, "Text instead of a %s length",
                                   call->to_broker ? "request" : "response");
     } else {
-        text = wmem_strdup_printf(call->pinfo->pool, "Impossible length of a %s: %d (at most %u)",
+        text = wmem_strdup_printf(call->pinfo->pool, "Invalid %s length: %d (maximum %u)",
                                   call->to_broker ? "request" : "response", length, kafka_size_limit(call->to_broker));
     }
     proto_item *root =
-        proto_tree_add_item(tree_with_room(call), proto_kafka, call->tvb, (int)offset, (int)there, ENC_NA);
+        proto_tree_add_item(tree_unless_full(call), proto_kafka, call->tvb, (int)offset, (int)available, ENC_NA);
     proto_item_append_text(root, " (%s)", text);
     proto_tree *tree = proto_item_add_subtree(root, ett_kafka);
     proto_item *item =
@@ -139,161 +142,194 @@ static void show_bad_length(struct kafka_call *call, size_t offset, size_t size)
                   : proto_tree_add_item(tree, hf_kafka_len, call->tvb, (int)offset, KAFKA_LENGTH_SIZE, ENC_BIG_ENDIAN);
     kafka_expert_add_format(call->pinfo, item, protocol != NULL ? &ei_kafka_other_protocol : &ei_kafka_bad_length, "%s",
                             text);
-    if (there > shown) {
-        kafka_add_raw(call->pinfo, tree, hf_kafka_undecoded, call->tvb, offset + shown, there - shown);
+    if (available > prefix_size) {
+        kafka_add_raw(call->pinfo, tree, hf_kafka_undecoded, call->tvb, offset + prefix_size, available - prefix_size);
     }
     kafka_columns_add(call->pinfo, text);
 }
 
-/* Returns the request at offset when it was added as its first bytes came, or NULL. */
-static struct kafka_exchange *take_announced(struct kafka_call *call, size_t offset)
+/* Creates the exchange for the request at `offset`. Returns NULL if its header is unreadable. */
+static struct kafka_exchange *add_request(const struct kafka_call *call, size_t offset,
+                                          const struct kafka_cursor *bytes)
+{
+    const struct kafka_frame_time now = kafka_get_frame_time(call->pinfo);
+    struct kafka_exchange *exchange = kafka_connection_add_request(call->connection, &now, bytes);
+
+    if (exchange != NULL) {
+        exchange->request_sequence = kafka_sequence_at(call, offset);
+        exchange->request_size = (uint32_t)(bytes->limit - offset);
+        exchange->follows_unseen = exchange->number == 1 && call->connection->lost_frame != 0;
+    }
+    return exchange;
+}
+
+/* Returns the exchange that track_incomplete_pdu() created for the request at `offset`, or NULL. */
+static struct kafka_exchange *pop_incomplete_request(struct kafka_call *call, size_t offset)
 {
     struct kafka_direction *direction = call->direction;
-    struct kafka_exchange *exchange = direction->announced;
+    struct kafka_exchange *exchange = direction->partial_request;
 
-    direction->announced = NULL;
-    return call->has_sequence && direction->announced_at != call->sequence + (uint32_t)offset ? NULL : exchange;
+    direction->partial_request = NULL;
+    return call->has_sequence && direction->partial_request_sequence != call->sequence + (uint32_t)offset ? NULL
+                                                                                                          : exchange;
 }
 
 /*
- * Returns whether the bytes to the broker are a token, also where the response that allowed tokens is not in the
- * capture, and where nobody asked: clients of Kafka 0.9 send those of GSSAPI at once (KIP-12), and some of later ones
- * go on with bare tokens whatever the broker said.
+ * Returns whether the client's bytes are a raw SASL token, and updates the connection's SASL state. This cannot rely on
+ * a successful handshake: the response may not be captured, Kafka 0.9 clients send GSSAPI tokens without a handshake
+ * (KIP-12), and some later clients send raw tokens regardless of the broker's response.
  */
 static bool is_token_to_broker(struct kafka_call *call, const struct kafka_cursor *bytes)
 {
     struct kafka_connection *connection = call->connection;
 
-    bool may_be = connection->sasl_tokens || connection->sasl_asked || kafka_sasl_guess(bytes) != KAFKA_SASL_UNKNOWN;
-    connection->sasl_tokens = may_be && kafka_fit_request(bytes) < KAFKA_FIT_HEADER;
+    bool may_be_token =
+        connection->sasl_tokens || connection->sasl_handshake_pending || kafka_sasl_guess(bytes) != KAFKA_SASL_UNKNOWN;
+    connection->sasl_tokens = may_be_token && kafka_fit_request(bytes) < KAFKA_FIT_HEADER;
     return connection->sasl_tokens;
 }
 
-/* Pairs a request, or says what else goes to the broker. */
-static struct kafka_exchange *decide_request(struct kafka_call *call, size_t offset, const struct kafka_cursor *bytes,
-                                             enum kafka_pdu_kind *kind)
+/* Classifies a client PDU as a request or a SASL token in `*kind`. Returns the request's exchange, or NULL. */
+static struct kafka_exchange *classify_request(struct kafka_call *call, size_t offset, const struct kafka_cursor *bytes,
+                                               enum kafka_pdu_kind *kind)
 {
     struct kafka_connection *connection = call->connection;
 
-    if ((connection->sasl_tokens || connection->sasl_asked || !kafka_may_begin_request(bytes)) &&
+    if ((connection->sasl_tokens || connection->sasl_handshake_pending || !kafka_may_begin_request(bytes)) &&
         is_token_to_broker(call, bytes)) {
         *kind = KAFKA_PDU_SASL_TOKEN;
         return NULL;
     }
-    const struct kafka_moment now = kafka_moment_of(call->pinfo);
-    /* One whose first bytes were seen before is known already. */
-    struct kafka_exchange *exchange = take_announced(call, offset);
+    const struct kafka_frame_time now = kafka_get_frame_time(call->pinfo);
+    /* The exchange may already have been created when the request's first bytes arrived. */
+    struct kafka_exchange *exchange = pop_incomplete_request(call, offset);
     if (exchange == NULL) {
-        exchange = kafka_connection_add_request(connection, &now, bytes);
+        exchange = add_request(call, offset, bytes);
         if (exchange != NULL) {
-            exchange->is_doubtful = kafka_locate_doubts(call, bytes);
+            exchange->is_suspect = kafka_locate_is_doubtful(call, bytes);
         }
     } else {
         kafka_connection_complete_request(connection, exchange, &now, bytes);
     }
-    /* Where tokens may follow, any length is believed: what only looks like a handshake must not do that. */
-    connection->sasl_asked = exchange != NULL && exchange->api_key == KAFKA_API_SASL_HANDSHAKE &&
-                             exchange->api_version == 0 && call->direction->step == KAFKA_STEP_SURE;
-    connection->has_client_id =
-        connection->has_client_id || (call->direction->step == KAFKA_STEP_SURE && kafka_request_is_named(bytes));
+    /* Expecting raw tokens disables header checks, so trust a handshake only at a confirmed boundary. */
+    connection->sasl_handshake_pending = exchange != NULL && exchange->api_key == KAFKA_API_SASL_HANDSHAKE &&
+                                         exchange->api_version == 0 && call->direction->sync == KAFKA_SYNC_CONFIRMED;
+    connection->has_client_id = connection->has_client_id ||
+                                (call->direction->sync == KAFKA_SYNC_CONFIRMED && kafka_request_has_client_id(bytes));
     *kind = KAFKA_PDU_REQUEST;
     return exchange;
 }
 
-/* The answer to SaslHandshake version 0 says whether tokens follow. */
-static void take_handshake(struct kafka_connection *connection, struct kafka_cursor *body)
+/* Raw SASL tokens follow a successful SaslHandshake v0 response. */
+static void track_sasl_handshake(struct kafka_connection *connection, struct kafka_cursor *body)
 {
     int16_t error = 0;
 
-    connection->sasl_asked = false;
+    connection->sasl_handshake_pending = false;
     connection->sasl_tokens = kafka_read_int16(body, &error) == KAFKA_OK && error == 0;
 }
 
-/* Pairs a response with its request, or says what else comes from the broker. */
-static struct kafka_exchange *decide_response(struct kafka_call *call, const struct kafka_cursor *bytes,
-                                              enum kafka_pdu_kind *kind)
+/* Classifies a broker PDU as a response or a SASL token in `*kind`. Returns the matching exchange, or NULL. */
+static struct kafka_exchange *classify_response(struct kafka_call *call, const struct kafka_cursor *bytes,
+                                                enum kafka_pdu_kind *kind)
 {
     struct kafka_connection *connection = call->connection;
-    struct kafka_cursor at = *bytes;
+    struct kafka_cursor cursor = *bytes;
     struct kafka_exchange *exchange = NULL;
     int32_t correlation_id;
 
-    if (kafka_need(&at, KAFKA_RESPONSE_FIXED_SIZE) == KAFKA_OK && kafka_read_int32(&at, &correlation_id) == KAFKA_OK) {
-        exchange = kafka_connection_take(connection, call->pinfo->num, correlation_id);
+    if (kafka_need(&cursor, KAFKA_RESPONSE_FIXED_SIZE) == KAFKA_OK &&
+        kafka_read_int32(&cursor, &correlation_id) == KAFKA_OK) {
+        exchange = kafka_connection_match_response(connection, call->pinfo->num, correlation_id);
     }
     connection->response_frame = call->pinfo->num;
     *kind = exchange == NULL && connection->sasl_tokens ? KAFKA_PDU_SASL_TOKEN : KAFKA_PDU_RESPONSE;
     if (exchange != NULL && exchange->api_key == KAFKA_API_SASL_HANDSHAKE && exchange->api_version == 0) {
-        take_handshake(connection, &at);
+        track_sasl_handshake(connection, &cursor);
     }
     return exchange;
 }
 
-/* Returns whether the message at offset is the one whose first bytes came earlier; over TLS its call begins with it. */
-static bool has_begun(const struct kafka_call *call, size_t offset)
+/*
+ * Returns whether the message at `offset` started in an earlier call. Over TLS, such a message is always at offset 0.
+ */
+static bool started_earlier(const struct kafka_call *call, size_t offset)
 {
     const struct kafka_direction *direction = call->direction;
 
-    return direction->has_begun &&
-           (call->has_sequence ? direction->begun_at == call->sequence + (uint32_t)offset : offset == 0);
+    return direction->has_started &&
+           (call->has_sequence ? direction->start_sequence == call->sequence + (uint32_t)offset : offset == 0);
 }
 
-/* Takes note of when the first bytes came of a message that is not whole. */
-static void note_begin(const struct kafka_call *call, size_t offset)
+static uint64_t zero_window_time(const struct kafka_call *call)
+{
+    return call->flow != NULL ? kafka_tcp_zero_window(kafka_tcp_peer(call->flow), &call->pinfo->abs_ts) : 0;
+}
+
+/* Records when the first bytes of an incomplete message arrived. */
+static void track_start(const struct kafka_call *call, size_t offset)
 {
     struct kafka_direction *direction = call->direction;
 
-    if (!has_begun(call, offset)) {
-        direction->has_begun = true;
-        direction->begun_at = call->sequence + (uint32_t)offset;
-        direction->begun = call->pinfo->abs_ts;
+    if (!started_earlier(call, offset)) {
+        direction->has_started = true;
+        direction->start_sequence = call->sequence + (uint32_t)offset;
+        direction->start_time = call->pinfo->abs_ts;
+        direction->start_zero_window = zero_window_time(call);
     }
-    kafka_window_watch(call, offset);
 }
 
-/* Returns when the message at offset, which is whole, came. */
-static struct kafka_arrival take_arrival(const struct kafka_call *call, size_t offset)
+/* Returns the arrival times of the message at `offset` and resets the direction's timing state. */
+static struct kafka_arrival finish_arrival(const struct kafka_call *call, size_t offset)
 {
-    struct kafka_arrival arrival = {
-        .first = has_begun(call, offset) ? call->direction->begun : call->pinfo->abs_ts,
-        .last = kafka_moment_of(call->pinfo),
-        .closed = kafka_window_take(call),
-    };
+    struct kafka_arrival arrival = {.first = call->pinfo->abs_ts, .last = kafka_get_frame_time(call->pinfo)};
 
-    call->direction->has_begun = false;
+    if (started_earlier(call, offset)) {
+        int64_t zero_window = (int64_t)(zero_window_time(call) - call->direction->start_zero_window);
+        arrival.first = call->direction->start_time;
+        arrival.zero_window = MAX(zero_window, 0);
+    }
+    call->direction->has_started = false;
     return arrival;
 }
 
-/* Decides what the message of that size at offset is, pairs it, and stores that; it takes so many of the bytes. */
-static struct kafka_pdu *decide_pdu(struct kafka_call *call, size_t offset, size_t size, size_t taken)
+/*
+ * Classifies, pairs, stores and tracks a message in the first pass. `size` is the size to parse and `consumed` the
+ * number of stream bytes that it occupies; both include the length prefix.
+ */
+static struct kafka_pdu *track_pdu(struct kafka_call *call, size_t offset, size_t size, size_t consumed)
 {
     const struct kafka_cursor bytes = kafka_pdu_at(call, offset, (int32_t)(size - KAFKA_LENGTH_SIZE));
     enum kafka_pdu_kind kind;
     struct kafka_exchange *exchange =
-        call->to_broker ? decide_request(call, offset, &bytes, &kind) : decide_response(call, &bytes, &kind);
-    struct kafka_pdu *pdu = kafka_locate_store(call, offset, kind, taken);
-
-    pdu->exchange = exchange;
-    const struct kafka_arrived message = {
+        call->to_broker ? classify_request(call, offset, &bytes, &kind) : classify_response(call, &bytes, &kind);
+    struct kafka_pdu *pdu = kafka_locate_store(call, offset, kind, consumed, exchange);
+    const struct kafka_received_pdu message = {
         .connection = call->connection,
         .pdu = pdu,
-        .arrival = take_arrival(call, offset),
+        .arrival = finish_arrival(call, offset),
         .bytes = bytes,
         .to_broker = call->to_broker,
     };
-    kafka_backlog_add(kafka_capture, &message, call->is_looked_at);
+    struct kafka_findings_packet packet;
+
+    kafka_track(kafka_capture, &message);
+    if (kafka_findings_prepare(call->pinfo, &packet)) {
+        kafka_findings_track(kafka_capture->findings, &packet, call->connection, pdu, &bytes);
+    }
     return pdu;
 }
 
-/* What goes wrong in one PDU must not take the next ones with it. */
-static void show_guarded(tvbuff_t *tvb, const struct kafka_call *call, const struct kafka_pdu *pdu)
+/* Shows a PDU, catching nonfatal exceptions so that the following PDUs are still dissected. */
+static void show_guarded(tvbuff_t *tvb, const struct kafka_call *call, const struct kafka_pdu *pdu,
+                         const struct kafka_assumption *assumption)
 {
-    proto_tree *tree = tree_with_room(call);
+    proto_tree *tree = tree_unless_full(call);
     bool is_hidden = kafka_hide_unprinted(call->pinfo, tree);
 
     TRY
     {
-        kafka_pdu_show(tvb, call->pinfo, tree, pdu, call->to_broker);
+        kafka_pdu_show(tvb, call->pinfo, tree, pdu, assumption, call->to_broker);
     }
     CATCH_NONFATAL_ERRORS
     {
@@ -301,61 +337,65 @@ static void show_guarded(tvbuff_t *tvb, const struct kafka_call *call, const str
     }
     FINALLY
     {
-        /* Also when the exception goes on to who called. */
-        kafka_show_unprinted(tree, is_hidden);
+        /* Restore the tree even if an exception propagates to the caller. */
+        kafka_restore_unprinted(tree, is_hidden);
     }
     ENDTRY;
 }
 
-static void show_pdu(struct kafka_call *call, size_t offset, const struct kafka_place *place)
+static void show_pdu(struct kafka_call *call, size_t offset, const struct kafka_boundary *boundary)
 {
-    size_t said = KAFKA_LENGTH_SIZE + (size_t)kafka_load32(call->data + offset);
-    /* It may take more than it says. */
-    size_t size = said > place->size ? said : place->size;
-    size_t there = call->captured - offset < place->size ? call->captured - offset : place->size;
-    /* Small messages come by themselves. */
-    bool is_alone = offset == 0 && call->captured == there && call->length == size;
-    tvbuff_t *tvb = is_alone ? call->tvb : tvb_new_subset_length_caplen(call->tvb, (int)offset, (int)there, (int)size);
+    size_t declared = KAFKA_LENGTH_SIZE + (size_t)kafka_load32(call->data + offset);
+    /* The boundary exceeds the declared size if framing corrected a length that was too small. */
+    size_t size = declared > boundary->size ? declared : boundary->size;
+    size_t available = call->captured - offset < boundary->size ? call->captured - offset : boundary->size;
+    /* Small messages usually fill the tvbuff exactly and need no subset. */
+    bool fills_tvb = offset == 0 && call->captured == available && call->length == size;
+    tvbuff_t *tvb =
+        fills_tvb ? call->tvb : tvb_new_subset_length_caplen(call->tvb, (int)offset, (int)available, (int)size);
 
-    const struct kafka_pdu *pdu = call->first_pass ? decide_pdu(call, offset, size, place->size) : place->pdu;
-    if (!call->is_looked_at && pdu != NULL && pdu->authentication == 0) {
-        kafka_pdu_mention(tvb, call->pinfo, tree_with_room(call));
+    const struct kafka_pdu *pdu = call->first_pass ? track_pdu(call, offset, size, boundary->size) : boundary->pdu;
+    if (!call->is_wanted && pdu != NULL && pdu->authentication == 0) {
+        kafka_pdu_show_minimal(tvb, call->pinfo, tree_unless_full(call));
         return;
     }
-    show_guarded(tvb, call, pdu);
-    if (kafka_tap_is_wanted()) {
+    const struct kafka_cursor bytes = {call->data + offset, KAFKA_LENGTH_SIZE, size, available};
+    const struct kafka_assumption *assumption =
+        pdu != NULL ? kafka_infer_response(kafka_capture, call->connection, pdu, &bytes) : NULL;
+    show_guarded(tvb, call, pdu, assumption);
+    if (pdu != NULL && kafka_tap_is_wanted()) {
         const struct kafka_tapped message = {.history = kafka_capture,
                                              .connection = call->connection,
                                              .pdu = pdu,
-                                             .bytes = kafka_pdu_at(call, offset, (int32_t)(size - KAFKA_LENGTH_SIZE)),
-                                             .shows_secrets = kafka_shows_passwords()};
+                                             .assumption = assumption,
+                                             .bytes = bytes};
         kafka_tap_message(call->pinfo, &message);
     }
 }
 
 /*
- * Takes note of a message that is not whole, whose rest may be lost: the response to such a request will have to be
- * decoded by what is there of it, and the request that such a response answers was answered.
+ * Tracks an incomplete message in case the rest is lost. A request's header is needed to decode its response, and the
+ * start of a response shows that its request was answered.
  */
-static void announce(struct kafka_call *call, size_t offset)
+static void track_incomplete_pdu(struct kafka_call *call, size_t offset)
 {
     struct kafka_direction *direction = call->direction;
-    uint32_t begin = call->sequence + (uint32_t)offset;
+    uint32_t start = call->sequence + (uint32_t)offset;
 
-    if (direction->step == KAFKA_STEP_LOST || call->connection->sasl_tokens ||
+    if (direction->sync == KAFKA_SYNC_LOST || call->connection->sasl_tokens ||
         call->captured < offset + KAFKA_LENGTH_SIZE ||
-        (direction->announced != NULL && (!call->has_sequence || direction->announced_at == begin))) {
+        (direction->partial_request != NULL && (!call->has_sequence || direction->partial_request_sequence == start))) {
         return;
     }
     struct kafka_cursor bytes = kafka_pdu_at(call, offset, (int32_t)kafka_load32(call->data + offset));
-    const struct kafka_moment now = kafka_moment_of(call->pinfo);
+    const struct kafka_frame_time now = kafka_get_frame_time(call->pinfo);
     if (!call->to_broker) {
         kafka_connection_begin_response(call->connection, &now, &bytes);
-    } else if (kafka_is_plausible_request(&bytes) && kafka_request_is_named(&bytes)) {
-        direction->announced = kafka_connection_add_request(call->connection, &now, &bytes);
-        direction->announced_at = begin;
-        if (direction->announced != NULL) {
-            kafka_connection_learn_who(call->connection, direction->announced, &bytes);
+    } else if (kafka_is_plausible_request(&bytes) && kafka_request_has_client_id(&bytes)) {
+        direction->partial_request = add_request(call, offset, &bytes);
+        direction->partial_request_sequence = start;
+        if (direction->partial_request != NULL) {
+            kafka_connection_track_identity(call->connection, direction->partial_request, &bytes);
         }
     }
 }
@@ -363,31 +403,33 @@ static void announce(struct kafka_call *call, size_t offset)
 static void show_call(struct kafka_call *call)
 {
     for (size_t offset = 0; offset < call->length;) {
-        struct kafka_place place = kafka_locate(call, offset);
-        switch (place.kind) {
-        case KAFKA_PLACE_PDU:
-            show_pdu(call, offset, &place);
+        struct kafka_boundary boundary = kafka_locate(call, offset);
+        switch (boundary.kind) {
+        case KAFKA_BOUNDARY_PDU:
+            show_pdu(call, offset, &boundary);
             break;
-        case KAFKA_PLACE_SKIP:
-            show_continuation(call, offset, place.size);
+        case KAFKA_BOUNDARY_SKIP:
+            show_continuation(call, offset, boundary.size);
             break;
-        case KAFKA_PLACE_STUB:
-            show_bytes(call, offset, place.size, hf_kafka_undecoded, &ei_kafka_cut, "The beginning of a message");
+        case KAFKA_BOUNDARY_TRUNCATED:
+            show_bytes(call, offset, boundary.size, hf_kafka_undecoded, &ei_kafka_truncated,
+                       "Truncated message header");
             break;
-        case KAFKA_PLACE_BAD_LENGTH:
-            show_bad_length(call, offset, place.size);
+        case KAFKA_BOUNDARY_BAD_LENGTH:
+            show_bad_length(call, offset, boundary.size);
             break;
-        case KAFKA_PLACE_WAIT:
+        case KAFKA_BOUNDARY_WAIT:
             if (call->first_pass) {
-                note_begin(call, offset);
-                announce(call, offset);
+                kafka_locate_wait(call, offset, boundary.needed);
+                track_start(call, offset);
+                track_incomplete_pdu(call, offset);
                 kafka_gap_leave(call, offset);
             }
             call->pinfo->desegment_offset = (int)offset;
-            call->pinfo->desegment_len = place.wanted;
+            call->pinfo->desegment_len = boundary.needed;
             return;
         }
-        offset += place.size;
+        offset += boundary.size;
     }
     if (call->first_pass) {
         kafka_gap_leave(call, call->length);
@@ -395,17 +437,34 @@ static void show_call(struct kafka_call *call)
 }
 
 /*
- * Returns the sequence number of the first byte, as it stands in the segment: TCP tells one that is relative to where
- * the stream began, and what it takes for that may change when ports are used again. The PROXY dissector hands the rest
- * of a segment on with the number of all of it.
+ * Returns the absolute sequence number of the call's first byte. Relative numbers are unsuitable because their base can
+ * change when ports are reused. The built-in PROXY dissector strips its header without adjusting tcp->seq.
  */
 static uint32_t sequence_of(const struct kafka_call *call, const struct tcpinfo *tcp)
 {
-    bool is_rest = !tcp->is_reassembled && kafka_proxy_is_at_start(call->connection, call->pinfo) &&
-                   kafka_proxy_handed_on(call->pinfo);
-    uint32_t told = is_rest ? tcp->nxtseq - (uint32_t)call->length : tcp->seq;
+    bool follows_proxy_header = !tcp->is_reassembled && kafka_proxy_is_at_start(call->connection, call->pinfo) &&
+                                kafka_proxy_is_caller(call->pinfo);
+    uint32_t reported = follows_proxy_header ? tcp->nxtseq - (uint32_t)call->length : tcp->seq;
 
-    return kafka_tcp_counts_from_zero() ? told + kafka_call_tcp(call)->fwd->base_seq : told;
+    return kafka_tcp_absolute_sequence(call->connection, call->pinfo, reported);
+}
+
+/* Links a first-pass call to the record of its TCP connection. */
+static void attach_flow(struct kafka_call *call, const struct tcpinfo *tcp)
+{
+    struct kafka_tcp_flow *flow = kafka_tcp_hook_flow(call->pinfo);
+
+    if (flow == NULL) {
+        return;
+    }
+    call->flow = flow;
+    call->connection->tcp = flow->tcp;
+    flow->tcp->client = call->to_broker ? flow : kafka_tcp_peer(flow);
+    if (tcp != NULL) {
+        /* Inside a tunnel, only differences between sequence numbers are reliable. nxtseq excludes a SYN. */
+        uint32_t end = kafka_tcp_absolute_sequence(call->connection, call->pinfo, tcp->nxtseq);
+        call->flow_offset = flow->segment_end + (int32_t)(call->sequence - end - ((tcp->flags & TH_SYN) != 0));
+    }
 }
 
 static int dissect(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, const struct tcpinfo *tcp)
@@ -419,14 +478,11 @@ static int dissect(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, const st
         .captured = tvb_captured_length(tvb),
         .has_sequence = tcp != NULL,
         .first_pass = !pinfo->fd->visited,
-        .is_looked_at = kafka_pdu_is_wanted(pinfo, tree) || kafka_tap_is_wanted(),
+        .is_wanted = kafka_pdu_is_wanted(pinfo, tree) || kafka_tap_is_wanted(),
     };
 
     if (call.captured == 0) {
         return 0;
-    }
-    if (!call.first_pass) {
-        kafka_backlog_end(kafka_capture);
     }
     if (tcp != NULL) {
         call.sequence = sequence_of(&call, tcp);
@@ -436,26 +492,27 @@ static int dissect(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, const st
     if (!kafka_locate_begin(&call)) {
         return 0;
     }
+    attach_flow(&call, tcp);
     show_call(&call);
     return (int)tvb_reported_length(tvb);
 }
 
-/* Dissects what stands behind a PROXY header of that size. */
-static void dissect_behind_proxy(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, const struct tcpinfo *tcp,
-                                 size_t size)
+/* Dissects the bytes after a PROXY header of `size` bytes. */
+static void dissect_after_proxy(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, const struct tcpinfo *tcp,
+                                size_t size)
 {
     tvbuff_t *rest = tvb_new_subset_remaining(tvb, (int)size);
-    struct tcpinfo behind = {0};
+    struct tcpinfo payload_info = {0};
 
     if (tvb_captured_length(rest) == 0) {
         return;
     }
     if (tcp != NULL) {
-        behind = *tcp;
-        behind.seq += (uint32_t)size;
+        payload_info = *tcp;
+        payload_info.seq += (uint32_t)size;
     }
-    struct tcpinfo *data = tcp != NULL ? &behind : NULL;
-    if (kafka_hand_to_tls(rest, pinfo, tree, data, pinfo->num + 1) == 0 && dissect(rest, pinfo, tree, data) == 0) {
+    struct tcpinfo *data = tcp != NULL ? &payload_info : NULL;
+    if (kafka_try_tls(rest, pinfo, tree, data, pinfo->num + 1) == 0 && dissect(rest, pinfo, tree, data) == 0) {
         call_data_dissector(rest, pinfo, tree);
     }
     if (pinfo->desegment_len > 0) {
@@ -463,46 +520,46 @@ static void dissect_behind_proxy(tvbuff_t *tvb, packet_info *pinfo, proto_tree *
     }
 }
 
-/* Names what is left to other dissectors, in TCP's line of the packet list: where one takes it, that has its own. */
-static void tell_foreign(tvbuff_t *tvb, packet_info *pinfo)
+/* Appends the protocol of a rejected packet to TCP's Info text. A dissector that accepts the packet overwrites it. */
+static void append_foreign_info(tvbuff_t *tvb, packet_info *pinfo)
 {
     int captured = (int)tvb_captured_length(tvb);
     const char *protocol =
-        captured > 0 ? kafka_foreign_beginning(tvb_get_ptr(tvb, 0, captured), (size_t)captured) : NULL;
+        captured > 0 ? kafka_foreign_protocol_or_text(tvb_get_ptr(tvb, 0, captured), (size_t)captured) : NULL;
 
     if (protocol == NULL) {
         return;
     }
-    /* TCP may ask more than once, for the connection and for its port. */
-    const char *told = wmem_strdup_printf(pinfo->pool, " [Not Kafka, but %s]", protocol);
+    /* TCP may call the dissector twice: once for the conversation and once for the port. */
+    const char *suffix = wmem_strdup_printf(pinfo->pool, " [Not Kafka: looks like %s]", protocol);
     const char *info = col_get_text(pinfo->cinfo, COL_INFO);
-    if (info == NULL || !g_str_has_suffix(info, told)) {
-        col_append_str(pinfo->cinfo, COL_INFO, told);
+    if (info == NULL || !g_str_has_suffix(info, suffix)) {
+        col_append_str(pinfo->cinfo, COL_INFO, suffix);
     }
 }
 
 int kafka_dissect_tcp(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
 {
-    /* Nearly all calls begin with a length below 16 MiB, and neither of the others begins with such a byte. */
+    /* Fast path: a length below 16 MiB starts with a zero byte, which PROXY headers and TLS records never do. */
     if (tvb_captured_length(tvb) > 0 && *tvb_get_ptr(tvb, 0, 1) == 0) {
         return dissect(tvb, pinfo, tree, data);
     }
     size_t proxy_size = kafka_proxy_show(tvb, pinfo, tree);
     if (proxy_size > 0) {
-        dissect_behind_proxy(tvb, pinfo, tree, data, proxy_size);
+        dissect_after_proxy(tvb, pinfo, tree, data, proxy_size);
         return (int)tvb_captured_length(tvb);
     }
     if (kafka_proxy_wait(tvb, pinfo)) {
         return (int)tvb_captured_length(tvb);
     }
-    int taken = kafka_hand_to_tls(tvb, pinfo, tree, data, 0);
-    if (taken == 0) {
-        taken = dissect(tvb, pinfo, tree, data);
+    int consumed = kafka_try_tls(tvb, pinfo, tree, data, 0);
+    if (consumed == 0) {
+        consumed = dissect(tvb, pinfo, tree, data);
     }
-    if (taken == 0) {
-        tell_foreign(tvb, pinfo);
+    if (consumed == 0) {
+        append_foreign_info(tvb, pinfo);
     }
-    return taken;
+    return consumed;
 }
 
 int kafka_dissect_stream(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data _U_)

@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Splits a byte stream into PDUs by their length prefix: what Wireshark calls with the bytes of a connection. */
+/*
+ * The dissector entry points, which split a byte stream into length-prefixed PDUs. Both return the number of bytes
+ * consumed, or 0 to reject the packet.
+ */
 #ifndef KAFKA_STREAM_FRAMING_H
 #define KAFKA_STREAM_FRAMING_H
 
 #include "compat.h"
 
-/* Dissector for the payload of TCP; data is TCP's struct tcpinfo, or NULL for callers that have none. */
+/* Dissects a TCP payload. `data` is a struct tcpinfo, or NULL if the caller has none. */
 int kafka_dissect_tcp(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data);
 
-/* Dissector for what TLS decrypted, and for other callers without sequence numbers. */
+/* Dissects decrypted TLS data or any other stream without sequence numbers. */
 int kafka_dissect_stream(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data);
 
 #endif

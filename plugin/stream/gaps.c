@@ -5,34 +5,36 @@
 
 #include <string.h>
 
-/* No more than that is kept of a message that lacks what came before: a longer one is shown without its end. */
-#define MAX_END 4096
+/* Maximum size of a message tail saved after a gap. If the tail is longer, the message is shown without it. */
+#define MAX_TAIL_SIZE 4096
 
-/* Keeps the end of the message that goes on in the call, whose length is known and of which bytes are missing. */
-static struct kafka_message_end *keep_end(const struct kafka_call *call)
+/*
+ * Copies the tail of the message that a gap interrupted. Returns NULL if it is too long or not entirely in this call.
+ */
+static struct kafka_message_tail *save_tail(const struct kafka_call *call)
 {
     const struct kafka_direction *direction = call->direction;
     uint32_t size = direction->end - call->sequence;
 
-    if (!direction->awaits_end || size == 0 || size > MAX_END || size > call->captured) {
+    if (!direction->awaits_end || size == 0 || size > MAX_TAIL_SIZE || size > call->captured) {
         return NULL;
     }
-    struct kafka_message_end *end = wmem_alloc(call->connection->scope, sizeof *end + size);
-    *end = (struct kafka_message_end){.sequence = direction->next, .size = size};
-    memcpy(end->bytes, call->data, size);
-    return end;
+    struct kafka_message_tail *tail = wmem_alloc(call->connection->scope, sizeof *tail + size);
+    *tail = (struct kafka_message_tail){.sequence = direction->next, .size = size};
+    memcpy(tail->bytes, call->data, size);
+    return tail;
 }
 
-/* Puts the end of a message behind what the call has of it. */
-static void append_end(struct kafka_call *call, const struct kafka_message_end *end)
+/* Replaces the call's data with a copy that has `tail` appended. */
+static void append_tail(struct kafka_call *call, const struct kafka_message_tail *tail)
 {
-    size_t length = call->length + end->size;
+    size_t length = call->length + tail->size;
     uint8_t *bytes = wmem_alloc(call->pinfo->pool, length);
 
     memcpy(bytes, call->data, call->length);
-    memcpy(bytes + call->length, end->bytes, end->size);
+    memcpy(bytes + call->length, tail->bytes, tail->size);
     call->tvb = tvb_new_child_real_data(call->tvb, bytes, (unsigned)length, (int)length);
-    add_new_data_source(call->pinfo, call->tvb, "Kafka message with its end, which came earlier");
+    add_new_data_source(call->pinfo, call->tvb, "Reassembled out-of-order Kafka message");
     call->data = bytes;
     call->length = length;
     call->captured = length;
@@ -40,9 +42,9 @@ static void append_end(struct kafka_call *call, const struct kafka_message_end *
 
 struct kafka_gap *kafka_gap_find(const struct kafka_call *call)
 {
-    for (size_t i = 0; i < KAFKA_GAPS; i++) {
+    for (size_t i = 0; i < KAFKA_MAX_GAPS; i++) {
         struct kafka_gap *gap = &call->direction->gaps[i];
-        if (gap->is_open && gap->begin == call->sequence) {
+        if (gap->is_open && gap->start == call->sequence) {
             return gap;
         }
     }
@@ -54,64 +56,64 @@ void kafka_gap_open(const struct kafka_call *call)
     struct kafka_direction *direction = call->direction;
 
     if (call->to_broker) {
-        call->connection->missed = call->connection->asked;
+        call->connection->request_count_at_loss = call->connection->request_count;
         call->connection->lost_frame = call->pinfo->num;
     }
-    struct kafka_gap *gap = &direction->gaps[direction->gap_count++ % KAFKA_GAPS];
-    wmem_free(call->connection->scope, gap->rest);
+    struct kafka_gap *gap = &direction->gaps[direction->gap_count++ % KAFKA_MAX_GAPS];
+    wmem_free(call->connection->scope, gap->tail);
     *gap = (struct kafka_gap){
         .is_open = true,
-        .begin = direction->step != KAFKA_STEP_LOST ? direction->next : direction->asked_at,
+        .start = direction->sync != KAFKA_SYNC_LOST ? direction->next : direction->pending_sequence,
         .end = call->sequence,
-        .step = direction->step,
-        .announced = direction->announced_at == direction->next ? direction->announced : NULL,
-        .rest = keep_end(call),
+        .sync = direction->sync,
+        .partial_request = direction->partial_request_sequence == direction->next ? direction->partial_request : NULL,
+        .tail = save_tail(call),
     };
 }
 
-/* Keeps an end for later passes. */
-static void keep_used(const struct kafka_call *call, struct kafka_message_end *end)
+/* Stores a tail under the current frame number for later passes. */
+static void store_used_tail(const struct kafka_call *call, struct kafka_message_tail *tail)
 {
     struct kafka_connection *connection = call->connection;
     void *frame = GUINT_TO_POINTER(call->pinfo->num);
 
-    if (connection->ends == NULL) {
-        connection->ends = wmem_map_new(connection->scope, g_direct_hash, g_direct_equal);
+    if (connection->tails == NULL) {
+        connection->tails = wmem_map_new(connection->scope, g_direct_hash, g_direct_equal);
     }
-    end->before = wmem_map_insert(connection->ends, frame, end);
+    tail->previous = wmem_map_insert(connection->tails, frame, tail);
 }
 
 void kafka_gap_enter(struct kafka_call *call, struct kafka_gap *gap)
 {
     call->gap = gap;
-    call->late = wmem_new(call->pinfo->pool, struct kafka_direction);
-    *call->late = (struct kafka_direction){
-        .step = gap->step,
+    call->gap_direction = wmem_new(call->pinfo->pool, struct kafka_direction);
+    *call->gap_direction = (struct kafka_direction){
+        .sync = gap->sync,
         .next = call->sequence,
-        .announced = gap->announced,
-        .announced_at = call->sequence,
+        .partial_request = gap->partial_request,
+        .partial_request_sequence = call->sequence,
     };
-    call->direction = call->late;
-    call->begins_segment = gap->step != KAFKA_STEP_LOST;
-    struct kafka_message_end *rest = gap->rest;
-    if (rest != NULL && call->captured == call->length && call->sequence + (uint32_t)call->length == gap->end) {
-        gap->rest = NULL;
-        keep_used(call, rest);
-        append_end(call, rest);
+    call->direction = call->gap_direction;
+    call->at_segment_start = gap->sync != KAFKA_SYNC_LOST;
+    struct kafka_message_tail *tail = gap->tail;
+    if (tail != NULL && call->captured == call->length && call->sequence + (uint32_t)call->length == gap->end) {
+        gap->tail = NULL;
+        store_used_tail(call, tail);
+        append_tail(call, tail);
     }
 }
 
-void kafka_gap_recall(struct kafka_call *call)
+void kafka_gap_replay(struct kafka_call *call)
 {
-    const struct kafka_message_end *end =
-        call->connection->ends != NULL ? wmem_map_lookup(call->connection->ends, GUINT_TO_POINTER(call->pinfo->num))
-                                       : NULL;
+    const struct kafka_message_tail *tail =
+        call->connection->tails != NULL ? wmem_map_lookup(call->connection->tails, GUINT_TO_POINTER(call->pinfo->num))
+                                        : NULL;
 
-    while (end != NULL && end->sequence != call->sequence) {
-        end = end->before;
+    while (tail != NULL && tail->sequence != call->sequence) {
+        tail = tail->previous;
     }
-    if (end != NULL) {
-        append_end(call, end);
+    if (tail != NULL) {
+        append_tail(call, tail);
     }
 }
 
@@ -121,22 +123,22 @@ void kafka_gap_leave(struct kafka_call *call, size_t offset)
     struct kafka_gap *gap = call->gap;
 
     if (call->to_broker && call->captured < call->length) {
-        call->connection->missed = call->connection->asked;
+        call->connection->request_count_at_loss = call->connection->request_count;
     }
     if (gap == NULL) {
         return;
     }
     if (offset < call->length) {
-        /* The gap goes on. */
-        gap->begin = call->sequence + (uint32_t)offset;
-        gap->step = call->late->step;
-        gap->announced = call->late->announced;
+        /* The gap is only partly filled. */
+        gap->start = call->sequence + (uint32_t)offset;
+        gap->sync = call->gap_direction->sync;
+        gap->partial_request = call->gap_direction->partial_request;
         return;
     }
     gap->is_open = false;
-    if (call->late->step != KAFKA_STEP_LOST &&
-        (direction->step == KAFKA_STEP_LOST || (int32_t)(call->late->next - direction->next) > 0)) {
-        direction->step = call->late->step;
-        direction->next = call->late->next;
+    if (call->gap_direction->sync != KAFKA_SYNC_LOST &&
+        (direction->sync == KAFKA_SYNC_LOST || (int32_t)(call->gap_direction->next - direction->next) > 0)) {
+        direction->sync = call->gap_direction->sync;
+        direction->next = call->gap_direction->next;
     }
 }

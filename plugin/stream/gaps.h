@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Holes in a direction, which bytes that come late may fill. */
+/* Tracks sequence gaps in a direction, which retransmitted or out-of-order segments may fill later. */
 #ifndef KAFKA_STREAM_GAPS_H
 #define KAFKA_STREAM_GAPS_H
 
@@ -7,19 +7,25 @@
 
 #include "stream/call.h"
 
-/* Returns the gap that the call's first message was to fill, or NULL. */
+/* Returns the open gap that starts at the call's first byte, or NULL. */
 struct kafka_gap *kafka_gap_find(const struct kafka_call *call);
 
-/* Takes note that the call's bytes come behind a hole. */
+/* Records a gap that ends at the call's first byte. Only the latest KAFKA_MAX_GAPS gaps are remembered. */
 void kafka_gap_open(const struct kafka_call *call);
 
-/* Has the call fill a gap: the direction itself is behind it and stays as it is. */
+/*
+ * Switches the call to a temporary direction state for filling `gap`, since the real state is already past it. If the
+ * call reaches the end of the gap, appends any saved message tail, replacing call->tvb and call->data.
+ */
 void kafka_gap_enter(struct kafka_call *call, struct kafka_gap *gap);
 
-/* Puts behind the bytes of a later pass's call what the first pass put there. */
-void kafka_gap_recall(struct kafka_call *call);
+/* In later passes, appends the message tail that kafka_gap_enter() appended to this call, if any. */
+void kafka_gap_replay(struct kafka_call *call);
 
-/* Ends a call of the first pass at offset, where more was asked for, or at its length. */
+/*
+ * Finishes a first-pass call, shrinking or closing the gap that it filled, if any. `offset` is where more data was
+ * requested, or call->length.
+ */
 void kafka_gap_leave(struct kafka_call *call, size_t offset);
 
 #endif

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Wireshark asks heuristics about each packet of a connection that nobody claims, so they look at the first bytes only,
- * and claim the connection at the first request that can be nothing else: others are not asked about it any more.
+ * Heuristics run on every packet of an unclaimed connection, so these examine only the first bytes. They claim the
+ * connection at the first unambiguous request, after which no other heuristic sees it.
  *
- * The heuristic that found something is asked first from then on. SMPP's takes Produce requests for SMPP, and many
- * bytes from the middle of messages, DCE/RPC's takes bytes that begin with a five and zeros, and that of LBM's
- * resolution service takes responses; all then wait for more than there is. So they are asked about nothing that is
- * framed as Kafka frames its messages, and not where a port is Kafka's.
+ * Wireshark tries the most recently successful heuristic first, and three built-in ones misidentify Kafka and then wait
+ * for data that never arrives: SMPP matches Produce requests and many mid-message segments, DCE/RPC matches a 5
+ * followed by zeros, and LBMSRS matches responses. They are wrapped so that they skip Kafka ports and packets with
+ * Kafka framing.
  */
 #include "compat.h"
 
@@ -17,24 +17,28 @@
 #include "wire/fit.h"
 #include "wire/guess.h"
 #include "wire/header.h"
-#include "stream/ends.h"
+#include "stream/roles.h"
 #include "view/packet.h"
 #include "view/item/fields.h"
 #include "stream/framing.h"
-#include "view/preferences.h"
+#include "host/preferences.h"
 #include "stream/proxy.h"
+#include "host/takeover.h"
+#include "host/tcp.h"
+#include "host/tcp_hook.h"
+#include "view/capture.h"
 
-static heur_dissector_t recognise_smpp;
-static heur_dissector_t recognise_dcerpc;
-static heur_dissector_t recognise_lbmsrs;
+static heur_dissector_t smpp_heuristic;
+static heur_dissector_t dcerpc_heuristic;
+static heur_dissector_t lbmsrs_heuristic;
 static protocol_t *protocol;
 static dissector_table_t tcp_ports;
 static dissector_table_t tls_ports;
 static dissector_handle_t tcp_handle;
 static dissector_handle_t stream_handle;
 
-/* Returns whether a request begins at offset that can only be one. */
-static bool is_certain_at(tvbuff_t *tvb, size_t offset)
+/* Returns whether an unambiguous request starts at `offset`. */
+static bool is_certain_request(tvbuff_t *tvb, size_t offset)
 {
     size_t captured = tvb_captured_length(tvb);
 
@@ -42,20 +46,21 @@ static bool is_certain_at(tvbuff_t *tvb, size_t offset)
         return false;
     }
     const uint8_t *data = tvb_get_ptr(tvb, 0, (int)captured);
-    size_t begin = offset + KAFKA_LENGTH_SIZE;
+    size_t start = offset + KAFKA_LENGTH_SIZE;
     uint32_t length = kafka_load32(data + offset);
-    if (length < KAFKA_REQUEST_FIXED_SIZE || length > kafka_max_request_size()) {
+    if (length < KAFKA_REQUEST_FIXED_SIZE || length > kafka_options().max_request_size) {
         return false;
     }
-    size_t end = begin + length;
+    size_t end = start + length;
     struct kafka_cursor bytes = {
-        .data = data, .offset = begin, .limit = end, .captured = end < captured ? end : captured};
-    /* What has no name is believed where nothing is left over or missing. */
-    return kafka_request_is_certain(&bytes) && (kafka_request_is_named(&bytes) || end == tvb_reported_length(tvb));
+        .data = data, .offset = start, .limit = end, .captured = end < captured ? end : captured};
+    /* A request without a client ID must end exactly at the end of the packet. */
+    return kafka_request_is_unambiguous(&bytes) &&
+           (kafka_request_has_client_id(&bytes) || end == tvb_reported_length(tvb));
 }
 
-/* Takes note of who the client is, whatever ports and the first packets of the connection say. */
-static void note_client(packet_info *pinfo)
+/* Records the sender as the client, regardless of ports and the TCP handshake, unless the client is already known. */
+static void set_sender_as_client(packet_info *pinfo)
 {
     struct kafka_connection *connection = kafka_connection_get(pinfo);
 
@@ -64,43 +69,75 @@ static void note_client(packet_info *pinfo)
     }
 }
 
-static kafka_heuristic_result recognise_tcp(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
+static kafka_heuristic_result recognize_tcp(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
 {
-    if (kafka_prefers_builtin() || !is_certain_at(tvb, kafka_proxy_header_size(tvb))) {
+    if (kafka_options().use_builtin || !is_certain_request(tvb, kafka_proxy_header_size(tvb))) {
         return false;
     }
-    /* With conversation_set_dissector later passes would also bring earlier frames, which the first one did not. What
-     * Wireshark's dissector of the PROXY protocol hands on is a part of a frame, of which that one has to be asked
-     * again. */
-    bool is_part = kafka_proxy_handed_on(pinfo);
-    conversation_set_dissector_from_frame_number(kafka_conversation_get(pinfo), pinfo->num + (is_part ? 1 : 0),
+    /*
+     * With conversation_set_dissector(), later passes would deliver earlier frames that the first pass did not. If the
+     * built-in PROXY dissector is the caller, it must see this frame again in later passes, so start at the next one.
+     */
+    bool via_proxy = kafka_proxy_is_caller(pinfo);
+    conversation_set_dissector_from_frame_number(kafka_conversation_get(pinfo), pinfo->num + (via_proxy ? 1 : 0),
                                                  tcp_handle);
-    note_client(pinfo);
+    set_sender_as_client(pinfo);
     return kafka_dissect_tcp(tvb, pinfo, tree, data) > 0;
 }
 
-/* Returns whether the user gave the port to another dissector; TLS asks heuristics before it looks at ports. */
-static bool is_given_away(uint32_t port)
+/* Returns whether a known broker sends this flow, and TCP's port table may fail to select this dissector for it. */
+static bool needs_assignment(const struct kafka_tcp_flow *server)
+{
+    if (server == server->tcp->client || !kafka_brokers_is_known(kafka_capture->brokers, &server->sender)) {
+        return false;
+    }
+    uint16_t client_port = kafka_tcp_peer(server)->sender.port;
+    dissector_handle_t by_client = dissector_get_uint_handle(tcp_ports, client_port);
+    dissector_handle_t by_server = dissector_get_uint_handle(tcp_ports, server->sender.port);
+    bool is_user_choice = by_client != dissector_get_default_uint_handle("tcp.port", client_port);
+    /* A server port of another protocol is left to it: it may be a proxy, or TLS shared with other services. */
+    return !is_user_choice && (by_server == NULL || (by_server == tcp_handle && by_client != NULL));
+}
+
+/* Assigns a connection to a known broker to this dissector. TCP tries that before either port and any heuristic. */
+static void recognize_broker(packet_info *pinfo, const struct kafka_tcp_flow *flow)
+{
+    bool to_broker = needs_assignment(kafka_tcp_peer(flow));
+
+    if ((!to_broker && !needs_assignment(flow)) || kafka_options().use_builtin ||
+        !kafka_heuristic_is_enabled("kafka_tcp")) {
+        return;
+    }
+    conversation_t *conversation = kafka_conversation_get(pinfo);
+    struct kafka_connection *connection = kafka_connection_get(pinfo);
+    if (conversation_get_dissector(conversation, pinfo->num) == NULL && connection->client == NULL) {
+        conversation_set_dissector(conversation, tcp_handle);
+        kafka_connection_set_client(connection, pinfo, to_broker);
+    }
+}
+
+/* Returns whether the user assigned the port to another dissector. TLS tries heuristics before its port table. */
+static bool is_assigned_elsewhere(uint32_t port)
 {
     dissector_handle_t handle = dissector_get_uint_handle(tls_ports, port);
 
     return handle != NULL && handle != stream_handle && handle != dissector_get_default_uint_handle("tls.port", port);
 }
 
-static kafka_heuristic_result recognise_tls(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
+static kafka_heuristic_result recognize_tls(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
 {
-    if (kafka_prefers_builtin() || !is_certain_at(tvb, 0) || is_given_away(pinfo->srcport) ||
-        is_given_away(pinfo->destport)) {
+    if (kafka_options().use_builtin || !is_certain_request(tvb, 0) || is_assigned_elsewhere(pinfo->srcport) ||
+        is_assigned_elsewhere(pinfo->destport)) {
         return false;
     }
     if (data != NULL) {
         *kafka_tls_app_handle(data) = stream_handle;
     }
-    note_client(pinfo);
+    set_sender_as_client(pinfo);
     return kafka_dissect_stream(tvb, pinfo, tree, NULL) > 0;
 }
 
-/* Returns whether one of the ports is given as Kafka's. */
+/* Returns whether either TCP port is assigned to this dissector. */
 static bool has_kafka_port(const packet_info *pinfo)
 {
     return dissector_get_uint_handle(tcp_ports, pinfo->srcport) == tcp_handle ||
@@ -108,10 +145,10 @@ static bool has_kafka_port(const packet_info *pinfo)
 }
 
 /*
- * Returns whether the bytes are messages, each with four bytes of length and as many as that says, up to the last byte.
- * The protocols of the heuristics below count otherwise.
+ * Returns whether `tvb` consists exactly of messages with a 4-byte length prefix that excludes itself. None of the
+ * wrapped protocols is framed that way.
  */
-static bool has_kafka_messages(tvbuff_t *tvb)
+static bool has_kafka_framing(tvbuff_t *tvb)
 {
     size_t captured = tvb_captured_length(tvb);
     size_t end = tvb_reported_length(tvb);
@@ -127,44 +164,32 @@ static bool has_kafka_messages(tvbuff_t *tvb)
     return offset > 0 && offset == end;
 }
 
-/* Returns whether other heuristics are to be asked about the packet. */
-static bool may_be_other(tvbuff_t *tvb, const packet_info *pinfo)
+/* Returns whether the wrapped heuristics should see the packet. */
+static bool may_be_other_protocol(tvbuff_t *tvb, const packet_info *pinfo)
 {
-    return kafka_prefers_builtin() || !proto_is_protocol_enabled(protocol) ||
-           !(has_kafka_messages(tvb) || is_certain_at(tvb, 0) || has_kafka_port(pinfo));
+    return kafka_options().use_builtin || !proto_is_protocol_enabled(protocol) ||
+           !(has_kafka_framing(tvb) || is_certain_request(tvb, 0) || has_kafka_port(pinfo));
 }
 
-static kafka_heuristic_result recognise_smpp_unless_kafka(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree,
+static kafka_heuristic_result recognize_smpp_unless_kafka(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree,
                                                           void *data)
 {
-    return may_be_other(tvb, pinfo) && recognise_smpp(tvb, pinfo, tree, data);
+    return may_be_other_protocol(tvb, pinfo) && smpp_heuristic(tvb, pinfo, tree, data);
 }
 
-static kafka_heuristic_result recognise_dcerpc_unless_kafka(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree,
+static kafka_heuristic_result recognize_dcerpc_unless_kafka(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree,
                                                             void *data)
 {
-    return may_be_other(tvb, pinfo) && recognise_dcerpc(tvb, pinfo, tree, data);
+    return may_be_other_protocol(tvb, pinfo) && dcerpc_heuristic(tvb, pinfo, tree, data);
 }
 
-/* LBM's frames begin with a length of three bytes, which its heuristic does not look at; many bytes of Kafka are zero.
- */
-static kafka_heuristic_result recognise_lbmsrs_unless_kafka(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree,
+/* LBMSRS frames start with a 3-byte length that its heuristic ignores. Reject zero, which is common in Kafka data. */
+static kafka_heuristic_result recognize_lbmsrs_unless_kafka(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree,
                                                             void *data)
 {
     bool has_length = tvb_captured_length(tvb) >= 3 && tvb_get_ntoh24(tvb, 0) > 0;
 
-    return has_length && may_be_other(tvb, pinfo) && recognise_lbmsrs(tvb, pinfo, tree, data);
-}
-
-/* Puts a heuristic of ours before the one of that name, which is kept in *recognise. */
-static void guard_against(const char *name, heur_dissector_t *recognise, heur_dissector_t unless_kafka)
-{
-    heur_dtbl_entry_t *entry = find_heur_dissector_by_unique_short_name(name);
-
-    if (entry != NULL) {
-        *recognise = entry->dissector;
-        entry->dissector = unless_kafka;
-    }
+    return has_length && may_be_other_protocol(tvb, pinfo) && lbmsrs_heuristic(tvb, pinfo, tree, data);
 }
 
 void kafka_heuristics_handoff(dissector_handle_t tcp, dissector_handle_t stream)
@@ -174,9 +199,10 @@ void kafka_heuristics_handoff(dissector_handle_t tcp, dissector_handle_t stream)
     protocol = find_protocol_by_id(proto_kafka);
     tcp_ports = find_dissector_table("tcp.port");
     tls_ports = find_dissector_table("tls.port");
-    heur_dissector_add("tcp", recognise_tcp, "Kafka over TCP", "kafka_tcp", proto_kafka, HEURISTIC_ENABLE);
-    guard_against("smpp_tcp", &recognise_smpp, recognise_smpp_unless_kafka);
-    guard_against("dcerpc_tcp", &recognise_dcerpc, recognise_dcerpc_unless_kafka);
-    guard_against("lbmsrs_tcp", &recognise_lbmsrs, recognise_lbmsrs_unless_kafka);
-    heur_dissector_add("tls", recognise_tls, "Kafka over TLS", "kafka_tls", proto_kafka, HEURISTIC_ENABLE);
+    heur_dissector_add("tcp", recognize_tcp, "Kafka over TCP", "kafka_tcp", proto_kafka, HEURISTIC_ENABLE);
+    kafka_tcp_hook_on_first_payload(recognize_broker);
+    kafka_wrap_heuristic("smpp_tcp", &smpp_heuristic, recognize_smpp_unless_kafka);
+    kafka_wrap_heuristic("dcerpc_tcp", &dcerpc_heuristic, recognize_dcerpc_unless_kafka);
+    kafka_wrap_heuristic("lbmsrs_tcp", &lbmsrs_heuristic, recognize_lbmsrs_unless_kafka);
+    heur_dissector_add("tls", recognize_tls, "Kafka over TLS", "kafka_tls", proto_kafka, HEURISTIC_ENABLE);
 }

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Kafka on any port: recognised by its requests, over TCP and inside TLS. */
+/* Heuristic dissectors that recognize Kafka requests on any port, over TCP or TLS. */
 #ifndef KAFKA_STREAM_HEURISTICS_H
 #define KAFKA_STREAM_HEURISTICS_H
 
 #include "compat.h"
 
-/* Registers them; once, in the handoff. The handles are those that a connection is given to once it is recognised. */
+/*
+ * Registers the heuristics, which assign recognized connections to `tcp` or `stream` (TLS). Call once, during handoff.
+ */
 void kafka_heuristics_handoff(dissector_handle_t tcp, dissector_handle_t stream);
 
 #endif

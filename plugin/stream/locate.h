@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Where messages begin in the bytes that TCP brings. As a rule each one begins where the one before ended. Where a
- * capture begins in the middle of a connection, or lost packets, nobody says where; then the bytes have to.
- *
- * Only the first pass decides; later passes read what it stored.
+ * Locates message boundaries. Normally each message starts where the previous one ended. If the capture starts
+ * mid-connection or lost packets, the stream is resynchronized from its contents (docs/recovery.md). Only the first
+ * pass makes decisions; later passes look up the stored results.
  */
 #ifndef KAFKA_STREAM_LOCATE_H
 #define KAFKA_STREAM_LOCATE_H
@@ -13,19 +12,25 @@
 #include "stream/decide.h"
 
 /*
- * Begins a call: what is known of the direction tells where its first message begins. Returns whether the bytes are
- * Kafka's: on a connection that was not seen to speak Kafka they are when a message begins in them.
+ * Prepares a call for kafka_locate(). Returns false if the bytes should be left to other dissectors: the connection was
+ * not recognized as Kafka before this frame, and no message starts in them.
  */
 bool kafka_locate_begin(struct kafka_call *call);
 
-/* Returns what stands at offset, which is to be shown before the next call. */
-struct kafka_place kafka_locate(struct kafka_call *call, size_t offset);
+/* Classifies the bytes at `offset`. The caller must show the result before locating the next boundary. */
+struct kafka_boundary kafka_locate(struct kafka_call *call, size_t offset);
 
-/* Returns whether the request that was located last in the first pass may be none, as far as anybody can tell. */
-bool kafka_locate_doubts(const struct kafka_call *call, const struct kafka_cursor *bytes);
+/* Returns whether the request just located, `bytes`, may be a false positive of resynchronization. First pass only. */
+bool kafka_locate_is_doubtful(const struct kafka_call *call, const struct kafka_cursor *bytes);
 
-/* Stores for later passes what takes size bytes at offset; kafka_locate stores what is not a message itself. */
+/*
+ * Stores `size` bytes at `offset` as a PDU for later passes; the connection owns the result. Needed only for
+ * KAFKA_BOUNDARY_PDU, since kafka_locate() stores the non-message kinds itself.
+ */
 struct kafka_pdu *kafka_locate_store(const struct kafka_call *call, size_t offset, enum kafka_pdu_kind kind,
-                                     size_t size);
+                                     size_t size, struct kafka_exchange *exchange);
+
+/* Records that the bytes from `offset` on wait for `needed` more, as in struct kafka_boundary. First pass only. */
+void kafka_locate_wait(const struct kafka_call *call, size_t offset, uint32_t needed);
 
 #endif

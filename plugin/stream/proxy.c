@@ -19,12 +19,12 @@ void kafka_proxy_handoff(void)
     proto_proxy = proto_get_id_by_filter_name("proxy");
 }
 
-bool kafka_proxy_handed_on(const packet_info *pinfo)
+bool kafka_proxy_is_caller(const packet_info *pinfo)
 {
-    wmem_list_frame_t *own = wmem_list_tail(pinfo->layers);
-    wmem_list_frame_t *below = own != NULL ? wmem_list_frame_prev(own) : NULL;
+    wmem_list_frame_t *current = wmem_list_tail(pinfo->layers);
+    wmem_list_frame_t *caller = current != NULL ? wmem_list_frame_prev(current) : NULL;
 
-    return below != NULL && GPOINTER_TO_INT(wmem_list_frame_data(below)) == proto_proxy;
+    return caller != NULL && GPOINTER_TO_INT(wmem_list_frame_data(caller)) == proto_proxy;
 }
 
 static size_t read_header(tvbuff_t *tvb, struct kafka_proxy_header *header)
@@ -50,20 +50,20 @@ bool kafka_proxy_wait(tvbuff_t *tvb, packet_info *pinfo)
 {
     size_t length = tvb_captured_length(tvb);
 
-    return length > 0 && kafka_proxy_header_begins(tvb_get_ptr(tvb, 0, (int)length), length) &&
-           kafka_proxy_is_at_start(kafka_connection_get(pinfo), pinfo) && kafka_ask_for_more(tvb, pinfo);
+    return length > 0 && kafka_proxy_header_is_prefix(tvb_get_ptr(tvb, 0, (int)length), length) &&
+           kafka_proxy_is_at_start(kafka_connection_get(pinfo), pinfo) && kafka_request_next_segment(tvb, pinfo);
 }
 
-static const char *address_text(wmem_allocator_t *scope, const struct kafka_proxy_header *header, int which)
+static const char *address_text(wmem_allocator_t *scope, const struct kafka_proxy_header *header, int index)
 {
-    address shown;
+    address addr;
     int length = (int)header->address_length;
 
-    set_address(&shown, length == 4 ? AT_IPv4 : AT_IPv6, length, header->addresses + (size_t)(which * length));
-    return address_to_str(scope, &shown);
+    set_address(&addr, length == 4 ? AT_IPv4 : AT_IPv6, length, header->addresses + (size_t)(index * length));
+    return address_to_str(scope, &addr);
 }
 
-/* Returns the header as version 1 writes it. */
+/* Formats the header in the text format of PROXY protocol version 1. */
 static const char *header_text(tvbuff_t *tvb, packet_info *pinfo, const struct kafka_proxy_header *header)
 {
     static const size_t line_end = 2;

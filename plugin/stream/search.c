@@ -5,59 +5,59 @@
 
 #include "wire/header.h"
 
-/* Bodies that are held against their schema in one call while searching: bytes can be made for it. */
-#define MAX_TRIES 256
+/* Maximum schema checks per call while searching, to bound the work on crafted input. */
+#define MAX_PROBES 256
 
 enum kafka_hint kafka_hint_at(const struct kafka_call *call, size_t offset)
 {
-    return (offset == 0 ? call->begins_segment : offset == call->kept) ? KAFKA_HINT_SEGMENT : KAFKA_HINT_NONE;
+    return (offset == 0 ? call->at_segment_start : offset == call->buffered) ? KAFKA_HINT_SEGMENT : KAFKA_HINT_NONE;
 }
 
-size_t kafka_find_proof(struct kafka_call *call, size_t from, size_t end)
+size_t kafka_find_anchor(struct kafka_call *call, size_t from, size_t end)
 {
     size_t last = call->captured < end + KAFKA_LENGTH_SIZE ? call->captured : end + KAFKA_LENGTH_SIZE;
 
     if (!call->to_broker && !kafka_connection_awaits_response(call->connection)) {
         return end;
     }
-    for (size_t at = from; at + KAFKA_LENGTH_SIZE < last && call->tries < MAX_TRIES; at++) {
+    for (size_t offset = from; offset + KAFKA_LENGTH_SIZE < last && call->probe_count < MAX_PROBES; offset++) {
         int32_t length;
-        if (kafka_load32(call->data + at) <= call->length - at - KAFKA_LENGTH_SIZE &&
-            kafka_judge_length(call, at, &length) == KAFKA_VERDICT_YES &&
-            at + KAFKA_LENGTH_SIZE + (size_t)length > call->kept &&
-            kafka_judge(call, at, KAFKA_HINT_NONE) == KAFKA_VERDICT_YES && kafka_is_proof(call, at, length)) {
-            return at;
+        if (kafka_load32(call->data + offset) <= call->length - offset - KAFKA_LENGTH_SIZE &&
+            kafka_probe_length(call, offset, &length) == KAFKA_MATCH_YES &&
+            offset + KAFKA_LENGTH_SIZE + (size_t)length > call->buffered &&
+            kafka_probe(call, offset, KAFKA_HINT_NONE) == KAFKA_MATCH_YES && kafka_is_anchor(call, offset, length)) {
+            return offset;
         }
     }
     return end;
 }
 
-/* Returns whether what looks like a message at offset reaches beyond the beginning of one that can only be one. */
-static bool covers_proof(struct kafka_call *call, size_t offset)
+/* Returns whether an anchor starts inside the candidate at `offset`. False if the candidate is itself an anchor. */
+static bool overlaps_anchor(struct kafka_call *call, size_t offset)
 {
     int32_t length;
 
-    if (kafka_judge_length(call, offset, &length) != KAFKA_VERDICT_YES) {
+    if (kafka_probe_length(call, offset, &length) != KAFKA_MATCH_YES) {
         return false;
     }
     size_t end = offset + KAFKA_LENGTH_SIZE + (size_t)length;
-    if (end <= call->length && kafka_is_proof(call, offset, length)) {
+    if (end <= call->length && kafka_is_anchor(call, offset, length)) {
         return false;
     }
     end = end < call->captured ? end : call->captured;
-    return kafka_find_proof(call, offset + 1, end) < end;
+    return kafka_find_anchor(call, offset + 1, end) < end;
 }
 
 size_t kafka_search(struct kafka_call *call, size_t from, enum kafka_hint hint, size_t *unsure)
 {
     *unsure = call->length;
-    for (size_t offset = from; offset < call->captured && call->tries < MAX_TRIES; offset++) {
-        enum kafka_verdict verdict =
-            kafka_judge(call, offset, offset == from && hint != KAFKA_HINT_NONE ? hint : kafka_hint_at(call, offset));
-        if (verdict == KAFKA_VERDICT_YES && !covers_proof(call, offset)) {
+    for (size_t offset = from; offset < call->captured && call->probe_count < MAX_PROBES; offset++) {
+        enum kafka_match match =
+            kafka_probe(call, offset, offset == from && hint != KAFKA_HINT_NONE ? hint : kafka_hint_at(call, offset));
+        if (match == KAFKA_MATCH_YES && !overlaps_anchor(call, offset)) {
             return offset;
         }
-        if (verdict == KAFKA_VERDICT_UNSURE && *unsure == call->length) {
+        if (match == KAFKA_MATCH_UNSURE && *unsure == call->length) {
             *unsure = offset;
         }
     }

@@ -1,25 +1,27 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds the next message in bytes of which nobody says where it begins. */
+/*
+ * Resynchronization: scans for the next message when its position is unknown. The work per call is limited; once the
+ * limit is reached, the searches find nothing.
+ */
 #ifndef KAFKA_STREAM_SEARCH_H
 #define KAFKA_STREAM_SEARCH_H
 
 #include "compat.h"
 
-#include "stream/judge.h"
+#include "stream/probe.h"
 
-/* Returns what TCP's segments say of offset: where bytes of an earlier one were kept, the next begins behind them. */
+/* Returns KAFKA_HINT_SEGMENT if a TCP segment is known to start at `offset`, otherwise KAFKA_HINT_NONE. */
 enum kafka_hint kafka_hint_at(const struct kafka_call *call, size_t offset);
 
 /*
- * Returns the offset of the first message at or behind from, and before end, that is whole and can only be one; or end.
- * Nothing that reaches beyond it is a message.
+ * Returns the offset of the first anchor (see kafka_is_anchor()) that starts in [from, end), or `end` if there is none.
+ * A candidate message that overlaps an anchor is a false match.
  */
-size_t kafka_find_proof(struct kafka_call *call, size_t from, size_t end);
+size_t kafka_find_anchor(struct kafka_call *call, size_t from, size_t end);
 
 /*
- * Returns the offset of the first message at or behind from, or the length of the bytes when there is none. hint is
- * about from itself. Where the bytes end too early to tell, *unsure is the first offset that is in doubt, else their
- * length.
+ * Returns the offset of the first message at or after `from`, or call->length if there is none. `hint` applies only to
+ * `from`. Sets `*unsure` to the first offset that had too few bytes to decide, or to call->length.
  */
 size_t kafka_search(struct kafka_call *call, size_t from, enum kafka_hint hint, size_t *unsure);
 

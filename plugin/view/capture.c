@@ -3,18 +3,28 @@
 
 #include "view/capture.h"
 
+#include "history/tcp/connections.h"
+#include "host/takeover.h"
+#include "host/schema_sources.h"
+#include "host/payload_rules.h"
+#include "host/tcp_hook.h"
+
 struct kafka_history *kafka_capture;
 
-static void (*when_opened)(struct kafka_history *history);
+static void (*open_callback)(struct kafka_history *history);
 
-static void begin_capture(void)
+static void on_capture_init(void)
 {
     kafka_capture = kafka_history_new(wmem_file_scope());
-    when_opened(kafka_capture);
+    kafka_capture->tcp->is_kafka_port = kafka_is_configured_port;
+    kafka_schema_sources_begin(kafka_capture);
+    kafka_payload_rules_apply(kafka_capture);
+    kafka_tcp_hook_begin(kafka_capture);
+    open_callback(kafka_capture);
 }
 
-void kafka_capture_handoff(void (*opened)(struct kafka_history *history))
+void kafka_capture_handoff(void (*on_open)(struct kafka_history *history))
 {
-    when_opened = opened;
-    register_init_routine(begin_capture);
+    open_callback = on_open;
+    register_init_routine(on_capture_init);
 }

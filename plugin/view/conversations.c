@@ -11,12 +11,12 @@
 #include "history/state.h"
 #include "view/packet.h"
 
-/* Returns a filter for messages that have the text in that field. */
-static char *name_filter(const char *field, const uint8_t *bytes, size_t length)
+/* Returns the filter `field == "bytes"`, to be released with g_free(), or NULL if the string is unusable. */
+static char *build_string_filter(const char *field, const uint8_t *bytes, size_t length)
 {
     GString *filter = g_string_new(NULL);
 
-    /* What is shown of other bytes is not what they are. */
+    /* Invalid UTF-8 is sanitized in the tree, so a filter on the original bytes would not match. */
     if (length == 0 || !g_utf8_validate((const char *)bytes, (gssize)length, NULL)) {
         return g_string_free(filter, TRUE);
     }
@@ -31,36 +31,36 @@ static char *name_filter(const char *field, const uint8_t *bytes, size_t length)
     return g_string_free(filter, FALSE);
 }
 
-/* Returns a filter for what one of the frame's messages says of its sender. */
-static char *who_filter(packet_info *pinfo, enum kafka_who_kind kind, const char *field)
+/* Returns a filter for the given identity of the last PDU in the frame that has one, or NULL. */
+static char *build_identity_filter(packet_info *pinfo, enum kafka_identity_kind kind, const char *field)
 {
     const struct kafka_pdu *pdu;
 
-    for (uint32_t back = 0; (pdu = kafka_frame_pdu(pinfo, back)) != NULL; back++) {
-        const struct kafka_who *who = pdu->exchange != NULL ? pdu->exchange->who : NULL;
-        if (who != NULL && who->names[kind].length > 0) {
-            return name_filter(field, who->names[kind].bytes, who->names[kind].length);
+    for (uint32_t i = 0; (pdu = kafka_frame_pdu(pinfo, i)) != NULL; i++) {
+        const struct kafka_identity *identity = pdu->exchange != NULL ? pdu->exchange->identity : NULL;
+        if (identity != NULL && identity->names[kind].length > 0) {
+            return build_string_filter(field, identity->names[kind].bytes, identity->names[kind].length);
         }
     }
     return NULL;
 }
 
-static char *client_filter(packet_info *pinfo)
+static char *build_client_filter(packet_info *pinfo)
 {
-    return who_filter(pinfo, KAFKA_WHO_CLIENT_ID, "kafka.client_id");
+    return build_identity_filter(pinfo, KAFKA_IDENTITY_CLIENT_ID, "kafka.client_id");
 }
 
-static char *group_filter(packet_info *pinfo)
+static char *build_group_filter(packet_info *pinfo)
 {
-    return who_filter(pinfo, KAFKA_WHO_GROUP_ID, "kafka.consumer_group");
+    return build_identity_filter(pinfo, KAFKA_IDENTITY_GROUP_ID, "kafka.consumer_group");
 }
 
-/* Returns the transaction of one of the frame's messages, or NULL. */
+/* Returns the transaction of the last PDU in the frame that has one, or NULL. */
 static const struct kafka_transaction *find_transaction(packet_info *pinfo)
 {
     const struct kafka_pdu *pdu;
 
-    for (uint32_t back = 0; (pdu = kafka_frame_pdu(pinfo, back)) != NULL; back++) {
+    for (uint32_t i = 0; (pdu = kafka_frame_pdu(pinfo, i)) != NULL; i++) {
         const struct kafka_state *state = pdu->exchange != NULL ? pdu->exchange->state : NULL;
         if (state != NULL && state->transactions.all != NULL) {
             return kafka_transactions_first(state->transactions.all);
@@ -69,34 +69,34 @@ static const struct kafka_transaction *find_transaction(packet_info *pinfo)
     return NULL;
 }
 
-static char *transaction_filter(packet_info *pinfo)
+static char *build_transaction_filter(packet_info *pinfo)
 {
     const struct kafka_transaction *transaction = find_transaction(pinfo);
 
-    return transaction != NULL ? name_filter("kafka.transaction.id", (const uint8_t *)transaction->history->id,
-                                             strlen(transaction->history->id))
+    return transaction != NULL ? build_string_filter("kafka.transaction.id", (const uint8_t *)transaction->history->id,
+                                                     strlen(transaction->history->id))
                                : NULL;
 }
 
-/* Batches name their producer, and so do the requests of a transaction, but for the one that asks for its id. */
-static char *producer_filter(packet_info *pinfo)
+/* The producer ID comes from a record batch or from a transactional request other than InitProducerId. */
+static char *build_producer_filter(packet_info *pinfo)
 {
     const struct kafka_pdu *pdu = kafka_frame_pdu(pinfo, 0);
-    bool is_named = pdu != NULL && pdu->kind == KAFKA_PDU_REQUEST && pdu->exchange != NULL &&
-                    pdu->exchange->api_key != KAFKA_API_INIT_PRODUCER_ID;
-    const struct kafka_transaction *transaction = is_named ? find_transaction(pinfo) : NULL;
-    int64_t shown = kafka_frame_producer(pinfo);
-    int64_t producer_id = shown < 0 && transaction != NULL ? transaction->producer_id : shown;
+    bool has_producer_id = pdu != NULL && pdu->kind == KAFKA_PDU_REQUEST && pdu->exchange != NULL &&
+                           pdu->exchange->api_key != KAFKA_API_INIT_PRODUCER_ID;
+    const struct kafka_transaction *transaction = has_producer_id ? find_transaction(pinfo) : NULL;
+    int64_t batch_producer_id = kafka_frame_producer(pinfo);
+    int64_t producer_id = batch_producer_id < 0 && transaction != NULL ? transaction->producer_id : batch_producer_id;
 
     return producer_id >= 0 ? g_strdup_printf("kafka.producer_id == %" PRId64, producer_id) : NULL;
 }
 
-static char *exchange_filter(packet_info *pinfo)
+static char *build_exchange_filter(packet_info *pinfo)
 {
     GString *frames = g_string_new(NULL);
     const struct kafka_pdu *pdu;
 
-    for (uint32_t back = 0; (pdu = kafka_frame_pdu(pinfo, back)) != NULL; back++) {
+    for (uint32_t i = 0; (pdu = kafka_frame_pdu(pinfo, i)) != NULL; i++) {
         const struct kafka_exchange *exchange = pdu->exchange;
         if (exchange != NULL && exchange->request_frame != 0 && exchange->response_frame != 0) {
             g_string_append_printf(frames, "%s%u, %u", frames->len > 0 ? ", " : "", exchange->request_frame,
@@ -108,11 +108,11 @@ static char *exchange_filter(packet_info *pinfo)
     return filter;
 }
 
-KAFKA_CONVERSATION_FILTER(client, "Kafka client id", client_filter)
-KAFKA_CONVERSATION_FILTER(group, "Kafka group", group_filter)
-KAFKA_CONVERSATION_FILTER(transaction, "Kafka transactional id", transaction_filter)
-KAFKA_CONVERSATION_FILTER(producer, "Kafka producer", producer_filter)
-KAFKA_CONVERSATION_FILTER(exchange, "Kafka request and response", exchange_filter)
+KAFKA_CONVERSATION_FILTER(client, "Kafka client ID", build_client_filter)
+KAFKA_CONVERSATION_FILTER(group, "Kafka group", build_group_filter)
+KAFKA_CONVERSATION_FILTER(transaction, "Kafka transactional ID", build_transaction_filter)
+KAFKA_CONVERSATION_FILTER(producer, "Kafka producer", build_producer_filter)
+KAFKA_CONVERSATION_FILTER(exchange, "Kafka request and response", build_exchange_filter)
 
 void kafka_conversations_register(void)
 {

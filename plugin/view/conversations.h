@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Filters that Wireshark offers for a packet: right click → Conversation Filter. */
+/* Kafka entries in Wireshark's Conversation Filter menu. */
 #ifndef KAFKA_VIEW_CONVERSATIONS_H
 #define KAFKA_VIEW_CONVERSATIONS_H
 
-/* To be called once, when the protocol is registered. */
+/* Call once, during protocol registration. */
 void kafka_conversations_register(void);
 
 #endif

@@ -6,25 +6,25 @@
 #include "view/generated.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
-#include "view/item/value_items.h"
-#include "view/item/values.h"
-#include "view/item/watched.h"
-#include "view/learned/members.h"
-#include "view/learned/transactions.h"
+#include "host/value_items.h"
+#include "host/value_names.h"
+#include "view/item/field_group.h"
+#include "view/analysis/members.h"
+#include "view/analysis/transactions.h"
 #include "view/summary/summary.h"
-#include "view/told.h"
+#include "view/field_state.h"
 
 static int hf_kafka_error_name = -1;
 static int hf_kafka_error_severity = -1;
 static int hf_kafka_error_cause = -1;
 
-/* By the place in kafka_errors[] and the severity; one name for both filters finds an error whatever its severity. */
+/* Indexed by position in kafka_errors[], then by severity. All severities of an error share one filter name. */
 static expert_field (*ei_kafka_errors)[KAFKA_SEVERITY_COUNT];
 static expert_field ei_kafka_error_unknown = EI_INIT;
 
-static expert_field ei_kafka_unreadable_refusal = EI_INIT;
+static expert_field ei_kafka_unreadable_rejection = EI_INIT;
 
-static struct kafka_watched watched;
+static struct kafka_field_group error_fields;
 
 static const int severities[] = {
     [KAFKA_SEVERITY_CHAT] = PI_CHAT,
@@ -34,7 +34,7 @@ static const int severities[] = {
 
 bool kafka_wants_errors(const struct kafka_show *show)
 {
-    return show->wants_expert || (show->tree != NULL && kafka_any_referenced(&watched));
+    return show->wants_expert || (show->tree != NULL && kafka_any_referenced(&error_fields));
 }
 
 static void hide(proto_item *item)
@@ -43,7 +43,7 @@ static void hide(proto_item *item)
     proto_item_set_hidden(item);
 }
 
-/* For filters and columns; people see both in the expert info. */
+/* Adds the name and severity for filters and columns. They are hidden because the expert info already shows them. */
 static void add_hidden(const struct kafka_value *value, const char *name, enum kafka_severity severity)
 {
     struct kafka_show *show = value->show;
@@ -59,32 +59,32 @@ static void add_hidden(const struct kafka_value *value, const char *name, enum k
     }
 }
 
-/* A client does not know which versions the broker has before it has read this answer. */
-static void check_refused_version(const struct kafka_value *value, int64_t code)
+/* An ApiVersions rejection must use version 0: the client does not yet know which versions the broker supports. */
+static void check_rejection_version(const struct kafka_value *value, int64_t code)
 {
     const struct kafka_show *show = value->show;
 
     if (code == KAFKA_ERROR_UNSUPPORTED_VERSION && show->api_key == KAFKA_API_API_VERSIONS &&
         show->decoded.version != 0) {
-        kafka_expert_add_format(show->pinfo, value->item, &ei_kafka_unreadable_refusal,
-                                "This answer has to be of version 0, which every client can read (KIP-511), and is of "
-                                "version %d",
-                                show->decoded.version);
+        kafka_expert_add_format(
+            show->pinfo, value->item, &ei_kafka_unreadable_rejection,
+            "This response must use version 0 so that any client can parse it (KIP-511), but uses version %d",
+            show->decoded.version);
     }
 }
 
-/* Why the broker answers so. */
+/* The reason that the broker returned an error. */
 struct cause {
-    const char *text; /* or NULL */
-    uint32_t frame;   /* that it speaks of, or 0 */
+    const char *text; /* NULL if unknown */
+    uint32_t frame;   /* frame that the text refers to, or 0 */
 };
 
-/* Returns what is known of that; it is looked for once, since a message may have the same error thousands of times. */
-static const struct cause *cause_of(const struct kafka_value *value, const struct kafka_error *error)
+/* Returns the cause of an error, never NULL. Cached, because a message can repeat an error thousands of times. */
+static const struct cause *find_cause(const struct kafka_value *value, const struct kafka_error *error)
 {
     const struct kafka_show *show = value->show;
     wmem_allocator_t *pool = show->pinfo->pool;
-    wmem_map_t **causes = &value->told->causes;
+    wmem_map_t **causes = &value->field_state->causes;
 
     if (*causes == NULL) {
         *causes = wmem_map_new(pool, g_direct_hash, g_direct_equal);
@@ -115,32 +115,38 @@ void kafka_errors_explain(const struct kafka_value *value)
     }
     const struct kafka_error *error = kafka_error_find(code);
     const struct cause unknown = {0};
-    const struct cause *cause = error != NULL ? cause_of(value, error) : &unknown;
+    const struct cause *cause = error != NULL ? find_cause(value, error) : &unknown;
     if (show->summary != NULL && cause->frame != 0) {
-        kafka_summary_see(show->summary, cause->frame);
+        kafka_summary_set_cause_frame(show->summary, cause->frame);
     }
     if (!is_wanted) {
         return;
     }
     if (error == NULL) {
         add_hidden(value, wmem_strdup_printf(show->pinfo->pool, "error %" PRId64, code), KAFKA_SEVERITY_WARNING);
-        kafka_expert_add_format(show->pinfo, value->item, &ei_kafka_error_unknown,
-                                "Error code %" PRId64 " is of no known release", code);
+        kafka_expert_add_format(show->pinfo, value->item, &ei_kafka_error_unknown, "Unknown error code %" PRId64, code);
         return;
     }
-    check_refused_version(value, code);
+    check_rejection_version(value, code);
     enum kafka_severity severity = kafka_error_severity(error, show->api_key);
     add_hidden(value, error->name, severity);
     if (cause->frame != 0 && value->item != NULL) {
         kafka_generate_uint(show, proto_item_add_subtree(value->item, ett_kafka_leaf), hf_kafka_error_cause,
                             value->leaf->offset, value->leaf->length, cause->frame);
     }
+    /* The cause of a rebalance replaces the generic description, because a label is too short for both. */
+    bool is_rebalance = code == KAFKA_ERROR_REBALANCE_IN_PROGRESS || code == KAFKA_ERROR_ILLEGAL_GENERATION;
+    if (is_rebalance && cause->text != NULL) {
+        kafka_expert_add_format(show->pinfo, value->item, &ei_kafka_errors[error - kafka_errors][severity], "%s: %s",
+                                error->name, cause->text);
+        return;
+    }
     kafka_expert_add_format(show->pinfo, value->item, &ei_kafka_errors[error - kafka_errors][severity], "%s: %s%s%s",
                             error->name, error->meaning, cause->text != NULL ? " " : "",
                             cause->text != NULL ? cause->text : "");
 }
 
-static const char *filter_name(wmem_allocator_t *scope, const struct kafka_error *error)
+static const char *make_filter_name(wmem_allocator_t *scope, const struct kafka_error *error)
 {
     char *name = wmem_strdup_printf(scope, "kafka.error.%s", error->name);
 
@@ -157,18 +163,16 @@ void kafka_errors_register(int proto)
          {"Error", "kafka.error.name", FT_STRING, BASE_NONE, NULL, 0, "Name of an error code other than NONE", HFILL}},
         {&hf_kafka_error_severity,
          {"Severity", "kafka.error.severity", FT_UINT32, BASE_NONE, VALS(expert_severity_vals), 0,
-          "How much the error matters: a chat where every healthy client meets it, a note where clients get over it by "
-          "themselves, else a warning",
-          HFILL}},
+          "Severity of the error: Chat if routine for a healthy client, Note if transient, otherwise Warning", HFILL}},
         {&hf_kafka_error_cause,
          {"Caused in Frame", "kafka.error.cause_frame", FT_FRAMENUM, BASE_NONE, NULL, 0,
-          "The message of another client, or of this one, for which the broker answers so", HFILL}},
+          "Frame with the message, from this or another client, that caused the error", HFILL}},
     };
     static ei_register_info unknown[] = {
         {&ei_kafka_error_unknown, {"kafka.error.unknown", PI_RESPONSE_CODE, PI_WARN, "Unknown error code", EXPFILL}},
-        {&ei_kafka_unreadable_refusal,
-         {"kafka.api_versions.unreadable_refusal", PI_PROTOCOL, PI_WARN,
-          "Clients cannot read that their version of ApiVersions is refused", EXPFILL}},
+        {&ei_kafka_unreadable_rejection,
+         {"kafka.api_versions.unreadable_rejection", PI_PROTOCOL, PI_WARN,
+          "ApiVersions rejection is not in version 0, so clients may fail to parse it", EXPFILL}},
     };
     wmem_allocator_t *scope = wmem_epan_scope();
     ei_register_info *infos = wmem_alloc_array(scope, ei_register_info, kafka_error_count * KAFKA_SEVERITY_COUNT);
@@ -177,17 +181,17 @@ void kafka_errors_register(int proto)
     ei_kafka_errors = wmem_alloc(scope, kafka_error_count * sizeof *ei_kafka_errors);
     for (size_t i = 0; i < kafka_error_count; i++) {
         const struct kafka_error *error = &kafka_errors[i];
-        const char *filter = filter_name(scope, error);
+        const char *filter = make_filter_name(scope, error);
         for (enum kafka_severity severity = 0; severity < KAFKA_SEVERITY_COUNT; severity++) {
             ei_kafka_errors[i][severity] = (expert_field)EI_INIT;
-            if (error->code != 0 && kafka_error_may_have(error, severity)) {
+            if (error->code != 0 && kafka_error_can_have_severity(error, severity)) {
                 infos[count++] =
                     (ei_register_info){&ei_kafka_errors[i][severity],
                                        {filter, PI_RESPONSE_CODE, severities[severity], error->name, EXPFILL}};
             }
         }
     }
-    kafka_register_watched_rows(&watched, fields, array_length(fields));
-    kafka_register_watched_experts(&watched, proto, unknown, array_length(unknown));
-    kafka_register_watched_experts(&watched, proto, infos, count);
+    kafka_register_group_rows(&error_fields, fields, array_length(fields));
+    kafka_register_group_experts(&error_fields, proto, unknown, array_length(unknown));
+    kafka_register_group_experts(&error_fields, proto, infos, count);
 }

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What error codes mean, and how much each of them matters in the message that has it. */
+/* Expert infos for error codes: description, cause, and a severity that depends on the API. */
 #ifndef KAFKA_VIEW_ERRORS_H
 #define KAFKA_VIEW_ERRORS_H
 
 #include "view/show.h"
 
-/* Returns whether somebody wants to know what error codes mean. */
+/* Returns whether the expert infos or generated fields for error codes are wanted. */
 bool kafka_wants_errors(const struct kafka_show *show);
 
-/* Says what an error code other than NONE means, at its item: a kafka_show_more. */
-kafka_show_more kafka_errors_explain;
+/* Adds the expert info and generated fields for an error code other than NONE. */
+kafka_annotate_cb kafka_errors_explain;
 
-/* Registers the expert infos of error codes under the protocol, and their fields. */
+/* Registers the expert infos and fields for error codes. Call once. */
 void kafka_errors_register(int proto);
 
 #endif

@@ -3,7 +3,7 @@
 
 #include "view/generated.h"
 
-#include "view/item/value_items.h"
+#include "host/value_items.h"
 
 void kafka_generate_uint(struct kafka_show *show, proto_tree *tree, int hf, size_t offset, size_t length,
                          uint32_t value)
@@ -33,6 +33,6 @@ void kafka_generate_time(struct kafka_show *show, proto_tree *tree, int hf, size
                          const nstime_t *value)
 {
     if (kafka_is_wanted(show, hf)) {
-        proto_item_set_generated(proto_tree_add_time(tree, hf, show->tvb, (int)offset, (int)length, value));
+        proto_item_set_generated(kafka_add_time(tree, hf, show->tvb, offset, length, value));
     }
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Items that no bytes of the message stand for: what other messages tell, or what was computed. */
+/* Generated items: values that are computed or derived from other messages rather than read from the wire. */
 #ifndef KAFKA_VIEW_GENERATED_H
 #define KAFKA_VIEW_GENERATED_H
 
 #include "view/show.h"
 
-/* These add such a field to tree where it is wanted, at length bytes from offset on, or none of its own. */
+/* Add a generated field to `tree` if it is wanted. `offset` and `length` (may be 0) select the bytes to highlight. */
 void kafka_generate_uint(struct kafka_show *show, proto_tree *tree, int hf, size_t offset, size_t length,
                          uint32_t value);
 void kafka_generate_int64(struct kafka_show *show, proto_tree *tree, int hf, size_t offset, size_t length,

@@ -3,27 +3,34 @@
 
 #include "view/meanings.h"
 
-#include "view/learned/producers.h"
-#include "view/learned/sessions.h"
+#include "view/analysis/producers.h"
+#include "view/analysis/sessions.h"
 #include "view/errors.h"
 #include "view/item/fields.h"
 #include "view/item/string_fields.h"
-#include "view/item/value_items.h"
-#include "view/item/values.h"
+#include "host/value_items.h"
+#include "host/value_names.h"
 #include "view/nested.h"
 #include "view/problems.h"
 #include "view/sasl/sasl.h"
-#include "view/told.h"
-#include "view/learned/times.h"
-#include "view/learned/transactions.h"
-#include "view/learned/who.h"
+#include "view/field_state.h"
+#include "view/analysis/times.h"
+#include "view/analysis/transactions.h"
+#include "view/analysis/identity.h"
+#include "host/tree.h"
+
+static void show_error(const struct kafka_value *value)
+{
+    kafka_errors_explain(value);
+    kafka_sasl_explain_error_code(value->show, value->item, value->leaf->integer);
+}
 
 static bool needs_error(const struct kafka_show *show, const struct kafka_leaf *leaf)
 {
-    return leaf->integer != 0 && kafka_wants_errors(show);
+    return leaf->integer != 0 && (kafka_wants_errors(show) || show->api_key == KAFKA_API_SASL_HANDSHAKE);
 }
 
-/* A point in time in a field that is an integer. */
+/* Shows an integer timestamp as a date and time, or names it if it is a special (negative) value. */
 static void show_timestamp(const struct kafka_value *value)
 {
     const struct kafka_leaf *leaf = value->leaf;
@@ -31,11 +38,15 @@ static void show_timestamp(const struct kafka_value *value)
     if (value->item == NULL) {
         return;
     }
+    if (value->show->api_key == KAFKA_API_PRODUCE && !value->show->is_request && kafka_tree_is_visible(value->item)) {
+        /* The log append time shares kafka.offset_time, and thus its default label, with ListOffsets. */
+        proto_item_set_text(value->item, "%s: %" PRId64, leaf->field->label, leaf->integer);
+    }
     if (leaf->integer >= 0) {
         proto_item_set_generated(kafka_add_milliseconds(proto_item_add_subtree(value->item, ett_kafka_leaf),
                                                         hf_kafka_timestamp, value->show->tvb, leaf->offset,
                                                         leaf->length, leaf->integer));
-    } else if (PTREE_DATA(value->item)->visible) {
+    } else if (kafka_tree_is_visible(value->item)) {
         const char *name = kafka_value_name(leaf->field->meaning, leaf->integer);
         proto_item_append_text(value->item, " (%s)", name != NULL ? name : "none");
     }
@@ -71,21 +82,23 @@ static void show_throttling(const struct kafka_value *value)
 
 static void show_partition(const struct kafka_value *value)
 {
-    value->told->place.partition = (int32_t)value->leaf->integer;
-    kafka_sessions_show_partition(value->show, value->tree, value->item, &value->told->place.topic, value->leaf);
+    value->field_state->topic_partition.partition = (int32_t)value->leaf->integer;
+    kafka_sessions_show_partition(value->show, value->tree, value->item, &value->field_state->topic_partition.topic,
+                                  value->leaf);
 }
 
 static void show_offset(const struct kafka_value *value)
 {
-    kafka_lag_show_offset(&value->told->lag, value->show, value->tree, value->item, value->leaf);
-    kafka_producers_tell_last(value->show, &value->told->place, value->leaf);
+    kafka_lag_show_offset(&value->field_state->lag, value->show, value->tree, value->item, value->leaf);
+    kafka_producers_summarize_last_offset(value->show, &value->field_state->topic_partition, value->leaf);
 }
 
 static void show_topic_name(const struct kafka_value *value)
 {
-    kafka_topic_ids_show_name(&value->told->topic_ids, value->show, value->item, value->leaf);
+    kafka_topic_ids_show_name(&value->field_state->topic_ids, value->show, value->item, value->leaf);
     if (value->captured.length == value->leaf->value.length) {
-        kafka_place_take_topic(&value->told->place.topic, value->show->data, value->leaf, false);
+        kafka_partition_ref_set_topic(&value->field_state->topic_partition.topic, value->show->data, value->leaf,
+                                      false);
     }
 }
 
@@ -93,22 +106,22 @@ static void show_topic_id(const struct kafka_value *value)
 {
     proto_tree *tree = value->item != NULL ? proto_item_add_subtree(value->item, ett_kafka_leaf) : value->tree;
 
-    kafka_topic_ids_show_id(&value->told->topic_ids, value->show, tree, value->item, value->leaf);
-    kafka_place_take_topic(&value->told->place.topic, value->show->data, value->leaf, true);
+    kafka_topic_ids_show_id(&value->field_state->topic_ids, value->show, tree, value->item, value->leaf);
+    kafka_partition_ref_set_topic(&value->field_state->topic_partition.topic, value->show->data, value->leaf, true);
 }
 
 static void show_transactional_id(const struct kafka_value *value)
 {
-    value->told->has_transactional_id = true;
-    kafka_who_note(value);
+    value->field_state->has_transactional_id = true;
+    kafka_identity_on_value(value);
 }
 
-/* Records of Kafka's own topics are where others learn of producers. */
+/* Skips nested messages: records of internal topics are a source of the producer information shown here. */
 static void show_producer_id(const struct kafka_value *value)
 {
     if (!value->show->is_inner) {
         proto_tree *tree = value->item != NULL ? proto_item_add_subtree(value->item, ett_kafka_leaf) : value->tree;
-        if (!value->told->has_transactional_id) {
+        if (!value->field_state->has_transactional_id) {
             kafka_transactions_show_id(value->show, tree, value->leaf->integer, value->leaf->offset);
         }
         kafka_producers_show_broker(value->show, tree, value->leaf->integer, value->leaf->offset);
@@ -125,65 +138,68 @@ static void show_error_message(const struct kafka_value *value)
     kafka_sasl_explain_error(value->show, value->item, value->captured);
 }
 
-/* The name tells whether the value that follows is secret. */
-static void note_config(const struct kafka_value *value)
+/* The config name determines whether the value that follows is a secret. */
+static void save_config_name(const struct kafka_value *value)
 {
-    value->told->config.name = value->captured;
+    value->field_state->config.name = value->captured;
 }
 
-const struct kafka_meaning_row kafka_meaning_rows[KAFKA_MEANING_COUNT] = {
-    [KAFKA_MEANING_TOPIC_NAME] = {show_topic_name, kafka_summary_topic_name, kafka_node_tell_name, NULL},
-    [KAFKA_MEANING_TOPIC_ID] = {show_topic_id, kafka_summary_topic_id, NULL, NULL},
-    [KAFKA_MEANING_PARTITION] = {show_partition, kafka_summary_partition, kafka_node_tell_partition, NULL},
-    [KAFKA_MEANING_BROKER_ID] = {NULL, kafka_summary_broker, kafka_node_tell_broker, NULL},
-    [KAFKA_MEANING_IN_SYNC_REPLICA] = {NULL, kafka_summary_broker, kafka_node_tell_broker, NULL},
-    [KAFKA_MEANING_SUBJECT_BROKER] = {NULL, kafka_summary_broker, kafka_node_tell_broker, NULL},
-    [KAFKA_MEANING_HOST] = {kafka_check_host, kafka_summary_host, kafka_node_tell_host, NULL},
-    [KAFKA_MEANING_PORT] = {NULL, kafka_summary_port, kafka_node_tell_port, NULL},
-    [KAFKA_MEANING_GROUP_ID] = {kafka_who_note, kafka_summary_group, kafka_node_tell_name, NULL},
-    [KAFKA_MEANING_MEMBER_ID] = {kafka_who_note, kafka_summary_member, kafka_node_tell_name, NULL},
-    [KAFKA_MEANING_TRANSACTIONAL_ID] = {show_transactional_id, kafka_summary_transactional_id, kafka_node_tell_name,
-                                        NULL},
-    [KAFKA_MEANING_GROUP_INSTANCE_ID] = {NULL, kafka_summary_instance, NULL, NULL},
-    [KAFKA_MEANING_REASON] = {NULL, kafka_summary_reason, NULL, NULL},
-    [KAFKA_MEANING_CONFIG_OPERATION] = {NULL, kafka_summary_config_operation, NULL, NULL},
-    [KAFKA_MEANING_CONFIG_VALUE] = {NULL, kafka_summary_config_value, NULL, NULL},
-    [KAFKA_MEANING_PRODUCER_ID] = {show_producer_id, kafka_summary_producer_id, NULL, NULL},
-    [KAFKA_MEANING_COORDINATOR_KEY] = {NULL, kafka_summary_coordinator_key, kafka_node_tell_name, NULL},
-    [KAFKA_MEANING_RESOURCE_NAME] = {NULL, kafka_summary_resource_name, kafka_node_tell_name, NULL},
-    [KAFKA_MEANING_CONFIG_NAME] = {note_config, kafka_summary_config_name, kafka_node_tell_name, NULL},
-    [KAFKA_MEANING_FEATURE_NAME] = {NULL, NULL, kafka_node_tell_name, NULL},
-    [KAFKA_MEANING_UPDATED_FEATURE] = {NULL, kafka_summary_name, kafka_node_tell_name, NULL},
-    [KAFKA_MEANING_FEATURE_LEVEL] = {NULL, kafka_summary_new_value, NULL, NULL},
-    [KAFKA_MEANING_SUBJECT_NAME] = {NULL, kafka_summary_name, kafka_node_tell_name, NULL},
-    [KAFKA_MEANING_QUOTA_ENTITY_TYPE] = {NULL, kafka_summary_quota_entity_type, NULL, NULL},
-    [KAFKA_MEANING_QUOTA_ENTITY_NAME] = {NULL, kafka_summary_quota_entity_name, NULL, NULL},
-    [KAFKA_MEANING_QUOTA_VALUE] = {NULL, kafka_summary_quota_value, NULL, NULL},
-    [KAFKA_MEANING_QUOTA_REMOVAL] = {NULL, kafka_summary_quota_removal, NULL, NULL},
-    [KAFKA_MEANING_PARTITION_COUNT] = {NULL, kafka_summary_partition_count, NULL, NULL},
-    [KAFKA_MEANING_REPLICATION_FACTOR] = {NULL, kafka_summary_replication_factor, NULL, NULL},
-    [KAFKA_MEANING_RESOURCE_TYPE] = {NULL, kafka_summary_resource_type, NULL, NULL},
-    [KAFKA_MEANING_CONFIG_RESOURCE_TYPE] = {NULL, kafka_summary_resource_type, NULL, NULL},
-    [KAFKA_MEANING_MEMBER_EPOCH] = {NULL, kafka_summary_member_epoch, NULL, NULL},
-    [KAFKA_MEANING_STREAMS_STATUS] = {NULL, kafka_summary_status, NULL, NULL},
-    [KAFKA_MEANING_SUBTOPOLOGY] = {NULL, NULL, kafka_node_tell_labelled, NULL},
-    [KAFKA_MEANING_SOFTWARE_NAME] = {NULL, kafka_summary_name, NULL, NULL},
-    [KAFKA_MEANING_SOFTWARE_VERSION] = {NULL, kafka_summary_software_version, NULL, NULL},
-    [KAFKA_MEANING_SASL_MECHANISM] = {show_mechanism, kafka_summary_name, NULL, NULL},
-    [KAFKA_MEANING_PROTOCOL_TYPE] = {kafka_nested_note_type, NULL, NULL, NULL},
-    [KAFKA_MEANING_PROTOCOL_NAME] = {kafka_nested_note_name, kafka_summary_protocol, NULL, NULL},
-    [KAFKA_MEANING_ERROR_CODE] = {kafka_errors_explain, kafka_summary_error, kafka_node_tell_error, needs_error},
-    [KAFKA_MEANING_ERROR_MESSAGE] = {show_error_message, NULL, kafka_node_tell_nothing, NULL},
-    [KAFKA_MEANING_API_VERSION] = {NULL, NULL, kafka_node_tell_labelled, NULL},
-    [KAFKA_MEANING_OFFSET] = {show_offset, NULL, kafka_node_tell_offset, NULL},
-    [KAFKA_MEANING_POSITION] = {show_offset, kafka_summary_position, kafka_node_tell_offset, NULL},
-    [KAFKA_MEANING_GENERATION] = {NULL, kafka_summary_generation, NULL, NULL},
+const struct kafka_meaning_handlers kafka_handlers_by_meaning[KAFKA_MEANING_COUNT] = {
+    [KAFKA_MEANING_TOPIC_NAME] = {show_topic_name, kafka_summary_on_topic_name, kafka_node_append_name, NULL},
+    [KAFKA_MEANING_TOPIC_ID] = {show_topic_id, kafka_summary_on_topic_id, NULL, NULL},
+    [KAFKA_MEANING_PARTITION] = {show_partition, kafka_summary_on_partition, kafka_node_append_partition, NULL},
+    [KAFKA_MEANING_BROKER_ID] = {NULL, kafka_summary_on_broker, kafka_node_append_broker, NULL},
+    [KAFKA_MEANING_IN_SYNC_REPLICA] = {NULL, kafka_summary_on_broker, kafka_node_append_broker, NULL},
+    [KAFKA_MEANING_SUBJECT_BROKER] = {NULL, kafka_summary_on_broker, kafka_node_append_broker, NULL},
+    [KAFKA_MEANING_HOST] = {kafka_check_host, kafka_summary_on_host, kafka_node_append_host, NULL},
+    [KAFKA_MEANING_PORT] = {NULL, kafka_summary_on_port, kafka_node_append_port, NULL},
+    [KAFKA_MEANING_GROUP_ID] = {kafka_identity_on_value, kafka_summary_on_group, kafka_node_append_name, NULL},
+    [KAFKA_MEANING_MEMBER_ID] = {kafka_identity_on_value, kafka_summary_on_member, kafka_node_append_name, NULL},
+    [KAFKA_MEANING_TRANSACTIONAL_ID] = {show_transactional_id, kafka_summary_on_transactional_id,
+                                        kafka_node_append_name, NULL},
+    [KAFKA_MEANING_GROUP_INSTANCE_ID] = {NULL, kafka_summary_on_instance, NULL, NULL},
+    [KAFKA_MEANING_REASON] = {NULL, kafka_summary_on_reason, NULL, NULL},
+    [KAFKA_MEANING_CONFIG_OPERATION] = {NULL, kafka_summary_on_config_operation, NULL, NULL},
+    [KAFKA_MEANING_CONFIG_VALUE] = {NULL, kafka_summary_on_config_value, NULL, NULL},
+    [KAFKA_MEANING_PRODUCER_ID] = {show_producer_id, kafka_summary_on_producer_id, NULL, NULL},
+    [KAFKA_MEANING_PRODUCER_EPOCH] = {NULL, kafka_summary_on_producer_epoch, NULL, NULL},
+    [KAFKA_MEANING_COORDINATOR_KEY] = {NULL, kafka_summary_on_coordinator_key, kafka_node_append_name, NULL},
+    [KAFKA_MEANING_RESOURCE_NAME] = {NULL, kafka_summary_on_resource_name, kafka_node_append_name, NULL},
+    [KAFKA_MEANING_CONFIG_NAME] = {save_config_name, kafka_summary_on_config_name, kafka_node_append_name, NULL},
+    [KAFKA_MEANING_FEATURE_NAME] = {NULL, NULL, kafka_node_append_name, NULL},
+    [KAFKA_MEANING_UPDATED_FEATURE] = {NULL, kafka_summary_on_name, kafka_node_append_name, NULL},
+    [KAFKA_MEANING_FEATURE_LEVEL] = {NULL, kafka_summary_on_new_value, NULL, NULL},
+    [KAFKA_MEANING_SUBJECT_NAME] = {NULL, kafka_summary_on_name, kafka_node_append_name, NULL},
+    [KAFKA_MEANING_QUOTA_ENTITY_TYPE] = {NULL, kafka_summary_on_quota_entity_type, NULL, NULL},
+    [KAFKA_MEANING_QUOTA_ENTITY_NAME] = {NULL, kafka_summary_on_quota_entity_name, NULL, NULL},
+    [KAFKA_MEANING_QUOTA_VALUE] = {NULL, kafka_summary_on_quota_value, NULL, NULL},
+    [KAFKA_MEANING_QUOTA_REMOVAL] = {NULL, kafka_summary_on_quota_removal, NULL, NULL},
+    [KAFKA_MEANING_PARTITION_COUNT] = {NULL, kafka_summary_on_partition_count, NULL, NULL},
+    [KAFKA_MEANING_REPLICATION_FACTOR] = {NULL, kafka_summary_on_replication_factor, NULL, NULL},
+    [KAFKA_MEANING_RESOURCE_TYPE] = {NULL, kafka_summary_on_resource_type, NULL, NULL},
+    [KAFKA_MEANING_CONFIG_RESOURCE_TYPE] = {NULL, kafka_summary_on_resource_type, NULL, NULL},
+    [KAFKA_MEANING_MEMBER_EPOCH] = {NULL, kafka_summary_on_member_epoch, NULL, NULL},
+    [KAFKA_MEANING_STREAMS_STATUS] = {NULL, kafka_summary_on_status, NULL, NULL},
+    [KAFKA_MEANING_SUBTOPOLOGY] = {NULL, NULL, kafka_node_append_labeled, NULL},
+    [KAFKA_MEANING_SOFTWARE_NAME] = {NULL, kafka_summary_on_name, NULL, NULL},
+    [KAFKA_MEANING_SOFTWARE_VERSION] = {NULL, kafka_summary_on_software_version, NULL, NULL},
+    [KAFKA_MEANING_SASL_MECHANISM] = {show_mechanism, kafka_summary_on_name, NULL, NULL},
+    [KAFKA_MEANING_PROTOCOL_TYPE] = {kafka_nested_set_protocol_type, NULL, NULL, NULL},
+    [KAFKA_MEANING_PROTOCOL_NAME] = {kafka_nested_set_protocol_name, kafka_summary_on_protocol, NULL, NULL},
+    [KAFKA_MEANING_ERROR_CODE] = {show_error, kafka_summary_on_error, kafka_node_append_error, needs_error},
+    [KAFKA_MEANING_ERROR_MESSAGE] = {show_error_message, NULL, kafka_node_append_nothing, NULL},
+    [KAFKA_MEANING_API_VERSION] = {NULL, NULL, kafka_node_append_labeled, NULL},
+    [KAFKA_MEANING_OFFSET] = {show_offset, kafka_summary_on_offset, kafka_node_append_offset, NULL},
+    [KAFKA_MEANING_ACKNOWLEDGE_TYPE] = {NULL, kafka_summary_on_acknowledgment, NULL, NULL},
+    [KAFKA_MEANING_POSITION] = {show_offset, kafka_summary_on_position, kafka_node_append_offset, NULL},
+    [KAFKA_MEANING_GENERATION] = {NULL, kafka_summary_on_generation, NULL, NULL},
     [KAFKA_MEANING_TIMESTAMP_MS] = {show_timestamp, NULL, NULL, needs_timestamp},
-    [KAFKA_MEANING_LIST_OFFSETS_TIMESTAMP] = {show_timestamp, kafka_summary_time_asked, NULL, needs_timestamp},
+    [KAFKA_MEANING_LIST_OFFSETS_TIMESTAMP] = {show_timestamp, kafka_summary_on_list_offsets_timestamp, NULL,
+                                              needs_timestamp},
     [KAFKA_MEANING_SESSION_LIFETIME] = {show_lifetime, NULL, NULL, NULL},
-    [KAFKA_MEANING_THROTTLE_TIME] = {show_throttling, kafka_summary_throttle_time, NULL, NULL},
+    [KAFKA_MEANING_THROTTLE_TIME] = {show_throttling, kafka_summary_on_throttle_time, NULL, NULL},
     [KAFKA_MEANING_AUTHORIZED_OPERATIONS] = {show_operations, NULL, NULL, needs_operations},
-    [KAFKA_MEANING_TRANSACTION_RESULT] = {NULL, kafka_summary_transaction_result, NULL, NULL},
+    [KAFKA_MEANING_TRANSACTION_RESULT] = {NULL, kafka_summary_on_transaction_result, NULL, NULL},
     [KAFKA_MEANING_CONSUMER_METADATA] = {kafka_nested_show_metadata, NULL, NULL, NULL},
     [KAFKA_MEANING_CONSUMER_ASSIGNMENT] = {kafka_nested_show_assignment, NULL, NULL, NULL},
     [KAFKA_MEANING_CONSUMER_USER_DATA] = {kafka_nested_show_user_data, NULL, NULL, NULL},
@@ -192,5 +208,5 @@ const struct kafka_meaning_row kafka_meaning_rows[KAFKA_MEANING_COUNT] = {
     [KAFKA_MEANING_ENVELOPE_RESPONSE] = {kafka_nested_show_forwarded, NULL, NULL, NULL},
     [KAFKA_MEANING_ENVELOPE_PRINCIPAL] = {kafka_nested_show_principal, NULL, NULL, NULL},
     [KAFKA_MEANING_CLIENT_ADDRESS] = {kafka_nested_show_address, NULL, NULL, NULL},
-    [KAFKA_MEANING_SECRET] = {NULL, NULL, kafka_node_tell_nothing, NULL},
+    [KAFKA_MEANING_SECRET] = {NULL, NULL, kafka_node_append_nothing, NULL},
 };

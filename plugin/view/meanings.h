@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What is done with a value besides its own item: one row for each meaning, whichever message it stands in. */
+/* Handlers that run for a value in addition to adding its item. They are selected by meaning, regardless of API. */
 #ifndef KAFKA_VIEW_MEANINGS_H
 #define KAFKA_VIEW_MEANINGS_H
 
@@ -7,15 +7,15 @@
 #include "view/show.h"
 #include "view/summary/values.h"
 
-/* No function: nothing is to be done. */
-struct kafka_meaning_row {
-    kafka_show_more *below;    /* shows what else is known, below the item, and takes note of it */
-    kafka_summary_value *info; /* tells the Info column */
-    kafka_node_value *node;    /* tells the text of the structure that has the value; kafka_node_tell_other for most */
-    /* Returns whether the item has to be there for what stands below it, though nobody wants the field itself. */
+/* Handlers for one meaning. Any of them may be NULL. */
+struct kafka_meaning_handlers {
+    kafka_annotate_cb *annotate;         /* adds derived items and updates the field state */
+    kafka_summary_value_cb *summarize;   /* contributes to the Info column */
+    kafka_node_value_cb *append_to_node; /* contributes to the parent's label; defaults to kafka_node_append_default */
+    /* Returns whether the item is needed as a parent of derived items even though the field itself is not wanted. */
     bool (*needs_item)(const struct kafka_show *show, const struct kafka_leaf *leaf);
 };
 
-extern const struct kafka_meaning_row kafka_meaning_rows[KAFKA_MEANING_COUNT];
+extern const struct kafka_meaning_handlers kafka_handlers_by_meaning[KAFKA_MEANING_COUNT];
 
 #endif

@@ -3,202 +3,221 @@
 
 #include "view/message.h"
 
+#include "view/analysis/isolation.h"
 #include <string.h>
 
 #include "wire/header.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
-#include "view/item/label.h"
-#include "view/heads.h"
+#include "host/label.h"
+#include "view/headings.h"
 #include "view/meanings.h"
-#include "view/preferences.h"
+#include "host/preferences.h"
 #include "view/problems.h"
 #include "view/record/ages.h"
 #include "view/record/records.h"
 #include "view/sasl/sasl.h"
 #include "view/secrets.h"
 #include "view/summary/summary.h"
-#include "view/told.h"
+#include "view/field_state.h"
 #include "view/item/string_fields.h"
-#include "view/item/text.h"
-#include "view/item/value_items.h"
-#include "view/item/values.h"
-#include "view/item/watched.h"
+#include "wire/text/builder.h"
+#include "host/value_items.h"
+#include "host/value_names.h"
+#include "view/item/field_group.h"
+#include "host/tree.h"
+#include "view/short_names.h"
 
-/* Arrays, structures and tags each take a level; the walker goes no deeper than 32 structures. */
+/* Each array, structure and tag uses one node. The walker nests at most 32 structures. */
 #define MAX_NODES 128
 
-/* A walk that is being shown. */
-struct shown_walk {
+/* Visitor context for one message. */
+struct tree_builder {
     struct kafka_show *show;
     size_t captured;
-    bool visible;     /* somebody will look at the tree: texts are wanted */
-    bool wants_heads; /* or references what structures are named by */
-    unsigned depth;   /* nodes[depth] is being filled */
-    unsigned structs; /* around the next field */
-    uint32_t left_out;
-    struct kafka_told told;
-    const char *fitting;      /* versions, of kafka_show_problem */
-    bool begins_info;         /* all that Info has is of this message, and not of one around it */
-    struct kafka_node *nodes; /* MAX_NODES of them */
+    bool visible;          /* the tree is displayed, so labels are needed */
+    bool wants_headings;   /* the tree is visible or a heading field is referenced */
+    unsigned depth;        /* index of the current node */
+    unsigned struct_depth; /* number of structures that enclose the next field */
+    uint32_t omitted;
+    struct kafka_field_state field_state;
+    const char *matching_versions; /* cache for kafka_show_problem() */
+    bool owns_summary;             /* the summary contains no text from an enclosing message */
+    struct kafka_node *nodes;      /* stack of MAX_NODES entries */
 };
 
-/* Returns whether the tree has room for one more item; counts what there is no room for. */
-static bool has_room(struct shown_walk *walk)
+/* Returns whether another item may be added. If not, counts it as omitted. */
+static bool check_item_limit(struct tree_builder *builder)
 {
-    if (!kafka_show_has_room(walk->show)) {
-        walk->left_out++;
+    if (!kafka_show_can_add_item(builder->show)) {
+        builder->omitted++;
         return false;
     }
     return true;
 }
 
-/* As kafka_is_wanted; has_room counts. */
-static bool is_wanted(struct shown_walk *walk, int hf)
+/* Like kafka_is_wanted(), but counts omitted items. */
+static bool is_wanted(struct tree_builder *builder, int hf)
 {
-    return kafka_is_looked_for(walk->show, hf) && has_room(walk);
+    return kafka_is_visible_or_referenced(builder->show, hf) && check_item_limit(builder);
 }
 
-/* The same for a row of kafka_displays[] and for its second name, where it has one. */
-static bool is_display_wanted(struct shown_walk *walk, uint16_t display)
+/* Like is_wanted(), for a row of kafka_displays[]. */
+static bool is_display_wanted(struct tree_builder *builder, uint16_t display)
 {
-    bool is_looked_for =
-        walk->visible || (walk->show->tree != NULL && (kafka_display_references(display) & KAFKA_REFERENCED) != 0);
+    bool is_requested = builder->visible ||
+                        (builder->show->tree != NULL && (kafka_display_references(display) & KAFKA_REFERENCED) != 0);
 
-    return is_looked_for && has_room(walk);
+    return is_requested && check_item_limit(builder);
 }
 
-static bool is_alias_wanted(struct shown_walk *walk, uint16_t display)
+static bool is_alias_wanted(struct tree_builder *builder, uint16_t display)
 {
-    bool is_looked_for =
-        walk->visible ? kafka_display_infos[display].alias != NULL
-                      : walk->show->tree != NULL && (kafka_display_references(display) & KAFKA_ALIAS_REFERENCED) != 0;
+    bool is_requested = builder->visible ? kafka_display_infos[display].alias != NULL
+                                         : builder->show->tree != NULL &&
+                                               (kafka_display_references(display) & KAFKA_ALIAS_REFERENCED) != 0;
 
-    return is_looked_for && has_room(walk);
+    return is_requested && check_item_limit(builder);
 }
 
-static struct kafka_node *top(struct shown_walk *walk)
+static struct kafka_node *top(struct tree_builder *builder)
 {
-    return &walk->nodes[walk->depth];
+    return &builder->nodes[builder->depth];
 }
 
-/* Begins a node of a tree that somebody looks at, and returns it. */
-static struct kafka_node *push(struct shown_walk *walk, proto_tree *tree, proto_item *item, const char *label)
+/* Pushes and returns a new node. For visible trees only. */
+static struct kafka_node *push(struct tree_builder *builder, proto_tree *tree, proto_item *item, const char *label)
 {
-    unsigned place = top(walk)->place;
+    unsigned subtree_index = top(builder)->subtree_index;
 
-    if (walk->depth + 1 < MAX_NODES) {
-        walk->depth++;
+    if (builder->depth + 1 < MAX_NODES) {
+        builder->depth++;
     }
-    struct kafka_node *node = top(walk);
-    kafka_node_begin(node, tree, item, label);
-    node->place = place;
+    struct kafka_node *node = top(builder);
+    kafka_node_init(node, tree, item, label);
+    node->subtree_index = subtree_index;
     return node;
 }
 
-/* Ends the node at hand: its item covers everything up to end. */
-static void pop(struct shown_walk *walk, size_t end)
+/* Pops the current node, extending its item to offset `end` and setting its label. */
+static void pop(struct tree_builder *builder, size_t end)
 {
-    struct kafka_node *node = top(walk);
+    struct kafka_node *node = top(builder);
 
     if (node->item != NULL) {
-        size_t covered = end < walk->captured ? end : walk->captured;
-        proto_item_set_end(node->item, walk->show->tvb, (int)covered);
-        kafka_node_label(node);
+        size_t covered = end < builder->captured ? end : builder->captured;
+        proto_item_set_end(node->item, builder->show->tvb, (int)covered);
+        kafka_node_set_label(node);
     }
-    if (walk->depth > 0) {
-        walk->depth--;
+    if (builder->depth > 0) {
+        builder->depth--;
     }
 }
 
-/* Marks a null value whose item is item, which nobody may have wanted, at the same bytes. */
-static void mark_null(struct shown_walk *walk, proto_item *item, size_t offset, size_t length)
+/* Adds the hidden kafka.null marker under `item`, or under the current node if `item` is NULL. */
+static void mark_null(struct tree_builder *builder, proto_item *item, size_t offset, size_t length)
 {
-    if (!is_wanted(walk, hf_kafka_null)) {
+    if (!is_wanted(builder, hf_kafka_null)) {
         return;
     }
-    proto_tree *tree = item != NULL ? proto_item_add_subtree(item, ett_kafka_null) : top(walk)->tree;
-    proto_item *mark = proto_tree_add_item(tree, hf_kafka_null, walk->show->tvb, (int)offset, (int)length, ENC_NA);
+    proto_tree *tree = item != NULL ? proto_item_add_subtree(item, ett_kafka_null) : top(builder)->tree;
+    proto_item *mark = proto_tree_add_item(tree, hf_kafka_null, builder->show->tvb, (int)offset, (int)length, ENC_NA);
     proto_item_set_generated(mark);
     proto_item_set_hidden(mark);
 }
 
-/* Adds another, hidden name of a string; what is wrong with its text stands at the field itself. */
-static void add_second_name(struct shown_walk *walk, int hf, const struct kafka_leaf *leaf, size_t length,
-                            const char *text)
+/* Adds a hidden alias of a string field. Encoding errors are reported on the primary field only. */
+static void add_string_alias(struct tree_builder *builder, int hf, const struct kafka_leaf *leaf, size_t length,
+                             const char *text)
 {
     proto_item_set_hidden(
-        proto_tree_add_string(top(walk)->tree, hf, walk->show->tvb, (int)leaf->offset, (int)length, text));
+        proto_tree_add_string(top(builder)->tree, hf, builder->show->tvb, (int)leaf->offset, (int)length, text));
 }
 
-/* Shows what else is known of a value whose item is item, or NULL, and takes note of it. */
-static void show_more(struct shown_walk *walk, proto_item *item, const struct kafka_leaf *leaf,
-                      struct kafka_span captured)
+/* Returns the short name to add for a value, by its field or its alias, or -1. */
+static int find_short_name(const struct tree_builder *builder, const struct kafka_leaf *leaf)
 {
-    struct kafka_value value = {walk->show, &walk->told, leaf, captured, top(walk)->tree, item};
-    kafka_show_more *show = kafka_meaning_rows[leaf->field->meaning].below;
+    if (!builder->wants_headings) {
+        return -1;
+    }
+    const struct kafka_display_infos *infos = &kafka_display_infos[leaf->field->display];
+    int hf = kafka_short_name(builder->show, infos->primary->id, leaf->offset);
+    return hf < 0 && infos->alias != NULL ? kafka_short_name(builder->show, infos->alias->id, leaf->offset) : hf;
+}
 
-    if (show != NULL) {
-        show(&value);
+/* Runs the annotate handler for the value's meaning. `item` may be NULL. */
+static void annotate_value(struct tree_builder *builder, proto_item *item, const struct kafka_leaf *leaf,
+                           struct kafka_span captured)
+{
+    struct kafka_value value = {builder->show, &builder->field_state, leaf, captured, top(builder)->tree, item};
+    kafka_annotate_cb *annotate = kafka_handlers_by_meaning[leaf->field->meaning].annotate;
+
+    if (annotate != NULL) {
+        annotate(&value);
     }
 }
 
-/* Tells the text of the structure that has the value; text is as kafka_node_value has it. */
-static void tell_node(struct shown_walk *walk, const struct kafka_leaf *leaf, const char *text)
+/* Appends a value to the label of the current node. See kafka_node_value_cb for `text`. */
+static void append_to_node(struct tree_builder *builder, const struct kafka_leaf *leaf, const char *text)
 {
-    kafka_node_value *tell = kafka_meaning_rows[leaf->field->meaning].node;
+    kafka_node_value_cb *append = kafka_handlers_by_meaning[leaf->field->meaning].append_to_node;
 
-    if (leaf->field != top(walk)->key) {
-        (tell != NULL ? tell : kafka_node_tell_other)(top(walk), leaf, text);
+    if (leaf->field != top(builder)->key) {
+        (append != NULL ? append : kafka_node_append_default)(top(builder), leaf, text);
     }
 }
 
-/* Shows how a string begins that the capture cut: to people alone, for it is not the value that was sent. */
-static void show_cut_string(struct shown_walk *walk, const struct kafka_leaf *leaf, size_t length,
-                            struct kafka_span value)
+/* Shows the captured prefix of a truncated string. It is not the value that was sent, so it is not filterable. */
+static void show_truncated_string(struct tree_builder *builder, const struct kafka_leaf *leaf, size_t length,
+                                  struct kafka_span value)
 {
-    struct kafka_show *show = walk->show;
+    struct kafka_show *show = builder->show;
     const char *end;
 
-    if (!walk->visible || value.length == 0) {
+    if (!builder->visible || value.length == 0) {
         return;
     }
     if (!g_utf8_validate((const char *)show->data + value.offset, (gssize)value.length, &end)) {
-        /* Perhaps inside of a character. */
+        /* The capture may end inside a UTF-8 sequence. */
         value.length = (size_t)(end - (const char *)show->data) - value.offset;
     }
-    const char *text = wmem_strdup_printf(show->pinfo->pool, "%s\xe2\x80\xa6", kafka_text_of(show, value));
-    if (is_display_wanted(walk, leaf->field->display)) {
-        proto_item *item = kafka_add_label(top(walk)->tree, show->tvb, leaf->offset, length);
+    const char *text = wmem_strdup_printf(show->pinfo->pool, "%s\xe2\x80\xa6", kafka_get_display_text(show, value));
+    if (is_display_wanted(builder, leaf->field->display)) {
+        proto_item *item = kafka_add_label(top(builder)->tree, show->tvb, leaf->offset, length);
         proto_item_set_text(item, "%s: %s", proto_registrar_get_name(hf_kafka_displays[leaf->field->display]), text);
     }
-    tell_node(walk, leaf, text);
+    append_to_node(builder, leaf, text);
 }
 
-static void show_string(struct shown_walk *walk, const struct kafka_leaf *leaf, size_t length, struct kafka_span value)
+static void show_string(struct tree_builder *builder, const struct kafka_leaf *leaf, size_t length,
+                        struct kafka_span value)
 {
-    struct kafka_show *show = walk->show;
+    struct kafka_show *show = builder->show;
     const char *text = NULL;
     proto_item *item = NULL;
 
     if (value.length < leaf->value.length) {
-        show_cut_string(walk, leaf, length, value);
+        show_truncated_string(builder, leaf, length, value);
         return;
     }
-    if (is_display_wanted(walk, leaf->field->display) || kafka_is_bad_text(show, value)) {
-        item = kafka_add_text(show, top(walk)->tree, hf_kafka_displays[leaf->field->display], leaf->offset, length,
+    if (is_display_wanted(builder, leaf->field->display) || kafka_should_report_text(show, value)) {
+        item = kafka_add_text(show, top(builder)->tree, hf_kafka_displays[leaf->field->display], leaf->offset, length,
                               value, &text);
     }
     if (value.is_null) {
-        mark_null(walk, item, leaf->offset, length);
+        mark_null(builder, item, leaf->offset, length);
     }
-    if (is_alias_wanted(walk, leaf->field->display)) {
-        text = text != NULL ? text : kafka_text_of(show, value);
-        add_second_name(walk, hf_kafka_displays[kafka_displays[leaf->field->display].alias], leaf, length, text);
+    if (is_alias_wanted(builder, leaf->field->display)) {
+        text = text != NULL ? text : kafka_get_display_text(show, value);
+        add_string_alias(builder, hf_kafka_displays[kafka_displays[leaf->field->display].alias], leaf, length, text);
     }
-    show_more(walk, item, leaf, value);
-    if (walk->visible && text != NULL && leaf->value.length > 0) {
-        tell_node(walk, leaf, text);
+    int short_hf = find_short_name(builder, leaf);
+    if (short_hf >= 0) {
+        add_string_alias(builder, short_hf, leaf, length, text != NULL ? text : kafka_get_display_text(show, value));
+    }
+    annotate_value(builder, item, leaf, value);
+    if (builder->visible && text != NULL && leaf->value.length > 0) {
+        append_to_node(builder, leaf, text);
     }
 }
 
@@ -207,94 +226,96 @@ static bool is_envelope(const struct kafka_field *field)
     return field->meaning == KAFKA_MEANING_ENVELOPE_REQUEST || field->meaning == KAFKA_MEANING_ENVELOPE_RESPONSE;
 }
 
-/* Bytes that are text are shown as that, without their length. */
-static void show_text_bytes(struct shown_walk *walk, const struct kafka_leaf *leaf, struct kafka_span value)
+/* Shows a bytes field as a string. The item excludes the length prefix. */
+static void show_text_bytes(struct tree_builder *builder, const struct kafka_leaf *leaf, struct kafka_span value)
 {
     struct kafka_leaf text = *leaf;
 
     text.offset = value.offset;
     text.length = value.length;
-    show_string(walk, &text, value.length, value);
+    show_string(builder, &text, value.length, value);
 }
 
-static void show_bytes(struct shown_walk *walk, const struct kafka_leaf *leaf, struct kafka_span value)
+static void show_bytes(struct tree_builder *builder, const struct kafka_leaf *leaf, struct kafka_span value)
 {
-    struct kafka_show *show = walk->show;
+    struct kafka_show *show = builder->show;
     int hf = hf_kafka_displays[leaf->field->display];
 
     proto_item *item = NULL;
 
     if (leaf->field->meaning == KAFKA_MEANING_SASL_BYTES && !value.is_null) {
-        kafka_sasl_show(show, top(walk)->tree, &leaf->value);
+        kafka_sasl_show(show, top(builder)->tree, &leaf->value);
         return;
     }
     if (leaf->field->meaning == KAFKA_MEANING_TEXT_BYTES) {
-        show_text_bytes(walk, leaf, value);
+        show_text_bytes(builder, leaf, value);
         return;
     }
-    if (is_display_wanted(walk, leaf->field->display)) {
-        /* A message that has secrets may stand in an Envelope. */
+    if (is_display_wanted(builder, leaf->field->display)) {
+        /* The message inside an Envelope may contain secrets. */
         item = is_envelope(leaf->field) && value.length > 0
-                   ? kafka_add_secret(show, top(walk)->tree, hf, leaf->offset, value)
-                   : proto_tree_add_bytes_with_length(top(walk)->tree, hf, show->tvb, (int)value.offset,
+                   ? kafka_add_secret(show, top(builder)->tree, hf, leaf->offset, value)
+                   : proto_tree_add_bytes_with_length(top(builder)->tree, hf, show->tvb, (int)value.offset,
                                                       (int)value.length, show->data + value.offset, (int)value.length);
     }
     if (value.is_null) {
         if (item != NULL) {
             proto_item_set_text(item, "%s: " KAFKA_NULL_TEXT, leaf->field->label);
         }
-        mark_null(walk, item, value.offset, 0);
+        mark_null(builder, item, value.offset, 0);
     } else if (item != NULL && value.length == 0) {
         proto_item_set_text(item, "%s: (empty)", leaf->field->label);
     }
-    show_more(walk, item, leaf, value);
+    annotate_value(builder, item, leaf, value);
 }
 
-static void show_records(struct shown_walk *walk, const struct kafka_leaf *leaf, size_t length, struct kafka_span value)
+static void show_records(struct tree_builder *builder, const struct kafka_leaf *leaf, size_t length,
+                         struct kafka_span value)
 {
-    struct kafka_show *show = walk->show;
+    struct kafka_show *show = builder->show;
     int hf = hf_kafka_displays[leaf->field->display];
-    proto_tree *tree = top(walk)->tree;
+    proto_tree *tree = top(builder)->tree;
     proto_item *item = NULL;
 
     int32_t size = leaf->value.is_null ? -1 : (int32_t)leaf->value.length;
 
-    if (is_display_wanted(walk, leaf->field->display)) {
+    if (is_display_wanted(builder, leaf->field->display)) {
         item = kafka_add_int(tree, hf, show->tvb, leaf->offset, length, size);
-        tree = proto_item_add_subtree(item, kafka_subtree_type(&ett_kafka_records, top(walk)->place));
+        tree = proto_item_add_subtree(item, kafka_subtree_type(&ett_kafka_records, top(builder)->subtree_index));
     }
-    if (is_wanted(walk, hf_kafka_records_size)) {
+    if (is_wanted(builder, hf_kafka_records_size)) {
         kafka_add_int(tree, hf_kafka_records_size, show->tvb, leaf->offset, value.offset - leaf->offset, size);
     }
-    kafka_lag_show_records(&walk->told.lag, show, tree, leaf);
+    kafka_lag_show_records(&builder->field_state.lag, show, tree, leaf);
     kafka_show_ages(show, tree, leaf);
     if (value.is_null) {
         if (item != NULL) {
             proto_item_set_text(item, "%s (null)", leaf->field->label);
         }
-        mark_null(walk, item, leaf->offset, length);
-        return;
+        mark_null(builder, item, leaf->offset, length);
+    } else {
+        kafka_show_record_set(show, tree, item, &builder->field_state.topic_partition, &leaf->value);
     }
-    kafka_show_record_set(show, tree, item, &walk->told.place, &leaf->value);
+    kafka_isolation_show_records(show, tree, item, leaf);
 }
 
-static void show_uuid(struct shown_walk *walk, const struct kafka_leaf *leaf)
+static void show_uuid(struct tree_builder *builder, const struct kafka_leaf *leaf)
 {
-    struct kafka_show *show = walk->show;
+    struct kafka_show *show = builder->show;
     int hf = hf_kafka_displays[leaf->field->display];
-    proto_tree *tree = top(walk)->tree;
+    proto_tree *tree = top(builder)->tree;
     char text[KAFKA_UUID_TEXT_SIZE];
     const uint8_t *uuid = show->data + leaf->value.offset;
     const char *reserved = kafka_uuid_reserved_name(uuid, leaf->field->meaning);
     proto_item *item = NULL;
 
     kafka_uuid_to_text(uuid, text);
-    if (is_display_wanted(walk, leaf->field->display)) {
+    if (is_display_wanted(builder, leaf->field->display)) {
         item = proto_tree_add_item(tree, hf, show->tvb, (int)leaf->offset, (int)leaf->length, ENC_BIG_ENDIAN);
         proto_item_append_text(item, " (%s)", reserved != NULL ? reserved : text);
         tree = proto_item_add_subtree(item, ett_kafka_leaf);
     }
-    if (is_wanted(walk, hf_kafka_uuid)) {
+    if (is_wanted(builder, hf_kafka_uuid)) {
         proto_item *generated = proto_tree_add_string_format_value(
             tree, hf_kafka_uuid, show->tvb, (int)leaf->offset, (int)leaf->length, text, "%s%s%s%s", text,
             reserved != NULL ? " (" : "", reserved != NULL ? reserved : "", reserved != NULL ? ")" : "");
@@ -303,22 +324,22 @@ static void show_uuid(struct shown_walk *walk, const struct kafka_leaf *leaf)
     }
     const char *name = NULL;
     if (leaf->field->meaning == KAFKA_MEANING_TOPIC_ID) {
-        name = walk->visible ? kafka_topic_ids_lone_name(&walk->told.topic_ids, show, leaf) : NULL;
+        name = builder->visible ? kafka_topic_ids_resolve_unnamed(&builder->field_state.topic_ids, show, leaf) : NULL;
     }
-    show_more(walk, item, leaf, leaf->value);
-    /* The id of a topic that has none says nothing. */
+    annotate_value(builder, item, leaf, leaf->value);
+    /* A reserved topic ID is typically a placeholder and does not identify the topic. */
     bool is_id = leaf->field->meaning != KAFKA_MEANING_TOPIC_ID || reserved == NULL;
-    if (walk->visible && (name != NULL || (is_id && !top(walk)->has_text))) {
+    if (builder->visible && (name != NULL || (is_id && !top(builder)->is_identified))) {
         const char *id = reserved != NULL ? reserved : text;
-        kafka_node_tell_part(top(walk), name != NULL ? name : id);
+        kafka_node_append_part(top(builder), name != NULL ? name : id);
     }
 }
 
-static proto_item *add_number(struct shown_walk *walk, proto_tree *tree, uint16_t display,
+static proto_item *add_number(struct tree_builder *builder, proto_tree *tree, uint16_t display,
                               const struct kafka_leaf *leaf)
 {
     int hf = hf_kafka_displays[display];
-    tvbuff_t *tvb = walk->show->tvb;
+    tvbuff_t *tvb = builder->show->tvb;
     size_t offset = leaf->offset;
     size_t length = leaf->length;
 
@@ -346,327 +367,339 @@ static proto_item *add_number(struct shown_walk *walk, proto_tree *tree, uint16_
     }
 }
 
-static void show_number(struct shown_walk *walk, const struct kafka_leaf *leaf)
+static void show_number(struct tree_builder *builder, const struct kafka_leaf *leaf)
 {
-    const struct kafka_meaning_row *row = &kafka_meaning_rows[leaf->field->meaning];
+    const struct kafka_meaning_handlers *handlers = &kafka_handlers_by_meaning[leaf->field->meaning];
     proto_item *item = NULL;
+    int short_hf = find_short_name(builder, leaf);
 
-    if (!walk->visible && row->below == NULL && kafka_display_references(leaf->field->display) == 0) {
-        return; /* As nearly all are in a filtered capture. */
+    if (short_hf >= 0) {
+        proto_item_set_hidden(proto_tree_add_int(top(builder)->tree, short_hf, builder->show->tvb, (int)leaf->offset,
+                                                 (int)leaf->length, (int32_t)leaf->integer));
     }
-    if (is_display_wanted(walk, leaf->field->display) ||
-        (row->needs_item != NULL && row->needs_item(walk->show, leaf) && kafka_show_has_room_to_explain(walk->show))) {
-        item = add_number(walk, top(walk)->tree, leaf->field->display, leaf);
+    if (!builder->visible && handlers->annotate == NULL && kafka_display_references(leaf->field->display) == 0) {
+        return; /* Fast path: the common case when filtering. */
     }
-    if (is_alias_wanted(walk, leaf->field->display)) {
-        proto_item *hidden = add_number(walk, top(walk)->tree, kafka_displays[leaf->field->display].alias, leaf);
+    if (is_display_wanted(builder, leaf->field->display) ||
+        (handlers->needs_item != NULL && handlers->needs_item(builder->show, leaf) &&
+         kafka_show_can_annotate(builder->show))) {
+        item = add_number(builder, top(builder)->tree, leaf->field->display, leaf);
+    }
+    if (is_alias_wanted(builder, leaf->field->display)) {
+        proto_item *hidden = add_number(builder, top(builder)->tree, kafka_displays[leaf->field->display].alias, leaf);
         if (hidden != NULL) {
             proto_item_set_hidden(hidden);
         }
     }
-    show_more(walk, item, leaf, leaf->value);
-    if (!walk->visible || item == NULL) {
+    annotate_value(builder, item, leaf, leaf->value);
+    if (!builder->visible || item == NULL) {
         return;
     }
     if (leaf->index >= 0) {
-        struct kafka_text *text = &top(walk)->text;
+        struct kafka_text *text = &top(builder)->text;
         kafka_text_begin(text);
         kafka_text_string(text, leaf->index > 0 ? ", " : " ");
         kafka_text_number(text, leaf->integer);
     } else {
-        tell_node(walk, leaf, kafka_value_name(leaf->field->meaning, leaf->integer));
+        append_to_node(builder, leaf, kafka_value_name(leaf->field->meaning, leaf->integer));
     }
 }
 
-/* Shows the field of a value, and what it tells besides. */
-static void explain_leaf(struct shown_walk *walk, const struct kafka_leaf *leaf, bool is_secret)
+/* Adds the item for a value and any derived items. */
+static void show_leaf(struct tree_builder *builder, const struct kafka_leaf *leaf, bool is_secret)
 {
-    /* Of a value that the capture cut, what there is of it. */
+    /* Clamp a truncated value to the captured bytes. */
     size_t length = leaf->length;
     struct kafka_span value = leaf->value;
-    if (leaf->offset + length > walk->captured) {
-        length = walk->captured - leaf->offset;
-        value.length = walk->captured - value.offset;
+    if (leaf->offset + length > builder->captured) {
+        length = builder->captured - leaf->offset;
+        value.length = builder->captured - value.offset;
     }
-    if (leaf->field->type == KAFKA_TYPE_BYTES && is_wanted(walk, hf_kafka_bytes_length)) {
-        kafka_add_bytes_length(top(walk)->tree, walk->show->tvb, leaf->field->label, leaf->offset, &leaf->value);
+    if (leaf->field->type == KAFKA_TYPE_BYTES && is_wanted(builder, hf_kafka_bytes_length)) {
+        kafka_add_bytes_length(top(builder)->tree, builder->show->tvb, leaf->field->label, leaf->offset, &leaf->value);
     }
     if (is_secret) {
-        if (is_display_wanted(walk, leaf->field->display)) {
-            kafka_add_secret(walk->show, top(walk)->tree, hf_kafka_displays[leaf->field->display], leaf->offset, value);
+        if (is_display_wanted(builder, leaf->field->display)) {
+            kafka_add_secret(builder->show, top(builder)->tree, hf_kafka_displays[leaf->field->display], leaf->offset,
+                             value);
         }
         return;
     }
-    /* Not of a secret, which asterisks stand for, however long it is. */
+    /* Secrets returned above: the mask of a string must not reveal its length. */
     if (leaf->field->type == KAFKA_TYPE_STRING && kafka_shows_string_lengths() &&
-        is_wanted(walk, hf_kafka_bytes_length)) {
-        kafka_add_bytes_length(top(walk)->tree, walk->show->tvb, leaf->field->label, leaf->offset, &leaf->value);
+        is_wanted(builder, hf_kafka_bytes_length)) {
+        kafka_add_bytes_length(top(builder)->tree, builder->show->tvb, leaf->field->label, leaf->offset, &leaf->value);
     }
     switch (leaf->field->type) {
     case KAFKA_TYPE_STRING:
-        show_string(walk, leaf, length, value);
+        show_string(builder, leaf, length, value);
         break;
     case KAFKA_TYPE_BYTES:
-        show_bytes(walk, leaf, value);
+        show_bytes(builder, leaf, value);
         break;
     case KAFKA_TYPE_RECORDS:
-        show_records(walk, leaf, length, value);
+        show_records(builder, leaf, length, value);
         break;
     case KAFKA_TYPE_UUID:
-        show_uuid(walk, leaf);
+        show_uuid(builder, leaf);
         break;
     default:
-        show_number(walk, leaf);
+        show_number(builder, leaf);
         break;
     }
 }
 
-static void show_leaf(void *context, const struct kafka_leaf *leaf)
+static void on_leaf(void *context, const struct kafka_leaf *leaf)
 {
-    struct shown_walk *walk = context;
-    kafka_summary_value *tell = kafka_meaning_rows[leaf->field->meaning].info;
-    bool is_secret =
-        kafka_may_be_secret(leaf->field) && kafka_is_secret(&walk->told.config, walk->show->data, leaf, walk->captured);
+    struct tree_builder *builder = context;
+    kafka_summary_value_cb *append = kafka_handlers_by_meaning[leaf->field->meaning].summarize;
+    bool is_secret = kafka_may_be_secret(leaf->field) &&
+                     kafka_is_secret(&builder->field_state.config, builder->show->data, leaf, builder->captured);
 
-    if (walk->show->summary != NULL && tell != NULL && !is_secret) {
-        tell(walk->show->summary, leaf, walk->captured, walk->structs);
+    if (builder->show->summary != NULL && append != NULL && !is_secret) {
+        append(builder->show->summary, leaf, builder->captured, builder->struct_depth);
     }
-    explain_leaf(walk, leaf, is_secret);
+    show_leaf(builder, leaf, is_secret);
 }
 
-static void show_array_begin(void *context, const struct kafka_field *field, size_t offset, size_t prefix,
-                             int32_t count)
+static void on_array_begin(void *context, const struct kafka_field *field, size_t offset, size_t prefix, int32_t count)
 {
-    struct shown_walk *walk = context;
-    proto_tree *tree = top(walk)->tree;
+    struct tree_builder *builder = context;
+    proto_tree *tree = top(builder)->tree;
     proto_item *item = NULL;
     int hf = hf_kafka_displays[field->count_display];
 
-    if (walk->show->summary != NULL) {
-        kafka_summary_array(walk->show->summary, field, count, walk->structs, walk->show->decoded.version);
+    if (builder->show->summary != NULL) {
+        kafka_summary_on_array(builder->show->summary, field, count, builder->struct_depth,
+                               builder->show->decoded.version);
     }
-    if (walk->visible && field->members != NULL && walk->structs > 0 && count > 0 && field != top(walk)->key) {
-        struct kafka_text *text = kafka_node_tell(top(walk));
+    if (builder->visible && field->members != NULL && builder->struct_depth > 0 && count > 0 &&
+        field != top(builder)->key) {
+        struct kafka_text *text = kafka_node_append(top(builder));
         kafka_text_number(text, count);
         kafka_text_put(text, " ", 1);
         kafka_text_string(text, count == 1 ? field->element_label : field->label);
     }
-    if (is_display_wanted(walk, field->count_display)) {
-        item = proto_tree_add_int(tree, hf, walk->show->tvb, (int)offset, (int)prefix, count);
-        tree =
-            proto_item_add_subtree(item, kafka_subtree_type(&ett_kafka_array, top(walk)->place + field->count_display));
+    if (is_display_wanted(builder, field->count_display)) {
+        item = proto_tree_add_int(tree, hf, builder->show->tvb, (int)offset, (int)prefix, count);
+        tree = proto_item_add_subtree(
+            item, kafka_subtree_type(&ett_kafka_array, top(builder)->subtree_index + field->count_display));
     }
-    kafka_check_array(walk->show, item, field, count);
-    if (walk->visible) {
-        struct kafka_node *node = push(walk, tree, item, field->label);
+    kafka_check_array(builder->show, item, field, count);
+    if (builder->visible) {
+        struct kafka_node *node = push(builder, tree, item, field->label);
         node->number = count;
-        node->number_is = count < 0 ? KAFKA_NODE_NO_NUMBER : KAFKA_NODE_COUNT;
+        node->number_kind = count < 0 ? KAFKA_NODE_NO_NUMBER : KAFKA_NODE_COUNT;
         node->is_null = count < 0;
     }
 }
 
-static void show_end(void *context, size_t end)
+static void on_subtree_end(void *context, size_t end)
 {
-    struct shown_walk *walk = context;
+    struct tree_builder *builder = context;
 
-    if (walk->visible) {
-        pop(walk, end);
+    if (builder->visible) {
+        pop(builder, end);
     }
 }
 
-/* Adds a node without filter name to a tree that somebody looks at: nobody else has use for it. */
-static proto_item *add_text_node(struct shown_walk *walk, size_t offset)
+/* Adds a text-only item. It cannot be filtered on, so it is useful in visible trees only. */
+static proto_item *add_text_node(struct tree_builder *builder, size_t offset)
 {
-    return has_room(walk) ? kafka_add_label(top(walk)->tree, walk->show->tvb, offset, 0) : NULL;
+    return check_item_limit(builder) ? kafka_add_label(top(builder)->tree, builder->show->tvb, offset, 0) : NULL;
 }
 
-/* Begins the node of an item, or where there was no room for it, goes on in the tree that it would be in. */
-static struct kafka_node *push_item(struct shown_walk *walk, proto_item *item, const struct kafka_subtrees *types,
-                                    unsigned place, const char *label)
+/* Pushes a node for `item`. If the item was omitted (NULL), children are added to the parent's tree. */
+static struct kafka_node *push_item(struct tree_builder *builder, proto_item *item, const struct kafka_subtrees *types,
+                                    unsigned subtree_index, const char *label)
 {
-    proto_tree *tree = item != NULL ? proto_item_add_subtree(item, kafka_subtree_type(types, place)) : top(walk)->tree;
-    struct kafka_node *node = push(walk, tree, item, label);
+    proto_tree *tree =
+        item != NULL ? proto_item_add_subtree(item, kafka_subtree_type(types, subtree_index)) : top(builder)->tree;
+    struct kafka_node *node = push(builder, tree, item, label);
 
-    node->place = place;
+    node->subtree_index = subtree_index;
     return node;
 }
 
 /*
- * Begins the text of a structure with its key, which has the value of the item. Names are told when they are come to,
- * with what belongs to them, and so are numbers that are names.
+ * Starts a structure's summary with its heading key. The structure's own strings, UUIDs, partitions and broker IDs are
+ * skipped here; they are appended when the walk reaches them, next to related values such as a port.
  */
-static void tell_key(struct kafka_node *node, const struct kafka_struct *layout, const struct kafka_head *head)
+static void append_key(struct kafka_node *node, const struct kafka_struct *layout, const struct kafka_heading *heading)
 {
-    const struct kafka_field *key = head->key;
+    const struct kafka_field *key = heading->key;
     bool is_inner = key < layout->fields || key >= layout->fields + layout->count;
-    kafka_node_value *tell = kafka_meaning_rows[key->meaning].node;
+    kafka_node_value_cb *append = kafka_handlers_by_meaning[key->meaning].append_to_node;
 
     if (!is_inner && !key->is_array &&
-        (key->type == KAFKA_TYPE_STRING || key->type == KAFKA_TYPE_UUID || tell == kafka_node_tell_partition ||
-         tell == kafka_node_tell_broker)) {
+        (key->type == KAFKA_TYPE_STRING || key->type == KAFKA_TYPE_UUID || append == kafka_node_append_partition ||
+         append == kafka_node_append_broker)) {
         return;
     }
     node->key = key;
-    kafka_node_tell_key(node, head->label, head->text);
+    kafka_node_append_key(node, heading->label, heading->text);
 }
 
-static void show_struct_begin(void *context, const struct kafka_field *field, int32_t index, size_t offset,
-                              bool is_null)
+static void on_struct_begin(void *context, const struct kafka_field *field, int32_t index, size_t offset, bool is_null)
 {
-    struct shown_walk *walk = context;
-    struct kafka_head head = {NULL, NULL, NULL};
+    struct tree_builder *builder = context;
+    struct kafka_heading heading = {NULL, NULL, NULL};
     proto_item *item = NULL;
 
-    if (walk->wants_heads && kafka_show_has_room(walk->show)) {
-        item = kafka_add_head(walk->show, top(walk)->tree, field, offset, is_null, &head);
+    if (builder->wants_headings && kafka_show_can_add_item(builder->show)) {
+        item = kafka_add_heading(builder->show, top(builder)->tree, field, offset, is_null, &heading);
     }
-    if (walk->visible) {
-        /* Neighbours have other types of subtrees, and so have the same ones of their neighbours. */
-        unsigned place = top(walk)->place * 31 + (unsigned)(index + 1);
-        struct kafka_node *node = push_item(walk, item != NULL ? item : add_text_node(walk, offset), &ett_kafka_struct,
-                                            place, index >= 0 ? field->element_label : field->label);
+    if (builder->visible) {
+        /* Mix in the parent's index so that both siblings and cousins get different subtree types. */
+        unsigned subtree_index = top(builder)->subtree_index * 31 + (unsigned)(index + 1);
+        struct kafka_node *node =
+            push_item(builder, item != NULL ? item : add_text_node(builder, offset), &ett_kafka_struct, subtree_index,
+                      index >= 0 ? field->element_label : field->label);
         if (is_null) {
-            kafka_node_tell_part(node, KAFKA_NULL_TEXT);
-        } else if (head.key != NULL) {
-            tell_key(node, field->members, &head);
+            kafka_node_append_part(node, KAFKA_NULL_TEXT);
+        } else if (heading.key != NULL) {
+            append_key(node, field->members, &heading);
         }
     }
-    walk->structs++;
-    if (walk->show->summary != NULL) {
-        kafka_summary_struct(walk->show->summary, walk->structs);
+    builder->struct_depth++;
+    if (builder->show->summary != NULL) {
+        kafka_summary_on_struct(builder->show->summary, builder->struct_depth);
     }
     if (is_null) {
-        mark_null(walk, NULL, offset, 1);
+        mark_null(builder, NULL, offset, 1);
     }
 }
 
-static void show_struct_end(void *context, size_t end)
+static void on_struct_end(void *context, size_t end)
 {
-    struct shown_walk *walk = context;
+    struct tree_builder *builder = context;
 
-    walk->structs--;
-    show_end(walk, end);
+    builder->struct_depth--;
+    on_subtree_end(builder, end);
 }
 
-static void show_tags_begin(void *context, size_t offset, size_t prefix, uint32_t count)
+static void on_tags_begin(void *context, size_t offset, size_t prefix, uint32_t count)
 {
-    struct shown_walk *walk = context;
-    proto_tree *tree = top(walk)->tree;
+    struct tree_builder *builder = context;
+    proto_tree *tree = top(builder)->tree;
     proto_item *item = NULL;
 
-    if (is_wanted(walk, hf_kafka_tagged_fields_count)) {
-        item =
-            proto_tree_add_uint(tree, hf_kafka_tagged_fields_count, walk->show->tvb, (int)offset, (int)prefix, count);
-        tree = proto_item_add_subtree(item, kafka_subtree_type(&ett_kafka_tags, top(walk)->place));
+    if (is_wanted(builder, hf_kafka_tagged_fields_count)) {
+        item = proto_tree_add_uint(tree, hf_kafka_tagged_fields_count, builder->show->tvb, (int)offset, (int)prefix,
+                                   count);
+        tree = proto_item_add_subtree(item, kafka_subtree_type(&ett_kafka_tags, top(builder)->subtree_index));
     }
-    if (walk->visible) {
-        struct kafka_node *node = push(walk, tree, item, "Tagged Fields");
+    if (builder->visible) {
+        struct kafka_node *node = push(builder, tree, item, "Tagged Fields");
         node->number = count;
-        node->number_is = KAFKA_NODE_COUNT;
+        node->number_kind = KAFKA_NODE_COUNT;
     }
 }
 
-static void show_tag_begin(void *context, const struct kafka_tag *tag)
+static void on_tag_begin(void *context, const struct kafka_tag *tag)
 {
-    struct shown_walk *walk = context;
-    tvbuff_t *tvb = walk->show->tvb;
+    struct tree_builder *builder = context;
+    tvbuff_t *tvb = builder->show->tvb;
     int size_offset = (int)(tag->offset + tag->tag_length);
     const char *name = tag->field != NULL ? tag->field->label : "Unknown";
     proto_item *item = NULL;
 
-    if (is_wanted(walk, hf_kafka_tagged_field)) {
-        item = proto_tree_add_string(top(walk)->tree, hf_kafka_tagged_field, tvb, (int)tag->offset, 0, name);
+    if (is_wanted(builder, hf_kafka_tagged_field)) {
+        item = proto_tree_add_string(top(builder)->tree, hf_kafka_tagged_field, tvb, (int)tag->offset, 0, name);
     }
-    if (walk->visible) {
-        struct kafka_node *node = push_item(walk, item, &ett_kafka_tag, top(walk)->place, name);
-        node->number_is = KAFKA_NODE_TAG;
+    if (builder->visible) {
+        struct kafka_node *node = push_item(builder, item, &ett_kafka_tag, top(builder)->subtree_index, name);
+        node->number_kind = KAFKA_NODE_TAG;
         node->number = tag->tag;
     }
-    if (is_wanted(walk, hf_kafka_tagged_field_tag)) {
-        proto_tree_add_uint64(top(walk)->tree, hf_kafka_tagged_field_tag, tvb, (int)tag->offset, (int)tag->tag_length,
-                              tag->tag);
+    if (is_wanted(builder, hf_kafka_tagged_field_tag)) {
+        proto_tree_add_uint64(top(builder)->tree, hf_kafka_tagged_field_tag, tvb, (int)tag->offset,
+                              (int)tag->tag_length, tag->tag);
     }
-    if (is_wanted(walk, hf_kafka_tagged_field_size)) {
-        proto_tree_add_uint(top(walk)->tree, hf_kafka_tagged_field_size, tvb, size_offset, (int)tag->size_length,
+    if (is_wanted(builder, hf_kafka_tagged_field_size)) {
+        proto_tree_add_uint(top(builder)->tree, hf_kafka_tagged_field_size, tvb, size_offset, (int)tag->size_length,
                             (uint32_t)tag->data.length);
     }
-    if (tag->field == NULL && is_wanted(walk, hf_kafka_tagged_field_data)) {
+    if (tag->field == NULL && is_wanted(builder, hf_kafka_tagged_field_data)) {
         size_t length = tag->data.length;
-        if (tag->data.offset + length > walk->captured) {
-            length = walk->captured - tag->data.offset;
+        if (tag->data.offset + length > builder->captured) {
+            length = builder->captured - tag->data.offset;
         }
-        kafka_add_tag_data(walk->show, top(walk)->tree, hf_kafka_tagged_field_data, tag->data.offset, length);
+        kafka_add_tag_data(builder->show, top(builder)->tree, hf_kafka_tagged_field_data, tag->data.offset, length);
     }
 }
 
-static void show_problem(void *context, const struct kafka_problem *problem)
+static void on_problem(void *context, const struct kafka_problem *problem)
 {
-    struct shown_walk *walk = context;
+    struct tree_builder *builder = context;
 
-    kafka_show_problem(walk->show, walk->show->tree != NULL ? top(walk)->tree : NULL, problem, walk->captured,
-                       &walk->fitting);
-    if (walk->fitting != NULL && *walk->fitting != '\0' && walk->begins_info) {
-        /* What was read as the wrong version is not what was sent. */
-        kafka_summary_begin(walk->show->summary, walk->show->data, walk->show->is_request);
-        kafka_summary_add(walk->show->summary,
-                          wmem_strdup_printf(walk->show->pinfo->pool, "would fit as version %s", walk->fitting));
+    kafka_show_problem(builder->show, builder->show->tree != NULL ? top(builder)->tree : NULL, problem,
+                       builder->captured, &builder->matching_versions);
+    if (builder->matching_versions != NULL && *builder->matching_versions != '\0' && builder->owns_summary) {
+        /* Discard the summary: values decoded with the wrong version are meaningless. */
+        kafka_summary_begin(builder->show->summary, builder->show->data, builder->show->is_request);
+        kafka_summary_add(
+            builder->show->summary,
+            wmem_strdup_printf(builder->show->pinfo->pool, "would parse as version %s", builder->matching_versions));
     }
 }
 
-static void show_undecoded(void *context, size_t offset, size_t length)
+static void on_undecoded(void *context, size_t offset, size_t length)
 {
-    struct shown_walk *walk = context;
+    struct tree_builder *builder = context;
 
-    if (is_wanted(walk, hf_kafka_undecoded)) {
-        kafka_add_raw(walk->show->pinfo, top(walk)->tree, hf_kafka_undecoded, walk->show->tvb, offset, length);
+    if (is_wanted(builder, hf_kafka_undecoded)) {
+        kafka_add_raw(builder->show->pinfo, top(builder)->tree, hf_kafka_undecoded, builder->show->tvb, offset, length);
     }
 }
 
-/*
- * Where nobody looks at the tree it has no nodes, and all items stand below one: what filters find is the same.
- */
-static const struct kafka_visitor shown = {
-    .leaf = show_leaf,
-    .array_begin = show_array_begin,
-    .array_end = show_end,
-    .struct_begin = show_struct_begin,
-    .struct_end = show_struct_end,
-    .tags_begin = show_tags_begin,
-    .tag_begin = show_tag_begin,
-    .tag_end = show_end,
-    .tags_end = show_end,
-    .problem = show_problem,
-    .undecoded = show_undecoded,
+/* For an invisible tree no nodes are pushed and the items form a flat list, which does not affect filters. */
+static const struct kafka_visitor tree_visitor = {
+    .leaf = on_leaf,
+    .array_begin = on_array_begin,
+    .array_end = on_subtree_end,
+    .struct_begin = on_struct_begin,
+    .struct_end = on_struct_end,
+    .tags_begin = on_tags_begin,
+    .tag_begin = on_tag_begin,
+    .tag_end = on_subtree_end,
+    .tags_end = on_subtree_end,
+    .problem = on_problem,
+    .undecoded = on_undecoded,
 };
 
-/* Shows the fields of a message, or without one the tags of a header. */
+/* Shows the fields of `message`, or a header tag section if `message` is NULL. */
 static enum kafka_walk_result show_fields(struct kafka_show *show, struct kafka_cursor *cursor,
                                           const struct kafka_message *message)
 {
     struct kafka_node nodes[MAX_NODES];
-    struct shown_walk walk = {
+    struct tree_builder builder = {
         .show = show,
         .captured = cursor->captured,
-        .visible = show->tree != NULL && PTREE_DATA(show->tree)->visible,
+        .visible = kafka_tree_is_visible(show->tree),
         .nodes = nodes,
     };
-    walk.begins_info = show->summary != NULL && show->summary->line.used == 0;
-    walk.wants_heads = walk.visible || (show->tree != NULL && kafka_wants_heads());
+    builder.owns_summary = show->summary != NULL && show->summary->line.used == 0;
+    builder.wants_headings = builder.visible || (show->tree != NULL && kafka_wants_headings());
 
-    kafka_node_begin(&nodes[0], show->tree, NULL, "");
-    enum kafka_walk_result result = message != NULL ? kafka_walk(cursor, message, show->decoded.version, &shown, &walk)
-                                                    : kafka_walk_header_tags(cursor, &shown, &walk);
-    if (walk.left_out > 0) {
-        kafka_expert_add_format(show->pinfo, show->item, &ei_kafka_items_left_out,
-                                "%u fields are left out: the preference for fields in a packet (kafka.max_items) is %u",
-                                walk.left_out, kafka_max_items());
+    kafka_node_init(&nodes[0], show->tree, NULL, "");
+    enum kafka_walk_result result = message != NULL
+                                        ? kafka_walk(cursor, message, show->decoded.version, &tree_visitor, &builder)
+                                        : kafka_walk_header_tags(cursor, &tree_visitor, &builder);
+    if (builder.omitted > 0) {
+        kafka_expert_add_format(show->pinfo, show->item, &ei_kafka_items_omitted,
+                                "%u fields omitted: the limit per packet (preference kafka.max_items) is %u",
+                                builder.omitted, kafka_max_items());
     }
     return result;
 }
 
 enum kafka_walk_result kafka_show_body(struct kafka_show *show, struct kafka_cursor *cursor)
 {
-    return show_fields(show, cursor, show->decoded.message);
+    enum kafka_walk_result result = show_fields(show, cursor, show->decoded.message);
+
+    kafka_isolation_show_unchanged(show);
+    return result;
 }
 
 enum kafka_walk_result kafka_show_header_tags(struct kafka_show *show, struct kafka_cursor *cursor)

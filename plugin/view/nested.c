@@ -26,41 +26,45 @@ void kafka_nested_register(int proto)
 {
     static ei_register_info infos[] = {
         {&ei_undecoded,
-         {"kafka.nested_undecoded", PI_UNDECODED, PI_NOTE, "Bytes that hold no message as they should", EXPFILL}},
+         {"kafka.nested_undecoded", PI_UNDECODED, PI_NOTE, "Nested message could not be decoded", EXPFILL}},
     };
     const struct kafka_field_row rows[] = {
         {&hf_version,
          {"Version", "kafka.nested_version", FT_INT32, BASE_DEC, NULL, 0, "Version of a message inside a bytes field",
           HFILL}},
-        {&hf_client_ipv4, {"Client", "kafka.client_ipv4", FT_IPv4, BASE_NONE, NULL, 0, NULL, HFILL}},
-        {&hf_client_ipv6, {"Client", "kafka.client_ipv6", FT_IPv6, BASE_NONE, NULL, 0, NULL, HFILL}},
+        {&hf_client_ipv4,
+         {"Client", "kafka.client_ipv4", FT_IPv4, BASE_NONE, NULL, 0,
+          "IPv4 address of the client whose request is forwarded in an Envelope", HFILL}},
+        {&hf_client_ipv6,
+         {"Client", "kafka.client_ipv6", FT_IPv6, BASE_NONE, NULL, 0,
+          "IPv6 address of the client whose request is forwarded in an Envelope", HFILL}},
     };
 
     kafka_register_rows(rows, array_length(rows));
     expert_register_field_array(expert_register_protocol(proto), infos, array_length(infos));
 }
 
-static const char *text_at(const struct kafka_value *value)
+static const char *get_text(const struct kafka_value *value)
 {
     return value->captured.length > 0 ? (const char *)value->show->data + value->captured.offset : NULL;
 }
 
-void kafka_nested_note_type(const struct kafka_value *value)
+void kafka_nested_set_protocol_type(const struct kafka_value *value)
 {
-    value->show->group.type = text_at(value);
+    value->show->group.type = get_text(value);
     value->show->group.type_length = value->captured.length;
 }
 
-void kafka_nested_note_name(const struct kafka_value *value)
+void kafka_nested_set_protocol_name(const struct kafka_value *value)
 {
-    value->show->group.name = text_at(value);
+    value->show->group.name = get_text(value);
     value->show->group.name_length = value->captured.length;
 }
 
-/* What the message does not say of its group, from earlier ones. */
-static void remember_group(struct kafka_show *show)
+/* Fills in the group's protocol type and name from tracked state if the message does not include them. */
+static void fill_group_protocol(struct kafka_show *show)
 {
-    const struct kafka_group_use *use = show->state != NULL ? show->state->group : NULL;
+    const struct kafka_group_exchange *use = show->state != NULL ? show->state->group : NULL;
     const struct kafka_group *known = use != NULL ? use->group : NULL;
     struct kafka_group_protocol *group = &show->group;
 
@@ -74,179 +78,184 @@ static void remember_group(struct kafka_show *show)
     }
 }
 
-/* A bytes field that holds something. */
-struct holder {
-    struct kafka_show *show; /* of the message that has the field */
+/* A bytes field that contains nested data. */
+struct container {
+    struct kafka_show *show; /* context of the enclosing message */
     const struct kafka_field *field;
-    proto_tree *tree; /* in which the field's item stands */
-    proto_item *item; /* NULL when nobody wants it */
+    proto_tree *tree; /* parent of the field's item */
+    proto_item *item; /* NULL if the field is not wanted */
     struct kafka_cursor bytes;
 };
 
-static size_t size_of(const struct holder *holder)
+static size_t container_size(const struct container *container)
 {
-    return holder->bytes.limit - holder->bytes.offset;
+    return container->bytes.limit - container->bytes.offset;
 }
 
-static void explain(const struct holder *holder, const char *text)
+static void report_undecoded(const struct container *container, const char *text)
 {
-    proto_item *item = holder->item != NULL ? holder->item : holder->show->item;
+    proto_item *item = container->item != NULL ? container->item : container->show->item;
 
-    kafka_expert_add_format(holder->show->pinfo, item, &ei_undecoded, "%s", text);
+    kafka_expert_add_format(container->show->pinfo, item, &ei_undecoded, "%s", text);
 }
 
-static void explain_broken(const struct holder *holder, const struct kafka_nested *nested)
+static void report_malformed(const struct container *container, const struct kafka_nested *nested)
 {
-    wmem_allocator_t *scope = holder->show->pinfo->pool;
+    wmem_allocator_t *scope = container->show->pinfo->pool;
 
     if (nested->has_version) {
-        explain(holder,
-                wmem_strdup_printf(scope, "The bytes are no %s of version %d", nested->title, nested->said_version));
+        report_undecoded(container,
+                         wmem_strdup_printf(scope, "Not a valid %s v%d", nested->title, nested->declared_version));
     } else {
-        explain(holder, wmem_strdup_printf(scope, "The bytes are no %s", nested->title));
+        report_undecoded(container, wmem_strdup_printf(scope, "Not a valid %s", nested->title));
     }
 }
 
-/* What a newer version has behind the fields that are known. */
-static void show_rest(struct kafka_show *show, const struct kafka_nested *nested, const struct kafka_cursor *bytes)
+/* Shows any bytes after the known fields, such as those that a newer version appends. */
+static void show_trailing_bytes(struct kafka_show *show, const struct kafka_nested *nested,
+                                const struct kafka_cursor *bytes)
 {
     size_t length = bytes->limit - nested->end;
-    size_t there = bytes->captured > nested->end ? bytes->captured - nested->end : 0;
+    size_t captured = bytes->captured > nested->end ? bytes->captured - nested->end : 0;
     proto_item *item = show->item;
 
     if (length == 0) {
         return;
     }
     if (kafka_is_wanted(show, hf_kafka_undecoded)) {
-        item = proto_tree_add_item(show->tree, hf_kafka_undecoded, show->tvb, (int)nested->end, (int)there, ENC_NA);
+        item = proto_tree_add_item(show->tree, hf_kafka_undecoded, show->tvb, (int)nested->end, (int)captured, ENC_NA);
     }
-    kafka_expert_add_format(show->pinfo, item, &ei_undecoded, "%zu byte%s left over behind a %s of version %d", length,
-                            length == 1 ? " is" : "s are", nested->title, nested->said_version);
+    kafka_expert_add_format(show->pinfo, item, &ei_undecoded, "%zu trailing byte%s after %s v%d", length,
+                            length == 1 ? "" : "s", nested->title, nested->declared_version);
 }
 
-static void set_title(const struct holder *holder, const struct kafka_nested *nested)
+static void set_title(const struct container *container, const struct kafka_nested *nested)
 {
     if (nested->has_version) {
-        proto_item_set_text(holder->item, "%s: %s v%d (%zu bytes)", holder->field->label, nested->title,
-                            nested->said_version, size_of(holder));
+        proto_item_set_text(container->item, "%s: %s v%d (%zu bytes)", container->field->label, nested->title,
+                            nested->declared_version, container_size(container));
     } else {
-        proto_item_set_text(holder->item, "%s: %s (%zu bytes)", holder->field->label, nested->title, size_of(holder));
+        proto_item_set_text(container->item, "%s: %s (%zu bytes)", container->field->label, nested->title,
+                            container_size(container));
     }
 }
 
-/* The answer to SyncGroup is what the member was given; other such bytes tell nothing to the Info column. */
-static bool tells_info(const struct kafka_show *show)
+/* The only nested data summarized in Info is the member's assignment in a SyncGroup response. */
+static bool contributes_to_info(const struct kafka_show *show)
 {
     return show->summary != NULL && show->decoded.message == kafka_apis[KAFKA_API_SYNC_GROUP].response;
 }
 
-static void show_message(const struct holder *holder, enum kafka_nested_kind kind)
+static void show_message(const struct container *container, enum kafka_nested_kind kind)
 {
-    const struct kafka_cursor *bytes = &holder->bytes;
-    struct kafka_show show = *holder->show;
+    const struct kafka_cursor *bytes = &container->bytes;
+    struct kafka_show show = *container->show;
     struct kafka_nested nested;
     enum kafka_nested_result result = kafka_nested_find(bytes, kind, &show.group, &nested);
 
-    if (result == KAFKA_NESTED_UNKNOWN || nested.begin > bytes->captured) {
+    if (result == KAFKA_NESTED_UNKNOWN || nested.start > bytes->captured) {
         return;
     }
-    if (result == KAFKA_NESTED_BROKEN) {
-        explain_broken(holder, &nested);
+    if (result == KAFKA_NESTED_MALFORMED) {
+        report_malformed(container, &nested);
         return;
     }
     if (show.tree != NULL) {
-        show.tree = holder->tree;
+        show.tree = container->tree;
     }
-    if (holder->item != NULL) {
-        show.tree = proto_item_add_subtree(holder->item, ett_kafka_leaf);
-        show.item = holder->item;
-        set_title(holder, &nested);
+    if (container->item != NULL) {
+        show.tree = proto_item_add_subtree(container->item, ett_kafka_leaf);
+        show.item = container->item;
+        set_title(container, &nested);
     }
-    show.summary = tells_info(&show) ? show.summary : NULL;
-    show.decoded = (struct kafka_decoded){
+    show.summary = contributes_to_info(&show) ? show.summary : NULL;
+    show.decoded = (struct kafka_decode_info){
         .message = nested.message,
         .version = nested.version,
-        .said_version = (int16_t)(nested.said_version < INT16_MAX ? nested.said_version : INT16_MAX),
-        .begin = nested.begin,
+        .declared_version = (int16_t)(nested.declared_version < INT16_MAX ? nested.declared_version : INT16_MAX),
+        .start = nested.start,
         .nested_kind = kind,
     };
-    if (nested.begin > bytes->offset && kafka_is_wanted(&show, hf_version)) {
-        proto_tree_add_int(show.tree, hf_version, show.tvb, (int)bytes->offset, (int)(nested.begin - bytes->offset),
-                           nested.said_version);
+    if (nested.start > bytes->offset && kafka_is_wanted(&show, hf_version)) {
+        proto_tree_add_int(show.tree, hf_version, show.tvb, (int)bytes->offset, (int)(nested.start - bytes->offset),
+                           nested.declared_version);
     }
-    if (nested.has_version && nested.version < nested.said_version && !kafka_is_newer(&show.decoded)) {
-        explain(holder, wmem_strdup_printf(show.pinfo->pool, "The bytes are no %s of version %d, but one of version %d",
-                                           nested.title, nested.said_version, nested.version));
+    if (nested.has_version && nested.version < nested.declared_version && !kafka_is_newer_than_schema(&show.decoded)) {
+        report_undecoded(container,
+                         wmem_strdup_printf(show.pinfo->pool, "%s declares version %d but is encoded as version %d",
+                                            nested.title, nested.declared_version, nested.version));
     }
     struct kafka_cursor cursor = *bytes;
-    cursor.offset = nested.begin;
+    cursor.offset = nested.start;
     cursor.limit = nested.end;
-    size_t told = show.summary != NULL ? show.summary->line.used : 0;
+    size_t used_before = show.summary != NULL ? show.summary->line.used : 0;
     (void)show.show_inner(&show, &cursor);
-    if (show.summary != NULL && show.summary->line.used == told) {
+    if (show.summary != NULL && show.summary->line.used == used_before) {
         kafka_summary_add(show.summary, "nothing assigned");
     }
-    show_rest(&show, &nested, bytes);
+    show_trailing_bytes(&show, &nested, bytes);
 }
 
-/* An Envelope holds a whole request or response, without its length (KIP-590). */
-static void show_inner(const struct holder *holder)
+/* An Envelope contains a complete request or response without the length prefix (KIP-590). */
+static void show_forwarded(const struct container *container)
 {
-    struct kafka_show *show = holder->show;
+    struct kafka_show *show = container->show;
     const struct kafka_forwarded *forwarded = show->state != NULL ? show->state->forwarded : NULL;
 
     if (show->is_inner) {
-        explain(holder, "An Envelope holds no Envelope");
+        report_undecoded(container, "An Envelope cannot contain another Envelope");
         return;
     }
-    if (show->is_request && !kafka_is_plausible_request(&holder->bytes)) {
-        explain(holder, "The bytes are no request");
+    if (show->is_request && !kafka_is_plausible_request(&container->bytes)) {
+        report_undecoded(container, "Not a valid request");
         return;
     }
     if (!show->is_request && forwarded == NULL) {
-        explain(holder, "No request is known that the bytes would answer");
+        report_undecoded(container, "Cannot decode the forwarded response: its request is unknown");
         return;
     }
     struct kafka_show inner = *show;
     if (inner.tree != NULL) {
-        inner.tree = holder->tree;
+        inner.tree = container->tree;
     }
-    if (holder->item != NULL) {
-        inner.tree = proto_item_add_subtree(holder->item, ett_kafka_leaf);
-        inner.item = holder->item;
+    if (container->item != NULL) {
+        inner.tree = proto_item_add_subtree(container->item, ett_kafka_leaf);
+        inner.item = container->item;
     }
-    struct kafka_cursor cursor = holder->bytes;
-    inner.decoded = (struct kafka_decoded){0};
+    struct kafka_cursor cursor = container->bytes;
+    inner.decoded = (struct kafka_decode_info){0};
     const char *title = inner.show_inner(&inner, &cursor);
-    if (holder->item != NULL) {
-        proto_item_set_text(holder->item, "%s: %s (%zu bytes)", holder->field->label, title, size_of(holder));
-        proto_item_set_end(holder->item, show->tvb, (int)holder->bytes.captured);
+    if (container->item != NULL) {
+        proto_item_set_text(container->item, "%s: %s (%zu bytes)", container->field->label, title,
+                            container_size(container));
+        proto_item_set_end(container->item, show->tvb, (int)container->bytes.captured);
     }
 }
 
-static void show_address_of(const struct holder *holder)
+static void show_address(const struct container *container)
 {
-    struct kafka_show *show = holder->show;
-    const struct kafka_cursor *bytes = &holder->bytes;
-    size_t length = size_of(holder);
+    struct kafka_show *show = container->show;
+    const struct kafka_cursor *bytes = &container->bytes;
+    size_t length = container_size(container);
     int hf = length == 4 ? hf_client_ipv4 : hf_client_ipv6;
 
     if (length != 4 && length != 16) {
-        explain(holder, "The bytes are no IP address");
+        report_undecoded(container, "Not a valid IP address");
         return;
     }
     if (bytes->captured == bytes->limit && kafka_is_wanted(show, hf)) {
-        proto_tree *tree = holder->item != NULL ? proto_item_add_subtree(holder->item, ett_kafka_leaf) : holder->tree;
+        proto_tree *tree =
+            container->item != NULL ? proto_item_add_subtree(container->item, ett_kafka_leaf) : container->tree;
         proto_item *item = proto_tree_add_item(tree, hf, show->tvb, (int)bytes->offset, (int)length, ENC_BIG_ENDIAN);
         proto_item_set_generated(item);
     }
 }
 
-static struct holder holder_of(const struct kafka_value *value)
+static struct container make_container(const struct kafka_value *value)
 {
     const struct kafka_leaf *leaf = value->leaf;
 
-    return (struct holder){
+    return (struct container){
         .show = value->show,
         .field = leaf->field,
         .tree = value->tree,
@@ -258,64 +267,65 @@ static struct holder holder_of(const struct kafka_value *value)
     };
 }
 
-/* Returns whether there is something to show, and somebody to see it. */
-static bool is_of_use(const struct kafka_value *value)
+/* Returns whether the field is non-empty and its contents are wanted for the tree, expert infos or Info. */
+static bool should_decode(const struct kafka_value *value)
 {
     return value->leaf->value.length > 0 &&
-           (value->show->tree != NULL || value->show->wants_expert || tells_info(value->show));
+           (value->show->tree != NULL || value->show->wants_expert || contributes_to_info(value->show));
 }
 
-static void show_held(const struct kafka_value *value, enum kafka_nested_kind kind)
+static void show_if_wanted(const struct kafka_value *value, enum kafka_nested_kind kind)
 {
-    struct holder holder = holder_of(value);
+    struct container container = make_container(value);
 
-    if (is_of_use(value)) {
-        show_message(&holder, kind);
+    if (should_decode(value)) {
+        show_message(&container, kind);
     }
 }
 
 void kafka_nested_show_metadata(const struct kafka_value *value)
 {
-    remember_group(value->show);
-    show_held(value, KAFKA_NESTED_METADATA);
+    fill_group_protocol(value->show);
+    show_if_wanted(value, KAFKA_NESTED_METADATA);
 }
 
 void kafka_nested_show_assignment(const struct kafka_value *value)
 {
-    remember_group(value->show);
-    show_held(value, KAFKA_NESTED_ASSIGNMENT);
+    fill_group_protocol(value->show);
+    show_if_wanted(value, KAFKA_NESTED_ASSIGNMENT);
 }
 
 void kafka_nested_show_user_data(const struct kafka_value *value)
 {
-    show_held(value, value->show->decoded.nested_kind == KAFKA_NESTED_METADATA ? KAFKA_NESTED_METADATA_USER_DATA
-                                                                               : KAFKA_NESTED_ASSIGNMENT_USER_DATA);
+    show_if_wanted(value, value->show->decoded.nested_kind == KAFKA_NESTED_METADATA
+                              ? KAFKA_NESTED_METADATA_USER_DATA
+                              : KAFKA_NESTED_ASSIGNMENT_USER_DATA);
 }
 
 void kafka_nested_show_allocation(const struct kafka_value *value)
 {
-    show_held(value, KAFKA_NESTED_ASSIGNMENT);
+    show_if_wanted(value, KAFKA_NESTED_ASSIGNMENT);
 }
 
 void kafka_nested_show_principal(const struct kafka_value *value)
 {
-    show_held(value, KAFKA_NESTED_PRINCIPAL);
+    show_if_wanted(value, KAFKA_NESTED_PRINCIPAL);
 }
 
 void kafka_nested_show_forwarded(const struct kafka_value *value)
 {
-    struct holder holder = holder_of(value);
+    struct container container = make_container(value);
 
     if (value->leaf->value.length > 0) {
-        show_inner(&holder);
+        show_forwarded(&container);
     }
 }
 
 void kafka_nested_show_address(const struct kafka_value *value)
 {
-    struct holder holder = holder_of(value);
+    struct container container = make_container(value);
 
-    if (is_of_use(value)) {
-        show_address_of(&holder);
+    if (should_decode(value)) {
+        show_address(&container);
     }
 }

@@ -7,142 +7,133 @@
 #include <epan/proto_data.h>
 
 #include "view/item/fields.h"
+#include "host/tcp.h"
 
 /*
- * What is kept with conversations and packets stands under this. Under the protocol's own id Wireshark's own dissector
- * keeps other things, and it may meet the same packets: called by its name, or while a profile is changed. No protocol
- * has the id of a field.
+ * Key for conversation and packet data. The protocol ID cannot be used: the built-in dissector stores different data
+ * under it and may see the same packets, when called by name or during a profile switch. A field ID never collides with
+ * a protocol ID.
  */
-#define DATA_ID hf_kafka_no_response
+#define PROTO_DATA_KEY hf_kafka_no_response
 
-/* How far this pass is in a frame. */
-struct frame_progress {
-    const struct kafka_connection *connection; /* whose PDU was found last */
-    uint32_t found;                            /* that PDU */
-    uint32_t shown;
+/* State of one frame during one pass. */
+struct frame_state {
+    const struct kafka_connection *connection; /* connection of the most recently found PDU */
+    uint32_t found;                            /* index of the most recently found PDU */
+    uint32_t pdu_count;
     bool has_producer;
     int64_t producer_id;
     struct kafka_frame_budget budget;
 };
 
-struct conversation *kafka_conversation_get(packet_info *pinfo)
-{
-    bool has_other_ends = pinfo->use_conv_addr_port_endpoints;
-
-    pinfo->use_conv_addr_port_endpoints = false;
-    conversation_t *conversation = find_or_create_conversation(pinfo);
-    pinfo->use_conv_addr_port_endpoints = has_other_ends;
-    return conversation;
-}
-
 struct kafka_connection *kafka_connection_get(packet_info *pinfo)
 {
     conversation_t *conversation = kafka_conversation_get(pinfo);
-    struct kafka_connection *connection = conversation_get_proto_data(conversation, DATA_ID);
+    struct kafka_connection *connection = conversation_get_proto_data(conversation, PROTO_DATA_KEY);
 
     if (connection == NULL) {
         connection = kafka_connection_new(wmem_file_scope());
-        conversation_add_proto_data(conversation, DATA_ID, connection);
+        conversation_add_proto_data(conversation, PROTO_DATA_KEY, connection);
     }
     return connection;
 }
 
 /*
- * The first pass goes over the frames one after another, each one once. A frame that a read filter refuses leaves its
- * number to the next one; where it stands in the file belongs to one frame only.
+ * The first pass visits each frame once, in order, so one static state suffices. The number of a frame that a read
+ * filter rejects is reused for the next frame, so the file offset is compared as well.
  */
-static struct frame_progress first_pass;
+static struct frame_state first_pass;
 static uint32_t first_pass_frame;
 static int64_t first_pass_offset;
 
-static void forget_first_pass(void)
+static void reset_first_pass(void)
 {
     first_pass_frame = 0;
 }
 
 void kafka_packets_handoff(void)
 {
-    register_init_routine(forget_first_pass);
+    register_init_routine(reset_first_pass);
 }
 
-/* Of a later pass, which may come back to the same frame, it is kept with the packet. */
-static struct frame_progress *later_progress_of(packet_info *pinfo)
+/* Later passes can visit the same frame twice in a row, so their state is stored in packet scope. */
+static struct frame_state *get_revisit_state(packet_info *pinfo)
 {
-    struct frame_progress *progress = p_get_proto_data(pinfo->pool, pinfo, DATA_ID, 0);
+    struct frame_state *state = p_get_proto_data(pinfo->pool, pinfo, PROTO_DATA_KEY, 0);
 
-    if (progress == NULL) {
-        progress = wmem_new0(pinfo->pool, struct frame_progress);
-        p_add_proto_data(pinfo->pool, pinfo, DATA_ID, 0, progress);
+    if (state == NULL) {
+        state = wmem_new0(pinfo->pool, struct frame_state);
+        p_add_proto_data(pinfo->pool, pinfo, PROTO_DATA_KEY, 0, state);
     }
-    return progress;
+    return state;
 }
 
-static struct frame_progress *progress_of(packet_info *pinfo)
+static struct frame_state *get_frame_state(packet_info *pinfo)
 {
     if (pinfo->fd->visited) {
-        return later_progress_of(pinfo);
+        return get_revisit_state(pinfo);
     }
     if (first_pass_frame != pinfo->num || first_pass_offset != pinfo->fd->file_off) {
         first_pass_frame = pinfo->num;
         first_pass_offset = pinfo->fd->file_off;
-        first_pass = (struct frame_progress){0};
+        first_pass = (struct frame_state){0};
     }
     return &first_pass;
 }
 
 struct kafka_pdu *kafka_pdu_find(const struct kafka_connection *connection, packet_info *pinfo, uint32_t key)
 {
-    struct frame_progress *progress = later_progress_of(pinfo);
-    uint32_t *found = progress->connection == connection ? &progress->found : NULL;
+    struct frame_state *state = get_revisit_state(pinfo);
+    uint32_t *found = state->connection == connection ? &state->found : NULL;
     uint32_t index = kafka_connection_find_pdu(connection, pinfo->num, key, found);
 
     if (index == KAFKA_NO_PDU) {
         return NULL;
     }
-    progress->connection = connection;
-    progress->found = index;
+    state->connection = connection;
+    state->found = index;
     return kafka_connection_pdu(connection, index);
 }
 
-const struct kafka_pdu *kafka_frame_pdu(packet_info *pinfo, uint32_t back)
+const struct kafka_pdu *kafka_frame_pdu(packet_info *pinfo, uint32_t index_from_end)
 {
-    const struct frame_progress *progress = later_progress_of(pinfo);
+    const struct frame_state *state = get_revisit_state(pinfo);
 
-    if (progress->connection == NULL || progress->found < back) {
+    if (state->connection == NULL || state->found < index_from_end) {
         return NULL;
     }
-    const struct kafka_pdu *pdu = kafka_connection_pdu(progress->connection, progress->found - back);
+    const struct kafka_pdu *pdu = kafka_connection_pdu(state->connection, state->found - index_from_end);
     return pdu->frame == pinfo->num ? pdu : NULL;
 }
 
-void kafka_frame_take_producer(packet_info *pinfo, int64_t producer_id)
+void kafka_frame_set_producer(packet_info *pinfo, int64_t producer_id)
 {
-    struct frame_progress *progress = progress_of(pinfo);
+    struct frame_state *state = get_frame_state(pinfo);
 
-    if (!progress->has_producer && producer_id >= 0) {
-        progress->has_producer = true;
-        progress->producer_id = producer_id;
+    if (!state->has_producer && producer_id >= 0) {
+        state->has_producer = true;
+        state->producer_id = producer_id;
     }
 }
 
 int64_t kafka_frame_producer(packet_info *pinfo)
 {
-    const struct frame_progress *progress = later_progress_of(pinfo);
+    const struct frame_state *state = get_revisit_state(pinfo);
 
-    return progress->has_producer ? progress->producer_id : -1;
+    return state->has_producer ? state->producer_id : -1;
 }
 
 struct kafka_frame_budget *kafka_frame_budget(packet_info *pinfo)
 {
-    return &progress_of(pinfo)->budget;
+    return &get_frame_state(pinfo)->budget;
 }
 
 uint32_t kafka_frame_count_pdu(packet_info *pinfo)
 {
-    return progress_of(pinfo)->shown++;
+    return get_frame_state(pinfo)->pdu_count++;
 }
 
-uint32_t kafka_frame_pdus(packet_info *pinfo)
+uint32_t kafka_frame_pdus_shown(packet_info *pinfo)
 {
-    return progress_of(pinfo)->shown;
+    return get_frame_state(pinfo)->pdu_count;
 }

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What is kept with Wireshark's conversations and packets: a connection's history, and how far this pass is in a frame.
- */
+/* State attached to Wireshark's conversations and packets: connection history and per-frame counters. */
 #ifndef KAFKA_VIEW_PACKET_H
 #define KAFKA_VIEW_PACKET_H
 
@@ -8,60 +7,65 @@
 
 #include "history/authentications.h"
 #include "history/connection.h"
+#include "history/payload/resolve.h"
+#include "wire/record/reader.h"
 
-/* To be called once, when the protocol is registered. */
+/* Call once, during handoff. */
 void kafka_packets_handoff(void);
 
-/*
- * Returns the conversation of the packet's own ends; it is made when there is none. From 4.4 on, Wireshark's PROXY
- * dissector has others taken for them, but looks for dissectors by its own.
- */
-struct conversation *kafka_conversation_get(packet_info *pinfo);
-
-/* Returns the connection that the packet belongs to; it is made when there is none. */
+/* Returns the packet's connection, creating it in file scope if necessary. */
 struct kafka_connection *kafka_connection_get(packet_info *pinfo);
 
-/* Returns when the packet was seen. */
-static inline struct kafka_moment kafka_moment_of(const packet_info *pinfo)
+/* Returns the packet's frame number and timestamp. */
+static inline struct kafka_frame_time kafka_get_frame_time(const packet_info *pinfo)
 {
-    return (struct kafka_moment){pinfo->num, pinfo->abs_ts};
+    return (struct kafka_frame_time){pinfo->num, pinfo->abs_ts};
 }
 
-/* Returns the authentication that the PDU belongs to, or NULL. */
-static inline const struct kafka_authentication *kafka_authentication_of(const struct kafka_connection *connection,
-                                                                         const struct kafka_pdu *pdu)
+/* Returns the authentication that `pdu` belongs to, or NULL. `pdu` may be NULL. */
+static inline const struct kafka_authentication *kafka_get_authentication(const struct kafka_connection *connection,
+                                                                          const struct kafka_pdu *pdu)
 {
     return pdu != NULL ? kafka_authentications_find(connection->authentications, pdu->authentication) : NULL;
 }
 
-/* Returns what the first pass decided about the bytes of this frame with that key; NULL when nothing. */
+/* Returns the PDU that the first pass stored for this frame under `key`, or NULL. */
 struct kafka_pdu *kafka_pdu_find(const struct kafka_connection *connection, packet_info *pinfo, uint32_t key);
 
 /*
- * Returns a PDU of the frame that is shown, 0 for the last one and 1 for that before it; NULL when there is none. For
- * later passes.
+ * Returns a PDU of the current frame, counting backward from the one that kafka_pdu_find() last returned (index 0), or
+ * NULL if the index is out of range. Not available in the first pass.
  */
-const struct kafka_pdu *kafka_frame_pdu(packet_info *pinfo, uint32_t back);
+const struct kafka_pdu *kafka_frame_pdu(packet_info *pinfo, uint32_t index_from_end);
 
-/* These take note of the producer of a batch that is shown, and return that of the frame's first one, or −1. */
-void kafka_frame_take_producer(packet_info *pinfo, int64_t producer_id);
+/*
+ * Store and retrieve the first valid producer ID among the batches shown for this frame. The getter returns -1 if there
+ * is none, and always in the first pass.
+ */
+void kafka_frame_set_producer(packet_info *pinfo, int64_t producer_id);
 int64_t kafka_frame_producer(packet_info *pinfo);
 
-/* What the record sets of a frame have used up in this pass; see preferences.h for the limits. */
+/* Resources that the current frame has used in this pass. See host/preferences.h for the configurable limits. */
 struct kafka_frame_budget {
-    uint32_t read;     /* records */
-    uint32_t records;  /* shown */
-    uint32_t left_out; /* and not shown */
-    size_t unpacked;   /* bytes */
-    size_t searched;   /* bytes, for batches behind broken ones */
-    uint32_t experts;  /* expert infos that were told, see expert.h */
-    bool experts_told; /* that further ones are left out was told */
-    bool is_full;      /* that there is no room for further items was told */
+    struct kafka_read_budget read;
+    struct kafka_read_budget summary; /* separate, so that Info does not depend on what the tree reads */
+    uint32_t records_shown;           /* records shown */
+    uint32_t records_omitted;         /* records omitted from the tree */
+    uint32_t experts;                 /* expert infos added; see item/expert.h */
+    struct kafka_payload_budget payloads;
+    uint32_t decoded_items;      /* items for the contents of keys and values; see payload/context.h */
+    uint32_t payload_sources;    /* keys and values decompressed */
+    uint32_t payloads_shown;     /* keys, values and headers with a subtree */
+    bool decoded_limit_reported; /* the limit on decoded_items was reported */
+    bool expert_limit_reported;  /* kafka.experts_omitted was added */
+    bool item_limit_reported;    /* framing has reported that the item limit was reached */
 };
+
+/* Returns the current frame's budget, never NULL. Valid only while the frame is being dissected. */
 struct kafka_frame_budget *kafka_frame_budget(packet_info *pinfo);
 
-/* Returns how many PDUs of this frame were shown before in this pass, and counts one more. */
+/* Return the number of PDUs shown so far for this frame in this pass. kafka_frame_count_pdu() then increments it. */
 uint32_t kafka_frame_count_pdu(packet_info *pinfo);
-uint32_t kafka_frame_pdus(packet_info *pinfo);
+uint32_t kafka_frame_pdus_shown(packet_info *pinfo);
 
 #endif

@@ -10,39 +10,37 @@
 #include "view/item/fields.h"
 #include "view/secrets.h"
 
-const char *kafka_cut_reason(const packet_info *pinfo)
+const char *kafka_truncated_reason(const packet_info *pinfo)
 {
-    /* TCP does not put segments together that the capture cut. */
-    return pinfo->fd->cap_len < pinfo->fd->pkt_len ? "The capture cut this message in"
-                                                   : "Only the beginning of this message came, up to";
+    /* Wireshark does not reassemble TCP segments that the capture truncated. */
+    return pinfo->fd->cap_len < pinfo->fd->pkt_len ? "Message truncated by the capture at"
+                                                   : "Incomplete message: data ends at";
 }
 
-/* Returns the kind of thing that the field is, for a sentence. */
-static const char *name_of(const struct kafka_problem *problem)
+static const char *get_field_name(const struct kafka_problem *problem)
 {
     return problem->field != NULL ? problem->field->name : "a tagged field";
 }
 
-static const char *element_of(wmem_allocator_t *scope, const struct kafka_problem *problem)
+static const char *format_index(wmem_allocator_t *scope, const struct kafka_problem *problem)
 {
     return problem->index >= 0 ? wmem_strdup_printf(scope, "[%d]", problem->index) : "";
 }
 
-/* Returns a sentence part that says how many bytes the message still has. */
-static const char *left_text(wmem_allocator_t *scope, const struct kafka_problem *problem)
+static const char *format_remaining(wmem_allocator_t *scope, const struct kafka_problem *problem)
 {
     if (problem->remaining == 0) {
-        return "nothing is left";
+        return "no bytes remain";
     }
-    return problem->remaining == 1 ? "1 byte is left"
-                                   : wmem_strdup_printf(scope, "%zu bytes are left", problem->remaining);
+    return problem->remaining == 1 ? "1 byte remains"
+                                   : wmem_strdup_printf(scope, "%zu bytes remain", problem->remaining);
 }
 
 /*
- * Returns the versions in which the body of the message would fit to its last byte, "2, 3" or "": the most frequent
- * reason for a body that does not fit is that one side wrote another version than it said.
+ * Returns the other versions in which the body parses exactly ("2, 3"), or "". The most common cause of a malformed
+ * body is a sender that encodes a different version than it declares.
  */
-static const char *find_fitting_versions(const struct kafka_show *show, size_t captured)
+static const char *find_matching_versions(const struct kafka_show *show, size_t captured)
 {
     const struct kafka_message *message = show->decoded.message;
 
@@ -51,7 +49,7 @@ static const char *find_fitting_versions(const struct kafka_show *show, size_t c
     }
     wmem_strbuf_t *text = wmem_strbuf_new(show->pinfo->pool, "");
     for (int version = message->versions.first; version <= message->versions.last; version++) {
-        struct kafka_cursor cursor = {show->data, show->decoded.begin, captured, captured};
+        struct kafka_cursor cursor = {show->data, show->decoded.start, captured, captured};
         if (version != show->decoded.version &&
             kafka_check_fit(&cursor, message, (int16_t)version) == KAFKA_WALK_COMPLETE) {
             wmem_strbuf_append_printf(text, "%s%d", wmem_strbuf_get_len(text) == 0 ? "" : ", ", version);
@@ -60,30 +58,32 @@ static const char *find_fitting_versions(const struct kafka_show *show, size_t c
     return wmem_strbuf_get_str(text);
 }
 
-/* Returns a sentence part that names them; they are found once, for a message may have thousands of problems. */
-static const char *fitting_versions(const struct kafka_show *show, size_t captured, const char **fitting)
+/* Returns an expert info suffix that lists the matching versions. Cached: a message can have thousands of problems. */
+static const char *format_version_hint(const struct kafka_show *show, size_t captured, const char **matching_versions)
 {
-    if (*fitting == NULL) {
-        *fitting = find_fitting_versions(show, captured);
+    if (*matching_versions == NULL) {
+        *matching_versions = find_matching_versions(show, captured);
     }
-    return **fitting != '\0' ? wmem_strdup_printf(show->pinfo->pool, "; would fit as version %s", *fitting) : "";
+    return **matching_versions != '\0'
+               ? wmem_strdup_printf(show->pinfo->pool, "; would parse as version %s", *matching_versions)
+               : "";
 }
 
-/* So few bytes are a length or a count, or stray, and no secret. */
-#define NUMBER_SIZE 4
+/* Data up to this size is a length, a count or stray bytes rather than a secret, and is not masked. */
+#define MAX_UNMASKED_SIZE 4
 
-/* The item that a problem is shown on: its bytes, below the subtree at hand. */
-static proto_item *item_at(struct kafka_show *show, proto_tree *tree, const struct kafka_problem *problem,
-                           size_t captured)
+/* Adds an item for the offending bytes. Returns it, or the PDU's item if none could be added. */
+static proto_item *add_problem_item(struct kafka_show *show, proto_tree *tree, const struct kafka_problem *problem,
+                                    size_t captured)
 {
-    if (tree == NULL || problem->length == 0 || !kafka_show_has_room(show)) {
+    if (tree == NULL || problem->length == 0 || !kafka_show_can_add_item(show)) {
         return show->item;
     }
     size_t end = problem->offset + problem->length;
     size_t length = end <= captured ? problem->length : captured - problem->offset;
-    bool is_left_over = problem->kind == KAFKA_PROBLEM_LEFTOVER || problem->kind == KAFKA_PROBLEM_TAG_EXCESS;
-    int hf = is_left_over ? hf_kafka_undecoded : hf_kafka_problem;
-    if (length <= NUMBER_SIZE) {
+    bool is_trailing = problem->kind == KAFKA_PROBLEM_TRAILING_BYTES || problem->kind == KAFKA_PROBLEM_TAG_EXCESS;
+    int hf = is_trailing ? hf_kafka_undecoded : hf_kafka_problem;
+    if (length <= MAX_UNMASKED_SIZE) {
         return proto_tree_add_item(tree, hf, show->tvb, (int)problem->offset, (int)length, ENC_NA);
     }
     return kafka_add_raw(show->pinfo, tree, hf, show->tvb, problem->offset, length);
@@ -96,29 +96,30 @@ static bool is_stray(const struct kafka_show *show, const struct kafka_problem *
 }
 
 void kafka_show_problem(struct kafka_show *show, proto_tree *tree, const struct kafka_problem *problem, size_t captured,
-                        const char **fitting)
+                        const char **matching_versions)
 {
     packet_info *pinfo = show->pinfo;
-    const char *name = name_of(problem);
-    const char *element = element_of(pinfo->pool, problem);
-    proto_item *item = item_at(show, tree, problem, captured);
+    const char *name = get_field_name(problem);
+    const char *element = format_index(pinfo->pool, problem);
+    proto_item *item = add_problem_item(show, tree, problem, captured);
 
-    if (kafka_is_newer(&show->decoded) && problem->kind != KAFKA_PROBLEM_CUT) {
-        /* What a newer version adds or changes is no fault of the message. */
+    if (kafka_is_newer_than_schema(&show->decoded) && problem->kind != KAFKA_PROBLEM_TRUNCATED) {
+        /* In a version newer than the schema, a mismatch does not mean that the message is malformed. */
         kafka_expert_add_format(pinfo, item, &ei_kafka_unsupported_api_version,
-                                "Here version %d, which is not known, differs from version %d",
-                                show->decoded.said_version, show->decoded.version);
+                                "Unknown version %d differs from version %d here", show->decoded.declared_version,
+                                show->decoded.version);
         return;
     }
     switch (problem->kind) {
-    case KAFKA_PROBLEM_CUT:
-        kafka_expert_add_format(pinfo, item, &ei_kafka_cut, "%s %s%s", kafka_cut_reason(pinfo), name, element);
+    case KAFKA_PROBLEM_TRUNCATED:
+        kafka_expert_add_format(pinfo, item, &ei_kafka_truncated, "%s %s%s", kafka_truncated_reason(pinfo), name,
+                                element);
         break;
     case KAFKA_PROBLEM_SHORT:
-        kafka_expert_add_format(pinfo, item, &ei_kafka_short,
-                                "The message ends early: %s%s takes %" PRId64 " byte%s, %s%s", name, element,
-                                problem->wanted, problem->wanted == 1 ? "" : "s", left_text(pinfo->pool, problem),
-                                fitting_versions(show, captured, fitting));
+        kafka_expert_add_format(pinfo, item, &ei_kafka_short, "Message too short: %s%s needs %" PRId64 " byte%s, %s%s",
+                                name, element, problem->declared, problem->declared == 1 ? "" : "s",
+                                format_remaining(pinfo->pool, problem),
+                                format_version_hint(show, captured, matching_versions));
         break;
     case KAFKA_PROBLEM_VARINT:
         kafka_expert_add_format(pinfo, item, &ei_kafka_bad_varint, "Varint of %s%s is too long or too large", name,
@@ -131,17 +132,18 @@ void kafka_show_problem(struct kafka_show *show, proto_tree *tree, const struct 
         } else if (problem->field->type == KAFKA_TYPE_STRING) {
             ei = &ei_kafka_bad_string_length;
         }
-        bool is_there = problem->wanted > 0 && (uint64_t)problem->wanted <= problem->remaining;
-        kafka_expert_add_format(pinfo, item, ei, "%s%s cannot be %" PRId64 " bytes long: %s%s", name, element,
-                                problem->wanted,
-                                is_there ? "Kafka takes no string above 32,767" : left_text(pinfo->pool, problem),
-                                fitting_versions(show, captured, fitting));
+        bool in_bounds = problem->declared > 0 && (uint64_t)problem->declared <= problem->remaining;
+        kafka_expert_add_format(
+            pinfo, item, ei, "%s%s has invalid length %" PRId64 ": %s%s", name, element, problem->declared,
+            in_bounds ? "Kafka limits strings to 32,767 bytes" : format_remaining(pinfo->pool, problem),
+            format_version_hint(show, captured, matching_versions));
         break;
     }
     case KAFKA_PROBLEM_COUNT:
-        kafka_expert_add_format(pinfo, item, &ei_kafka_bad_array_length, "%s%s cannot have %" PRId64 " elements: %s%s",
-                                problem->field != NULL ? name : "a tag section", element, problem->wanted,
-                                left_text(pinfo->pool, problem), fitting_versions(show, captured, fitting));
+        kafka_expert_add_format(
+            pinfo, item, &ei_kafka_bad_array_length, "%s%s has invalid element count %" PRId64 ": %s%s",
+            problem->field != NULL ? name : "a tag section", element, problem->declared,
+            format_remaining(pinfo->pool, problem), format_version_hint(show, captured, matching_versions));
         break;
     case KAFKA_PROBLEM_NULL:
         kafka_expert_add_format(pinfo, item, &ei_kafka_unexpected_null, "%s%s is null, which version %d does not allow",
@@ -149,29 +151,29 @@ void kafka_show_problem(struct kafka_show *show, proto_tree *tree, const struct 
         break;
     case KAFKA_PROBLEM_PRESENCE:
         kafka_expert_add_format(pinfo, item, &ei_kafka_bad_presence,
-                                "The byte that tells whether %s is there is %" PRId64 ", neither -1 nor 1", name,
-                                problem->wanted);
+                                "Presence byte of %s is %" PRId64 ", expected -1 or 1", name, problem->declared);
         break;
     case KAFKA_PROBLEM_BOOLEAN:
-        kafka_expert_add_format(pinfo, item, &ei_kafka_bad_boolean, "%s%s is a boolean of %" PRId64 ", neither 0 nor 1",
-                                name, element, problem->wanted);
+        kafka_expert_add_format(pinfo, item, &ei_kafka_bad_boolean, "Boolean %s%s is %" PRId64 ", expected 0 or 1",
+                                name, element, problem->declared);
         break;
     case KAFKA_PROBLEM_TAG_ORDER:
-        kafka_expert_add_format(pinfo, item, &ei_kafka_bad_tag_order, "Tag %" PRId64 " does not ascend",
-                                problem->wanted);
+        kafka_expert_add_format(pinfo, item, &ei_kafka_bad_tag_order, "Tag %" PRId64 " is not in ascending order",
+                                problem->declared);
         break;
     case KAFKA_PROBLEM_TAG_EXCESS:
-        kafka_expert_add_format(pinfo, item, &ei_kafka_leftover,
-                                "%zu byte%s left over in the tagged field %s of %" PRId64 " bytes", problem->length,
-                                problem->length == 1 ? " is" : "s are", name, problem->wanted);
+        kafka_expert_add_format(pinfo, item, &ei_kafka_pdu_length_mismatch,
+                                "%zu trailing byte%s in tagged field %s (size %" PRId64 ")", problem->length,
+                                problem->length == 1 ? "" : "s", name, problem->declared);
         break;
-    case KAFKA_PROBLEM_LEFTOVER:
+    case KAFKA_PROBLEM_TRAILING_BYTES:
         if (is_stray(show, problem, captured)) {
             kafka_expert_add(pinfo, item, &ei_kafka_stray_bytes);
         } else {
-            kafka_expert_add_format(pinfo, item, &ei_kafka_leftover, "%zu byte%s left over behind the last field%s",
-                                    problem->length, problem->length == 1 ? " is" : "s are",
-                                    fitting_versions(show, captured, fitting));
+            kafka_expert_add_format(pinfo, item, &ei_kafka_pdu_length_mismatch,
+                                    "%zu trailing byte%s after the last field%s", problem->length,
+                                    problem->length == 1 ? "" : "s",
+                                    format_version_hint(show, captured, matching_versions));
         }
         break;
     }
@@ -185,7 +187,6 @@ static bool is_loopback_address(const address *address)
            (address->type == AT_IPv6 && memcmp(address->data, ipv6, sizeof ipv6) == 0);
 }
 
-/* Returns whether a host leads back to whoever connects to it. */
 static bool is_loopback_host(const char *host, size_t length)
 {
     static const char *const names[] = {"localhost", "::1"};
@@ -195,13 +196,13 @@ static bool is_loopback_host(const char *host, size_t length)
             return true;
         }
     }
-    return length > 4 && memcmp(host, "127.", 4) == 0;
+    return length > 4 && memcmp(host, "127.", 4) == 0 && g_ascii_isdigit(host[length - 1]);
 }
 
-/* Adds a note where somebody wants to know; item is what it is about, or NULL when nobody looks at that. */
+/* Adds an expert info, if wanted, to `item`, or to the PDU's item if `item` is NULL. */
 static void add_note(const struct kafka_show *show, proto_item *item, expert_field *ei)
 {
-    if (item != NULL || show->wants_expert || kafka_is_looked_for(show, ei->hf)) {
+    if (item != NULL || show->wants_expert || kafka_is_visible_or_referenced(show, ei->hf)) {
         kafka_expert_add(show->pinfo, item != NULL ? item : show->item, ei);
     }
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Says what is wrong with a message, at the bytes that show it. */
+/* Reports malformed or suspicious message contents as expert infos on the offending bytes. */
 #ifndef KAFKA_VIEW_PROBLEMS_H
 #define KAFKA_VIEW_PROBLEMS_H
 
@@ -7,19 +7,20 @@
 #include "view/show.h"
 
 /*
- * Adds the expert info of a problem that the walker found; tree is the subtree at hand, or NULL. *fitting, at first
- * NULL, keeps for the next ones as which versions the message would fit: "2, 3", or "" for none.
+ * Adds the expert info for a problem that the walker found. `tree` is the current subtree, or NULL; `captured` is the
+ * offset at which the captured data ends. *matching_versions caches the other versions in which the body would parse
+ * ("2, 3", or "" for none); initialize it to NULL for each message.
  */
 void kafka_show_problem(struct kafka_show *show, proto_tree *tree, const struct kafka_problem *problem, size_t captured,
-                        const char **fitting);
+                        const char **matching_versions);
 
-/* Notes an address of a broker that leads the client, who is elsewhere, back to itself. */
-kafka_show_more kafka_check_host;
+/* Reports a loopback broker address that is advertised to a remote client. */
+kafka_annotate_cb kafka_check_host;
 
-/* Notes a list of brokers without any; item is that of its count, or NULL. */
+/* Reports an empty broker list in a Metadata response. `item` is the array's item, or NULL. */
 void kafka_check_array(const struct kafka_show *show, proto_item *item, const struct kafka_field *field, int32_t count);
 
-/* Returns the beginning of a sentence that says why a message is cut, and ends with where. */
-const char *kafka_cut_reason(const packet_info *pinfo);
+/* Returns a static phrase that explains why a message is truncated. The caller appends a space and the field name. */
+const char *kafka_truncated_reason(const packet_info *pinfo);
 
 #endif

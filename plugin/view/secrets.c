@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "wire/header.h"
-#include "history/assume.h"
+#include "history/inference.h"
 #include "history/authentications.h"
 #include "history/secrets.h"
 #include "history/state.h"
@@ -17,14 +17,15 @@
 #include "wire/secret.h"
 #include "wire/walk.h"
 #include "view/item/string_fields.h"
-#include "view/preferences.h"
+#include "host/preferences.h"
+#include "host/tree.h"
 
-/* Adds an item that says how many bytes there are, and has none of them. */
+/* Adds a zero-length item that reveals only the number of bytes. */
 static proto_item *add_masked_bytes(packet_info *pinfo, proto_tree *tree, int hf, tvbuff_t *tvb, size_t offset,
                                     size_t length)
 {
-    /* Where nobody wants the field there is nothing to write asterisks into. */
-    if (tree == NULL || (!PTREE_DATA(tree)->visible && !proto_field_is_referenced(tree, hf))) {
+    /* Skip building the masked value if the field is not wanted. */
+    if (tree == NULL || (!kafka_tree_is_visible(tree) && !proto_field_is_referenced(tree, hf))) {
         return proto_tree_add_item(tree, hf, tvb, (int)offset, 0, ENC_NA);
     }
     uint8_t *value = wmem_alloc(pinfo->pool, length + 1);
@@ -35,13 +36,13 @@ static proto_item *add_masked_bytes(packet_info *pinfo, proto_tree *tree, int hf
     return item;
 }
 
-/* A password of fewer bytes could be taken for a length or a number, and is none to speak of. */
-#define SHORTEST_SECRET 3
+/* Shorter secrets offer no real protection and would match lengths or other numbers by accident. */
+#define MIN_SECRET_LENGTH 3
 
-/* Words of an error message are shorter than tokens, and so are the names of mechanisms. */
-#define SHORTEST_TOKEN 16
+/* Words at least this long may be tokens. Mechanism names and ordinary words in error messages are shorter. */
+#define MIN_TOKEN_LENGTH 16
 
-/* Returns the offset behind the characters that a bearer token may have (RFC 6750), from the offset on. */
+/* Returns the end of the run of bearer token characters (RFC 6750) that starts at `offset`. */
 static size_t skip_token(const uint8_t *bytes, size_t offset, size_t length)
 {
     while (offset < length && (g_ascii_isalnum(bytes[offset]) || strchr("-._~+/=", bytes[offset]) != NULL) &&
@@ -51,152 +52,153 @@ static size_t skip_token(const uint8_t *bytes, size_t offset, size_t length)
     return offset;
 }
 
-/* A message of a broker in which secrets are looked for. */
+/* State of a search for echoed secrets in one broker message. */
 struct search {
     packet_info *pinfo;
     const uint8_t *bytes;
-    uint8_t *copy; /* which bytes is as soon as there are any, with asterisks for them; else NULL */
+    uint8_t *copy; /* masked copy, created on the first match; `bytes` then points to it */
     size_t length;
-    bool is_cut;  /* there was more of the message */
-    size_t begin; /* of the part at hand: a value, or all of the message */
+    bool is_truncated; /* the message continues beyond `length` */
+    size_t start;      /* start of the range being scanned: one value or the entire message */
     size_t end;
-    const struct kafka_secrets *secrets;               /* of the request, or NULL; then */
-    const struct kafka_authentication *authentication; /* that the message answers, or NULL */
-    uint64_t *pieces; /* all runs of 8 bytes that the secrets have, in order; NULL before they were needed */
-    size_t piece_count;
+    const struct kafka_secrets *secrets;               /* secrets in the request, or NULL */
+    const struct kafka_authentication *authentication; /* used if `secrets` is NULL; may be NULL */
+    uint64_t *ngrams;                                  /* sorted 8-byte substrings of the secrets; built on first use */
+    size_t ngram_count;
 };
 
-static void mask(struct search *search, size_t begin, size_t end)
+static void mask(struct search *search, size_t start, size_t end)
 {
     if (search->copy == NULL) {
         search->copy = wmem_memdup(search->pinfo->pool, search->bytes, search->length);
         search->bytes = search->copy;
     }
-    memset(search->copy + begin, '*', end - begin);
+    memset(search->copy + start, '*', end - start);
 }
 
-/* Masks all that may be a token, or the beginning of one. */
+/* Masks every word that could be a token or the start of a truncated one. */
 static void mask_long_words(struct search *search)
 {
-    for (size_t begin = search->begin; begin < search->end;) {
-        size_t end = skip_token(search->bytes, begin, search->end);
-        if (end >= begin + SHORTEST_TOKEN || (search->is_cut && end == search->length)) {
-            mask(search, begin, end);
+    for (size_t start = search->start; start < search->end;) {
+        size_t end = skip_token(search->bytes, start, search->end);
+        if (end >= start + MIN_TOKEN_LENGTH || (search->is_truncated && end == search->length)) {
+            mask(search, start, end);
         }
-        begin = end + 1;
+        start = end + 1;
     }
 }
 
-/* So many equal bytes are not by chance. */
-#define ENOUGH_ALIKE 64
+/* A match of this many bytes is conclusive. */
+#define MAX_COMPARE_LENGTH 64
 
-/* Masks the beginning of a secret where the message is cut inside it. */
-static void mask_cut_secret(struct search *search, const uint8_t *secret, size_t length)
+/* Masks a prefix of the secret at the end of a truncated message. */
+static void mask_truncated_secret(struct search *search, const uint8_t *secret, size_t length)
 {
-    size_t begin = search->length > search->begin + length ? search->length - length : search->begin;
+    size_t start = search->length > search->start + length ? search->length - length : search->start;
 
-    for (; begin + SHORTEST_SECRET <= search->length; begin++) {
-        size_t there = search->length - begin;
-        if (memcmp(search->bytes + begin, secret, there < ENOUGH_ALIKE ? there : ENOUGH_ALIKE) == 0) {
-            mask(search, begin, search->length);
+    for (; start + MIN_SECRET_LENGTH <= search->length; start++) {
+        size_t remaining = search->length - start;
+        if (memcmp(search->bytes + start, secret, remaining < MAX_COMPARE_LENGTH ? remaining : MAX_COMPARE_LENGTH) ==
+            0) {
+            mask(search, start, search->length);
             return;
         }
     }
 }
 
-/* Masks a secret wherever it stands, and the rest of the word, since the capture may have cut the one that is known. */
+/* Masks each occurrence of a secret through to the end of the word, because the stored secret may be truncated. */
 static void mask_secret(struct search *search, const uint8_t *secret, size_t length)
 {
-    size_t offset = search->begin;
+    size_t offset = search->start;
     const uint8_t *found;
 
-    while (length >= SHORTEST_SECRET &&
+    while (length >= MIN_SECRET_LENGTH &&
            (found = ws_memmem(search->bytes + offset, search->end - offset, secret, length)) != NULL) {
-        size_t begin = (size_t)(found - search->bytes);
-        offset = skip_token(search->bytes, begin + length, search->end);
-        mask(search, begin, offset);
+        size_t start = (size_t)(found - search->bytes);
+        offset = skip_token(search->bytes, start + length, search->end);
+        mask(search, start, offset);
     }
-    if (search->is_cut && search->end == search->length) {
-        mask_cut_secret(search, secret, length);
+    if (search->is_truncated && search->end == search->length) {
+        mask_truncated_secret(search, secret, length);
     }
 }
 
-/* Returns whether the broker's message answers a token, as far as anybody knows. */
-static bool answers_token(const struct kafka_pdu *pdu, const struct kafka_assumption *assumption)
+/* Returns whether a broker message is known or assumed to be the response to a SASL token. */
+static bool is_token_response(const struct kafka_pdu *pdu, const struct kafka_assumption *assumption)
 {
     if (pdu->exchange != NULL && pdu->exchange->api_key == KAFKA_API_SASL_HANDSHAKE) {
-        return false; /* it comes before the token */
+        return false; /* The handshake precedes the token. */
     }
     return pdu->authentication != 0 || (assumption != NULL && assumption->count == 1 &&
                                         assumption->guesses[0].api->key == KAFKA_API_SASL_AUTHENTICATE);
 }
 
-/* A broker may repeat a part of a secret. A shorter one may be a word that its messages have anyway. */
-#define SHORTEST_PART 12
+/* A broker may echo only part of a secret. Matches shorter than this could be ordinary words. */
+#define MIN_SUBSTRING_LENGTH 12
 
-#define PIECE_SIZE sizeof(uint64_t)
+#define NGRAM_SIZE sizeof(uint64_t)
 
-static void add_pieces(struct search *search, const uint8_t *secret, size_t length)
+static void add_ngrams(struct search *search, const uint8_t *secret, size_t length)
 {
-    for (size_t i = 0; length >= SHORTEST_PART && i + PIECE_SIZE <= length; i++) {
-        search->pieces[search->piece_count++] = kafka_load64(secret + i);
+    for (size_t i = 0; length >= MIN_SUBSTRING_LENGTH && i + NGRAM_SIZE <= length; i++) {
+        search->ngrams[search->ngram_count++] = kafka_load64(secret + i);
     }
 }
 
-static int compare_pieces(const void *one, const void *other)
+static int compare_ngrams(const void *left, const void *right)
 {
-    uint64_t a = *(const uint64_t *)one;
-    uint64_t b = *(const uint64_t *)other;
+    uint64_t a = *(const uint64_t *)left;
+    uint64_t b = *(const uint64_t *)right;
 
     return (a > b) - (a < b);
 }
 
-static void find_pieces(struct search *search)
+static void build_ngram_index(struct search *search)
 {
     const struct kafka_authentication *authentication = search->authentication;
     const struct kafka_secret token = {authentication != NULL ? authentication->secret : NULL,
                                        authentication != NULL ? authentication->secret_length : 0};
     const struct kafka_secret *secrets = search->secrets != NULL ? search->secrets->all : &token;
     size_t count = search->secrets != NULL ? search->secrets->count : 1;
-    size_t most = 1;
+    size_t capacity = 1;
 
     for (size_t i = 0; i < count; i++) {
-        most += secrets[i].length;
+        capacity += secrets[i].length;
     }
-    search->pieces = wmem_alloc_array(search->pinfo->pool, uint64_t, most);
+    search->ngrams = wmem_alloc_array(search->pinfo->pool, uint64_t, capacity);
     for (size_t i = 0; i < count; i++) {
-        add_pieces(search, secrets[i].bytes, secrets[i].length);
+        add_ngrams(search, secrets[i].bytes, secrets[i].length);
     }
-    qsort(search->pieces, search->piece_count, sizeof *search->pieces, compare_pieces);
+    qsort(search->ngrams, search->ngram_count, sizeof *search->ngrams, compare_ngrams);
 }
 
-static bool has_piece_at(const struct search *search, size_t offset)
+static bool has_ngram_at(const struct search *search, size_t offset)
 {
-    if (offset + PIECE_SIZE > search->end) {
+    if (offset + NGRAM_SIZE > search->end) {
         return false;
     }
-    uint64_t piece = kafka_load64(search->bytes + offset);
-    return bsearch(&piece, search->pieces, search->piece_count, sizeof piece, compare_pieces) != NULL;
+    uint64_t ngram = kafka_load64(search->bytes + offset);
+    return bsearch(&ngram, search->ngrams, search->ngram_count, sizeof ngram, compare_ngrams) != NULL;
 }
 
-/* Masks what is a part of a secret, and the rest of the word. */
-static void mask_parts(struct search *search)
+/* Masks each sufficiently long substring of a secret through to the end of the word. */
+static void mask_substrings(struct search *search)
 {
-    if (search->pieces == NULL) {
-        find_pieces(search);
+    if (search->ngrams == NULL) {
+        build_ngram_index(search);
     }
-    size_t offset = search->begin;
-    while (search->piece_count > 0 && offset < search->end) {
-        size_t pieces = 0;
-        while (has_piece_at(search, offset + pieces)) {
-            pieces++;
+    size_t offset = search->start;
+    while (search->ngram_count > 0 && offset < search->end) {
+        size_t ngrams = 0;
+        while (has_ngram_at(search, offset + ngrams)) {
+            ngrams++;
         }
-        if (pieces + PIECE_SIZE > SHORTEST_PART) {
-            size_t end = skip_token(search->bytes, offset + pieces - 1 + PIECE_SIZE, search->end);
+        if (ngrams + NGRAM_SIZE > MIN_SUBSTRING_LENGTH) {
+            size_t end = skip_token(search->bytes, offset + ngrams - 1 + NGRAM_SIZE, search->end);
             mask(search, offset, end);
             offset = end;
         } else {
-            offset += pieces + 1;
+            offset += ngrams + 1;
         }
     }
 }
@@ -213,11 +215,14 @@ static void mask_request_secrets(struct search *search, const struct kafka_secre
 
 static void mask_token(struct search *search, const struct kafka_authentication *authentication)
 {
-    /* Messages of SCRAM have no secrets, and those of GSSAPI are not ours; but clients may send others. */
-    bool is_harmless = authentication != NULL && authentication->has_public && authentication->secret == NULL &&
+    /*
+     * SCRAM has no secrets before the client proof, and GSSAPI tokens are left to another dissector. A client may still
+     * send something other than the negotiated mechanism.
+     */
+    bool is_harmless = authentication != NULL && authentication->has_public_token && authentication->secret == NULL &&
                        (authentication->family == KAFKA_SASL_SCRAM || authentication->family == KAFKA_SASL_GSSAPI);
 
-    if (authentication == NULL || (!authentication->knows_secret && !is_harmless)) {
+    if (authentication == NULL || (!authentication->is_secret_exact && !is_harmless)) {
         mask_long_words(search);
     }
     if (authentication != NULL) {
@@ -225,36 +230,36 @@ static void mask_token(struct search *search, const struct kafka_authentication 
     }
 }
 
-static void look_at(struct search *search, size_t begin, size_t end)
+static void scan_range(struct search *search, size_t start, size_t end)
 {
-    if (begin >= end) {
+    if (start >= end) {
         return;
     }
-    search->begin = begin;
+    search->start = start;
     search->end = end;
     if (search->secrets != NULL) {
         mask_request_secrets(search, search->secrets);
     } else {
         mask_token(search, search->authentication);
     }
-    mask_parts(search);
+    mask_substrings(search);
 }
 
-static void look_at_value(void *context, const struct kafka_leaf *leaf)
+static void on_leaf(void *context, const struct kafka_leaf *leaf)
 {
-    look_at(context, leaf->value.offset, leaf->value.offset + leaf->value.length);
+    scan_range(context, leaf->value.offset, leaf->value.offset + leaf->value.length);
 }
 
-static void look_at_unknown_tag(void *context, const struct kafka_tag *tag)
+static void on_tag_begin(void *context, const struct kafka_tag *tag)
 {
     if (tag->field == NULL) {
-        look_at(context, tag->data.offset, tag->data.offset + tag->data.length);
+        scan_range(context, tag->data.offset, tag->data.offset + tag->data.length);
     }
 }
 
-/* Finds the body of a response that fits its schema; false where it does not, or nobody knows the schema. */
-static bool find_fitting_body(const struct search *search, const struct kafka_pdu *pdu,
-                              const struct kafka_assumption *assumption, struct kafka_body *body)
+/* Locates the response body. Returns false if the schema is unknown or the body does not parse completely. */
+static bool find_valid_body(const struct search *search, const struct kafka_pdu *pdu,
+                            const struct kafka_assumption *assumption, struct kafka_body *body)
 {
     const struct kafka_cursor bytes = {search->bytes, KAFKA_LENGTH_SIZE, search->length, search->length};
     const struct kafka_exchange *exchange = pdu->exchange;
@@ -268,75 +273,75 @@ static bool find_fitting_body(const struct search *search, const struct kafka_pd
     if (exchange != NULL) {
         version = exchange->api_version;
     } else if (guess != NULL) {
-        version = kafka_guess_first(guess);
+        version = kafka_guess_min_version(guess);
     }
-    return !search->is_cut && search->length > KAFKA_LENGTH_SIZE && api != NULL &&
+    return !search->is_truncated && search->length > KAFKA_LENGTH_SIZE && api != NULL &&
            kafka_find_response_body(&bytes, api, version, body) &&
            kafka_check_fit(&body->cursor, body->message, body->version) == KAFKA_WALK_COMPLETE;
 }
 
 /*
- * Looks for secrets in the values of a message, whose lengths may be characters of a word too; in all of it where it is
- * not known what are values.
+ * Scans each value separately, because an adjacent length prefix could be mistaken for part of a word and masked. Falls
+ * back to scanning the entire message if it cannot be parsed.
  */
-static void look_through(struct search *search, const struct kafka_pdu *pdu, const struct kafka_assumption *assumption)
+static void scan_message(struct search *search, const struct kafka_pdu *pdu, const struct kafka_assumption *assumption)
 {
-    struct kafka_visitor visitor = kafka_visit_nothing;
+    struct kafka_visitor visitor = kafka_noop_visitor;
     struct kafka_body body;
 
-    visitor.leaf = look_at_value;
-    visitor.tag_begin = look_at_unknown_tag;
-    if (find_fitting_body(search, pdu, assumption, &body)) {
+    visitor.leaf = on_leaf;
+    visitor.tag_begin = on_tag_begin;
+    if (find_valid_body(search, pdu, assumption, &body)) {
         (void)kafka_walk(&body.cursor, body.message, body.version, &visitor, search);
     } else {
-        look_at(search, 0, search->length);
+        scan_range(search, 0, search->length);
     }
 }
 
-/* Returns whether there was more of a message: the capture cut it, or TCP brings its segments one by one. */
-static bool is_cut(tvbuff_t *tvb, size_t captured)
+/* Returns whether the message is incomplete, either truncated by the capture or not reassembled by TCP. */
+static bool is_truncated(tvbuff_t *tvb, size_t captured)
 {
     return captured < tvb_reported_length(tvb) ||
            (captured >= KAFKA_LENGTH_SIZE && captured - KAFKA_LENGTH_SIZE < tvb_get_ntohl(tvb, 0));
 }
 
-tvbuff_t *kafka_without_repeated_secret(tvbuff_t *tvb, packet_info *pinfo, const struct kafka_pdu *pdu,
-                                        const struct kafka_assumption *assumption, bool to_broker)
+tvbuff_t *kafka_mask_echoed_secrets(tvbuff_t *tvb, packet_info *pinfo, const struct kafka_pdu *pdu,
+                                    const struct kafka_assumption *assumption, bool to_broker)
 {
-    if (to_broker || pdu == NULL || kafka_shows_passwords()) {
+    if (to_broker || pdu == NULL || kafka_options().show_passwords) {
         return tvb;
     }
     const struct kafka_state *state = pdu->exchange != NULL ? pdu->exchange->state : NULL;
     const struct kafka_secrets *secrets = state != NULL ? state->secrets : NULL;
-    if (secrets == NULL && !answers_token(pdu, assumption)) {
+    if (secrets == NULL && !is_token_response(pdu, assumption)) {
         return tvb;
     }
     size_t captured = tvb_captured_length(tvb);
     struct search search = {.pinfo = pinfo,
                             .bytes = tvb_get_ptr(tvb, 0, (int)captured),
                             .length = captured,
-                            .is_cut = is_cut(tvb, captured),
+                            .is_truncated = is_truncated(tvb, captured),
                             .secrets = secrets,
-                            .authentication = kafka_authentication_of(kafka_connection_get(pinfo), pdu)};
-    look_through(&search, pdu, assumption);
+                            .authentication = kafka_get_authentication(kafka_connection_get(pinfo), pdu)};
+    scan_message(&search, pdu, assumption);
     if (search.copy == NULL) {
         return tvb;
     }
     tvbuff_t *masked = tvb_new_child_real_data(tvb, search.copy, (unsigned)captured, (int)tvb_reported_length(tvb));
-    add_new_data_source(pinfo, masked, "Kafka without the repeated password");
+    add_new_data_source(pinfo, masked, "Kafka (echoed secret masked)");
     return masked;
 }
 
 proto_item *kafka_add_raw(packet_info *pinfo, proto_tree *tree, int hf, tvbuff_t *tvb, size_t offset, size_t length)
 {
-    if (kafka_shows_passwords()) {
+    if (kafka_options().show_passwords) {
         return proto_tree_add_item(tree, hf, tvb, (int)offset, (int)length, ENC_NA);
     }
     return add_masked_bytes(pinfo, tree, hf, tvb, offset, length);
 }
 
-proto_item *kafka_add_raw_of_topic(packet_info *pinfo, proto_tree *tree, int hf, tvbuff_t *tvb, size_t offset,
-                                   size_t length, const struct kafka_record_topic *topic)
+proto_item *kafka_add_raw_record_data(packet_info *pinfo, proto_tree *tree, int hf, tvbuff_t *tvb, size_t offset,
+                                      size_t length, const struct kafka_record_topic *topic)
 {
     if (topic != NULL && kafka_internal_has_secrets(topic)) {
         return kafka_add_raw(pinfo, tree, hf, tvb, offset, length);
@@ -346,9 +351,10 @@ proto_item *kafka_add_raw_of_topic(packet_info *pinfo, proto_tree *tree, int hf,
 
 proto_item *kafka_add_tag_data(struct kafka_show *show, proto_tree *tree, int hf, size_t offset, size_t length)
 {
-    const struct kafka_decoded *decoded = &show->decoded;
+    const struct kafka_decode_info *decoded = &show->decoded;
 
-    if (decoded->message != NULL && !kafka_is_newer(decoded) && !kafka_has_secrets(decoded->message->body)) {
+    if (decoded->message != NULL && !kafka_is_newer_than_schema(decoded) &&
+        !kafka_has_secrets(decoded->message->body)) {
         return proto_tree_add_item(tree, hf, show->tvb, (int)offset, (int)length, ENC_NA);
     }
     return kafka_add_raw(show->pinfo, tree, hf, show->tvb, offset, length);
@@ -358,7 +364,7 @@ proto_item *kafka_add_secret(struct kafka_show *show, proto_tree *tree, int hf, 
 {
     bool is_text = proto_registrar_get_nth((unsigned)hf)->type == FT_STRING;
 
-    if (!kafka_shows_passwords()) {
+    if (!kafka_options().show_passwords) {
         return is_text ? proto_tree_add_string(tree, hf, show->tvb, (int)offset, 0, KAFKA_MASK)
                        : add_masked_bytes(show->pinfo, tree, hf, show->tvb, value.offset, value.length);
     }

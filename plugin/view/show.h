@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What is shown of a message, and where; and what of it somebody wants, since nothing else is done. */
+/*
+ * The context for showing a message, and tests for which output is wanted. A field is "wanted" if a visible tree,
+ * filter, column or tap needs it; all other work is skipped.
+ */
 #ifndef KAFKA_VIEW_SHOW_H
 #define KAFKA_VIEW_SHOW_H
 
@@ -8,105 +11,103 @@
 #include "wire/cursor.h"
 #include "wire/nested.h"
 #include "wire/walk.h"
+#include "host/tree.h"
 
 struct kafka_pdu;
 struct kafka_state;
 struct kafka_summary;
 
-/* A message whose fields are being shown, by itself or inside another one. */
-struct kafka_decoded {
-    const struct kafka_message *message; /* NULL for a header's tags */
-    int16_t version;                     /* that it is decoded in */
-    int16_t said_version; /* that it says; greater than any known one where it is newer than the schema */
-    size_t begin;
-    enum kafka_nested_kind nested_kind; /* where it stands in a bytes field */
+/* The schema and position of the top-level or nested message being decoded. */
+struct kafka_decode_info {
+    const struct kafka_message *message; /* NULL while decoding header tags */
+    int16_t version;                     /* version used for decoding */
+    int16_t declared_version;            /* version on the wire; may be newer than the schema */
+    size_t start;                        /* offset of the body */
+    enum kafka_nested_kind nested_kind;  /* set if the message is nested in a bytes field */
 };
 
-/* Set up by pdu.c; whoever shows a message inside the message at hand has a copy with what is different. */
+/* Context for showing one message. A nested message uses a modified copy of its parent's context. */
 struct kafka_show {
     packet_info *pinfo;
     tvbuff_t *tvb;                 /* the PDU */
-    const uint8_t *data;           /* its captured bytes */
-    proto_tree *tree;              /* for the fields; NULL when nobody wants one */
-    proto_item *item;              /* of the PDU: for problems that belong to no field */
-    struct kafka_summary *summary; /* or NULL when nobody wants the Info column */
-    uint32_t max_items;            /* that the packet may show: kafka_max_items() */
+    const uint8_t *data;           /* captured bytes of `tvb` */
+    proto_tree *tree;              /* parent for fields; NULL if no fields are wanted */
+    proto_item *item;              /* the PDU's item, for expert infos not tied to a field */
+    struct kafka_summary *summary; /* NULL if the Info column is not wanted */
+    uint32_t max_items;            /* per-packet item limit, from kafka_max_items() */
     bool is_request;
-    bool wants_expert; /* somebody listens to every expert info */
-    bool checks_text;  /* what is wrong with a string is to be told, also where the string is not wanted */
+    bool wants_expert;         /* all expert infos are wanted */
+    bool wants_text_errors;    /* report encoding errors even in strings that are not wanted */
+    int heading_hf;            /* field of the most recent heading */
+    size_t heading_key_offset; /* offset of the value that the heading repeats */
+    wmem_array_t *sets;        /* struct kafka_record_set of the message; NULL until one is needed */
     int16_t api_key;
-    struct kafka_decoded decoded;
-    const struct kafka_state *state;   /* what the first pass learned (state.h), or NULL */
-    const struct kafka_pdu *pdu;       /* what the first pass decided */
-    const struct kafka_who *who;       /* that sent the request of the exchange (who.h), or NULL */
-    unsigned who_is_told;              /* by the message itself: bit n stands for kind n of enum kafka_who_kind */
-    bool is_inner;                     /* the message stands in another one */
-    bool is_snapshot;                  /* its records are those of a snapshot file */
-    bool is_verified;                  /* the checksum of the batch that it begins with was found right before */
-    struct kafka_group_protocol group; /* that the message at hand is about */
+    struct kafka_decode_info decoded;
+    const struct kafka_state *state;       /* tracked state (history/state.h), or NULL */
+    const struct kafka_pdu *pdu;           /* first-pass result for this PDU */
+    const struct kafka_identity *identity; /* sender of the request (history/identity.h), or NULL */
+    unsigned identity_in_message;          /* bit n: the message itself contains kafka_identity_kind n */
+    bool is_inner;                         /* the message is nested in another message */
+    bool is_snapshot;                      /* the records come from a snapshot file */
+    bool checksum_verified;                /* the checksum of the batch at offset 0 is known to be valid */
+    struct kafka_group_protocol group;     /* group protocol of the current message */
     /*
-     * The way back to pdu.c for those whom it calls: shows a message that stands inside this one, from the cursor to
-     * its limit. inner is a copy for that, whose message is the one whose body is there, or NULL for a whole request or
-     * response with its header. Returns what that is, for people.
+     * Shows a nested message from the cursor to its limit and returns its title, valid for the current packet. `inner`
+     * is a copy of this context in which decoded.message is the schema of the body, or NULL for a complete request or
+     * response with a header. This is a callback to avoid a dependency cycle with pdu.c.
      */
     const char *(*show_inner)(struct kafka_show *inner, struct kafka_cursor *bytes);
 };
 
-struct kafka_told;
+struct kafka_field_state;
 
-/* A value of a message that is being shown. */
+/* A field value and its context, as passed to a kafka_annotate_cb. */
 struct kafka_value {
     struct kafka_show *show;
-    struct kafka_told *told; /* by the fields before (told.h) */
+    struct kafka_field_state *field_state; /* state from earlier fields of the message */
     const struct kafka_leaf *leaf;
-    struct kafka_span captured; /* what there is of leaf->value */
-    proto_tree *tree;           /* that the item stands in */
-    proto_item *item;           /* NULL when nobody wants it */
+    struct kafka_span captured; /* captured part of leaf->value */
+    proto_tree *tree;           /* parent of `item` */
+    proto_item *item;           /* NULL if the field is not wanted */
 };
 
-/* Shows what else is known of a value: one function for each meaning that tells more (meanings.c). */
-typedef void kafka_show_more(const struct kafka_value *value);
+/* Adds derived items or expert infos for a value, or saves it for later fields. meanings.c selects the callback. */
+typedef void kafka_annotate_cb(const struct kafka_value *value);
 
-/* Returns whether somebody looks at the tree, or references field hf. */
-bool kafka_is_looked_for(const struct kafka_show *show, int hf);
+/* Returns whether the tree is visible or field `hf` is referenced. Ignores the item limit. */
+bool kafka_is_visible_or_referenced(const struct kafka_show *show, int hf);
 
-/*
- * Returns whether an item of field hf has to be added to the tree: somebody looks at it, or references the field, and
- * there is room.
- */
+/* Returns whether to add field `hf`: it is visible or referenced, and the item limit has not been reached. */
 bool kafka_is_wanted(const struct kafka_show *show, int hf);
 
-/* Returns whether the message is of a version newer than the schema: what it has more is no fault of it. */
-static inline bool kafka_is_newer(const struct kafka_decoded *decoded)
+/* Returns whether the message's version is newer than the schema, in which case extra data is not an error. */
+static inline bool kafka_is_newer_than_schema(const struct kafka_decode_info *decoded)
 {
-    return decoded->message != NULL && decoded->said_version > decoded->message->versions.last;
+    return decoded->message != NULL && decoded->declared_version > decoded->message->versions.last;
 }
 
-/* Returns whether the tree, which is not NULL, has room for one more item. */
-static inline bool kafka_show_has_room(const struct kafka_show *show)
+/* Returns whether the tree is below the item limit. show->tree must not be NULL. */
+static inline bool kafka_show_can_add_item(const struct kafka_show *show)
 {
-    return PTREE_DATA(show->tree)->count < show->max_items;
+    return kafka_tree_item_count(show->tree) < show->max_items;
 }
 
-/* Returns whether the tree, where there is one, has room for what is added although nobody wants it. */
-static inline bool kafka_show_has_room_to_explain(const struct kafka_show *show)
+/* Returns whether the item limit allows an item that only carries an annotation. True if there is no tree. */
+static inline bool kafka_show_can_annotate(const struct kafka_show *show)
 {
-    return show->tree == NULL || kafka_show_has_room(show);
+    return show->tree == NULL || kafka_show_can_add_item(show);
 }
 
-/* Returns whether anybody wants fields below the protocol item, or expert infos, in this pass. */
+/* Returns whether any Kafka field, expert info or dissector for record values is wanted in this pass. */
 bool kafka_wants_fields(const packet_info *pinfo, proto_tree *tree);
 
-/* Returns whether anybody wants expert infos in this pass, whichever they are. */
-bool kafka_wants_expert(const packet_info *pinfo, proto_tree *tree);
-
-/* Returns whether somebody wants a field of the header, or one that pdu.c adds to it. */
+/* Returns whether any numeric header field is wanted, including generated ones such as the response time. */
 bool kafka_wants_header(proto_tree *tree);
 
-/* Returns whether somebody wants to know of strings that are not as they should be. */
-bool kafka_wants_text_faults(proto_tree *tree, bool wants_expert);
+/* Returns whether the expert infos for invalid UTF-8 and embedded NULs are wanted. */
+bool kafka_wants_text_errors(proto_tree *tree, bool wants_expert);
 
-/* Finds what the functions above ask for; once, in the handoff. */
+/* Initializes the field groups used by the kafka_wants_*() functions. Call once, during handoff. */
 void kafka_show_handoff(void);
 
 #endif

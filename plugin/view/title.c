@@ -3,10 +3,10 @@
 
 #include "view/title.h"
 
-#include "view/item/values.h"
+#include "host/value_names.h"
 
-void kafka_title_put(struct kafka_text *text, wmem_allocator_t *scope, int16_t api_key, int16_t version,
-                     bool is_request)
+void kafka_title_append(struct kafka_text *text, wmem_allocator_t *scope, int16_t api_key, int16_t version,
+                        bool is_request)
 {
     kafka_text_string(text, kafka_api_name(scope, api_key));
     kafka_text_string(text, " v");
@@ -14,10 +14,10 @@ void kafka_title_put(struct kafka_text *text, wmem_allocator_t *scope, int16_t a
     kafka_text_string(text, is_request ? " Request" : " Response");
 }
 
-const char *kafka_guess_text(wmem_allocator_t *scope, const struct kafka_guess *guess)
+const char *kafka_format_candidate(wmem_allocator_t *scope, const struct kafka_guess *guess)
 {
-    int16_t first = kafka_guess_first(guess);
-    int16_t last = kafka_guess_last(guess);
+    int16_t first = kafka_guess_min_version(guess);
+    int16_t last = kafka_guess_max_version(guess);
 
     if (first == last) {
         return wmem_strdup_printf(scope, "%s v%d", guess->api->name, first);
@@ -25,17 +25,17 @@ const char *kafka_guess_text(wmem_allocator_t *scope, const struct kafka_guess *
     return wmem_strdup_printf(scope, "%s v%d\xe2\x80\x93%d", guess->api->name, first, last);
 }
 
-const char *kafka_assumption_text(wmem_allocator_t *scope, const struct kafka_assumption *assumption, size_t most)
+const char *kafka_format_candidates(wmem_allocator_t *scope, const struct kafka_assumption *assumption, size_t limit)
 {
     wmem_strbuf_t *text = wmem_strbuf_new(scope, "");
-    size_t told = assumption->count <= most ? assumption->count : most;
+    size_t listed = assumption->count <= limit ? assumption->count : limit;
 
-    for (size_t i = 0; i < told; i++) {
+    for (size_t i = 0; i < listed; i++) {
         const char *separator = i == 0 ? "" : i + 1 == assumption->count ? " or " : ", ";
-        wmem_strbuf_append_printf(text, "%s%s", separator, kafka_guess_text(scope, &assumption->guesses[i]));
+        wmem_strbuf_append_printf(text, "%s%s", separator, kafka_format_candidate(scope, &assumption->guesses[i]));
     }
-    if (told < assumption->count) {
-        wmem_strbuf_append_printf(text, " or one of %zu more", assumption->count - told);
+    if (listed < assumption->count) {
+        wmem_strbuf_append_printf(text, " or one of %zu more", assumption->count - listed);
     }
     return wmem_strbuf_get_str(text);
 }

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Where the body of a message begins and what it is written in, for those who want its fields and nothing of its
- * header.
- */
+/* Locates the body of a message and its schema, for callers that do not need the header. */
 #ifndef KAFKA_WIRE_BODY_H
 #define KAFKA_WIRE_BODY_H
 
@@ -11,16 +9,20 @@
 struct kafka_body {
     const struct kafka_message *message;
     int16_t version;
-    struct kafka_cursor cursor; /* at its first byte */
+    struct kafka_cursor cursor; /* positioned at the first byte of the body */
 };
 
 /*
- * Finds the body of the request that begins at the cursor, behind its length; false where its API, its version or the
- * end of its header is not known.
+ * Locates the body of the request at `bytes` (after the length prefix). Returns false if the API or version is unknown,
+ * or the header is truncated or malformed. `body` points into the same data.
  */
 bool kafka_find_request_body(const struct kafka_cursor *bytes, struct kafka_body *body);
 
-/* The same of the response to a request of that API and version. */
+/*
+ * Locates the body of the response at `bytes` (after the length prefix), given the API and version of its request.
+ * Returns false if the version is unknown, or the header is truncated or malformed. An ApiVersions rejection is always
+ * found, because it has version 0 (KIP-511).
+ */
 bool kafka_find_response_body(const struct kafka_cursor *bytes, const struct kafka_api *api, int16_t version,
                               struct kafka_body *body);
 

@@ -3,7 +3,7 @@
 
 #include <isa-l/crc.h>
 
-#include "wire/vector_state.h"
+#include "wire/codec/vector_state.h"
 
 /* crc32_iscsi takes its length as an int. */
 #define CRC32C_MAX_BYTES ((size_t)1 << 30)
@@ -12,17 +12,17 @@ uint32_t kafka_crc(enum kafka_crc_type type, const uint8_t *data, size_t size)
 {
     if (type == KAFKA_CRC32) {
         uint32_t crc = crc32_gzip_refl(0, data, size);
-        kafka_vectors_done();
+        kafka_reset_vector_state();
         return crc;
     }
     uint32_t crc = UINT32_MAX;
     while (size > 0) {
         size_t part = size < CRC32C_MAX_BYTES ? size : CRC32C_MAX_BYTES;
-        /* ISA-L reads only: the parameter lacks its const. */
+        /* ISA-L does not modify the buffer; its prototype just lacks const. */
         crc = crc32_iscsi((unsigned char *)data, (int)part, crc);
         data += part;
         size -= part;
     }
-    kafka_vectors_done();
+    kafka_reset_vector_state();
     return ~crc;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "wire/cursor.h"
 
-/* Base-128 number of at most max_bytes whose value fits in bits bits; moves the cursor only on KAFKA_OK. */
+/* Reads a base-128 integer of up to `max_bytes` bytes that must fit in `bits` bits. Advances only on KAFKA_OK. */
 static enum kafka_status read_base128(struct kafka_cursor *cursor, size_t max_bytes, unsigned bits, uint64_t *value)
 {
     uint64_t result = 0;
@@ -70,7 +70,7 @@ enum kafka_status kafka_read_length_compact(struct kafka_cursor *cursor, bool nu
     if (status != KAFKA_OK) {
         return status;
     }
-    if (!kafka_is_length((int64_t)raw - 1, nullable)) {
+    if (!kafka_is_valid_length((int64_t)raw - 1, nullable)) {
         return KAFKA_BAD_LENGTH;
     }
     cursor->offset = after.offset;

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Reading Kafka's primitive types out of bytes that nobody has checked.
+ * Bounds-checked readers for Kafka's primitive types in untrusted input.
  *
- * A cursor stands in a run of bytes that ends at `limit`, of which the capture holds the first `captured`. A read past
- * the limit is a fault of the message; a read within the limit but past what was captured is a fault of the capture.
- * Either way the cursor stays where it is. Sizes and offsets are in bytes and count from `data`.
+ * A cursor has two bounds: `limit` is the end of the message, and `captured` is the end of the bytes in memory. Reading
+ * past the limit means that the message is malformed. Reading within the limit but past the captured bytes means that
+ * the capture truncated it. A failed read never moves the cursor. Offsets are in bytes from `data`, which the cursor
+ * does not own.
  */
 #ifndef KAFKA_WIRE_CURSOR_H
 #define KAFKA_WIRE_CURSOR_H
@@ -15,32 +16,31 @@
 
 enum kafka_status {
     KAFKA_OK,
-    KAFKA_CUT,        /* the capture ends before the value does */
-    KAFKA_SHORT,      /* the message ends before the value does */
-    KAFKA_BAD_VARINT, /* a varint goes on for more bytes than its type can have, or overflows it */
-    KAFKA_BAD_LENGTH, /* a length or count is negative, null where null is not allowed, or more than the bytes that
-                         remain */
+    KAFKA_TRUNCATED,  /* the value extends past the captured bytes */
+    KAFKA_SHORT,      /* the value extends past the end of the message */
+    KAFKA_BAD_VARINT, /* a varint is too long for its type or overflows it */
+    KAFKA_BAD_LENGTH, /* a length or count is negative, an illegal null, or exceeds the remaining bytes */
 };
 
 struct kafka_cursor {
     const uint8_t *data;
-    size_t offset;   /* where the next read begins; offset <= limit */
-    size_t limit;    /* where the message, or the part of it that is being read, ends */
-    size_t captured; /* how many bytes stand behind data; may be above the limit or below it */
+    size_t offset;   /* position of the next read; offset <= limit */
+    size_t limit;    /* end of the message, or of the part being read */
+    size_t captured; /* readable bytes at `data`; may be greater or less than `limit` */
 };
 
-/* A run of bytes inside a message: the value of a string or bytes field without its length prefix. */
+/* A byte range within a message, such as a string or bytes value without its length prefix. */
 struct kafka_span {
     size_t offset;
     size_t length;
-    bool is_null; /* then length is 0 */
+    bool is_null; /* implies length == 0 */
 };
 
-/* The longest a varint of the Kafka protocol may be: uvarint and varint 5 bytes, varlong 10 (KIP-482, KIP-98). */
+/* Maximum encoded sizes of a varint (signed or unsigned) and a varlong (KIP-482, KIP-98). */
 #define KAFKA_VARINT_MAX_BYTES  5
 #define KAFKA_VARLONG_MAX_BYTES 10
 
-/* Returns a cursor that reads a span of data, all of which was captured. */
+/* Returns a cursor over a span of `data`. The span must be fully captured. */
 static inline struct kafka_cursor kafka_open_span(const uint8_t *data, const struct kafka_span *span)
 {
     size_t end = span->offset + span->length;
@@ -48,10 +48,10 @@ static inline struct kafka_cursor kafka_open_span(const uint8_t *data, const str
     return (struct kafka_cursor){data, span->offset, end, end};
 }
 
-/* Returns a cursor that reads a span, of which the capture holds what it does of the bytes around it. */
-static inline struct kafka_cursor kafka_enter_span(const struct kafka_cursor *around, const struct kafka_span *span)
+/* Returns a cursor over a span that may be truncated. It inherits `data` and `captured` from `parent`. */
+static inline struct kafka_cursor kafka_enter_span(const struct kafka_cursor *parent, const struct kafka_span *span)
 {
-    return (struct kafka_cursor){around->data, span->offset, span->offset + span->length, around->captured};
+    return (struct kafka_cursor){parent->data, span->offset, span->offset + span->length, parent->captured};
 }
 
 /* Returns the number of bytes from the cursor to its limit. */
@@ -60,19 +60,19 @@ static inline size_t kafka_remaining(const struct kafka_cursor *cursor)
     return cursor->limit - cursor->offset;
 }
 
-/* Returns KAFKA_OK when the next size bytes can be read, else KAFKA_SHORT or KAFKA_CUT. */
+/* Returns KAFKA_OK if `size` more bytes can be read, otherwise KAFKA_SHORT or KAFKA_TRUNCATED. */
 static inline enum kafka_status kafka_need(const struct kafka_cursor *cursor, size_t size)
 {
     if (size > cursor->limit - cursor->offset) {
         return KAFKA_SHORT;
     }
     if (cursor->offset + size > cursor->captured) {
-        return KAFKA_CUT;
+        return KAFKA_TRUNCATED;
     }
     return KAFKA_OK;
 }
 
-/* Big-endian integers at p, which has as many bytes. */
+/* Big-endian loads without bounds checks. */
 static inline uint16_t kafka_load16(const uint8_t *p)
 {
     return (uint16_t)((unsigned)p[0] << 8 | p[1]);
@@ -88,15 +88,15 @@ static inline uint64_t kafka_load64(const uint8_t *p)
     return (uint64_t)kafka_load32(p) << 32 | kafka_load32(p + 4);
 }
 
-/* Writes the last size bytes of the value, big-endian. */
-static inline void kafka_store(uint8_t *to, uint64_t value, size_t size)
+/* Writes the low `size` bytes (at most 8) of `value` in big-endian order. */
+static inline void kafka_store(uint8_t *out, uint64_t value, size_t size)
 {
     for (size_t i = 0; i < size; i++) {
-        to[i] = (uint8_t)(value >> (8 * (size - 1 - i)));
+        out[i] = (uint8_t)(value >> (8 * (size - 1 - i)));
     }
 }
 
-/* Fixed-size big-endian integers: store the value and move past it; on any other status the cursor does not move. */
+/* Fixed-size big-endian readers. They store the value and advance the cursor only on KAFKA_OK. */
 static inline enum kafka_status kafka_read_int8(struct kafka_cursor *cursor, int8_t *value)
 {
     enum kafka_status status = kafka_need(cursor, 1);
@@ -141,23 +141,23 @@ static inline enum kafka_status kafka_read_int64(struct kafka_cursor *cursor, in
     return status;
 }
 
-/* Unsigned varint, at most 5 bytes (KIP-482). KAFKA_BAD_VARINT when it is longer or above UINT32_MAX. */
+/* Reads an unsigned varint (KIP-482). Returns KAFKA_BAD_VARINT if it exceeds 5 bytes or UINT32_MAX. */
 enum kafka_status kafka_read_uvarint(struct kafka_cursor *cursor, uint32_t *value);
 
-/* Zigzag varint of at most 5 bytes and varlong of at most 10 (record fields, KIP-98). */
+/* Readers for the zigzag-encoded fields of a record (KIP-98). They return KAFKA_BAD_VARINT on overflow. */
 enum kafka_status kafka_read_varint(struct kafka_cursor *cursor, int32_t *value);
 enum kafka_status kafka_read_varlong(struct kafka_cursor *cursor, int64_t *value);
 
-/* Returns whether a length or count may have that value: none is above INT32_MAX, and null is −1. */
-static inline bool kafka_is_length(int64_t length, bool nullable)
+/* Returns whether a length or count is in range: 0 to INT32_MAX, or -1 (null) if `nullable`. */
+static inline bool kafka_is_valid_length(int64_t length, bool nullable)
 {
     return length <= INT32_MAX && length >= (nullable ? -1 : 0);
 }
 
 /*
- * The length prefixes of strings, bytes, records and arrays: a signed integer of 2 or 4 bytes, or, compact, a uvarint
- * of the length plus one. Stores −1 for null. KAFKA_BAD_LENGTH when the length is below −1 or above INT32_MAX, or null
- * where nullable is false; the cursor then does not move.
+ * Readers for the length prefix of a string, bytes, records or array field: an int16, an int32 or, in compact form, a
+ * uvarint holding the length plus one. Null is stored as -1. They return KAFKA_BAD_LENGTH if kafka_is_valid_length()
+ * fails, but do not compare the length with the remaining bytes.
  */
 static inline enum kafka_status kafka_read_length16(struct kafka_cursor *cursor, bool nullable, int32_t *length)
 {
@@ -166,7 +166,7 @@ static inline enum kafka_status kafka_read_length16(struct kafka_cursor *cursor,
         return status;
     }
     int16_t raw = (int16_t)kafka_load16(cursor->data + cursor->offset);
-    if (!kafka_is_length(raw, nullable)) {
+    if (!kafka_is_valid_length(raw, nullable)) {
         return KAFKA_BAD_LENGTH;
     }
     cursor->offset += 2;
@@ -181,7 +181,7 @@ static inline enum kafka_status kafka_read_length32(struct kafka_cursor *cursor,
         return status;
     }
     int32_t raw = (int32_t)kafka_load32(cursor->data + cursor->offset);
-    if (!kafka_is_length(raw, nullable)) {
+    if (!kafka_is_valid_length(raw, nullable)) {
         return KAFKA_BAD_LENGTH;
     }
     cursor->offset += 4;

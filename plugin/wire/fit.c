@@ -3,7 +3,7 @@
 
 #include "wire/header.h"
 #include "wire/plausible.h"
-#include "wire/text_kind.h"
+#include "wire/text/kind.h"
 #include "wire/walk.h"
 
 const struct kafka_message *kafka_fit_layout(const struct kafka_cursor *body, const struct kafka_message *message,
@@ -21,52 +21,52 @@ const struct kafka_message *kafka_fit_layout(const struct kafka_cursor *body, co
     return message;
 }
 
-/* Checks a body: kafka_check_fit, or what asks more of it. */
-typedef enum kafka_walk_result (*check_body)(const struct kafka_cursor *body, const struct kafka_message *message,
-                                             int16_t version);
+/* Validates a body: kafka_check_fit() or a stricter check. */
+typedef enum kafka_walk_result (*check_body_cb)(const struct kafka_cursor *body, const struct kafka_message *message,
+                                                int16_t version);
 
 static enum kafka_walk_result check_request(const struct kafka_cursor *body, const struct kafka_message *message,
                                             int16_t version)
 {
-    return kafka_read_plausibly(body, message, version, true).result;
+    return kafka_check_plausibility(body, message, version, true).result;
 }
 
 static enum kafka_walk_result check_response(const struct kafka_cursor *body, const struct kafka_message *message,
                                              int16_t version)
 {
-    return kafka_read_plausibly(body, message, version, false).result;
+    return kafka_check_plausibility(body, message, version, false).result;
 }
 
 static enum kafka_fit fit_body(const struct kafka_cursor *body, const struct kafka_message *message, int16_t version,
-                               check_body check)
+                               check_body_cb check)
 {
     switch (check(body, kafka_fit_layout(body, message, version), version)) {
     case KAFKA_WALK_COMPLETE:
-        return KAFKA_FIT_WHOLE;
-    case KAFKA_WALK_CUT:
-        return KAFKA_FIT_SO_FAR;
+        return KAFKA_FIT_COMPLETE;
+    case KAFKA_WALK_TRUNCATED:
+        return KAFKA_FIT_BODY_PREFIX;
     case KAFKA_WALK_MALFORMED:
         break;
     }
     return KAFKA_FIT_NONE;
 }
 
-/* The request's header was looked at before. */
-static enum kafka_fit fit_request(const struct kafka_cursor *bytes, check_body check)
+/* The caller must already have validated the API key and version. */
+static enum kafka_fit fit_request(const struct kafka_cursor *bytes, check_body_cb check)
 {
-    struct kafka_cursor at = *bytes;
+    struct kafka_cursor cursor = *bytes;
     struct kafka_request_header header;
 
-    if (kafka_read_request_header(&at, &header) != KAFKA_OK) {
-        return KAFKA_FIT_BEGINNING;
+    if (kafka_read_request_header(&cursor, &header) != KAFKA_OK) {
+        return KAFKA_FIT_HEADER_PREFIX;
     }
-    if (!kafka_pass_request_tags(&at, &header)) {
-        return bytes->captured < bytes->limit ? KAFKA_FIT_BEGINNING : KAFKA_FIT_NONE;
+    if (!kafka_skip_request_tags(&cursor, &header)) {
+        return bytes->captured < bytes->limit ? KAFKA_FIT_HEADER_PREFIX : KAFKA_FIT_NONE;
     }
     if (!kafka_versions_has(header.api->request->versions, header.api_version)) {
         return KAFKA_FIT_HEADER;
     }
-    return fit_body(&at, header.api->request, header.known_version, check);
+    return fit_body(&cursor, header.api->request, header.known_version, check);
 }
 
 enum kafka_fit kafka_fit_request(const struct kafka_cursor *bytes)
@@ -79,13 +79,13 @@ enum kafka_fit kafka_fit_known_request(const struct kafka_cursor *bytes)
     return kafka_can_be_request(bytes) ? fit_request(bytes, kafka_check_fit) : KAFKA_FIT_NONE;
 }
 
-enum kafka_fit kafka_fit_request_plausibly(const struct kafka_cursor *bytes)
+enum kafka_fit kafka_fit_request_strict(const struct kafka_cursor *bytes)
 {
     return kafka_may_begin_request(bytes) ? fit_request(bytes, check_request) : KAFKA_FIT_NONE;
 }
 
-/* Small numbers are the signs before '0', if they are text at all, and are everywhere in messages. */
-static bool has_more_than_signs(const uint8_t *text, size_t length)
+/* Characters below '0' do not count: they are indistinguishable from the small integers that fill most messages. */
+static bool has_name_character(const uint8_t *text, size_t length)
 {
     for (size_t i = 0; i < length; i++) {
         if (text[i] >= '0') {
@@ -95,32 +95,32 @@ static bool has_more_than_signs(const uint8_t *text, size_t length)
     return false;
 }
 
-bool kafka_request_is_named(const struct kafka_cursor *bytes)
+bool kafka_request_has_client_id(const struct kafka_cursor *bytes)
 {
-    struct kafka_cursor at = *bytes;
+    struct kafka_cursor cursor = *bytes;
     struct kafka_request_header header;
 
-    return kafka_read_request_header(&at, &header) == KAFKA_OK && header.client_id_status == KAFKA_OK &&
+    return kafka_read_request_header(&cursor, &header) == KAFKA_OK && header.client_id_status == KAFKA_OK &&
            header.client_id.length > 0 &&
-           has_more_than_signs(at.data + header.client_id.offset, header.client_id.length) &&
-           kafka_is_text(at.data + header.client_id.offset, header.client_id.length);
+           has_name_character(cursor.data + header.client_id.offset, header.client_id.length) &&
+           kafka_is_text(cursor.data + header.client_id.offset, header.client_id.length);
 }
 
 static enum kafka_fit fit_response(const struct kafka_cursor *bytes, const struct kafka_api *api, int16_t version,
-                                   check_body check)
+                                   check_body_cb check)
 {
-    struct kafka_cursor at = *bytes;
-    int16_t known = kafka_known_version(api->response, version);
+    struct kafka_cursor cursor = *bytes;
+    int16_t known = kafka_clamp_version(api->response, version);
 
-    enum kafka_walk_result result = kafka_pass_response_header(&at, api, known);
+    enum kafka_walk_result result = kafka_skip_response_header(&cursor, api, known);
     if (result != KAFKA_WALK_COMPLETE) {
-        return result == KAFKA_WALK_CUT ? KAFKA_FIT_BEGINNING : KAFKA_FIT_NONE;
+        return result == KAFKA_WALK_TRUNCATED ? KAFKA_FIT_HEADER_PREFIX : KAFKA_FIT_NONE;
     }
-    int16_t body_version = kafka_response_body_version(&at, api, known);
+    int16_t body_version = kafka_response_body_version(&cursor, api, known);
     if (known != version && body_version == known) {
         return KAFKA_FIT_HEADER;
     }
-    return fit_body(&at, api->response, body_version, check);
+    return fit_body(&cursor, api->response, body_version, check);
 }
 
 enum kafka_fit kafka_fit_response(const struct kafka_cursor *bytes, const struct kafka_api *api, int16_t version)
@@ -128,8 +128,7 @@ enum kafka_fit kafka_fit_response(const struct kafka_cursor *bytes, const struct
     return fit_response(bytes, api, version, kafka_check_fit);
 }
 
-enum kafka_fit kafka_fit_response_plausibly(const struct kafka_cursor *bytes, const struct kafka_api *api,
-                                            int16_t version)
+enum kafka_fit kafka_fit_response_strict(const struct kafka_cursor *bytes, const struct kafka_api *api, int16_t version)
 {
     return fit_response(bytes, api, version, check_response);
 }

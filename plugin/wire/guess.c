@@ -5,10 +5,10 @@
 #include "wire/plausible.h"
 #include "wire/walk.h"
 
-/* How many layouts one API can have in its versions. */
+/* Maximum number of layouts per API: one for each bit of a version mask. */
 #define MAX_LAYOUTS 32
 
-int16_t kafka_guess_first(const struct kafka_guess *guess)
+int16_t kafka_guess_min_version(const struct kafka_guess *guess)
 {
     int16_t version = 0;
 
@@ -18,7 +18,7 @@ int16_t kafka_guess_first(const struct kafka_guess *guess)
     return version;
 }
 
-int16_t kafka_guess_last(const struct kafka_guess *guess)
+int16_t kafka_guess_max_version(const struct kafka_guess *guess)
 {
     int16_t version = 31;
 
@@ -28,26 +28,29 @@ int16_t kafka_guess_last(const struct kafka_guess *guess)
     return version;
 }
 
-/* Reads the message as the response of api in version; an answer in another version than the request's is that. */
-static struct kafka_reading read_as(const struct kafka_cursor *bytes, const struct kafka_api *api, int16_t version)
+/*
+ * Parses the bytes as the response to a request of this API and version. An ApiVersions body may use an older version.
+ */
+static struct kafka_trial_parse parse_as(const struct kafka_cursor *bytes, const struct kafka_api *api, int16_t version)
 {
-    struct kafka_cursor at = *bytes;
+    struct kafka_cursor cursor = *bytes;
     int16_t body_version = version;
-    enum kafka_walk_result result = kafka_pass_response_header(&at, api, version);
+    enum kafka_walk_result result = kafka_skip_response_header(&cursor, api, version);
 
     if (result != KAFKA_WALK_COMPLETE) {
-        return (struct kafka_reading){.result = result};
+        return (struct kafka_trial_parse){.result = result};
     }
     if (api->key == KAFKA_API_API_VERSIONS) {
-        body_version = kafka_response_body_version(&at, api, version);
+        body_version = kafka_response_body_version(&cursor, api, version);
     }
-    return kafka_read_plausibly(&at, kafka_fit_layout(&at, api->response, body_version), body_version, false);
+    return kafka_check_plausibility(&cursor, kafka_fit_layout(&cursor, api->response, body_version), body_version,
+                                    false);
 }
 
-/* Returns whether the version may read a message otherwise than the one before it. */
-static bool reads_otherwise(const struct kafka_api *api, int16_t version)
+/* Returns whether `version` may decode a response differently from the preceding version. */
+static bool layout_may_differ(const struct kafka_api *api, int16_t version)
 {
-    /* Version 1 of ApiVersions may be answered by what is another version's body. */
+    /* The body of an ApiVersions response can have a different version than the request. */
     return api->key == KAFKA_API_API_VERSIONS || version >= MAX_LAYOUTS || (api->response->changes >> version & 1) != 0;
 }
 
@@ -59,22 +62,22 @@ struct layouts {
     bool has_unknown_tags;
 };
 
-/* Adds a version. Whatever is known of all tags counts for more than what has unknown ones. */
-static void add_version(struct layouts *layouts, const struct kafka_reading *reading, int16_t version)
+/* Adds a matching version. Versions that know every tag supersede those that do not. */
+static void add_version(struct layouts *layouts, const struct kafka_trial_parse *trial, int16_t version)
 {
     size_t i = 0;
 
-    if (layouts->has_unknown_tags && !reading->has_unknown_tags) {
+    if (layouts->has_unknown_tags && !trial->has_unknown_tags) {
         layouts->count = 0;
-    } else if (layouts->count > 0 && layouts->has_unknown_tags != reading->has_unknown_tags) {
+    } else if (layouts->count > 0 && layouts->has_unknown_tags != trial->has_unknown_tags) {
         return;
     }
-    layouts->has_unknown_tags = reading->has_unknown_tags;
-    while (i < layouts->count && layouts->layout[i] != reading->layout) {
+    layouts->has_unknown_tags = trial->has_unknown_tags;
+    while (i < layouts->count && layouts->layout[i] != trial->layout) {
         i++;
     }
     if (i == layouts->count) {
-        layouts->layout[i] = reading->layout;
+        layouts->layout[i] = trial->layout;
         layouts->versions[i] = 0;
         layouts->count++;
     }
@@ -83,21 +86,21 @@ static void add_version(struct layouts *layouts, const struct kafka_reading *rea
 
 static void find_layouts(const struct kafka_cursor *bytes, const struct kafka_api *api, struct layouts *layouts)
 {
-    struct kafka_reading reading = {.result = KAFKA_WALK_MALFORMED};
+    struct kafka_trial_parse trial = {.result = KAFKA_WALK_MALFORMED};
 
     layouts->count = 0;
     layouts->has_unknown_tags = false;
     for (int16_t version = api->response->versions.first; version <= api->response->versions.last; version++) {
-        if (reads_otherwise(api, version)) {
-            reading = read_as(bytes, api, version);
+        if (layout_may_differ(api, version)) {
+            trial = parse_as(bytes, api, version);
         }
-        if (reading.result == KAFKA_WALK_COMPLETE && version >= 0 && version < MAX_LAYOUTS) {
-            add_version(layouts, &reading, version);
+        if (trial.result == KAFKA_WALK_COMPLETE && version >= 0 && version < MAX_LAYOUTS) {
+            add_version(layouts, &trial, version);
         }
     }
 }
 
-size_t kafka_guess_response(const struct kafka_cursor *bytes, struct kafka_guess *guesses, size_t room)
+size_t kafka_guess_response(const struct kafka_cursor *bytes, struct kafka_guess *guesses, size_t capacity)
 {
     size_t count = 0;
 
@@ -106,7 +109,7 @@ size_t kafka_guess_response(const struct kafka_cursor *bytes, struct kafka_guess
         struct layouts layouts;
         find_layouts(bytes, api, &layouts);
         for (size_t i = 0; i < layouts.count; i++, count++) {
-            if (count < room) {
+            if (count < capacity) {
                 guesses[count] = (struct kafka_guess){api, layouts.versions[i]};
             }
         }
@@ -114,13 +117,13 @@ size_t kafka_guess_response(const struct kafka_cursor *bytes, struct kafka_guess
     return count;
 }
 
-/* Returns how far the message is the response of api in version. */
+/* Grades the bytes as a response of one API and version. */
 static enum kafka_fit fit_as(const struct kafka_cursor *bytes, const struct kafka_api *api, int16_t version)
 {
-    /* What is whole is no layout's beginning, what is cut is no layout to its end. */
-    enum kafka_fit fit = bytes->captured >= bytes->limit ? KAFKA_FIT_WHOLE : KAFKA_FIT_SO_FAR;
+    /* A fully captured message can only match completely, and a truncated one only as a prefix. */
+    enum kafka_fit fit = bytes->captured >= bytes->limit ? KAFKA_FIT_COMPLETE : KAFKA_FIT_BODY_PREFIX;
 
-    return read_as(bytes, api, version).result != KAFKA_WALK_MALFORMED ? fit : KAFKA_FIT_NONE;
+    return parse_as(bytes, api, version).result != KAFKA_WALK_MALFORMED ? fit : KAFKA_FIT_NONE;
 }
 
 enum kafka_fit kafka_fit_any_response(const struct kafka_cursor *bytes, struct kafka_layout *last)
@@ -133,7 +136,7 @@ enum kafka_fit kafka_fit_any_response(const struct kafka_cursor *bytes, struct k
     for (size_t key = 0; key < kafka_api_count; key++) {
         const struct kafka_api *api = &kafka_apis[key];
         for (int16_t version = api->response->versions.first; version <= api->response->versions.last; version++) {
-            if (!reads_otherwise(api, version)) {
+            if (!layout_may_differ(api, version)) {
                 continue;
             }
             fit = fit_as(bytes, api, version);
@@ -146,18 +149,18 @@ enum kafka_fit kafka_fit_any_response(const struct kafka_cursor *bytes, struct k
     return KAFKA_FIT_NONE;
 }
 
-bool kafka_request_is_certain(const struct kafka_cursor *bytes)
+bool kafka_request_is_unambiguous(const struct kafka_cursor *bytes)
 {
-    /* Nearly all that is not Kafka ends here. */
+    /* Fast rejection of almost all non-Kafka traffic. */
     if (!kafka_may_begin_request(bytes) || kafka_need(bytes, KAFKA_REQUEST_FIXED_SIZE) != KAFKA_OK) {
         return false;
     }
     int16_t key = (int16_t)kafka_load16(bytes->data + bytes->offset);
-    if (kafka_request_is_named(bytes)) {
+    if (kafka_request_has_client_id(bytes)) {
         struct kafka_layout none = {0};
-        return kafka_fit_request_plausibly(bytes) >= KAFKA_FIT_SO_FAR &&
-               (key != KAFKA_API_PRODUCE || kafka_fit_any_response(bytes, &none) < KAFKA_FIT_WHOLE);
+        return kafka_fit_request_strict(bytes) >= KAFKA_FIT_BODY_PREFIX &&
+               (key != KAFKA_API_PRODUCE || kafka_fit_any_response(bytes, &none) < KAFKA_FIT_COMPLETE);
     }
     return (key == KAFKA_API_METADATA || key == KAFKA_API_FIND_COORDINATOR || key == KAFKA_API_API_VERSIONS) &&
-           kafka_fit_request_plausibly(bytes) == KAFKA_FIT_WHOLE;
+           kafka_fit_request_strict(bytes) == KAFKA_FIT_COMPLETE;
 }

@@ -1,25 +1,25 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "wire/header.h"
 
-/* How far above the newest version that we know a version is still taken for a Kafka version and not for noise. */
+/* How far a version may exceed the newest known one and still be considered plausible. */
 #define VERSION_HEADROOM 100
 
-/* Client ids are names; nobody has been seen to send longer ones. */
+/* Maximum plausible client ID length in bytes. No longer ones have been observed. */
 #define CLIENT_ID_MAX 512
 
 static enum kafka_status read_client_id(struct kafka_cursor *cursor, struct kafka_span *client_id)
 {
-    struct kafka_cursor at = *cursor;
+    struct kafka_cursor copy = *cursor;
     int32_t length;
-    enum kafka_status status = kafka_read_length16(&at, true, &length);
+    enum kafka_status status = kafka_read_length16(&copy, true, &length);
 
     if (status != KAFKA_OK) {
         return status;
     }
-    *client_id = (struct kafka_span){at.offset, length > 0 ? (size_t)length : 0, length < 0};
-    status = client_id->length > kafka_remaining(&at) ? KAFKA_BAD_LENGTH : kafka_need(&at, client_id->length);
+    *client_id = (struct kafka_span){copy.offset, length > 0 ? (size_t)length : 0, length < 0};
+    status = client_id->length > kafka_remaining(&copy) ? KAFKA_BAD_LENGTH : kafka_need(&copy, client_id->length);
     if (status == KAFKA_OK) {
-        cursor->offset = at.offset + client_id->length;
+        cursor->offset = copy.offset + client_id->length;
     }
     return status;
 }
@@ -38,7 +38,7 @@ enum kafka_status kafka_read_request_header(struct kafka_cursor *cursor, struct 
     header->known_version = header->api_version;
     header->version = 1;
     if (header->api != NULL) {
-        header->known_version = kafka_known_version(header->api->request, header->api_version);
+        header->known_version = kafka_clamp_version(header->api->request, header->api_version);
         header->version = kafka_request_header_version(header->api, header->known_version);
     }
     cursor->offset += KAFKA_REQUEST_FIXED_SIZE;
@@ -47,29 +47,29 @@ enum kafka_status kafka_read_request_header(struct kafka_cursor *cursor, struct 
     return KAFKA_OK;
 }
 
-static enum kafka_walk_result pass_tags(struct kafka_cursor *cursor)
+static enum kafka_walk_result skip_tags(struct kafka_cursor *cursor)
 {
-    return kafka_walk_header_tags(cursor, &kafka_visit_nothing, NULL);
+    return kafka_walk_header_tags(cursor, &kafka_noop_visitor, NULL);
 }
 
-bool kafka_pass_request_tags(struct kafka_cursor *cursor, const struct kafka_request_header *header)
+bool kafka_skip_request_tags(struct kafka_cursor *cursor, const struct kafka_request_header *header)
 {
-    return header->client_id_status == KAFKA_OK && (header->version < 2 || pass_tags(cursor) == KAFKA_WALK_COMPLETE);
+    return header->client_id_status == KAFKA_OK && (header->version < 2 || skip_tags(cursor) == KAFKA_WALK_COMPLETE);
 }
 
-enum kafka_walk_result kafka_pass_response_header(struct kafka_cursor *cursor, const struct kafka_api *api,
+enum kafka_walk_result kafka_skip_response_header(struct kafka_cursor *cursor, const struct kafka_api *api,
                                                   int16_t version)
 {
     enum kafka_status status = kafka_need(cursor, KAFKA_RESPONSE_FIXED_SIZE);
 
     if (status != KAFKA_OK) {
-        return status == KAFKA_CUT ? KAFKA_WALK_CUT : KAFKA_WALK_MALFORMED;
+        return status == KAFKA_TRUNCATED ? KAFKA_WALK_TRUNCATED : KAFKA_WALK_MALFORMED;
     }
     cursor->offset += KAFKA_RESPONSE_FIXED_SIZE;
-    return kafka_response_header_version(api, version) == 1 ? pass_tags(cursor) : KAFKA_WALK_COMPLETE;
+    return kafka_response_header_version(api, version) == 1 ? skip_tags(cursor) : KAFKA_WALK_COMPLETE;
 }
 
-int16_t kafka_known_version(const struct kafka_message *message, int16_t version)
+int16_t kafka_clamp_version(const struct kafka_message *message, int16_t version)
 {
     if (version < message->versions.first) {
         return message->versions.first;
@@ -82,7 +82,7 @@ int16_t kafka_known_version(const struct kafka_message *message, int16_t version
 
 uint8_t kafka_request_header_version(const struct kafka_api *api, int16_t version)
 {
-    /* The one request that was defined before headers had a client id. */
+    /* ControlledShutdown v0 predates the client ID header field. */
     if (api->key == KAFKA_API_CONTROLLED_SHUTDOWN && version == 0) {
         return 0;
     }
@@ -91,7 +91,7 @@ uint8_t kafka_request_header_version(const struct kafka_api *api, int16_t versio
 
 uint8_t kafka_response_header_version(const struct kafka_api *api, int16_t version)
 {
-    /* A client that asks in a version unknown to the broker must be able to read the answer (KIP-511). */
+    /* The client must be able to parse the response even if the broker does not support its version (KIP-511). */
     if (api->key == KAFKA_API_API_VERSIONS) {
         return 0;
     }
@@ -104,10 +104,10 @@ int16_t kafka_response_body_version(const struct kafka_cursor *cursor, const str
         return 0;
     }
     bool is_negotiation = api->key == KAFKA_API_API_VERSIONS;
-    bool refused = is_negotiation && kafka_need(cursor, 2) == KAFKA_OK &&
-                   kafka_load16(cursor->data + cursor->offset) == KAFKA_ERROR_UNSUPPORTED_VERSION;
+    bool is_unsupported = is_negotiation && kafka_need(cursor, 2) == KAFKA_OK &&
+                          kafka_load16(cursor->data + cursor->offset) == KAFKA_ERROR_UNSUPPORTED_VERSION;
 
-    if (refused && kafka_check_fit(cursor, api->response, 0) != KAFKA_WALK_MALFORMED) {
+    if (is_unsupported && kafka_check_fit(cursor, api->response, 0) != KAFKA_WALK_MALFORMED) {
         return 0;
     }
     if ((is_negotiation || version == 1) && kafka_check_fit(cursor, api->response, version) == KAFKA_WALK_MALFORMED) {
@@ -122,20 +122,20 @@ int16_t kafka_response_body_version(const struct kafka_cursor *cursor, const str
 
 bool kafka_has_request_header(const struct kafka_cursor *cursor)
 {
-    struct kafka_cursor at = *cursor;
+    struct kafka_cursor copy = *cursor;
     struct kafka_request_header header;
-    enum kafka_status status = kafka_read_request_header(&at, &header);
+    enum kafka_status status = kafka_read_request_header(&copy, &header);
 
-    return (status == KAFKA_OK ? header.client_id_status : status) != KAFKA_CUT;
+    return (status == KAFKA_OK ? header.client_id_status : status) != KAFKA_TRUNCATED;
 }
 
-/* Returns whether the client id fits, and is text as far as the capture goes. */
+/* Returns whether the client ID fits in the message and its captured bytes are printable. */
 static bool has_plausible_client_id(const struct kafka_cursor *cursor, const struct kafka_request_header *header)
 {
     const struct kafka_span *client_id = &header->client_id;
-    bool is_cut = header->client_id_status == KAFKA_CUT && client_id->length > 0;
+    bool is_truncated = header->client_id_status == KAFKA_TRUNCATED && client_id->length > 0;
 
-    if ((header->client_id_status != KAFKA_OK && !is_cut) || client_id->length > CLIENT_ID_MAX) {
+    if ((header->client_id_status != KAFKA_OK && !is_truncated) || client_id->length > CLIENT_ID_MAX) {
         return false;
     }
     for (size_t i = client_id->offset; i < client_id->offset + client_id->length && i < cursor->captured; i++) {
@@ -151,35 +151,35 @@ static bool is_plausible_version(const struct kafka_api *api, int16_t version)
     return version >= 0 && version <= api->request->versions.last + VERSION_HEADROOM;
 }
 
-/* The same of a header that is cut in its fixed part. */
+/* Checks the API key and version of a truncated header, as far as they were captured. */
 static bool may_begin_fixed_part(const struct kafka_cursor *cursor)
 {
-    size_t there = cursor->captured > cursor->offset ? cursor->captured - cursor->offset : 0;
+    size_t available = cursor->captured > cursor->offset ? cursor->captured - cursor->offset : 0;
     const uint8_t *p = cursor->data + cursor->offset;
-    if (there < 2) {
-        return there == 0 || p[0] == 0;
+    if (available < 2) {
+        return available == 0 || p[0] == 0;
     }
     const struct kafka_api *api = kafka_api_find((int16_t)kafka_load16(p));
-    return api != NULL && (there < 4 || is_plausible_version(api, (int16_t)kafka_load16(p + 2)));
+    return api != NULL && (available < 4 || is_plausible_version(api, (int16_t)kafka_load16(p + 2)));
 }
 
-/* No request is shorter than this: what follows the fixed part is the length of a client id, or a body. */
-static bool is_cut_in_fixed_part(const struct kafka_cursor *cursor)
+/* Includes two extra bytes, because the fixed fields are always followed by a client ID length or a body. */
+static bool is_truncated_in_fixed_part(const struct kafka_cursor *cursor)
 {
-    return kafka_need(cursor, KAFKA_REQUEST_FIXED_SIZE + 2) == KAFKA_CUT;
+    return kafka_need(cursor, KAFKA_REQUEST_FIXED_SIZE + 2) == KAFKA_TRUNCATED;
 }
 
 bool kafka_may_begin_request(const struct kafka_cursor *cursor)
 {
-    return is_cut_in_fixed_part(cursor) ? may_begin_fixed_part(cursor) : kafka_is_plausible_request(cursor);
+    return is_truncated_in_fixed_part(cursor) ? may_begin_fixed_part(cursor) : kafka_is_plausible_request(cursor);
 }
 
-/* Reads a request header at the cursor; false when it is not one of a known API and version. */
+/* Peeks at a request header. Returns false unless the API is known and the version is plausible. */
 static bool read_known_header(const struct kafka_cursor *cursor, struct kafka_request_header *header)
 {
-    struct kafka_cursor at = *cursor;
+    struct kafka_cursor copy = *cursor;
 
-    return kafka_read_request_header(&at, header) == KAFKA_OK && header->api != NULL &&
+    return kafka_read_request_header(&copy, header) == KAFKA_OK && header->api != NULL &&
            is_plausible_version(header->api, header->api_version);
 }
 
@@ -187,11 +187,11 @@ bool kafka_can_be_request(const struct kafka_cursor *cursor)
 {
     struct kafka_request_header header;
 
-    if (is_cut_in_fixed_part(cursor)) {
+    if (is_truncated_in_fixed_part(cursor)) {
         return may_begin_fixed_part(cursor);
     }
     return read_known_header(cursor, &header) &&
-           (header.client_id_status == KAFKA_OK || header.client_id_status == KAFKA_CUT);
+           (header.client_id_status == KAFKA_OK || header.client_id_status == KAFKA_TRUNCATED);
 }
 
 bool kafka_is_plausible_request(const struct kafka_cursor *cursor)
@@ -203,10 +203,10 @@ bool kafka_is_plausible_request(const struct kafka_cursor *cursor)
 
 bool kafka_has_request_shape(const struct kafka_cursor *cursor)
 {
-    struct kafka_cursor at = *cursor;
+    struct kafka_cursor copy = *cursor;
     struct kafka_request_header header;
 
-    return kafka_read_request_header(&at, &header) == KAFKA_OK && header.api_version >= 0 &&
+    return kafka_read_request_header(&copy, &header) == KAFKA_OK && header.api_version >= 0 &&
            header.api_version <= VERSION_HEADROOM && header.correlation_id >= 0 && header.client_id.length > 0 &&
            has_plausible_client_id(cursor, &header);
 }
@@ -214,20 +214,20 @@ bool kafka_has_request_shape(const struct kafka_cursor *cursor)
 int16_t kafka_produce_acks(const struct kafka_cursor *cursor, int16_t version)
 {
     const struct kafka_message *produce = kafka_apis[KAFKA_API_PRODUCE].request;
-    struct kafka_cursor at = *cursor;
+    struct kafka_cursor copy = *cursor;
     int16_t acks = 1;
     int32_t length;
 
-    /* From version 3 on the transactional id stands before the acks (KIP-98). */
+    /* Since version 3, the transactional ID precedes acks (KIP-98). */
     if (version >= 3) {
         enum kafka_status status = kafka_versions_has(produce->flexible, version)
-                                       ? kafka_read_length_compact(&at, true, &length)
-                                       : kafka_read_length16(&at, true, &length);
-        if (status != KAFKA_OK || (length > 0 && kafka_need(&at, (size_t)length) != KAFKA_OK)) {
+                                       ? kafka_read_length_compact(&copy, true, &length)
+                                       : kafka_read_length16(&copy, true, &length);
+        if (status != KAFKA_OK || (length > 0 && kafka_need(&copy, (size_t)length) != KAFKA_OK)) {
             return acks;
         }
-        at.offset += length > 0 ? (size_t)length : 0;
+        copy.offset += length > 0 ? (size_t)length : 0;
     }
-    (void)kafka_read_int16(&at, &acks);
+    (void)kafka_read_int16(&copy, &acks);
     return acks;
 }

@@ -6,22 +6,22 @@
 #include "wire/header.h"
 #include "wire/walk.h"
 
-/* Where the version of a message stands. */
-enum version_place {
+/* How a nested message encodes its version. */
+enum version_location {
     VERSION_BEFORE, /* an int16 before the message */
     VERSION_INSIDE, /* an int32, the message's first field */
-    VERSION_ABSENT, /* nowhere: the bytes tell by what fits */
+    VERSION_ABSENT, /* not encoded: determined by trial parsing */
 };
 
-/* Rows of one kind stand in the order in which a reader tries them. */
-static const struct row {
+/* Candidates of the same kind are tried in table order. */
+static const struct candidate {
     enum kafka_nested_kind kind;
-    enum version_place place;
-    const char *type; /* NULL for any */
-    const char *name; /* NULL for any */
+    enum version_location location;
+    const char *type; /* protocol type; NULL matches any */
+    const char *name; /* protocol name; NULL matches any */
     const char *message;
     const char *title;
-} rows[] = {
+} candidates[] = {
     {KAFKA_NESTED_METADATA, VERSION_BEFORE, "consumer", NULL, "ConsumerProtocolSubscription", "Consumer Subscription"},
     {KAFKA_NESTED_ASSIGNMENT, VERSION_BEFORE, "consumer", NULL, "ConsumerProtocolAssignment", "Consumer Assignment"},
     {KAFKA_NESTED_METADATA, VERSION_BEFORE, "connect", NULL, "ConnectMetadata", "Connect Worker"},
@@ -30,7 +30,7 @@ static const struct row {
     {KAFKA_NESTED_ASSIGNMENT_USER_DATA, VERSION_INSIDE, "consumer", "stream", "AssignmentInfo", "Streams Assignment"},
     {KAFKA_NESTED_METADATA_USER_DATA, VERSION_ABSENT, "consumer", "sticky", "StickyAssignorUserData",
      "Sticky Assignor"},
-    /* Some clients write the same for both sticky assignors. */
+    /* Some clients use the sticky assignor's format for the cooperative sticky assignor too. */
     {KAFKA_NESTED_METADATA_USER_DATA, VERSION_ABSENT, "consumer", "cooperative-sticky",
      "CooperativeStickyAssignorUserData", "Cooperative Sticky Assignor"},
     {KAFKA_NESTED_METADATA_USER_DATA, VERSION_ABSENT, "consumer", "cooperative-sticky", "StickyAssignorUserData",
@@ -48,95 +48,98 @@ const struct kafka_message *kafka_data_message_find(const char *name)
     return NULL;
 }
 
-static bool is_text(const char *wanted, const char *text, size_t length)
+static bool name_matches(const char *expected, const char *text, size_t length)
 {
-    return wanted == NULL || (text != NULL && strlen(wanted) == length && memcmp(wanted, text, length) == 0);
+    return expected == NULL || (text != NULL && strlen(expected) == length && memcmp(expected, text, length) == 0);
 }
 
-static bool is_for(const struct row *row, enum kafka_nested_kind kind, const struct kafka_group_protocol *group)
+static bool candidate_applies(const struct candidate *candidate, enum kafka_nested_kind kind,
+                              const struct kafka_group_protocol *group)
 {
-    if (row->kind != kind) {
+    if (candidate->kind != kind) {
         return false;
     }
     if (group == NULL) {
-        return row->type == NULL && row->name == NULL;
+        return candidate->type == NULL && candidate->name == NULL;
     }
-    return is_text(row->type, group->type, group->type_length) && is_text(row->name, group->name, group->name_length);
+    return name_matches(candidate->type, group->type, group->type_length) &&
+           name_matches(candidate->name, group->name, group->name_length);
 }
 
-/* What a walk found wrong; bytes that are left over may be of a newer version, and are no fault. */
-static void note_problem(void *context, const struct kafka_problem *problem)
+/* Trailing bytes are not an error: they may be fields of a newer version. */
+static void on_problem(void *context, const struct kafka_problem *problem)
 {
-    bool *is_broken = context;
+    bool *is_malformed = context;
 
-    if (problem->kind != KAFKA_PROBLEM_LEFTOVER && problem->kind != KAFKA_PROBLEM_CUT) {
-        *is_broken = true;
+    if (problem->kind != KAFKA_PROBLEM_TRAILING_BYTES && problem->kind != KAFKA_PROBLEM_TRUNCATED) {
+        *is_malformed = true;
     }
 }
 
-/* Walks over the message that begins at nested->begin, and stores where it ends. */
+/* Walks the message from nested->start and sets nested->end. */
 static enum kafka_nested_result try_message(const struct kafka_cursor *bytes, struct kafka_nested *nested)
 {
-    struct kafka_visitor visitor = kafka_visit_nothing;
+    struct kafka_visitor visitor = kafka_noop_visitor;
     struct kafka_cursor cursor = *bytes;
-    bool is_broken = false;
+    bool is_malformed = false;
 
-    visitor.problem = note_problem;
-    cursor.offset = nested->begin;
-    enum kafka_walk_result result = kafka_walk(&cursor, nested->message, nested->version, &visitor, &is_broken);
+    visitor.problem = on_problem;
+    cursor.offset = nested->start;
+    enum kafka_walk_result result = kafka_walk(&cursor, nested->message, nested->version, &visitor, &is_malformed);
     nested->end = cursor.offset;
-    if (is_broken) {
-        return KAFKA_NESTED_BROKEN;
+    if (is_malformed) {
+        return KAFKA_NESTED_MALFORMED;
     }
-    if (result == KAFKA_WALK_CUT) {
+    if (result == KAFKA_WALK_TRUNCATED) {
         nested->end = bytes->limit;
-        return KAFKA_NESTED_CUT;
+        return KAFKA_NESTED_TRUNCATED;
     }
     return KAFKA_NESTED_FITS;
 }
 
-/* The newest version up to last that takes all bytes. */
+/* Finds the newest version, up to `last`, that consumes all bytes. */
 static enum kafka_nested_result try_versions(const struct kafka_cursor *bytes, int16_t last,
                                              struct kafka_nested *nested)
 {
     for (int16_t version = last; version >= nested->message->versions.first; version--) {
         nested->version = version;
         enum kafka_nested_result result = try_message(bytes, nested);
-        if (result == KAFKA_NESTED_CUT || (result == KAFKA_NESTED_FITS && nested->end == bytes->limit)) {
+        if (result == KAFKA_NESTED_TRUNCATED || (result == KAFKA_NESTED_FITS && nested->end == bytes->limit)) {
             return result;
         }
     }
-    return KAFKA_NESTED_BROKEN;
+    return KAFKA_NESTED_MALFORMED;
 }
 
-/* A version that is newer than any known is read as the newest that is, as Kafka does. */
-static enum kafka_nested_result try_version(const struct kafka_cursor *bytes, enum version_place place,
-                                            struct kafka_nested *nested)
+/* As in Kafka, a version newer than the schema is decoded as the newest known one. */
+static enum kafka_nested_result try_declared_version(const struct kafka_cursor *bytes, enum version_location location,
+                                                     struct kafka_nested *nested)
 {
     struct kafka_cursor cursor = *bytes;
     int16_t version = 0;
     enum kafka_status status;
 
-    if (place == VERSION_BEFORE) {
+    if (location == VERSION_BEFORE) {
         status = kafka_read_int16(&cursor, &version);
-        nested->said_version = version;
-        nested->begin = cursor.offset;
+        nested->declared_version = version;
+        nested->start = cursor.offset;
     } else {
-        nested->begin = bytes->offset;
-        status = kafka_read_int32(&cursor, &nested->said_version);
+        nested->start = bytes->offset;
+        status = kafka_read_int32(&cursor, &nested->declared_version);
     }
     if (status != KAFKA_OK) {
-        return status == KAFKA_CUT ? KAFKA_NESTED_CUT : KAFKA_NESTED_BROKEN;
+        nested->version = nested->message->versions.first; /* some messages have no version 0 */
+        return status == KAFKA_TRUNCATED ? KAFKA_NESTED_TRUNCATED : KAFKA_NESTED_MALFORMED;
     }
     nested->has_version = true;
-    if (nested->said_version < nested->message->versions.first) {
-        return KAFKA_NESTED_BROKEN;
+    if (nested->declared_version < nested->message->versions.first) {
+        return KAFKA_NESTED_MALFORMED;
     }
-    nested->version = kafka_known_version(
-        nested->message, (int16_t)(nested->said_version < INT16_MAX ? nested->said_version : INT16_MAX));
+    nested->version = kafka_clamp_version(
+        nested->message, (int16_t)(nested->declared_version < INT16_MAX ? nested->declared_version : INT16_MAX));
     enum kafka_nested_result result = try_message(bytes, nested);
-    if (result == KAFKA_NESTED_BROKEN && place == VERSION_BEFORE && nested->version == nested->said_version) {
-        /* Some clients say a newer version than they write. */
+    if (result == KAFKA_NESTED_MALFORMED && location == VERSION_BEFORE && nested->version == nested->declared_version) {
+        /* Some clients declare a newer version than they encode. */
         struct kafka_nested older = *nested;
         if (try_versions(bytes, (int16_t)(nested->version - 1), &older) == KAFKA_NESTED_FITS) {
             *nested = older;
@@ -152,27 +155,27 @@ enum kafka_nested_result kafka_nested_find(const struct kafka_cursor *bytes, enu
     enum kafka_nested_result result = KAFKA_NESTED_UNKNOWN;
 
     *nested = (struct kafka_nested){.end = bytes->limit};
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        if (!is_for(&rows[i], kind, group)) {
+    for (size_t i = 0; i < sizeof candidates / sizeof candidates[0]; i++) {
+        if (!candidate_applies(&candidates[i], kind, group)) {
             continue;
         }
         struct kafka_nested attempt = {
-            .message = kafka_data_message_find(rows[i].message),
-            .title = rows[i].title,
-            .begin = bytes->offset,
+            .message = kafka_data_message_find(candidates[i].message),
+            .title = candidates[i].title,
+            .start = bytes->offset,
             .end = bytes->limit,
         };
         if (attempt.message == NULL) {
             continue;
         }
-        enum kafka_nested_result found = rows[i].place == VERSION_ABSENT
+        enum kafka_nested_result found = candidates[i].location == VERSION_ABSENT
                                              ? try_versions(bytes, attempt.message->versions.last, &attempt)
-                                             : try_version(bytes, rows[i].place, &attempt);
-        if (result == KAFKA_NESTED_UNKNOWN || found != KAFKA_NESTED_BROKEN) {
+                                             : try_declared_version(bytes, candidates[i].location, &attempt);
+        if (result == KAFKA_NESTED_UNKNOWN || found != KAFKA_NESTED_MALFORMED) {
             result = found;
             *nested = attempt;
         }
-        if (found != KAFKA_NESTED_BROKEN) {
+        if (found != KAFKA_NESTED_MALFORMED) {
             break;
         }
     }

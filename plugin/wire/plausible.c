@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "wire/plausible.h"
 
-#include "wire/text_kind.h"
+#include "wire/text/kind.h"
 
-/* Above every error code, API key and API version that there is, with room for releases to come. */
+/* Upper bounds with headroom for future Kafka releases. */
 #define ERROR_CODE_MAX  200
 #define API_KEY_MAX     200
 #define API_VERSION_MAX 100
 
-/* Below every negative number with a meaning of its own (ListOffsets has −1 to −6). */
+/* Lower bound for negative sentinel values (ListOffsets uses -1 to -6). */
 #define SPECIAL_MIN (-16)
 
 #define PORT_MAX 65535
@@ -20,7 +20,7 @@
 #define RECORDS_MAGIC_MAX     2
 
 struct plausibility {
-    struct kafka_cursor *cursor; /* of the walk */
+    struct kafka_cursor *cursor; /* the cursor being walked */
     const uint8_t *data;
     size_t captured;
     bool is_request;
@@ -68,49 +68,49 @@ static bool is_plausible_string(const struct plausibility *walk, const struct ka
     const struct kafka_span *value = &leaf->value;
 
     if (value->length == 0 && !value->is_null) {
-        /* Null is what says that there is none; but a client that asks for topics by id leaves names empty. */
+        /* An absent value is null, not empty. However, a request that uses topic IDs leaves the names empty. */
         return leaf->field->meaning != KAFKA_MEANING_TRANSACTIONAL_ID &&
                (walk->is_request || leaf->field->meaning != KAFKA_MEANING_TOPIC_NAME);
     }
     return value->offset + value->length > walk->captured || kafka_is_text(walk->data + value->offset, value->length);
 }
 
-/* The first entry of a set has its length and its magic at the same places in every magic. */
+/* Checks the length and magic of the first entry, which have the same offsets in every record format. */
 static bool is_plausible_record_set(const struct plausibility *walk, const struct kafka_leaf *leaf)
 {
     const struct kafka_span *value = &leaf->value;
     const uint8_t *entry = walk->data + value->offset;
-    bool is_anywhere = leaf->field->nullable.last < leaf->field->nullable.first; /* a part of a snapshot */
+    bool is_unaligned = leaf->field->nullable.last < leaf->field->nullable.first; /* part of a snapshot */
 
-    if (is_anywhere || value->length <= RECORDS_MAGIC_OFFSET ||
+    if (is_unaligned || value->length <= RECORDS_MAGIC_OFFSET ||
         value->offset + RECORDS_MAGIC_OFFSET >= walk->captured) {
         return true;
     }
     return entry[RECORDS_MAGIC_OFFSET] <= RECORDS_MAGIC_MAX && (int32_t)kafka_load32(entry + RECORDS_LENGTH_OFFSET) > 0;
 }
 
-static void mix(struct plausibility *walk, const struct kafka_field *field, size_t offset)
+static void hash_field(struct plausibility *walk, const struct kafka_field *field, size_t offset)
 {
     uint64_t value = walk->layout ^ ((uint64_t)(uintptr_t)field + offset);
 
-    /* The constants of splitmix64's last step. */
+    /* The splitmix64 finalizer. */
     value = (value ^ value >> 30) * 0xbf58476d1ce4e5b9U;
     value = (value ^ value >> 27) * 0x94d049bb133111ebU;
     walk->layout = value ^ value >> 31;
 }
 
-/* Ends the walk: for it, nothing behind here was captured. */
+/* Aborts the walk by pretending that the capture ends here. */
 static void fail(struct plausibility *walk)
 {
     walk->failed = true;
     walk->cursor->captured = walk->cursor->offset;
 }
 
-static void see_leaf(void *context, const struct kafka_leaf *leaf)
+static void on_leaf(void *context, const struct kafka_leaf *leaf)
 {
     struct plausibility *walk = context;
 
-    mix(walk, leaf->field, leaf->offset);
+    hash_field(walk, leaf->field, leaf->offset);
     switch (leaf->field->type) {
     case KAFKA_TYPE_STRING:
         if (!is_plausible_string(walk, leaf)) {
@@ -135,8 +135,8 @@ static void see_leaf(void *context, const struct kafka_leaf *leaf)
     }
 }
 
-/* A message may have tags that no release knows; chance makes them more often. */
-static void see_tag(void *context, const struct kafka_tag *tag)
+/* Unknown tags are legal, but a high tag number more likely indicates a false match. */
+static void on_tag_begin(void *context, const struct kafka_tag *tag)
 {
     struct plausibility *walk = context;
 
@@ -146,35 +146,35 @@ static void see_tag(void *context, const struct kafka_tag *tag)
     }
 }
 
-static void see_array(void *context, const struct kafka_field *field, size_t offset, size_t prefix, int32_t count)
+static void on_array_begin(void *context, const struct kafka_field *field, size_t offset, size_t prefix, int32_t count)
 {
     (void)prefix;
     (void)count;
-    mix(context, field, offset);
+    hash_field(context, field, offset);
 }
 
-/* What is wrong about one field is wrong about all. */
-static void see_problem(void *context, const struct kafka_problem *problem)
+/* Any problem other than truncation disqualifies the layout. */
+static void on_problem(void *context, const struct kafka_problem *problem)
 {
-    if (problem->kind != KAFKA_PROBLEM_CUT) {
+    if (problem->kind != KAFKA_PROBLEM_TRUNCATED) {
         fail(context);
     }
 }
 
-struct kafka_reading kafka_read_plausibly(const struct kafka_cursor *cursor, const struct kafka_message *message,
-                                          int16_t version, bool is_request)
+struct kafka_trial_parse kafka_check_plausibility(const struct kafka_cursor *cursor,
+                                                  const struct kafka_message *message, int16_t version, bool is_request)
 {
-    struct kafka_cursor at = *cursor;
-    struct kafka_visitor visitor = kafka_visit_nothing;
+    struct kafka_cursor copy = *cursor;
+    struct kafka_visitor visitor = kafka_noop_visitor;
     struct plausibility walk = {
-        .cursor = &at, .data = cursor->data, .captured = cursor->captured, .is_request = is_request};
+        .cursor = &copy, .data = cursor->data, .captured = cursor->captured, .is_request = is_request};
 
-    visitor.leaf = see_leaf;
-    visitor.array_begin = see_array;
-    visitor.tag_begin = see_tag;
-    visitor.problem = see_problem;
-    enum kafka_walk_result result = kafka_walk(&at, message, version, &visitor, &walk);
-    return (struct kafka_reading){
+    visitor.leaf = on_leaf;
+    visitor.array_begin = on_array_begin;
+    visitor.tag_begin = on_tag_begin;
+    visitor.problem = on_problem;
+    enum kafka_walk_result result = kafka_walk(&copy, message, version, &visitor, &walk);
+    return (struct kafka_trial_parse){
         .result = walk.failed ? KAFKA_WALK_MALFORMED : result,
         .layout = walk.layout,
         .has_unknown_tags = walk.has_unknown_tags,

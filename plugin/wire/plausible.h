@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Whether the values of a message are such as clients and brokers send. A layout alone fits by chance where many bytes
- * are zero, as in Kafka's messages they are.
+ * Checks whether field values are ones that real clients and brokers send. Kafka messages contain many zero bytes, so a
+ * layout alone often fits by chance.
  */
 #ifndef KAFKA_WIRE_PLAUSIBLE_H
 #define KAFKA_WIRE_PLAUSIBLE_H
@@ -10,14 +10,16 @@
 #include "wire/schema/schema.h"
 #include "wire/walk.h"
 
-/* What the body at a cursor is in one version of a message. */
-struct kafka_reading {
-    enum kafka_walk_result result; /* KAFKA_WALK_MALFORMED also when a value is not plausible */
-    uint64_t layout;               /* the same number for the same fields at the same places */
+/* Result of trial-parsing a body as one version of a message. */
+struct kafka_trial_parse {
+    enum kafka_walk_result result; /* an implausible value counts as KAFKA_WALK_MALFORMED */
+    uint64_t layout;               /* hash of the fields and their offsets */
     bool has_unknown_tags;
 };
 
-struct kafka_reading kafka_read_plausibly(const struct kafka_cursor *cursor, const struct kafka_message *message,
-                                          int16_t version, bool is_request);
+/* Parses the body at the cursor, without moving it, and checks that its values are plausible. */
+struct kafka_trial_parse kafka_check_plausibility(const struct kafka_cursor *cursor,
+                                                  const struct kafka_message *message, int16_t version,
+                                                  bool is_request);
 
 #endif

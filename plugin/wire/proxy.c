@@ -30,7 +30,7 @@ static size_t line_length(const uint8_t *data, size_t length)
     return 0;
 }
 
-/* The high half of the family is that of the addresses, the low half the transport; TCP is 1. */
+/* The high nibble is the address family, and the low nibble is the transport (1 for TCP). */
 static size_t address_length_of(uint8_t family)
 {
     return family == 0x11 ? 4 : family == 0x21 ? 16 : 0;
@@ -63,7 +63,7 @@ size_t kafka_proxy_header_read(const uint8_t *data, size_t length, struct kafka_
     return header->length;
 }
 
-bool kafka_proxy_header_begins(const uint8_t *data, size_t length)
+bool kafka_proxy_header_is_prefix(const uint8_t *data, size_t length)
 {
     if (length < sizeof signature && memcmp(data, signature, length) == 0) {
         return true;

@@ -3,24 +3,25 @@
 
 #include <string.h>
 
+#include "wire/iam.h"
 #include "wire/schema/password_configs.h"
 
-/* What ends a part of a message. */
+/* Field separators. */
 #define PLAIN_SEPARATOR '\0'
 #define OAUTH_SEPARATOR 0x01
 
-/* Where the message's captured bytes end. */
+/* Returns the end offset of the captured part of the message. */
 static size_t captured_end(const struct kafka_cursor *message)
 {
     return message->captured < message->limit ? message->captured : message->limit;
 }
 
-static bool is_cut(const struct kafka_cursor *message)
+static bool is_truncated(const struct kafka_cursor *message)
 {
     return message->captured < message->limit;
 }
 
-/* Returns the offset of the byte from the offset on, or end when it is not there. */
+/* Returns the offset of the first `byte` in [offset, end), or `end` if there is none. */
 static size_t find_byte(const uint8_t *data, size_t offset, size_t end, uint8_t byte)
 {
     const uint8_t *found = offset < end ? memchr(data + offset, byte, end - offset) : NULL;
@@ -28,9 +29,9 @@ static size_t find_byte(const uint8_t *data, size_t offset, size_t end, uint8_t 
     return found != NULL ? (size_t)(found - data) : end;
 }
 
-static struct kafka_span span_between(size_t begin, size_t end)
+static struct kafka_span span_between(size_t start, size_t end)
 {
-    return (struct kafka_span){.offset = begin, .length = end - begin};
+    return (struct kafka_span){.offset = start, .length = end - start};
 }
 
 enum kafka_sasl_family kafka_sasl_family_find(const char *name, size_t length)
@@ -41,7 +42,7 @@ enum kafka_sasl_family kafka_sasl_family_find(const char *name, size_t length)
     } names[] = {
         {"PLAIN", KAFKA_SASL_PLAIN},         {"SCRAM-SHA-256", KAFKA_SASL_SCRAM},
         {"SCRAM-SHA-512", KAFKA_SASL_SCRAM}, {"OAUTHBEARER", KAFKA_SASL_OAUTHBEARER},
-        {"GSSAPI", KAFKA_SASL_GSSAPI},
+        {"GSSAPI", KAFKA_SASL_GSSAPI},       {"AWS_MSK_IAM", KAFKA_SASL_AWS_MSK_IAM},
     };
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
@@ -54,26 +55,26 @@ enum kafka_sasl_family kafka_sasl_family_find(const char *name, size_t length)
 
 bool kafka_sasl_is_gssapi(const struct kafka_cursor *message)
 {
-    /* 1.2.840.113554.1.2.2 and 1.3.6.1.5.5.2 with their tag and length. */
+    /* The OIDs 1.2.840.113554.1.2.2 and 1.3.6.1.5.5.2, with DER tag and length. */
     static const uint8_t kerberos[] = {0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x12, 0x01, 0x02, 0x02};
     static const uint8_t spnego[] = {0x06, 0x06, 0x2b, 0x06, 0x01, 0x05, 0x05, 0x02};
     size_t end = captured_end(message);
-    size_t at = message->offset;
+    size_t pos = message->offset;
 
-    if (at + 2 > end || message->data[at] != 0x60) {
+    if (pos + 2 > end || message->data[pos] != 0x60) {
         return false;
     }
-    /* A length of one byte, or 0x80 and the number of bytes that it has. */
-    size_t length_bytes = message->data[at + 1] < 0x80 ? 1 : 1 + (size_t)(message->data[at + 1] & 0x7f);
+    /* DER length: a single byte below 0x80, or 0x80 + n followed by n bytes. */
+    size_t length_bytes = message->data[pos + 1] < 0x80 ? 1 : 1 + (size_t)(message->data[pos + 1] & 0x7f);
     if (length_bytes > 5) {
         return false;
     }
-    at += 1 + length_bytes;
-    return (at + sizeof kerberos <= end && memcmp(message->data + at, kerberos, sizeof kerberos) == 0) ||
-           (at + sizeof spnego <= end && memcmp(message->data + at, spnego, sizeof spnego) == 0);
+    pos += 1 + length_bytes;
+    return (pos + sizeof kerberos <= end && memcmp(message->data + pos, kerberos, sizeof kerberos) == 0) ||
+           (pos + sizeof spnego <= end && memcmp(message->data + pos, spnego, sizeof spnego) == 0);
 }
 
-/* Returns whether there is no control character. */
+/* Returns whether the span is free of control characters. */
 static bool is_printable(const struct kafka_cursor *message, const struct kafka_span *span)
 {
     for (size_t i = 0; i < span->length; i++) {
@@ -85,29 +86,40 @@ static bool is_printable(const struct kafka_cursor *message, const struct kafka_
     return true;
 }
 
-/* Returns whether a client's last message of SCRAM begins at the cursor. */
-static bool begins_final_scram(const struct kafka_cursor *at)
+/* Returns whether a SCRAM client-final message starts at the cursor. */
+static bool is_scram_client_final(const struct kafka_cursor *pos)
 {
-    return kafka_need(at, 2) == KAFKA_OK && memcmp(at->data + at->offset, "c=", 2) == 0;
+    return kafka_need(pos, 2) == KAFKA_OK && memcmp(pos->data + pos->offset, "c=", 2) == 0;
+}
+
+static struct kafka_span iam_user(const struct kafka_cursor *message)
+{
+    struct kafka_iam_message iam;
+
+    (void)kafka_iam_read(message, &iam);
+    return iam.access_key_id;
 }
 
 enum kafka_sasl_family kafka_sasl_guess(const struct kafka_cursor *message)
 {
-    struct kafka_cursor at = *message;
+    struct kafka_cursor pos = *message;
     struct kafka_gs2_header header;
     struct kafka_sasl_plain plain;
 
     if (kafka_sasl_is_gssapi(message)) {
         return KAFKA_SASL_GSSAPI;
     }
-    if (kafka_gs2_header_read(&at, &header) == KAFKA_OK && kafka_need(&at, 1) == KAFKA_OK) {
-        uint8_t next = at.data[at.offset];
+    if (kafka_gs2_header_read(&pos, &header) == KAFKA_OK && kafka_need(&pos, 1) == KAFKA_OK) {
+        uint8_t next = pos.data[pos.offset];
         return next == OAUTH_SEPARATOR ? KAFKA_SASL_OAUTHBEARER : KAFKA_SASL_SCRAM;
     }
-    if (begins_final_scram(&at)) {
+    if (iam_user(message).length > 0) {
+        return KAFKA_SASL_AWS_MSK_IAM;
+    }
+    if (is_scram_client_final(&pos)) {
         return KAFKA_SASL_SCRAM;
     }
-    if (kafka_sasl_plain_read(message, &plain) != KAFKA_SHORT && plain.secret > message->offset &&
+    if (kafka_sasl_plain_read(message, &plain) != KAFKA_SHORT && plain.secret_offset > message->offset &&
         is_printable(message, &plain.authorization_id) && is_printable(message, &plain.user) &&
         is_printable(message, &plain.password)) {
         return KAFKA_SASL_PLAIN;
@@ -126,16 +138,17 @@ enum kafka_status kafka_sasl_plain_read(const struct kafka_cursor *message, stru
         .user = span_between(first < end ? first + 1 : end, second),
         .password = span_between(second < end ? second + 1 : end, end),
     };
-    /* With a part missing, what there is may as well be the password. */
-    plain->secret = message->offset;
-    if (second < end) {
-        plain->secret = second + 1;
+    /* If a part is missing, any of the others could be the password, as in "user NUL password NUL". */
+    plain->secret_offset = message->offset;
+    bool has_password = second + 1 < end ? message->data[second + 1] != PLAIN_SEPARATOR : is_truncated(message);
+    if (second < end && (has_password || first == message->offset)) {
+        plain->secret_offset = second + 1;
     }
     if (second == end) {
-        return is_cut(message) ? KAFKA_CUT : KAFKA_SHORT;
+        return is_truncated(message) ? KAFKA_TRUNCATED : KAFKA_SHORT;
     }
-    if (is_cut(message)) {
-        return KAFKA_CUT;
+    if (is_truncated(message)) {
+        return KAFKA_TRUNCATED;
     }
     bool has_more = find_byte(message->data, second + 1, end, PLAIN_SEPARATOR) < end;
     return has_more || plain->user.length == 0 || plain->password.length == 0 ? KAFKA_SHORT : KAFKA_OK;
@@ -144,21 +157,21 @@ enum kafka_status kafka_sasl_plain_read(const struct kafka_cursor *message, stru
 enum kafka_status kafka_gs2_header_read(struct kafka_cursor *cursor, struct kafka_gs2_header *header)
 {
     size_t end = captured_end(cursor);
-    enum kafka_status missing = is_cut(cursor) ? KAFKA_CUT : KAFKA_SHORT;
-    size_t begin = cursor->offset;
+    enum kafka_status missing = is_truncated(cursor) ? KAFKA_TRUNCATED : KAFKA_SHORT;
+    size_t start = cursor->offset;
 
-    if (begin == end) {
+    if (start == end) {
         return missing;
     }
-    uint8_t flag = cursor->data[begin];
+    uint8_t flag = cursor->data[start];
     if (flag != 'n' && flag != 'y' && flag != 'p') {
         return KAFKA_SHORT;
     }
-    size_t first = find_byte(cursor->data, begin, end, ',');
+    size_t first = find_byte(cursor->data, start, end, ',');
     size_t second = first < end ? find_byte(cursor->data, first + 1, end, ',') : end;
-    /* "p=" names a kind of channel binding; the others stand alone. */
-    size_t flag_length = first - begin;
-    if (flag == 'p' ? (flag_length > 1 && cursor->data[begin + 1] != '=') || (first < end && flag_length < 3)
+    /* "p=" is followed by a channel binding type; "n" and "y" have no value. */
+    size_t flag_length = first - start;
+    if (flag == 'p' ? (flag_length > 1 && cursor->data[start + 1] != '=') || (first < end && flag_length < 3)
                     : flag_length > 1) {
         return KAFKA_SHORT;
     }
@@ -172,7 +185,7 @@ enum kafka_status kafka_gs2_header_read(struct kafka_cursor *cursor, struct kafk
     if (id.length > 1) {
         id = span_between(id.offset + 2, second);
     }
-    header->text = span_between(begin, second + 1);
+    header->text = span_between(start, second + 1);
     header->authorization_id = id;
     cursor->offset = second + 1;
     return KAFKA_OK;
@@ -186,28 +199,28 @@ static bool is_letter(uint8_t byte)
 enum kafka_status kafka_scram_attribute_read(struct kafka_cursor *cursor, struct kafka_scram_attribute *attribute)
 {
     size_t end = captured_end(cursor);
-    size_t begin = cursor->offset;
-    size_t name_end = begin;
+    size_t start = cursor->offset;
+    size_t name_end = start;
 
     while (name_end < end && is_letter(cursor->data[name_end])) {
         name_end++;
     }
     if (name_end == end) {
-        return is_cut(cursor) ? KAFKA_CUT : KAFKA_SHORT;
+        return is_truncated(cursor) ? KAFKA_TRUNCATED : KAFKA_SHORT;
     }
-    if (name_end == begin || cursor->data[name_end] != '=') {
+    if (name_end == start || cursor->data[name_end] != '=') {
         return KAFKA_SHORT;
     }
     size_t value_end = find_byte(cursor->data, name_end + 1, end, ',');
-    if (value_end == end && is_cut(cursor)) {
-        return KAFKA_CUT;
+    if (value_end == end && is_truncated(cursor)) {
+        return KAFKA_TRUNCATED;
     }
     if (value_end + 1 == cursor->limit) {
-        /* A comma with nothing behind it. */
+        /* Trailing comma. */
         return KAFKA_SHORT;
     }
-    attribute->text = span_between(begin, value_end);
-    attribute->name = span_between(begin, name_end);
+    attribute->text = span_between(start, value_end);
+    attribute->name = span_between(start, name_end);
     attribute->value = span_between(name_end + 1, value_end);
     cursor->offset = value_end < end ? value_end + 1 : end;
     return KAFKA_OK;
@@ -236,21 +249,21 @@ size_t kafka_scram_name_decode(const uint8_t *data, const struct kafka_span *nam
 enum kafka_status kafka_oauth_pair_read(struct kafka_cursor *cursor, struct kafka_oauth_pair *pair)
 {
     size_t end = captured_end(cursor);
-    size_t begin = cursor->offset + 1;
+    size_t start = cursor->offset + 1;
 
     if (cursor->offset >= end || cursor->data[cursor->offset] != OAUTH_SEPARATOR) {
-        return is_cut(cursor) && cursor->offset >= end ? KAFKA_CUT : KAFKA_SHORT;
+        return is_truncated(cursor) && cursor->offset >= end ? KAFKA_TRUNCATED : KAFKA_SHORT;
     }
-    size_t pair_end = find_byte(cursor->data, begin, end, OAUTH_SEPARATOR);
+    size_t pair_end = find_byte(cursor->data, start, end, OAUTH_SEPARATOR);
     if (pair_end == end) {
-        return is_cut(cursor) ? KAFKA_CUT : KAFKA_SHORT;
+        return is_truncated(cursor) ? KAFKA_TRUNCATED : KAFKA_SHORT;
     }
-    size_t key_end = find_byte(cursor->data, begin, pair_end, '=');
-    if (key_end == pair_end || key_end == begin) {
+    size_t key_end = find_byte(cursor->data, start, pair_end, '=');
+    if (key_end == pair_end || key_end == start) {
         return KAFKA_SHORT;
     }
-    pair->text = span_between(begin, pair_end);
-    pair->key = span_between(begin, key_end);
+    pair->text = span_between(start, pair_end);
+    pair->key = span_between(start, key_end);
     pair->value = span_between(key_end + 1, pair_end);
     cursor->offset = pair_end;
     return KAFKA_OK;
@@ -262,13 +275,13 @@ bool kafka_oauth_is_end(const struct kafka_cursor *cursor)
            cursor->data[cursor->offset] == OAUTH_SEPARATOR && cursor->data[cursor->offset + 1] == OAUTH_SEPARATOR;
 }
 
-bool kafka_oauth_is_acknowledgement(const struct kafka_cursor *message)
+bool kafka_oauth_is_error_ack(const struct kafka_cursor *message)
 {
     return kafka_remaining(message) == 1 && kafka_need(message, 1) == KAFKA_OK &&
            message->data[message->offset] == OAUTH_SEPARATOR;
 }
 
-/* Returns whether a part of a token is the beginning of a JSON object in base64. Other tokens may have dots too. */
+/* Returns whether a token part starts like a base64-encoded JSON object. Opaque tokens can contain dots too. */
 static bool is_encoded_object(const uint8_t *data, const struct kafka_span *part)
 {
     uint8_t first = 0;
@@ -281,30 +294,30 @@ bool kafka_jwt_read(const uint8_t *data, const struct kafka_span *bearer, struct
                     struct kafka_jwt *jwt)
 {
     static const char scheme[] = "bearer ";
-    size_t begin = bearer->offset;
-    size_t end = begin + bearer->length;
+    size_t start = bearer->offset;
+    size_t end = start + bearer->length;
 
     *token = *bearer;
     for (size_t i = 0; i < sizeof scheme - 1; i++) {
-        /* Any case will do (RFC 7235). */
-        if (i >= bearer->length || (data[begin + i] | (is_letter(data[begin + i]) ? 0x20 : 0)) != scheme[i]) {
+        /* The scheme is case-insensitive (RFC 7235). */
+        if (i >= bearer->length || (data[start + i] | (is_letter(data[start + i]) ? 0x20 : 0)) != scheme[i]) {
             return false;
         }
     }
-    begin += sizeof scheme - 1;
-    *token = span_between(begin, end);
-    size_t first = find_byte(data, begin, end, '.');
+    start += sizeof scheme - 1;
+    *token = span_between(start, end);
+    size_t first = find_byte(data, start, end, '.');
     size_t second = first < end ? find_byte(data, first + 1, end, '.') : end;
     if (second == end || find_byte(data, second + 1, end, '.') < end) {
         return false;
     }
-    jwt->header = span_between(begin, first);
+    jwt->header = span_between(start, first);
     jwt->claims = span_between(first + 1, second);
     jwt->signature = span_between(second + 1, end);
     return is_encoded_object(data, &jwt->header) && is_encoded_object(data, &jwt->claims);
 }
 
-/* Returns the six bits that a character stands for, or −1. */
+/* Returns the 6-bit value of a base64 or base64url character, or -1. */
 static int base64_value(uint8_t character)
 {
     if (character >= 'A' && character <= 'Z') {
@@ -331,7 +344,7 @@ static int base64_value(uint8_t character)
 bool kafka_base64_decode(const uint8_t *text, size_t length, uint8_t *out, size_t *written)
 {
     uint32_t bits = 0;
-    unsigned held = 0;
+    unsigned bit_count = 0;
 
     *written = 0;
     for (unsigned padding = 0; padding < 2 && length > 0 && text[length - 1] == '='; padding++) {
@@ -343,13 +356,13 @@ bool kafka_base64_decode(const uint8_t *text, size_t length, uint8_t *out, size_
             return false;
         }
         bits = bits << 6 | (uint32_t)value;
-        held += 6;
-        if (held >= 8) {
-            held -= 8;
-            out[(*written)++] = (uint8_t)(bits >> held);
+        bit_count += 6;
+        if (bit_count >= 8) {
+            bit_count -= 8;
+            out[(*written)++] = (uint8_t)(bits >> bit_count);
         }
     }
-    /* One character of four says nothing. */
+    /* A final group of one character cannot encode a byte. */
     return length % 4 != 1;
 }
 
@@ -378,23 +391,23 @@ bool kafka_oauth_is_error(const struct kafka_cursor *message)
     return message->offset < captured_end(message) && message->data[message->offset] == '{';
 }
 
-static struct kafka_span whole_message(const struct kafka_cursor *message)
+static struct kafka_span captured_span(const struct kafka_cursor *message)
 {
-    struct kafka_span whole = span_between(message->offset, captured_end(message));
+    struct kafka_span span = span_between(message->offset, captured_end(message));
 
-    whole.is_null = whole.length == 0;
-    return whole;
+    span.is_null = span.length == 0;
+    return span;
 }
 
-static struct kafka_span nothing(void)
+static struct kafka_span null_span(void)
 {
     return (struct kafka_span){.is_null = true};
 }
 
-/* All of a message in which nobody knows what is secret. */
-static struct kafka_sasl_secret all_of(const struct kafka_cursor *message)
+/* Fallback for a message whose secret cannot be isolated. */
+static struct kafka_sasl_secret entirely_secret(const struct kafka_cursor *message)
 {
-    return (struct kafka_sasl_secret){.bytes = whole_message(message)};
+    return (struct kafka_sasl_secret){.bytes = captured_span(message)};
 }
 
 static struct kafka_sasl_secret plain_secret(const struct kafka_cursor *message)
@@ -403,86 +416,113 @@ static struct kafka_sasl_secret plain_secret(const struct kafka_cursor *message)
     struct kafka_sasl_plain plain;
     enum kafka_status status = kafka_sasl_plain_read(message, &plain);
 
-    rest.offset = plain.secret;
-    return (struct kafka_sasl_secret){.bytes = whole_message(&rest), .is_exact = status == KAFKA_OK};
+    rest.offset = plain.secret_offset;
+    return (struct kafka_sasl_secret){.bytes = captured_span(&rest), .is_exact = status == KAFKA_OK};
 }
 
-/* The signature of a token, or all that may be a token. */
+static struct kafka_sasl_secret iam_secret(const struct kafka_cursor *message)
+{
+    struct kafka_iam_message iam;
+
+    if (!kafka_iam_read(message, &iam)) {
+        return entirely_secret(message);
+    }
+    return (struct kafka_sasl_secret){.bytes = iam.secrets, .is_exact = iam.access_key_id.length > 0};
+}
+
+/* Returns the signature of a JWT, or otherwise everything that could be a token. */
 static struct kafka_sasl_secret oauth_secret(const struct kafka_cursor *message)
 {
-    struct kafka_sasl_secret secret = {.bytes = nothing()};
+    struct kafka_sasl_secret secret = {.bytes = null_span()};
     unsigned count = 0;
-    struct kafka_cursor at = *message;
+    struct kafka_cursor pos = *message;
     struct kafka_gs2_header header;
     struct kafka_oauth_pair pair;
-    struct kafka_span whole;
+    struct kafka_span span;
     struct kafka_jwt jwt;
 
-    if (kafka_oauth_is_acknowledgement(message)) {
+    if (kafka_oauth_is_error_ack(message)) {
         return secret;
     }
-    if (kafka_gs2_header_read(&at, &header) == KAFKA_OK) {
-        while (kafka_oauth_pair_read(&at, &pair) == KAFKA_OK) {
-            if (kafka_oauth_is_secret_extension(&pair, at.data)) {
-                return all_of(message);
+    if (kafka_gs2_header_read(&pos, &header) == KAFKA_OK) {
+        while (kafka_oauth_pair_read(&pos, &pair) == KAFKA_OK) {
+            if (kafka_oauth_is_secret_extension(&pair, pos.data)) {
+                return entirely_secret(message);
             }
-            if (!kafka_oauth_is_credential(&pair, at.data)) {
+            if (!kafka_oauth_is_credential(&pair, pos.data)) {
                 continue;
             }
             if (count++ > 0) {
-                return all_of(message);
+                return entirely_secret(message);
             }
-            secret.bytes = kafka_jwt_read(at.data, &pair.value, &whole, &jwt) ? jwt.signature : whole;
-            /* Of another scheme than Bearer nobody knows where the secret begins. */
-            secret.is_exact = whole.offset > pair.value.offset;
+            secret.bytes = kafka_jwt_read(pos.data, &pair.value, &span, &jwt) ? jwt.signature : span;
+            /* With a scheme other than Bearer, the start of the secret is unknown. */
+            secret.is_exact = span.offset > pair.value.offset;
         }
     }
     secret.bytes.is_null = secret.bytes.length == 0;
-    /* Of an extension that is not whole nobody knows whether it is secret. */
-    bool is_read = kafka_oauth_is_end(&at) || at.offset + 1 >= captured_end(&at);
-    return count > 0 && is_read ? secret : all_of(message);
+    /* An incomplete extension could be secret. */
+    bool is_fully_parsed = kafka_oauth_is_end(&pos) || pos.offset + 1 >= captured_end(&pos);
+    return count > 0 && is_fully_parsed ? secret : entirely_secret(message);
 }
 
-/* Returns whether a client's message is one of SCRAM, as far as it is there: all of those have a nonce. */
+/* Returns whether the captured part of a client message is valid SCRAM. A complete one always has a nonce. */
 static bool is_scram(const struct kafka_cursor *message)
 {
-    struct kafka_cursor at = *message;
+    struct kafka_cursor pos = *message;
     struct kafka_gs2_header header;
     struct kafka_scram_attribute attribute;
     enum kafka_status status = KAFKA_OK;
-    bool begins_well = kafka_gs2_header_read(&at, &header) == KAFKA_OK || begins_final_scram(&at);
+    bool has_valid_start = kafka_gs2_header_read(&pos, &header) == KAFKA_OK || is_scram_client_final(&pos);
     bool has_nonce = false;
 
-    while (at.offset < at.limit && (status = kafka_scram_attribute_read(&at, &attribute)) == KAFKA_OK) {
+    while (pos.offset < pos.limit && (status = kafka_scram_attribute_read(&pos, &attribute)) == KAFKA_OK) {
         if (!is_printable(message, &attribute.text)) {
             return false;
         }
-        has_nonce = has_nonce || (attribute.name.length == 1 && at.data[attribute.name.offset] == 'r');
+        has_nonce = has_nonce || (attribute.name.length == 1 && pos.data[attribute.name.offset] == 'r');
     }
-    return status == KAFKA_CUT ? begins_well : status == KAFKA_OK && has_nonce;
+    return status == KAFKA_TRUNCATED ? has_valid_start : status == KAFKA_OK && has_nonce;
+}
+
+/* Returns the bytes from the client proof or server signature onward. Either allows offline password guessing. */
+static struct kafka_sasl_secret scram_secret(const struct kafka_cursor *message)
+{
+    struct kafka_cursor pos = *message;
+    struct kafka_gs2_header header;
+    size_t end = captured_end(message);
+
+    /* In a GS2 header, "p=" introduces a channel binding type. */
+    (void)kafka_gs2_header_read(&pos, &header);
+    for (size_t at = pos.offset; at + 2 < end; at = find_byte(pos.data, at, end, ',') + 1) {
+        if ((pos.data[at] == 'p' || pos.data[at] == 'v') && pos.data[at + 1] == '=') {
+            return (struct kafka_sasl_secret){.bytes = span_between(at + 2, end), .is_exact = true};
+        }
+    }
+    return (struct kafka_sasl_secret){.bytes = null_span()};
 }
 
 /*
- * Returns whether a client's message is one of GSSAPI: a token as the first one is, one of SPNEGO that goes on, or one
- * that is wrapped (RFC 4121, 4.2.6.2).
+ * Returns whether a client message is a GSSAPI initial token, a subsequent SPNEGO token or a Wrap token (RFC 4121,
+ * 4.2.6.2).
  */
 static bool is_gssapi(const struct kafka_cursor *message)
 {
-    enum { SPNEGO_GOES_ON = 0xa1, WRAPPED = 0x0504 };
+    enum { SPNEGO_CONTINUATION = 0xa1, WRAPPED = 0x0504 };
     const uint8_t *token = message->data + message->offset;
 
     return kafka_sasl_is_gssapi(message) ||
-           (kafka_need(message, 2) == KAFKA_OK && (token[0] == SPNEGO_GOES_ON || kafka_load16(token) == WRAPPED));
+           (kafka_need(message, 2) == KAFKA_OK && (token[0] == SPNEGO_CONTINUATION || kafka_load16(token) == WRAPPED));
 }
 
 static size_t scram_user(const struct kafka_cursor *message, uint8_t *out)
 {
-    struct kafka_cursor at = *message;
+    struct kafka_cursor pos = *message;
     struct kafka_gs2_header header;
     struct kafka_scram_attribute attribute;
 
-    (void)kafka_gs2_header_read(&at, &header);
-    while (at.offset < at.limit && kafka_scram_attribute_read(&at, &attribute) == KAFKA_OK) {
+    (void)kafka_gs2_header_read(&pos, &header);
+    while (pos.offset < pos.limit && kafka_scram_attribute_read(&pos, &attribute) == KAFKA_OK) {
         if (attribute.name.length == 1 && message->data[attribute.name.offset] == 'n') {
             return kafka_scram_name_decode(message->data, &attribute.value, out);
         }
@@ -490,13 +530,13 @@ static size_t scram_user(const struct kafka_cursor *message, uint8_t *out)
     return 0;
 }
 
-struct kafka_span kafka_scram_common_nonce(const struct kafka_cursor *message)
+struct kafka_span kafka_scram_combined_nonce(const struct kafka_cursor *message)
 {
-    struct kafka_cursor at = *message;
+    struct kafka_cursor pos = *message;
     struct kafka_scram_attribute attribute;
 
-    /* The client's first message begins with a header that is no attribute. */
-    while (at.offset < at.limit && kafka_scram_attribute_read(&at, &attribute) == KAFKA_OK) {
+    /* The client's first message ends this loop at once, because its GS2 header is not an attribute. */
+    while (pos.offset < pos.limit && kafka_scram_attribute_read(&pos, &attribute) == KAFKA_OK) {
         if (attribute.name.length == 1 && message->data[attribute.name.offset] == 'r') {
             return attribute.value;
         }
@@ -505,9 +545,9 @@ struct kafka_span kafka_scram_common_nonce(const struct kafka_cursor *message)
 }
 
 /*
- * The last message of GSSAPI has, behind four bytes, whom the client wants to be (RFC 4752, 3.1). Kerberos wraps it
- * without encryption: behind a header of 16 bytes stand the message and a checksum, rotated to the right (RFC
- * 4121, 4.2.4 to 4.2.6).
+ * The final GSSAPI message carries the authorization ID after four bytes of security layer data (RFC 4752, 3.1).
+ * Kerberos wraps it without encryption: a 16-byte header is followed by the message and a checksum, which are rotated
+ * right together (RFC 4121, 4.2.4 to 4.2.6).
  */
 static size_t gssapi_user(const struct kafka_cursor *message, uint8_t *out)
 {
@@ -521,7 +561,7 @@ static size_t gssapi_user(const struct kafka_cursor *message, uint8_t *out)
     }
     size_t checksum = kafka_load16(token + 4);
     size_t rotated = kafka_load16(token + 6);
-    /* Rotated by more, the message would be in two parts. */
+    /* A rotation beyond the checksum length would split the message in two. */
     if (rotated > checksum || length < HEADER + SECURITY_LAYERS + checksum) {
         return 0;
     }
@@ -540,6 +580,11 @@ size_t kafka_sasl_user(enum kafka_sasl_family family, const struct kafka_cursor 
     if (family == KAFKA_SASL_SCRAM) {
         return scram_user(message, out);
     }
+    if (family == KAFKA_SASL_AWS_MSK_IAM) {
+        struct kafka_span user = iam_user(message);
+        memcpy(out, message->data + user.offset, user.length);
+        return user.length;
+    }
     if (family != KAFKA_SASL_PLAIN || kafka_sasl_plain_read(message, &plain) != KAFKA_OK) {
         return 0;
     }
@@ -549,26 +594,33 @@ size_t kafka_sasl_user(enum kafka_sasl_family family, const struct kafka_cursor 
 
 struct kafka_sasl_secret kafka_sasl_secret(enum kafka_sasl_family family, const struct kafka_cursor *message)
 {
-    const struct kafka_sasl_secret none = {.bytes = nothing()};
+    const struct kafka_sasl_secret none = {.bytes = null_span()};
 
     switch (family) {
     case KAFKA_SASL_PLAIN:
         return plain_secret(message);
     case KAFKA_SASL_OAUTHBEARER:
         return oauth_secret(message);
+    case KAFKA_SASL_AWS_MSK_IAM:
+        return iam_secret(message);
     case KAFKA_SASL_GSSAPI:
-        return is_gssapi(message) ? none : all_of(message);
+        return is_gssapi(message) ? none : entirely_secret(message);
     case KAFKA_SASL_SCRAM:
-        return is_scram(message) ? none : all_of(message);
+        return is_scram(message) ? scram_secret(message) : entirely_secret(message);
     default:
-        return all_of(message);
+        return entirely_secret(message);
     }
 }
 
-struct kafka_span kafka_sasl_answer_secret(enum kafka_sasl_family family, const struct kafka_cursor *message)
+struct kafka_span kafka_sasl_response_secret(enum kafka_sasl_family family, const struct kafka_cursor *message)
 {
-    bool is_public = family == KAFKA_SASL_SCRAM || family == KAFKA_SASL_GSSAPI ||
-                     (family == KAFKA_SASL_OAUTHBEARER && kafka_oauth_is_error(message));
+    if (family == KAFKA_SASL_SCRAM) {
+        return scram_secret(message).bytes;
+    }
+    if (family == KAFKA_SASL_AWS_MSK_IAM) {
+        return iam_secret(message).bytes;
+    }
+    bool is_public = family == KAFKA_SASL_GSSAPI || (family == KAFKA_SASL_OAUTHBEARER && kafka_oauth_is_error(message));
 
-    return is_public ? nothing() : whole_message(message);
+    return is_public ? null_span() : captured_span(message);
 }

@@ -3,21 +3,21 @@
 
 #include "wire/schema/password_configs.h"
 
-/* The bytes behind the value of a config in a response: whether it is read-only, where it comes from, and then this. */
+/* In a response, the read-only flag and the config source lie between a config's value and its sensitive flag. */
 #define BYTES_BEFORE_SENSITIVE 2
 
-static bool is_said_to_be_sensitive(const uint8_t *data, const struct kafka_leaf *leaf, size_t captured)
+static bool has_sensitive_flag(const uint8_t *data, const struct kafka_leaf *leaf, size_t captured)
 {
-    size_t at = leaf->offset + leaf->length + BYTES_BEFORE_SENSITIVE;
+    size_t offset = leaf->offset + leaf->length + BYTES_BEFORE_SENSITIVE;
 
-    /* Of one that is cut nobody knows. */
-    return at >= captured || data[at] != 0;
+    /* Assume that the value is sensitive if the flag was not captured. */
+    return offset >= captured || data[offset] != 0;
 }
 
 bool kafka_is_secret(struct kafka_config *config, const uint8_t *data, const struct kafka_leaf *leaf, size_t captured)
 {
     if (leaf->field->meaning == KAFKA_MEANING_DESCRIBED_CONFIG_VALUE) {
-        config->is_sensitive = is_said_to_be_sensitive(data, leaf, captured);
+        config->is_sensitive = has_sensitive_flag(data, leaf, captured);
     }
     if (leaf->value.is_null || leaf->value.length == 0) {
         return false;

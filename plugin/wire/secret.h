@@ -1,23 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Which values of messages are secret: by what the schema says of a field, and of a config by its name. */
+/* Determines which field values are secret, from the field's meaning or, for a config, from its name. */
 #ifndef KAFKA_WIRE_SECRET_H
 #define KAFKA_WIRE_SECRET_H
 
 #include "wire/walk.h"
 
-/* What a walk over a message knows of the config at hand; begins with zeros. */
+/* The current config entry during a walk. Must initially be zeroed. */
 struct kafka_config {
-    struct kafka_span name; /* what was captured of it */
-    bool is_sensitive;      /* the broker said so */
+    struct kafka_span name; /* the captured part of the name */
+    bool is_sensitive;      /* the broker flagged the config as sensitive */
 };
 
 /*
- * Returns whether the value of a field is secret: by the field's meaning, and that of a config by its name or by what
- * the broker says of it. To be asked of each value whose field may be secret, and told each name of a config.
+ * Returns whether a leaf's value is secret, based on the field's meaning or on the config's name and sensitive flag.
+ * Call it for each leaf that satisfies kafka_may_be_secret(), and update config->name at each config name. `data` and
+ * `captured` come from the walk's cursor. Null and empty values are never secret.
  */
 bool kafka_is_secret(struct kafka_config *config, const uint8_t *data, const struct kafka_leaf *leaf, size_t captured);
 
-/* Returns whether some values of the field are secret. */
+/* Returns whether the field can hold a secret value. */
 static inline bool kafka_may_be_secret(const struct kafka_field *field)
 {
     return field->meaning == KAFKA_MEANING_SECRET || field->meaning == KAFKA_MEANING_CONFIG_VALUE ||
@@ -25,8 +26,8 @@ static inline bool kafka_may_be_secret(const struct kafka_field *field)
 }
 
 /*
- * Returns whether a structure has such fields, or others that may hold secrets: tokens, messages in an Envelope, and
- * records, which may be those of the cluster's metadata.
+ * Returns whether a struct can contain secrets at any depth: secret fields, SASL tokens, Envelope payloads, or records
+ * (which may be cluster metadata).
  */
 bool kafka_has_secrets(const struct kafka_struct *structure);
 

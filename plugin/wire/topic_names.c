@@ -5,14 +5,14 @@
 
 #include "wire/walk.h"
 
-/* The walker goes no deeper; the body itself is the outermost. */
+/* The walker's maximum depth, plus one for the body. */
 #define MAX_STRUCTS 33
 
-/* Structures of the schema may repeat, but none holds itself: this bounds a mistake in the schema. */
+/* The schema is not recursive; this limit only guards against a schema bug. */
 #define MAX_SCHEMA_DEPTH 32
 
-/* What is known of a structure before it ends. */
-struct half {
+/* The topic ID and name seen so far in an open struct. */
+struct pending {
     const uint8_t *id;
     const char *name;
     size_t name_length;
@@ -20,13 +20,14 @@ struct half {
 
 struct search {
     const struct kafka_cursor *cursor;
-    kafka_topic_naming_found *found;
+    kafka_topic_mapping_cb *callback;
     void *context;
     unsigned depth;
-    struct half halves[MAX_STRUCTS];
+    struct pending stack[MAX_STRUCTS];
 };
 
-const struct kafka_field *kafka_topic_name_beside(const struct kafka_struct *layout, const struct kafka_field *field)
+const struct kafka_field *kafka_sibling_topic_name_field(const struct kafka_struct *layout,
+                                                         const struct kafka_field *field)
 {
     for (size_t i = 0; i < layout->count; i++) {
         const struct kafka_field *other = &layout->fields[i];
@@ -38,7 +39,7 @@ const struct kafka_field *kafka_topic_name_beside(const struct kafka_struct *lay
     return NULL;
 }
 
-static bool struct_names_topics(const struct kafka_struct *layout, int16_t version, unsigned depth)
+static bool struct_has_mappings(const struct kafka_struct *layout, int16_t version, unsigned depth)
 {
     bool has_id = false;
     bool has_name = false;
@@ -49,7 +50,7 @@ static bool struct_names_topics(const struct kafka_struct *layout, int16_t versi
             continue;
         }
         if (field->members != NULL) {
-            if (depth < MAX_SCHEMA_DEPTH && struct_names_topics(field->members, version, depth + 1)) {
+            if (depth < MAX_SCHEMA_DEPTH && struct_has_mappings(field->members, version, depth + 1)) {
                 return true;
             }
         } else if (!field->is_array) {
@@ -60,9 +61,9 @@ static bool struct_names_topics(const struct kafka_struct *layout, int16_t versi
     return has_id && has_name;
 }
 
-bool kafka_message_names_topics(const struct kafka_message *message, int16_t version)
+bool kafka_message_has_topic_mappings(const struct kafka_message *message, int16_t version)
 {
-    return struct_names_topics(message->body, version, 0);
+    return struct_has_mappings(message->body, version, 0);
 }
 
 bool kafka_topic_id_is_reserved(const uint8_t id[KAFKA_UUID_SIZE])
@@ -84,7 +85,7 @@ static const bool legal[UINT8_MAX + 1] = {
     ['_'] = true,
 };
 
-bool kafka_may_be_topic_name(const char *name, size_t length)
+bool kafka_is_valid_topic_name(const char *name, size_t length)
 {
     if (length == 0 || length > KAFKA_TOPIC_NAME_MAX) {
         return false;
@@ -97,10 +98,10 @@ bool kafka_may_be_topic_name(const char *name, size_t length)
     return true;
 }
 
-static void take_leaf(void *context, const struct kafka_leaf *leaf)
+static void on_leaf(void *context, const struct kafka_leaf *leaf)
 {
     struct search *search = context;
-    struct half *half = &search->halves[search->depth];
+    struct pending *pending = &search->stack[search->depth];
     const struct kafka_cursor *cursor = search->cursor;
 
     if (leaf->index >= 0 || leaf->value.offset + leaf->value.length > cursor->captured) {
@@ -108,15 +109,15 @@ static void take_leaf(void *context, const struct kafka_leaf *leaf)
     }
     const uint8_t *value = cursor->data + leaf->value.offset;
     if (leaf->field->meaning == KAFKA_MEANING_TOPIC_ID && !kafka_topic_id_is_reserved(value)) {
-        half->id = value;
+        pending->id = value;
     } else if (leaf->field->meaning == KAFKA_MEANING_TOPIC_NAME && leaf->field->type == KAFKA_TYPE_STRING &&
-               kafka_may_be_topic_name((const char *)value, leaf->value.length)) {
-        half->name = (const char *)value;
-        half->name_length = leaf->value.length;
+               kafka_is_valid_topic_name((const char *)value, leaf->value.length)) {
+        pending->name = (const char *)value;
+        pending->name_length = leaf->value.length;
     }
 }
 
-static void begin_struct(void *context, const struct kafka_field *field, int32_t index, size_t offset, bool is_null)
+static void on_struct_begin(void *context, const struct kafka_field *field, int32_t index, size_t offset, bool is_null)
 {
     struct search *search = context;
 
@@ -127,44 +128,44 @@ static void begin_struct(void *context, const struct kafka_field *field, int32_t
     if (search->depth + 1 < MAX_STRUCTS) {
         search->depth++;
     }
-    search->halves[search->depth] = (struct half){0};
+    search->stack[search->depth] = (struct pending){0};
 }
 
-static void tell_struct(struct search *search)
+static void emit_mapping(struct search *search)
 {
-    const struct half *half = &search->halves[search->depth];
+    const struct pending *pending = &search->stack[search->depth];
 
-    if (half->id != NULL && half->name != NULL) {
-        struct kafka_topic_naming naming = {half->id, half->name, half->name_length};
-        search->found(search->context, &naming);
+    if (pending->id != NULL && pending->name != NULL) {
+        struct kafka_topic_mapping mapping = {pending->id, pending->name, pending->name_length};
+        search->callback(search->context, &mapping);
     }
 }
 
-static void end_struct(void *context, size_t end)
+static void on_struct_end(void *context, size_t end)
 {
     struct search *search = context;
 
     (void)end;
-    tell_struct(search);
+    emit_mapping(search);
     if (search->depth > 0) {
         search->depth--;
     }
 }
 
-void kafka_find_topic_names(const struct kafka_body *body, kafka_topic_naming_found *found, void *context)
+void kafka_find_topic_names(const struct kafka_body *body, kafka_topic_mapping_cb *callback, void *context)
 {
     struct kafka_cursor cursor = body->cursor;
-    struct search search = {.cursor = &body->cursor, .found = found, .context = context};
-    struct kafka_visitor visitor = kafka_visit_nothing;
+    struct search search = {.cursor = &body->cursor, .callback = callback, .context = context};
+    struct kafka_visitor visitor = kafka_noop_visitor;
 
     if (kafka_check_fit(&cursor, body->message, body->version) == KAFKA_WALK_MALFORMED) {
         return;
     }
-    visitor.leaf = take_leaf;
-    visitor.struct_begin = begin_struct;
-    visitor.struct_end = end_struct;
+    visitor.leaf = on_leaf;
+    visitor.struct_begin = on_struct_begin;
+    visitor.struct_end = on_struct_end;
     (void)kafka_walk(&cursor, body->message, body->version, &visitor, &search);
-    tell_struct(&search);
+    emit_mapping(&search);
 }
 
 static int base64_value(char c)
@@ -192,11 +193,11 @@ static int hex_value(char c)
     return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
 }
 
-/* 22 characters hold 132 bits: the last four are zero. */
+/* 22 characters encode 132 bits, so the last four must be zero. */
 static bool parse_base64(const char *text, uint8_t uuid[KAFKA_UUID_SIZE])
 {
     uint32_t bits = 0;
-    unsigned held = 0;
+    unsigned bit_count = 0;
     size_t size = 0;
 
     for (; *text != '\0'; text++) {
@@ -205,11 +206,11 @@ static bool parse_base64(const char *text, uint8_t uuid[KAFKA_UUID_SIZE])
             return false;
         }
         bits = bits << 6 | (uint32_t)value;
-        held += 6;
-        if (held >= 8 && size < KAFKA_UUID_SIZE) {
-            held -= 8;
-            uuid[size++] = (uint8_t)(bits >> held);
-            bits &= (1U << held) - 1;
+        bit_count += 6;
+        if (bit_count >= 8 && size < KAFKA_UUID_SIZE) {
+            bit_count -= 8;
+            uuid[size++] = (uint8_t)(bits >> bit_count);
+            bits &= (1U << bit_count) - 1;
         }
     }
     return bits == 0;

@@ -1,46 +1,46 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Which messages tell the names of topic ids (KIP-516), and what they tell. */
+/* Extracts mappings from topic IDs to topic names (KIP-516) from messages. */
 #ifndef KAFKA_WIRE_TOPIC_NAMES_H
 #define KAFKA_WIRE_TOPIC_NAMES_H
 
 #include "wire/body.h"
+#include "wire/schema/limits.h"
 
 #define KAFKA_UUID_SIZE 16
 
-/* What a broker accepts as the name of a topic. */
-#define KAFKA_TOPIC_NAME_MAX 249
-
-/* A topic's id and name that stand in one structure; name is not terminated. */
-struct kafka_topic_naming {
+/* A topic ID and name found in the same struct. Both point into the message; the name is not NUL-terminated. */
+struct kafka_topic_mapping {
     const uint8_t *id;
     const char *name;
     size_t name_length;
 };
 
-typedef void kafka_topic_naming_found(void *context, const struct kafka_topic_naming *naming);
+/* Receives a topic ID and its name. `mapping` is valid only during the call. */
+typedef void kafka_topic_mapping_cb(void *context, const struct kafka_topic_mapping *mapping);
 
-/* Returns the field of the structure that names the topic whose id is field, in whichever versions; NULL for none. */
-const struct kafka_field *kafka_topic_name_beside(const struct kafka_struct *layout, const struct kafka_field *field);
+/* Returns the topic name field that is a sibling of the topic ID `field` in any version, or NULL. */
+const struct kafka_field *kafka_sibling_topic_name_field(const struct kafka_struct *layout,
+                                                         const struct kafka_field *field);
 
-/* Returns whether some structure of the message has both an id and a name in that version. */
-bool kafka_message_names_topics(const struct kafka_message *message, int16_t version);
+/* Returns whether any struct in this version of the message has both a topic ID and a topic name. */
+bool kafka_message_has_topic_mappings(const struct kafka_message *message, int16_t version);
 
 /*
- * Calls found with each naming in the body. A body with anything wrong in it names nothing, nor does what the capture
- * cut, a reserved id or a name that no topic can have.
+ * Invokes `callback` for each mapping in the body. A malformed body yields none. Truncated values, reserved IDs and
+ * invalid names are skipped.
  */
-void kafka_find_topic_names(const struct kafka_body *body, kafka_topic_naming_found *found, void *context);
+void kafka_find_topic_names(const struct kafka_body *body, kafka_topic_mapping_cb *callback, void *context);
 
-/* Returns whether a broker would accept the name. */
-bool kafka_may_be_topic_name(const char *name, size_t length);
+/* Returns whether the length and characters of `name` are legal for a topic. */
+bool kafka_is_valid_topic_name(const char *name, size_t length);
 
 /*
- * Reads a uuid as people write it: 22 characters of URL-safe base64, as Kafka does, or 32 hexadecimal digits with or
- * without hyphens. Returns whether the text is one.
+ * Parses a UUID given as 22 characters of URL-safe base64 (Kafka's format) or as 32 hexadecimal digits with optional
+ * hyphens. Returns false on invalid input, leaving `uuid` unspecified.
  */
 bool kafka_uuid_parse(const char *text, uint8_t uuid[KAFKA_UUID_SIZE]);
 
-/* Returns whether Kafka has a use of its own for the id: none, and the topic of the cluster's metadata. */
+/* Returns whether the ID is one that Kafka reserves: zero (no topic) or that of the cluster metadata topic. */
 bool kafka_topic_id_is_reserved(const uint8_t id[KAFKA_UUID_SIZE]);
 
 #endif

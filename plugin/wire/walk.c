@@ -4,12 +4,12 @@
 #include <string.h>
 
 /*
- * No released message nests deeper than ten structures. Input cannot make a walk deeper than its schema; the bound
- * keeps a mistake in the schema from becoming a crash.
+ * No released message nests more than ten structs, and input cannot nest deeper than its schema. This limit only
+ * prevents a schema bug from overflowing the stack.
  */
 #define MAX_DEPTH 32
 
-/* Kafka takes no longer string, though a compact length could say more. */
+/* Kafka rejects longer strings, although a compact length could encode them. */
 #define STRING_MAX INT16_MAX
 
 struct walk {
@@ -18,22 +18,22 @@ struct walk {
     void *context;
     int16_t version;
     bool flexible;
-    bool faulty; /* a problem other than the capture's cut was reported */
-    bool cut;    /* the capture's cut was reported: nothing can be read any more */
+    bool is_malformed; /* a problem other than truncation was reported */
+    bool is_truncated; /* truncation was reported, so nothing more can be read */
     unsigned depth;
 };
 
-/* Whether the walk may go on with the next byte. */
+/* Whether the walk can continue. */
 enum step {
-    STEP_GO_ON,
-    STEP_STOP, /* a problem was reported that hides where the next field begins */
+    STEP_CONTINUE,
+    STEP_STOP, /* a problem was reported and the start of the next field is unknown */
 };
 
 static enum step walk_field(struct walk *walk, const struct kafka_field *field);
 static enum step walk_struct_body(struct walk *walk, const struct kafka_struct *layout);
 
 static void report(struct walk *walk, enum kafka_problem_kind kind, const struct kafka_field *field, int32_t index,
-                   size_t offset, size_t length, int64_t wanted)
+                   size_t offset, size_t length, int64_t declared)
 {
     struct kafka_problem problem = {
         .kind = kind,
@@ -41,19 +41,19 @@ static void report(struct walk *walk, enum kafka_problem_kind kind, const struct
         .index = index,
         .offset = offset,
         .length = length,
-        .wanted = wanted,
+        .declared = declared,
         .remaining = kafka_remaining(walk->cursor),
     };
 
-    if (kind == KAFKA_PROBLEM_CUT) {
-        walk->cut = true;
+    if (kind == KAFKA_PROBLEM_TRUNCATED) {
+        walk->is_truncated = true;
     } else {
-        walk->faulty = true;
+        walk->is_malformed = true;
     }
     walk->visitor->problem(walk->context, &problem);
 }
 
-/* Reports why a value of size bytes could not be read at the cursor, and ends the walk there. */
+/* Reports the failure to read `size` bytes at the cursor. Returns STEP_STOP. */
 static enum step stop_at(struct walk *walk, enum kafka_status status, const struct kafka_field *field, int32_t index,
                          size_t size)
 {
@@ -61,9 +61,9 @@ static enum step stop_at(struct walk *walk, enum kafka_status status, const stru
     size_t remaining = kafka_remaining(cursor);
 
     switch (status) {
-    case KAFKA_CUT: {
-        size_t there = cursor->captured > cursor->offset ? cursor->captured - cursor->offset : 0;
-        report(walk, KAFKA_PROBLEM_CUT, field, index, cursor->offset, there < remaining ? there : remaining,
+    case KAFKA_TRUNCATED: {
+        size_t captured = cursor->captured > cursor->offset ? cursor->captured - cursor->offset : 0;
+        report(walk, KAFKA_PROBLEM_TRUNCATED, field, index, cursor->offset, captured < remaining ? captured : remaining,
                (int64_t)size);
         break;
     }
@@ -73,7 +73,7 @@ static enum step stop_at(struct walk *walk, enum kafka_status status, const stru
         break;
     }
     default:
-        /* A varint that goes on behind the end takes a byte more than there are. */
+        /* An unterminated varint needs at least one byte more than remains. */
         report(walk, KAFKA_PROBLEM_SHORT, field, index, cursor->offset, remaining,
                (int64_t)(size > remaining ? size : remaining + 1));
         break;
@@ -81,7 +81,7 @@ static enum step stop_at(struct walk *walk, enum kafka_status status, const stru
     return STEP_STOP;
 }
 
-/* Bytes of the types of fixed size; 0 for the others. */
+/* Encoded size in bytes; 0 for variable-size types. */
 static const uint8_t fixed_sizes[] = {
     [KAFKA_TYPE_BOOL] = 1,   [KAFKA_TYPE_INT8] = 1,   [KAFKA_TYPE_INT16] = 2,  [KAFKA_TYPE_INT32] = 4,
     [KAFKA_TYPE_INT64] = 8,  [KAFKA_TYPE_UINT16] = 2, [KAFKA_TYPE_UINT32] = 4, [KAFKA_TYPE_FLOAT64] = 8,
@@ -133,17 +133,17 @@ static enum step walk_fixed(struct walk *walk, const struct kafka_field *field, 
     if (field->type == KAFKA_TYPE_BOOL && (leaf.integer & ~1) != 0) {
         report(walk, KAFKA_PROBLEM_BOOLEAN, field, index, leaf.offset, 1, leaf.integer);
     }
-    return STEP_GO_ON;
+    return STEP_CONTINUE;
 }
 
-/* Elements are never null themselves: the nullable versions are the array's. */
+/* Nullability applies to an array itself, never to its elements. */
 static inline bool is_nullable(const struct walk *walk, const struct kafka_field *field, bool is_array)
 {
     return kafka_versions_has(field->nullable, walk->version) && (is_array || !field->is_array);
 }
 
-/* Reports a length or count that began at start and cannot be true; the walk ends there. */
-static enum step refuse_length(struct walk *walk, const struct kafka_field *field, int32_t index, bool is_array,
+/* Reports an invalid length or count at `start` and rewinds the cursor to it. Returns STEP_STOP. */
+static enum step reject_length(struct walk *walk, const struct kafka_field *field, int32_t index, bool is_array,
                                size_t start, int64_t length)
 {
     struct kafka_cursor *cursor = walk->cursor;
@@ -154,7 +154,7 @@ static enum step refuse_length(struct walk *walk, const struct kafka_field *fiel
     return STEP_STOP;
 }
 
-/* Reports why a length or count could not be read at the cursor; the walk ends there. */
+/* Reports the failure to read a length or count at the cursor. Returns STEP_STOP. */
 static enum step stop_at_length(struct walk *walk, enum kafka_status status, const struct kafka_field *field,
                                 int32_t index, bool is_array)
 {
@@ -175,10 +175,10 @@ static enum step stop_at_length(struct walk *walk, enum kafka_status status, con
         length = prefix == 2 ? (int16_t)kafka_load16(p) : (int32_t)kafka_load32(p);
         cursor->offset += prefix;
     }
-    return refuse_length(walk, field, index, is_array, start, length);
+    return reject_length(walk, field, index, is_array, start, length);
 }
 
-/* Reads the length of a string, bytes, records or array of the field at the cursor, which it moves behind it. */
+/* Reads and validates the length prefix of a string, bytes, records or array field. */
 static enum step read_length(struct walk *walk, const struct kafka_field *field, int32_t index, bool is_array,
                              int32_t *length)
 {
@@ -196,16 +196,16 @@ static enum step read_length(struct walk *walk, const struct kafka_field *field,
         if (!is_nullable(walk, field, is_array)) {
             report(walk, KAFKA_PROBLEM_NULL, field, index, start, cursor->offset - start, -1);
         }
-        return STEP_GO_ON;
+        return STEP_CONTINUE;
     }
-    /* Every element takes a byte at least, so a count is a lower bound of bytes as a length is. */
+    /* Each element occupies at least one byte, so this check is valid for counts too. */
     if ((size_t)*length > kafka_remaining(cursor)) {
-        return refuse_length(walk, field, index, is_array, start, *length);
+        return reject_length(walk, field, index, is_array, start, *length);
     }
     if (is_string && *length > STRING_MAX) {
         report(walk, KAFKA_PROBLEM_LENGTH, field, index, start, cursor->offset - start, *length);
     }
-    return STEP_GO_ON;
+    return STEP_CONTINUE;
 }
 
 static enum step walk_sized(struct walk *walk, const struct kafka_field *field, int32_t index)
@@ -224,12 +224,12 @@ static enum step walk_sized(struct walk *walk, const struct kafka_field *field, 
     leaf.length = cursor->offset - start + leaf.value.length;
     walk->visitor->leaf(walk->context, &leaf);
     if (leaf.value.offset + leaf.value.length > cursor->captured) {
-        enum step step = stop_at(walk, KAFKA_CUT, field, index, leaf.value.length);
+        enum step step = stop_at(walk, KAFKA_TRUNCATED, field, index, leaf.value.length);
         cursor->offset = cursor->captured;
         return step;
     }
     cursor->offset += leaf.value.length;
-    return STEP_GO_ON;
+    return STEP_CONTINUE;
 }
 
 static enum step walk_struct(struct walk *walk, const struct kafka_field *field, int32_t index, size_t offset)
@@ -240,10 +240,7 @@ static enum step walk_struct(struct walk *walk, const struct kafka_field *field,
     return step;
 }
 
-/*
- * A nullable structure begins with a byte that is −1 for null, or 0 in a tag section, and 1 for one that follows
- * (KIP-893).
- */
+/* A nullable struct starts with a presence byte: 1 if present, -1 if null (0 in a tagged field). See KIP-893. */
 static enum step walk_nullable_struct(struct walk *walk, const struct kafka_field *field)
 {
     size_t start = walk->cursor->offset;
@@ -260,7 +257,7 @@ static enum step walk_nullable_struct(struct walk *walk, const struct kafka_fiel
         if (presence != null) {
             report(walk, KAFKA_PROBLEM_PRESENCE, field, -1, start, 1, presence);
         }
-        return STEP_GO_ON;
+        return STEP_CONTINUE;
     }
     if (presence != 1) {
         report(walk, KAFKA_PROBLEM_PRESENCE, field, -1, start, 1, presence);
@@ -292,13 +289,13 @@ static enum step walk_array(struct walk *walk, const struct kafka_field *field)
         return STEP_STOP;
     }
     walk->visitor->array_begin(walk->context, field, start, cursor->offset - start, count);
-    /* Only a visitor that has seen enough leaves nothing for elements: see kafka_walk_stop. */
-    enum step step = count > 0 && kafka_remaining(cursor) == 0 ? STEP_STOP : STEP_GO_ON;
-    for (int32_t i = 0; i < count && step == STEP_GO_ON; i++) {
+    /* read_length() checked the count, so the bytes can only be exhausted here after kafka_walk_stop(). */
+    enum step step = count > 0 && kafka_remaining(cursor) == 0 ? STEP_STOP : STEP_CONTINUE;
+    for (int32_t i = 0; i < count && step == STEP_CONTINUE; i++) {
         size_t before = cursor->offset;
         step = walk_single(walk, field, i);
-        if (step == STEP_GO_ON && cursor->offset == before) {
-            /* A structure without fields in this version: its count says nothing about bytes, so it bounds nothing. */
+        if (step == STEP_CONTINUE && cursor->offset == before) {
+            /* The struct has no fields in this version. Its elements consume no input, so nothing bounds the work. */
             report(walk, KAFKA_PROBLEM_COUNT, field, -1, start, before - start, count);
             step = STEP_STOP;
         }
@@ -307,7 +304,7 @@ static enum step walk_array(struct walk *walk, const struct kafka_field *field)
     return step;
 }
 
-/* In a tag section a structure has no presence byte unless it may be null there (KIP-893). */
+/* A struct has a presence byte only if it is nullable, even in a tag section (KIP-893). */
 static inline enum step walk_field(struct walk *walk, const struct kafka_field *field)
 {
     if (field->is_array) {
@@ -330,10 +327,7 @@ static const struct kafka_field *find_tagged(const struct kafka_struct *layout, 
     return NULL;
 }
 
-/*
- * Reads tag and size at the cursor and moves behind them; the data is checked to lie within the limit. Where that fails
- * the cursor stays before the tag.
- */
+/* Reads a tag and its size, and checks that the data lies within the limit. On failure the cursor does not move. */
 static enum step read_tag(struct walk *walk, const struct kafka_struct *layout, struct kafka_tag *tag)
 {
     struct kafka_cursor *cursor = walk->cursor;
@@ -360,38 +354,37 @@ static enum step read_tag(struct walk *walk, const struct kafka_struct *layout, 
         return STEP_STOP;
     }
     tag->data = (struct kafka_span){.offset = cursor->offset, .length = size};
-    return STEP_GO_ON;
+    return STEP_CONTINUE;
 }
 
-/* The size of a tagged field bounds what is read of it, and whatever goes wrong in it, the next one begins behind it.
- */
+/* Confines decoding to the declared size of the field, so that an error inside it does not affect the next one. */
 static enum step walk_tagged_field(struct walk *walk, const struct kafka_tag *tag)
 {
     struct kafka_cursor *cursor = walk->cursor;
     size_t end = tag->data.offset + tag->data.length;
-    size_t there = end < cursor->captured ? end : cursor->captured;
+    size_t captured = end < cursor->captured ? end : cursor->captured;
     size_t outer_limit = cursor->limit;
 
     if (tag->field != NULL) {
         cursor->limit = end;
         enum step step = walk_field(walk, tag->field);
-        if (step == STEP_GO_ON && cursor->offset < end) {
+        if (step == STEP_CONTINUE && cursor->offset < end) {
             report(walk, KAFKA_PROBLEM_TAG_EXCESS, tag->field, -1, cursor->offset, end - cursor->offset,
                    (int64_t)tag->data.length);
-        } else if (step == STEP_STOP && !walk->cut && cursor->offset < there) {
-            walk->visitor->undecoded(walk->context, cursor->offset, there - cursor->offset);
+        } else if (step == STEP_STOP && !walk->is_truncated && cursor->offset < captured) {
+            walk->visitor->undecoded(walk->context, cursor->offset, captured - cursor->offset);
         }
         cursor->limit = outer_limit;
-        cursor->offset = there;
+        cursor->offset = captured;
     }
-    if (there < end && !walk->cut) {
-        (void)stop_at(walk, KAFKA_CUT, tag->field, -1, tag->data.length);
+    if (captured < end && !walk->is_truncated) {
+        (void)stop_at(walk, KAFKA_TRUNCATED, tag->field, -1, tag->data.length);
     }
-    cursor->offset = there;
-    return walk->cut ? STEP_STOP : STEP_GO_ON;
+    cursor->offset = captured;
+    return walk->is_truncated ? STEP_STOP : STEP_CONTINUE;
 }
 
-/* The tag section at the cursor (KIP-482); layout is NULL where no tag is known. */
+/* Walks a tag section (KIP-482). `layout` is NULL if no tags are known. */
 static enum step walk_tags(struct walk *walk, const struct kafka_struct *layout)
 {
     struct kafka_cursor *cursor = walk->cursor;
@@ -403,19 +396,19 @@ static enum step walk_tags(struct walk *walk, const struct kafka_struct *layout)
         return stop_at(walk, status, NULL, -1, 1);
     }
     if (count == 0) {
-        return STEP_GO_ON;
+        return STEP_CONTINUE;
     }
     size_t prefix = cursor->offset - start;
-    /* A tagged field takes two bytes at least. */
+    /* A tagged field occupies at least two bytes. */
     if (count > kafka_remaining(cursor) / 2) {
         report(walk, KAFKA_PROBLEM_COUNT, NULL, -1, start, prefix, count);
         cursor->offset = start;
         return STEP_STOP;
     }
-    enum step step = STEP_GO_ON;
+    enum step step = STEP_CONTINUE;
     int64_t last = -1;
     walk->visitor->tags_begin(walk->context, start, prefix, count);
-    for (uint32_t i = 0; i < count && step == STEP_GO_ON; i++) {
+    for (uint32_t i = 0; i < count && step == STEP_CONTINUE; i++) {
         struct kafka_tag tag = {0};
         step = read_tag(walk, layout, &tag);
         if (step == STEP_STOP) {
@@ -439,14 +432,14 @@ static enum step walk_struct_body(struct walk *walk, const struct kafka_struct *
         walk->depth--;
         return stop_at(walk, KAFKA_SHORT, NULL, -1, 0);
     }
-    enum step step = STEP_GO_ON;
+    enum step step = STEP_CONTINUE;
     const struct kafka_field *field = layout->fields;
-    for (size_t left = layout->count; left > 0 && step == STEP_GO_ON; left--, field++) {
+    for (size_t left = layout->count; left > 0 && step == STEP_CONTINUE; left--, field++) {
         if (kafka_is_untagged(field, walk->version)) {
             step = walk_field(walk, field);
         }
     }
-    if (step == STEP_GO_ON && walk->flexible) {
+    if (step == STEP_CONTINUE && walk->flexible) {
         step = walk_tags(walk, layout);
     }
     walk->depth--;
@@ -455,10 +448,10 @@ static enum step walk_struct_body(struct walk *walk, const struct kafka_struct *
 
 static enum kafka_walk_result result_of(const struct walk *walk, enum step step)
 {
-    if (walk->faulty) {
+    if (walk->is_malformed) {
         return KAFKA_WALK_MALFORMED;
     }
-    return step == STEP_STOP ? KAFKA_WALK_CUT : KAFKA_WALK_COMPLETE;
+    return step == STEP_STOP ? KAFKA_WALK_TRUNCATED : KAFKA_WALK_COMPLETE;
 }
 
 enum kafka_walk_result kafka_walk(struct kafka_cursor *cursor, const struct kafka_message *message, int16_t version,
@@ -474,9 +467,9 @@ enum kafka_walk_result kafka_walk(struct kafka_cursor *cursor, const struct kafk
     enum step step = walk_struct_body(&walk, message->body);
     size_t captured_limit = cursor->limit < cursor->captured ? cursor->limit : cursor->captured;
 
-    if (step == STEP_GO_ON && cursor->offset < cursor->limit) {
-        report(&walk, KAFKA_PROBLEM_LEFTOVER, NULL, -1, cursor->offset, kafka_remaining(cursor), 0);
-    } else if (step == STEP_STOP && !walk.cut && cursor->offset < captured_limit) {
+    if (step == STEP_CONTINUE && cursor->offset < cursor->limit) {
+        report(&walk, KAFKA_PROBLEM_TRAILING_BYTES, NULL, -1, cursor->offset, kafka_remaining(cursor), 0);
+    } else if (step == STEP_STOP && !walk.is_truncated && cursor->offset < captured_limit) {
         visitor->undecoded(context, cursor->offset, captured_limit - cursor->offset);
     }
     return result_of(&walk, step);
@@ -490,13 +483,14 @@ enum kafka_walk_result kafka_walk_header_tags(struct kafka_cursor *cursor, const
     return result_of(&walk, walk_tags(&walk, NULL));
 }
 
-static void no_leaf(void *context, const struct kafka_leaf *leaf)
+static void noop_leaf(void *context, const struct kafka_leaf *leaf)
 {
     (void)context;
     (void)leaf;
 }
 
-static void no_array_begin(void *context, const struct kafka_field *field, size_t offset, size_t prefix, int32_t count)
+static void noop_array_begin(void *context, const struct kafka_field *field, size_t offset, size_t prefix,
+                             int32_t count)
 {
     (void)context;
     (void)field;
@@ -505,13 +499,14 @@ static void no_array_begin(void *context, const struct kafka_field *field, size_
     (void)count;
 }
 
-static void no_end(void *context, size_t end)
+static void noop_end(void *context, size_t end)
 {
     (void)context;
     (void)end;
 }
 
-static void no_struct_begin(void *context, const struct kafka_field *field, int32_t index, size_t offset, bool is_null)
+static void noop_struct_begin(void *context, const struct kafka_field *field, int32_t index, size_t offset,
+                              bool is_null)
 {
     (void)context;
     (void)field;
@@ -520,7 +515,7 @@ static void no_struct_begin(void *context, const struct kafka_field *field, int3
     (void)is_null;
 }
 
-static void no_tags_begin(void *context, size_t offset, size_t prefix, uint32_t count)
+static void noop_tags_begin(void *context, size_t offset, size_t prefix, uint32_t count)
 {
     (void)context;
     (void)offset;
@@ -528,37 +523,37 @@ static void no_tags_begin(void *context, size_t offset, size_t prefix, uint32_t 
     (void)count;
 }
 
-static void no_tag_begin(void *context, const struct kafka_tag *tag)
+static void noop_tag_begin(void *context, const struct kafka_tag *tag)
 {
     (void)context;
     (void)tag;
 }
 
-static void no_problem(void *context, const struct kafka_problem *problem)
+static void noop_problem(void *context, const struct kafka_problem *problem)
 {
     (void)context;
     (void)problem;
 }
 
-static void no_undecoded(void *context, size_t offset, size_t length)
+static void noop_undecoded(void *context, size_t offset, size_t length)
 {
     (void)context;
     (void)offset;
     (void)length;
 }
 
-const struct kafka_visitor kafka_visit_nothing = {
-    .leaf = no_leaf,
-    .array_begin = no_array_begin,
-    .array_end = no_end,
-    .struct_begin = no_struct_begin,
-    .struct_end = no_end,
-    .tags_begin = no_tags_begin,
-    .tag_begin = no_tag_begin,
-    .tag_end = no_end,
-    .tags_end = no_end,
-    .problem = no_problem,
-    .undecoded = no_undecoded,
+const struct kafka_visitor kafka_noop_visitor = {
+    .leaf = noop_leaf,
+    .array_begin = noop_array_begin,
+    .array_end = noop_end,
+    .struct_begin = noop_struct_begin,
+    .struct_end = noop_end,
+    .tags_begin = noop_tags_begin,
+    .tag_begin = noop_tag_begin,
+    .tag_end = noop_end,
+    .tags_end = noop_end,
+    .problem = noop_problem,
+    .undecoded = noop_undecoded,
 };
 
 enum kafka_walk_result kafka_check_fit(const struct kafka_cursor *cursor, const struct kafka_message *message,
@@ -566,30 +561,30 @@ enum kafka_walk_result kafka_check_fit(const struct kafka_cursor *cursor, const 
 {
     struct kafka_cursor copy = *cursor;
 
-    return kafka_walk(&copy, message, version, &kafka_visit_nothing, NULL);
+    return kafka_walk(&copy, message, version, &kafka_noop_visitor, NULL);
 }
 
-/* These keep the first thing that is found. */
-static void keep_leaf(void *context, const struct kafka_leaf *leaf)
+/* Stores the first leaf and ignores the rest. */
+static void on_peek_leaf(void *context, const struct kafka_leaf *leaf)
 {
-    struct kafka_leaf *kept = context;
+    struct kafka_leaf *first = context;
 
-    if (kept->field == NULL) {
-        *kept = *leaf;
+    if (first->field == NULL) {
+        *first = *leaf;
     }
 }
 
-static void keep_count(void *context, const struct kafka_field *field, size_t offset, size_t prefix, int32_t count)
+static void on_peek_array(void *context, const struct kafka_field *field, size_t offset, size_t prefix, int32_t count)
 {
     const struct kafka_leaf leaf = {.field = field, .index = -1, .offset = offset, .length = prefix, .integer = count};
 
-    keep_leaf(context, &leaf);
+    on_peek_leaf(context, &leaf);
 }
 
 bool kafka_peek_field(const struct kafka_cursor *cursor, const struct kafka_message *message, int16_t version,
                       const struct kafka_struct *layout, const struct kafka_field *field, struct kafka_leaf *leaf)
 {
-    struct kafka_visitor visitor = kafka_visit_nothing;
+    struct kafka_visitor visitor = kafka_noop_visitor;
     struct kafka_cursor copy = *cursor;
     struct walk walk = {
         .cursor = &copy,
@@ -607,8 +602,8 @@ bool kafka_peek_field(const struct kafka_cursor *cursor, const struct kafka_mess
             return false;
         }
     }
-    visitor.leaf = keep_leaf;
-    visitor.array_begin = keep_count;
+    visitor.leaf = on_peek_leaf;
+    visitor.array_begin = on_peek_array;
     leaf->field = NULL;
-    return walk_field(&walk, field) == STEP_GO_ON && leaf->field != NULL;
+    return walk_field(&walk, field) == STEP_CONTINUE && leaf->field != NULL;
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Going over the body of a message by its schema. The walker is the only code that knows which fields a version has and
- * how they are written; what is to be done with them is up to a visitor: build a tree, sum up, or nothing at all, which
- * tells whether bytes fit a schema.
+ * Schema-driven traversal of a message body. Only the walker knows which fields a version has and how they are encoded.
+ * A visitor decides what to do with them: build a tree, collect a summary, or nothing, which just validates the bytes.
  *
- * Offsets and lengths are in bytes from cursor.data. Every begin has its end, also when the message breaks off. Where a
- * part whose size is known (a tagged field) is malformed the walk goes on behind it; elsewhere it ends there.
+ * Offsets are in bytes from cursor.data. Every begin callback is matched by an end callback, even if the walk stops
+ * early. After an unrecoverable error inside a tagged field, whose size is known, the walk resumes at the next field.
+ * Anywhere else such an error ends the walk.
  */
 #ifndef KAFKA_WIRE_WALK_H
 #define KAFKA_WIRE_WALK_H
@@ -13,78 +13,79 @@
 #include "wire/cursor.h"
 #include "wire/schema/schema.h"
 
-/* A field that has no fields below it, or one element of an array of such. */
+/* A primitive field, or one element of an array of primitives. */
 struct kafka_leaf {
     const struct kafka_field *field;
-    int32_t index;           /* in its array, or −1 */
-    size_t offset;           /* of the length prefix, where the type has one */
-    size_t length;           /* with the length prefix; what was captured of it may be less */
-    int64_t integer;         /* of the integer types and bool */
-    double real;             /* of float64 */
-    struct kafka_span value; /* of uuid, string, bytes and records: without the length prefix */
+    int32_t index;           /* array index, or -1 */
+    size_t offset;           /* start of the field, including any length prefix */
+    size_t length;           /* includes the length prefix; may extend past the captured bytes */
+    int64_t integer;         /* value of an integer or bool */
+    double real;             /* value of a float64 */
+    struct kafka_span value; /* value of a UUID, string, bytes or records field, without the length prefix */
 };
 
 /* One tagged field (KIP-482). */
 struct kafka_tag {
     uint32_t tag;
     const struct kafka_field *field; /* NULL when the schema does not know the tag in this version */
-    size_t offset;                   /* of the tag itself */
+    size_t offset;                   /* offset of the tag number */
     size_t tag_length;
     size_t size_length;
     struct kafka_span data;
 };
 
 enum kafka_problem_kind {
-    KAFKA_PROBLEM_CUT,        /* the capture cut the message here */
-    KAFKA_PROBLEM_SHORT,      /* the message ends before this field does */
-    KAFKA_PROBLEM_VARINT,     /* a varint without end, or too large */
-    KAFKA_PROBLEM_LENGTH,     /* the length of a string, bytes, records or tagged field cannot be true */
-    KAFKA_PROBLEM_COUNT,      /* the count of an array or tag section cannot be true */
-    KAFKA_PROBLEM_NULL,       /* null where this version does not allow it */
-    KAFKA_PROBLEM_PRESENCE,   /* the byte that tells whether a nullable structure is there is neither −1 nor 1 */
-    KAFKA_PROBLEM_BOOLEAN,    /* a boolean is neither 0 nor 1; the walk goes on */
-    KAFKA_PROBLEM_TAG_ORDER,  /* tags must ascend; the walk goes on */
-    KAFKA_PROBLEM_TAG_EXCESS, /* a tagged field is longer than what its type reads; the walk goes on */
-    KAFKA_PROBLEM_LEFTOVER,   /* bytes are left over behind the last field */
+    KAFKA_PROBLEM_TRUNCATED,      /* the capture ends here */
+    KAFKA_PROBLEM_SHORT,          /* the field extends past the end of the message */
+    KAFKA_PROBLEM_VARINT,         /* unterminated or overflowing varint */
+    KAFKA_PROBLEM_LENGTH,         /* invalid length of a string, bytes, records or tagged field */
+    KAFKA_PROBLEM_COUNT,          /* invalid count of an array or tag section */
+    KAFKA_PROBLEM_NULL,           /* null in a field that is not nullable in this version */
+    KAFKA_PROBLEM_PRESENCE,       /* invalid presence byte of a nullable struct */
+    KAFKA_PROBLEM_BOOLEAN,        /* a boolean is neither 0 nor 1; the walk continues */
+    KAFKA_PROBLEM_TAG_ORDER,      /* tags are not in ascending order; the walk continues */
+    KAFKA_PROBLEM_TAG_EXCESS,     /* a tagged field is longer than its value; the walk continues */
+    KAFKA_PROBLEM_TRAILING_BYTES, /* trailing bytes after the last field */
 };
 
 struct kafka_problem {
     enum kafka_problem_kind kind;
-    const struct kafka_field *field; /* that was read, or NULL for a tag section and for leftover bytes */
-    int32_t index;                   /* in its array, or −1 */
-    size_t offset;                   /* of the bytes that show the problem */
+    const struct kafka_field *field; /* the field being read; NULL for a tag section or trailing bytes */
+    int32_t index;                   /* array index, or -1 */
+    size_t offset;                   /* start of the offending bytes */
     size_t length;
-    int64_t wanted;   /* bytes (or elements) that the message speaks of */
-    size_t remaining; /* bytes that there are for them */
+    int64_t declared; /* size or count that the message calls for, or the offending value */
+    size_t remaining; /* bytes remaining before the limit */
 };
 
 /*
- * What is done on the way; context is the visitor's own. All are called, and may not be NULL: see kafka_visit_nothing.
+ * Callbacks of a walk. None may be NULL, so start from a copy of kafka_noop_visitor. Leaf, tag and problem arguments
+ * are valid only during the call.
  */
 struct kafka_visitor {
     void (*leaf)(void *context, const struct kafka_leaf *leaf);
-    /* count is −1 for a null array; the count itself takes prefix bytes from offset. */
+    /* `count` is -1 for a null array. Its encoding occupies `prefix` bytes at `offset`. */
     void (*array_begin)(void *context, const struct kafka_field *field, size_t offset, size_t prefix, int32_t count);
     void (*array_end)(void *context, size_t end);
-    /* One structure, or, with an index, an element of an array of them; a null one ends at once. */
+    /* `index` is the array index, or -1. For a null struct, struct_end follows immediately. */
     void (*struct_begin)(void *context, const struct kafka_field *field, int32_t index, size_t offset, bool is_null);
     void (*struct_end)(void *context, size_t end);
-    /* A tag section with at least one tag. */
+    /* Not called for an empty tag section. */
     void (*tags_begin)(void *context, size_t offset, size_t prefix, uint32_t count);
     void (*tag_begin)(void *context, const struct kafka_tag *tag);
     void (*tag_end)(void *context, size_t end);
     void (*tags_end)(void *context, size_t end);
     void (*problem)(void *context, const struct kafka_problem *problem);
-    /* Bytes that nothing could be made of, behind the problem that ended the walk or the tagged field at hand. */
+    /* Reports the bytes skipped after a problem that ended the walk or the current tagged field. */
     void (*undecoded)(void *context, size_t offset, size_t length);
 };
 
 /* A visitor that does nothing. */
-extern const struct kafka_visitor kafka_visit_nothing;
+extern const struct kafka_visitor kafka_noop_visitor;
 
 /*
- * Ends a walk for a visitor that has seen enough, from array_begin only; the cursor is that of the walk. What the walk
- * returns says nothing then.
+ * Stops a walk early. May only be called from array_begin, with the cursor that was passed to kafka_walk(). The result
+ * of that walk is then meaningless.
  */
 static inline void kafka_walk_stop(struct kafka_cursor *cursor)
 {
@@ -92,32 +93,31 @@ static inline void kafka_walk_stop(struct kafka_cursor *cursor)
 }
 
 enum kafka_walk_result {
-    KAFKA_WALK_COMPLETE,  /* every byte up to the limit was read, and nothing was wrong */
-    KAFKA_WALK_CUT,       /* nothing was wrong as far as the capture goes */
-    KAFKA_WALK_MALFORMED, /* there was at least one problem */
+    KAFKA_WALK_COMPLETE,  /* all bytes up to the limit were decoded without problems */
+    KAFKA_WALK_TRUNCATED, /* truncated, with no problems in the captured bytes */
+    KAFKA_WALK_MALFORMED, /* at least one problem other than truncation */
 };
 
 /*
- * Walks over the body of message in version, from the cursor to its limit. A version that the schema does not have is
- * read as if it had it. The cursor ends where decoding ended.
+ * Walks a message body from the cursor to its limit, passing `context` to each callback. `version` is not checked
+ * against the range that the schema supports. The cursor is left where decoding stopped.
  */
 enum kafka_walk_result kafka_walk(struct kafka_cursor *cursor, const struct kafka_message *message, int16_t version,
                                   const struct kafka_visitor *visitor, void *context);
 
-/* Walks over one tag section none of whose tags is known, as request header 2 and response header 1 have; as
- * kafka_walk. */
+/* Like kafka_walk(), but for the tag section of request header v2 or response header v1, which has no known tags. */
 enum kafka_walk_result kafka_walk_header_tags(struct kafka_cursor *cursor, const struct kafka_visitor *visitor,
                                               void *context);
 
 /*
- * Reads the field of a structure that begins at the cursor, which does not move: of an array the count, as the integer
- * of leaf, and of a structure the first field in it. Returns whether it is there: it is one that the structure has in
- * this version outside of its tag section.
+ * Reads one field of the struct at the cursor without moving the cursor. `field` must be a member of `layout`. An array
+ * yields its count in leaf->integer, and a nested struct yields its first field. Returns false if the field is absent
+ * or tagged in this version, or cannot be read.
  */
 bool kafka_peek_field(const struct kafka_cursor *cursor, const struct kafka_message *message, int16_t version,
                       const struct kafka_struct *layout, const struct kafka_field *field, struct kafka_leaf *leaf);
 
-/* Returns what a walk from the cursor would find, without moving it. */
+/* Validates a body: returns the result of kafka_walk() without moving the cursor. */
 enum kafka_walk_result kafka_check_fit(const struct kafka_cursor *cursor, const struct kafka_message *message,
                                        int16_t version);
 

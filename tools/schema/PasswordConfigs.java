@@ -9,7 +9,7 @@ import java.util.TreeSet;
 import java.util.jar.JarFile;
 import org.apache.kafka.common.config.ConfigDef;
 
-/** Prints the names of the configs that Kafka's own jars on the class path define with the type PASSWORD. */
+/** Prints the names of all configs of type PASSWORD that the Kafka jars on the class path define. */
 public class PasswordConfigs {
     private static final TreeSet<String> names = new TreeSet<>();
 
@@ -17,15 +17,15 @@ public class PasswordConfigs {
         for (String path : System.getProperty("java.class.path").split(File.pathSeparator)) {
             if (path.endsWith(".jar")) {
                 try (JarFile jar = new JarFile(path)) {
-                    Collections.list(jar.entries()).forEach(entry -> read(entry.getName()));
+                    Collections.list(jar.entries()).forEach(entry -> scanClass(entry.getName()));
                 }
             }
         }
         names.forEach(System.out::println);
     }
 
-    /** Takes the definitions that a class has or makes without being asked for more. */
-    private static void read(String file) {
+    /** Scans the ConfigDefs that a class exposes through static fields and static methods without parameters. */
+    private static void scanClass(String file) {
         if (!file.matches("(org/apache/kafka|kafka)/.*\\.class")) {
             return;
         }
@@ -35,22 +35,22 @@ public class PasswordConfigs {
             for (Field field : type.getDeclaredFields()) {
                 if (field.getType() == ConfigDef.class && Modifier.isStatic(field.getModifiers())) {
                     field.setAccessible(true);
-                    take((ConfigDef) field.get(null));
+                    collectPasswords((ConfigDef) field.get(null));
                 }
             }
             for (Method method : type.getDeclaredMethods()) {
                 if (method.getReturnType() == ConfigDef.class && method.getParameterCount() == 0
                         && Modifier.isStatic(method.getModifiers())) {
                     method.setAccessible(true);
-                    take((ConfigDef) method.invoke(null));
+                    collectPasswords((ConfigDef) method.invoke(null));
                 }
             }
         } catch (ReflectiveOperationException | LinkageError | RuntimeException e) {
-            // A class that needs what is not there defines no config that Kafka itself uses.
+            // Skip classes with missing dependencies: Kafka cannot be using their configs either.
         }
     }
 
-    private static void take(ConfigDef definition) {
+    private static void collectPasswords(ConfigDef definition) {
         if (definition != null) {
             definition.configKeys().values().stream().filter(key -> key.type == ConfigDef.Type.PASSWORD)
                     .forEach(key -> names.add(key.name));

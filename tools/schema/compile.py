@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Compiles schema/ into C tables. The build calls this; see README.md."""
 
@@ -8,23 +7,24 @@ import argparse
 import sys
 from pathlib import Path
 
-import errors
-import keys
-import password_configs
-import removed
-from emit import SchemaWriter
-from model import SchemaError
-from resolve import resolve
+from tools.schema import descriptions, errors, keys, password_configs, removed
+from tools.schema.emit import SchemaWriter
+from tools.schema.model import SchemaError
+from tools.schema.resolve import resolve
 
 ROOT = Path(__file__).resolve().parents[2]
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--schema", type=Path, default=ROOT / "schema", help="folder with the schema")
-    parser.add_argument("--meanings", type=Path, default=ROOT / "plugin" / "wire" / "schema" / "meaning.h",
-                        help="header that lists the meanings")
-    parser.add_argument("--keys-out", type=Path, help="numbers of APIs and errors, the header schema/keys.h")
+    parser.add_argument("--schema", type=Path, default=ROOT / "schema", help="schema directory")
+    parser.add_argument(
+        "--meanings",
+        type=Path,
+        default=ROOT / "plugin" / "wire" / "schema" / "meaning.h",
+        help="header that lists the meanings",
+    )
+    parser.add_argument("--keys-out", type=Path, help="API key and error code enums (schema/keys.h)")
     parser.add_argument("--schema-out", type=Path, required=True, help="messages and fields, for wire/schema/schema.h")
     parser.add_argument("--display-out", type=Path, required=True, help="filter names, for view/item/display.h")
     parser.add_argument("--errors-out", type=Path, help="error codes, for wire/schema/errors.h")
@@ -38,13 +38,14 @@ def main() -> None:
             arguments.keys_out.write_text(keys.write(schema, errors.read(arguments.schema)), encoding="utf-8")
         writer = SchemaWriter(schema)
         arguments.schema_out.write_text(writer.write(), encoding="utf-8")
-        arguments.display_out.write_text(writer.write_displays(), encoding="utf-8")
+        displays = writer.write_displays(descriptions.read(arguments.schema, schema))
+        arguments.display_out.write_text(displays, encoding="utf-8")
         if arguments.errors_out:
-            known = errors.read(arguments.schema)
+            error_codes = errors.read(arguments.schema)
             apis = {api.key: api.name for api in schema.apis}
-            severities = errors.severities(arguments.schema, known, apis)
-            causes = errors.causes(arguments.schema, known, apis)
-            arguments.errors_out.write_text(errors.write(known, severities, causes), encoding="utf-8")
+            severities = errors.severities(arguments.schema, error_codes, apis)
+            causes = errors.causes(arguments.schema, error_codes, apis)
+            arguments.errors_out.write_text(errors.write(error_codes, severities, causes), encoding="utf-8")
         if arguments.password_configs_out:
             arguments.password_configs_out.write_text(password_configs.write(arguments.schema), encoding="utf-8")
         if arguments.removed_out:

@@ -1,16 +1,16 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Compares the merged schema with what one release defines, but for differences that schema/differences.tsv lists."""
+"""Compares the merged schema with one release, ignoring the differences listed in schema/differences.tsv."""
 
 from __future__ import annotations
 
 from pathlib import Path
 
-from definitions import Definition
-from model import Message, SchemaError, layout
+from tools.schema.definitions import Definition
+from tools.schema.model import Message, SchemaError, layout
 
 
-class Known:
-    """Rows of differences.tsv: kind, path (with the newest names), what the older release has."""
+class KnownDifferences:
+    """The rows of differences.tsv as (kind, path, older) tuples. Tracks which rows were used."""
 
     KINDS = ("renamed", "tag", "layout")
 
@@ -19,56 +19,56 @@ class Known:
         self.used: set[tuple[str, str, str]] = set()
 
     @staticmethod
-    def read(path: Path) -> "Known":
+    def read(path: Path) -> KnownDifferences:
         rows = set()
         for number, line in enumerate(path.read_text(encoding="utf-8").splitlines(), 1):
             if line and not line.startswith("#"):
                 columns = line.split("\t")
-                if len(columns) < 3 or columns[0] not in Known.KINDS:
-                    raise SchemaError(f"{path}:{number}: kind, path, older")
+                if len(columns) < 3 or columns[0] not in KnownDifferences.KINDS:
+                    raise SchemaError(f"{path}:{number}: expected the columns kind, path, older")
                 rows.add((columns[0], columns[1], columns[2]))
-        return Known(rows)
+        return KnownDifferences(rows)
 
     def has(self, kind: str, path: str, older: str) -> bool:
         row = (kind, path, older)
         self.used.add(row)
         return row in self.rows
 
-    def refuse_unused(self) -> None:
+    def check_all_used(self) -> None:
         unused = sorted(self.rows - self.used)
         if unused:
-            raise SchemaError("listed differences that no release has: " + "; ".join(" ".join(row) for row in unused))
+            raise SchemaError("unused rows in differences.tsv: " + "; ".join(" ".join(row) for row in unused))
 
 
-def compare_layouts(ours: tuple, theirs: tuple, path: str, known: Known) -> list[str]:
+def compare_layouts(merged: tuple, released: tuple, path: str, known: KnownDifferences) -> list[str]:
     problems = []
-    rest = list(theirs)
-    for field in ours:
-        here = f"{path}.{field[0]}"
+    rest = list(released)
+    for field in merged:
+        field_path = f"{path}.{field[0]}"
         if not rest or rest[0][1:5] != field[1:5]:
-            if field[4] is None or not known.has("tag", here, "-"):
-                problems.append(f"{here}: {field[:5]} and {rest[0][:5] if rest else None}")
+            if field[4] is None or not known.has("tag", field_path, "-"):
+                problems.append(f"{field_path}: {field[:5]} and {rest[0][:5] if rest else None}")
             continue
         other = rest.pop(0)
-        if other[0] != field[0] and not known.has("renamed", here, other[0]):
-            problems.append(f"{here} is called {other[0]}")
+        if other[0] != field[0] and not known.has("renamed", field_path, other[0]):
+            problems.append(f"{field_path} is called {other[0]}")
         if field[5] is not None:
-            problems += compare_layouts(field[5], other[5], here, known)
+            problems += compare_layouts(field[5], other[5], field_path, known)
     return problems + [f"{path}.{field[0]}: missing" for field in rest]
 
 
-def compare(message: Message, definition: Definition, version: int, known: Known) -> list[str]:
-    """Returns what differs. A layout that the message has as its variant is as good as its own."""
-    theirs = layout(definition.fields, version)
+def compare(message: Message, definition: Definition, version: int, known: KnownDifferences) -> list[str]:
+    """Returns one line per difference. The definition may match either the message or its variant."""
+    released = layout(definition.fields, version)
     flexible = version in definition.flexible
     variant = message.variant
-    if variant is not None and version in variant.versions and theirs == layout(variant.fields, version):
+    if variant is not None and version in variant.versions and released == layout(variant.fields, version):
         return [] if flexible == (version in variant.flexible) else [f"flexible: {flexible}"]
     if version not in message.versions:
         return ["not in the schema"]
     if flexible != (version in message.flexible):
         return [f"flexible: {flexible}"]
-    problems = compare_layouts(layout(message.fields, version), theirs, message.name, known)
+    problems = compare_layouts(layout(message.fields, version), released, message.name, known)
     if problems and known.has("layout", message.name, str(version)):
         return []
     return problems

@@ -1,6 +1,5 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Makes schema/messages from the message definitions in kafka-clients jars. update.sh calls this; see README.md."""
+"""Generates schema/messages from the definitions in kafka-clients jars. Called by update.sh; see README.md."""
 
 from __future__ import annotations
 
@@ -10,11 +9,11 @@ import shutil
 import sys
 from pathlib import Path
 
-import notation
-from definitions import TOPICS, Definition, read_jar, read_records
-from differences import Known, compare
-from merge import merge_message
-from model import Api, Message, SchemaError, Topic
+from tools.schema import notation
+from tools.schema.definitions import TOPICS, Definition, read_jar, read_records
+from tools.schema.differences import KnownDifferences, compare
+from tools.schema.merge import merge_message
+from tools.schema.model import Api, Message, SchemaError, Topic
 
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -22,12 +21,12 @@ ROOT = Path(__file__).resolve().parents[2]
 def jar_version(path: str) -> tuple[int, ...]:
     found = re.search(r"(\d+(?:\.\d+)+)\.jar$", path)
     if found is None:
-        raise SchemaError(f"{path}: the name of a jar ends with its version")
+        raise SchemaError(f"{path}: the jar name must end with a version")
     return tuple(int(part) for part in found.group(1).split("."))
 
 
 def identity(definition: Definition) -> tuple[str, object]:
-    """What stays the same in all releases: APIs have been renamed, their keys have not."""
+    """Returns a key that is stable across releases. APIs have been renamed, but their keys never change."""
     return definition.kind, definition.name if definition.api_key is None else definition.api_key
 
 
@@ -51,7 +50,7 @@ def merge(releases: list[list[Definition]]) -> tuple[list[Api], list[Message]]:
 
 
 def known_definitions(topics: list[Topic], name: str) -> list[Definition]:
-    """What the schema has of a topic already, as if it were a release: what a newer one drops stays."""
+    """Converts a topic's existing schema to definitions, so that merging retains what newer releases dropped."""
     found = []
     for record in [record for topic in topics if topic.name == name for record in topic.types]:
         for kind, message in record.messages.items():
@@ -62,28 +61,28 @@ def known_definitions(topics: list[Topic], name: str) -> list[Definition]:
     return found
 
 
-def write_records(folder: Path, servers: Path, known: Path) -> None:
-    """Makes schema/records from the server jars of the newest release, and from what is known already."""
+def write_records(directory: Path, servers: Path, known: Path) -> None:
+    """Generates schema/records by merging the newest server jars with the existing files in `known`."""
     topics = notation.read_topics(known)
-    shutil.rmtree(folder, ignore_errors=True)
-    folder.mkdir(parents=True)
+    shutil.rmtree(directory, ignore_errors=True)
+    directory.mkdir(parents=True)
     for name in TOPICS:
         types, _ = merge([read_records(servers, name), known_definitions(topics, name)])
-        (folder / f"{name}.txt").write_text(notation.write_topic(Topic(name, types)), encoding="utf-8")
+        (directory / f"{name}.txt").write_text(notation.write_topic(Topic(name, types)), encoding="utf-8")
 
 
-def write(folder: Path, apis: list[Api], data: list[Message]) -> None:
-    shutil.rmtree(folder, ignore_errors=True)
-    (folder / "data").mkdir(parents=True)
+def write(directory: Path, apis: list[Api], data: list[Message]) -> None:
+    shutil.rmtree(directory, ignore_errors=True)
+    (directory / "data").mkdir(parents=True)
     for api in apis:
-        (folder / f"{api.name}.txt").write_text(notation.write_api(api), encoding="utf-8")
+        (directory / f"{api.name}.txt").write_text(notation.write_api(api), encoding="utf-8")
     for message in data:
-        (folder / "data" / f"{message.name}.txt").write_text(notation.write_data(message), encoding="utf-8")
+        (directory / "data" / f"{message.name}.txt").write_text(notation.write_data(message), encoding="utf-8")
 
 
-def check(folder: Path, jars: list[str], known: Known) -> None:
-    """Reads the files again and compares each (message, version) of each jar with them."""
-    apis, data = notation.read_folder(folder)
+def check(directory: Path, jars: list[str], known: KnownDifferences) -> None:
+    """Reads the generated files back and compares them with every message version in every jar."""
+    apis, data = notation.read_directory(directory)
     messages: dict[tuple[str, object], Message] = {("data", message.name): message for message in data}
     for api in apis:
         for kind, message in api.messages.items():
@@ -103,30 +102,37 @@ def check(folder: Path, jars: list[str], known: Known) -> None:
     if problems:
         raise SchemaError("\n".join(problems))
     pairs = sum(len(list(api.messages["request"].versions)) for api in apis)
-    print(f"{len(apis)} APIs, {pairs} (API, version) pairs, {len(data)} other messages; "
-          f"{compared} (message, version) layouts of {len(jars)} jars are equal")
+    print(
+        f"{len(apis)} APIs, {pairs} (API, version) pairs, {len(data)} other messages; "
+        f"{compared} (message, version) layouts of {len(jars)} jars match"
+    )
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("jars", nargs="+", help="kafka-clients jars whose versions are merged")
-    parser.add_argument("--out", type=Path, default=ROOT / "schema" / "messages", help="folder that is made anew")
-    parser.add_argument("--known", type=Path, default=ROOT / "schema" / "differences.tsv",
-                        help="what is known to differ between releases")
-    parser.add_argument("--check", nargs="*", default=[], metavar="JAR", help="further jars that are only compared")
-    parser.add_argument("--records-out", type=Path, help="folder for the records of internal topics, made anew")
-    parser.add_argument("--servers", type=Path, help="folder with the server jars of the newest release, for these")
-    parser.add_argument("--known-records", type=Path, default=ROOT / "schema" / "records",
-                        help="what is known of them already")
+    parser.add_argument("--out", type=Path, default=ROOT / "schema" / "messages", help="output directory (replaced)")
+    parser.add_argument(
+        "--known",
+        type=Path,
+        default=ROOT / "schema" / "differences.tsv",
+        help="table of accepted differences between releases",
+    )
+    parser.add_argument("--check", nargs="*", default=[], metavar="JAR", help="jars to compare but not merge")
+    parser.add_argument("--records-out", type=Path, help="output directory for internal topic records (replaced)")
+    parser.add_argument("--servers", type=Path, help="directory of the newest server jars, for --records-out")
+    parser.add_argument(
+        "--known-records", type=Path, default=ROOT / "schema" / "records", help="existing record definitions"
+    )
     arguments = parser.parse_args()
     try:
         jars = sorted(arguments.jars, key=jar_version, reverse=True)
         apis, data = merge([read_jar(jar) for jar in jars])
         write(arguments.out, apis, data)
-        known = Known.read(arguments.known)
+        known = KnownDifferences.read(arguments.known)
         check(arguments.out, jars + arguments.check, known)
         if arguments.check:
-            known.refuse_unused()
+            known.check_all_used()
         if arguments.records_out:
             write_records(arguments.records_out, arguments.servers, arguments.known_records)
     except SchemaError as error:

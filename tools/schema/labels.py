@@ -1,18 +1,40 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Filter names and labels from Kafka's names (docs/display.md)."""
+"""Derives filter names and labels from Kafka's field names (docs/display.md)."""
 
 from __future__ import annotations
 
 import re
 
-# Words that are not written like ordinary ones.
-SPECIAL = {
-    "2pc": "2PC", "acl": "ACL", "acls": "ACLs", "api": "API", "crc": "CRC", "dir": "Directory", "dirs": "Directories",
-    "elr": "ELR", "hmac": "HMAC", "hw": "HW", "id": "ID", "ids": "IDs", "isr": "ISR", "kraft": "KRaft", "len": "Length",
-    "num": "Number of", "ops": "Operations", "pid": "PID", "readonly": "Read-Only", "sasl": "SASL", "scram": "SCRAM",
-    "txn": "Transaction", "url": "URL", "zk": "ZooKeeper",
+# Acronyms and abbreviations that need more than capitalization.
+SPELLINGS = {
+    "2pc": "2PC",
+    "acl": "ACL",
+    "acls": "ACLs",
+    "api": "API",
+    "crc": "CRC",
+    "dir": "Directory",
+    "dirs": "Directories",
+    "elr": "ELR",
+    "hmac": "HMAC",
+    "hw": "HW",
+    "id": "ID",
+    "ids": "IDs",
+    "isr": "ISR",
+    "kraft": "KRaft",
+    "len": "Length",
+    "num": "Number of",
+    "ops": "Operations",
+    "pid": "PID",
+    "readonly": "Read-Only",
+    "sasl": "SASL",
+    "scram": "SCRAM",
+    "txn": "Transaction",
+    "url": "URL",
+    "zk": "ZooKeeper",
 }
-SMALL = {"and", "by", "for", "from", "in", "of", "or", "the", "to", "with"}
+# Labels for filter names that are inherited from the built-in dissector and differ from Kafka's term.
+FILTER_LABELS = {"kafka.consumer_group_instance": "Group Instance ID"}
+LOWERCASE_WORDS = {"and", "by", "for", "from", "in", "of", "or", "the", "to", "with"}
 
 
 def snake_case(name: str) -> str:
@@ -20,13 +42,14 @@ def snake_case(name: str) -> str:
 
 
 def title(snake: str) -> str:
-    """Title Case of words in snake_case; milliseconds are shown with the value, not in the label."""
+    """Converts snake_case to Title Case. Drops a trailing "ms", because the unit is shown with the value."""
     words = snake.replace("k_raft", "kraft").split("_")
     if len(words) > 1 and words[-1] == "ms":
         words.pop()
     return " ".join(
-        SPECIAL.get(word) or (word if word in SMALL and index else word[:1].upper() + word[1:])
-        for index, word in enumerate(words))
+        SPELLINGS.get(word) or (word if word in LOWERCASE_WORDS and index else word[:1].upper() + word[1:])
+        for index, word in enumerate(words)
+    )
 
 
 def field_label(name: str) -> str:
@@ -34,19 +57,19 @@ def field_label(name: str) -> str:
 
 
 def filter_word(label: str) -> str:
-    """The other way round: the last part of a filter from a label."""
+    """Converts a label to the last component of a filter name."""
     return re.sub(r"\W+", "_", label).lower()
 
 
 def filter_label(filter_name: str) -> str:
-    """The label of a filter: of its last part, as in kafka.api_versions.min_version."""
-    return title(filter_name.rpartition(".")[2])
+    """Derives a label from the last component of a filter name such as kafka.api_versions.min_version."""
+    return FILTER_LABELS.get(filter_name) or title(filter_name.rpartition(".")[2])
 
 
 def singular(label: str) -> str:
-    """The label of one element of an array with this label."""
+    """Derives the label of an element from the label of its array."""
     if label.endswith(" Data"):
-        return singular(label[:-len(" Data")])
+        return singular(label[: -len(" Data")])
     head, space, last = label.rpartition(" ")
     if last.endswith("ies"):
         last = last[:-3] + "y"

@@ -1,19 +1,31 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""What a message definition says: version ranges, fields, messages, APIs."""
+"""Data model of the schema: version ranges, fields, messages and APIs."""
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field as dataclass_field
-from typing import Iterator, Optional
+from collections.abc import Iterator
+from dataclasses import dataclass
+from dataclasses import field as dataclass_field
 
 SCALARS = (
-    "bool", "int8", "int16", "int32", "int64", "uint16", "uint32", "float64", "uuid", "string", "bytes", "records",
+    "bool",
+    "int8",
+    "int16",
+    "int32",
+    "int64",
+    "uint16",
+    "uint32",
+    "float64",
+    "uuid",
+    "string",
+    "bytes",
+    "records",
 )
 OPEN_END = 0x7FFF
 
 
 class SchemaError(Exception):
-    """Something in the schema or in a definition is not as it has to be."""
+    """The schema or a Kafka message definition is invalid."""
 
 
 @dataclass(frozen=True)
@@ -24,7 +36,7 @@ class Versions:
     last: int = -1
 
     @staticmethod
-    def parse(text: str) -> "Versions":
+    def parse(text: str) -> Versions:
         text = text.strip()
         if text == "none":
             return Versions()
@@ -55,7 +67,7 @@ NONE = Versions()
 
 @dataclass
 class Field:
-    """One field; `type` is a scalar of Kafka's or the name of a structure, whose fields are then `members`."""
+    """A message field. `type` names a scalar type or a structure; a structure's fields are in `members`."""
 
     name: str
     type: str
@@ -63,70 +75,91 @@ class Field:
     versions: Versions
     nullable: Versions = NONE
     tagged: Versions = NONE
-    tag: Optional[int] = None
-    default: Optional[str] = None
-    entity: Optional[str] = None
-    members: Optional[list["Field"]] = None
+    tag: int | None = None
+    default: str | None = None
+    entity: str | None = None
+    members: list[Field] | None = None
 
-    def same_field(self, other: "Field") -> bool:
-        """Whether both are one field in different versions: a structure may have been renamed."""
-        return self.name == other.name and self.is_array == other.is_array and (
-            self.type == other.type or (self.members is not None and other.members is not None))
+    def same_field(self, other: Field) -> bool:
+        """Returns whether `other` is this field in another version. Structure type names may differ."""
+        return (
+            self.name == other.name
+            and self.is_array == other.is_array
+            and (self.type == other.type or (self.members is not None and other.members is not None))
+        )
 
 
 @dataclass
 class Message:
-    """One direction of an API, or a message that belongs to none.
+    """A request, response, record key, record value or standalone data message.
 
-    `variant` is another layout, which a release gave to some of the same versions."""
+    `variant` is an incompatible layout that an older release used for some of the same versions.
+    """
 
     name: str
     versions: Versions
     flexible: Versions
     fields: list[Field]
-    variant: Optional["Message"] = None
+    variant: Message | None = None
 
 
 @dataclass
 class Api:
-    """An API, or a type of records in an internal topic."""
+    """An API, or a record type of an internal topic."""
 
     key: int
     name: str
-    messages: dict[str, Message] = dataclass_field(default_factory=dict)  # by "request" and "response"
+    messages: dict[str, Message] = dataclass_field(default_factory=dict)  # keyed by kind, such as "request"
 
 
 @dataclass
 class Topic:
-    """An internal topic and the types of its records, whose messages are "value" and, where it says something, "key"."""
+    """An internal topic. Each of its record types has a "value" message and optionally a "key" message."""
 
     name: str
     types: list[Api]
 
 
 def in_version(fields: list[Field], version: int) -> list[Field]:
-    """The fields that one version has, each with the range of that version alone; nested ones too."""
+    """Returns deep copies of the fields present in `version`, with all ranges narrowed to that version."""
     found = []
     only = Versions(version, version)
     for field in fields:
         if version not in field.versions:
             continue
         tagged = version in field.tagged
-        found.append(Field(
-            field.name, field.type, field.is_array, only,
-            nullable=only if version in field.nullable else NONE,
-            tagged=only if tagged else NONE, tag=field.tag if tagged else None,
-            default=field.default, entity=field.entity,
-            members=None if field.members is None else in_version(field.members, version)))
+        found.append(
+            Field(
+                field.name,
+                field.type,
+                field.is_array,
+                only,
+                nullable=only if version in field.nullable else NONE,
+                tagged=only if tagged else NONE,
+                tag=field.tag if tagged else None,
+                default=field.default,
+                entity=field.entity,
+                members=None if field.members is None else in_version(field.members, version),
+            )
+        )
     return found
 
 
 def layout(fields: list[Field], version: int) -> tuple:
-    """What one version has on the wire, comparable: untagged fields in their order, then tagged ones by tag."""
+    """Returns the wire layout of a version for comparison: untagged fields in order, then tagged fields by tag.
+
+    Each entry is (name, type, is array, is nullable, tag, layout of the members).
+    """
     present = [field for field in fields if version in field.versions]
     present.sort(key=lambda field: field.tag if version in field.tagged and field.tag is not None else -1)
     return tuple(
-        (field.name, "struct" if field.members is not None else field.type, field.is_array, version in field.nullable,
-         field.tag if version in field.tagged else None,
-         None if field.members is None else layout(field.members, version))
-        for field in present)
+        (
+            field.name,
+            "struct" if field.members is not None else field.type,
+            field.is_array,
+            version in field.nullable,
+            field.tag if version in field.tagged else None,
+            None if field.members is None else layout(field.members, version),
+        )
+        for field in present
+    )

@@ -1,28 +1,27 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The hand-written tables of schema/: rows that choose fields by a pattern over Message.Path.Field."""
+"""Reads the hand-written tables in schema/ whose rows select fields by a pattern for Message.Path.Field."""
 
 from __future__ import annotations
 
 import re
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Optional
 
-from model import SchemaError
+from tools.schema.model import SchemaError
 
 
 @dataclass
 class Rule:
-    """One row. `decides` tells whether it was the last match of any field."""
+    """A table row. `used` is set once the row has been the winning match for a field."""
 
-    where: str
+    location: str
     pattern: str
     columns: list[str]
     regex: re.Pattern[str]
-    decides: bool = False
+    used: bool = False
 
-    def column(self, index: int) -> Optional[str]:
-        """The column after the pattern, or None when it is empty or missing."""
+    def column(self, index: int) -> str | None:
+        """Returns a column, counting from 0 after the pattern, or None if it is empty or missing."""
         return (self.columns[index] or None) if index < len(self.columns) else None
 
 
@@ -31,31 +30,31 @@ class Rules:
         self.rules = rules
 
     @staticmethod
-    def read(path: Path, columns: int) -> "Rules":
-        """Reads a table with one to that many columns after the pattern; "#" starts a comment line."""
+    def read(path: Path, columns: int) -> Rules:
+        """Reads a table with 1 to `columns` columns after the pattern. Lines starting with "#" are comments."""
         rules = []
         for number, line in enumerate(path.read_text(encoding="utf-8").splitlines(), 1):
             if not line.strip() or line.startswith("#"):
                 continue
-            where = f"{path.name}:{number}"
+            location = f"{path.name}:{number}"
             pattern, *rest = [column.strip() for column in line.split("\t")]
             if not rest or not rest[0] or len(rest) > columns:
-                raise SchemaError(f"{where}: a pattern and 1 to {columns} more columns, separated by tabs")
+                raise SchemaError(f"{location}: expected a pattern and 1 to {columns} more tab-separated columns")
             if not re.fullmatch(r"[\w.*]+", pattern):
-                raise SchemaError(f"{where}: {pattern} is no pattern")
-            rules.append(Rule(where, pattern, rest, re.compile(pattern.replace(".", r"\.").replace("*", ".*"))))
+                raise SchemaError(f"{location}: {pattern} is not a valid pattern")
+            rules.append(Rule(location, pattern, rest, re.compile(pattern.replace(".", r"\.").replace("*", ".*"))))
         return Rules(rules)
 
-    def find(self, path: str) -> Optional[Rule]:
-        """The last row that matches."""
+    def find(self, path: str) -> Rule | None:
+        """Returns the last matching row and marks it as used."""
         for rule in reversed(self.rules):
             if rule.regex.fullmatch(path):
-                rule.decides = True
+                rule.used = True
                 return rule
         return None
 
-    def refuse_idle(self) -> None:
-        """Refuses rows that decide nothing: the field is gone, the pattern is wrong, or later rows take all of it."""
-        idle = [f"{rule.where}: {rule.pattern} decides for no field" for rule in self.rules if not rule.decides]
-        if idle:
-            raise SchemaError("\n".join(idle))
+    def check_all_used(self) -> None:
+        """Rejects unused rows: the field was removed, the pattern is wrong, or later rows shadow it."""
+        unused = [f"{rule.location}: {rule.pattern} applies to no field" for rule in self.rules if not rule.used]
+        if unused:
+            raise SchemaError("\n".join(unused))

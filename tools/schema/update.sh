@@ -1,20 +1,21 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Makes schema/messages, schema/records, errors.tsv, removed.tsv and password-configs.txt anew from released jars of Kafka.
-#   tools/schema/update.sh           from the releases in schema/releases.tsv
-#   tools/schema/update.sh 4.5.0     the same, with one more release
-#   tools/schema/update.sh --check   changes nothing, fails when the files are not what the jars give
-# Needs Python 3, a JDK (11 or later) and Maven, which fetches the jars into $KAFKA_JARS (default: build/kafka-jars).
+# Regenerates messages/, records/, errors.tsv, removed.tsv and password-configs.txt in schema/ from Kafka's jars.
+#   tools/schema/update.sh           use the releases in schema/releases.tsv
+#   tools/schema/update.sh 4.5.0     add a release, then regenerate
+#   tools/schema/update.sh --check   change nothing; fail if the files are out of date
+# Requires Python 3, JDK 11 or later, and Maven. Jars are cached in $KAFKA_JARS (default: build/kafka-jars).
 set -eu
 
 tools=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$tools/../.." && pwd)
+export PYTHONPATH="$root"
 schema=$root/schema
 jars=${KAFKA_JARS:-$root/build/kafka-jars}
 slf4j=1.7.36
 export PYTHONDONTWRITEBYTECODE=1
 
-# Fetches group:artifact:version unless it is there already.
+# Downloads group:artifact:version unless it is cached.
 fetch() {
     artifact=$(echo "$1" | cut -d: -f2)
     version=$(echo "$1" | cut -d: -f3)
@@ -22,7 +23,7 @@ fetch() {
     mvn --batch-mode --quiet -Dstyle.color=never dependency:copy "-Dartifact=$1" "-DoutputDirectory=$jars" >&2
 }
 
-# Prints the jars of the releases that are for $1, or of all, oldest first.
+# jars_of [merged | compared]: prints the jars of those releases (default: all), oldest first.
 jars_of() {
     awk -F'\t' -v use="${1:-}" '!/^#/ && (use == "" || $2 == use) { print $1 }' "$work/releases.tsv" | sort -V |
         while read -r version; do echo "$jars/kafka-clients-$version.jar"; done
@@ -46,7 +47,7 @@ awk -F'\t' '!/^#/ { print $1 }' "$work/releases.tsv" | while read -r version; do
     fetch "org.apache.kafka:kafka-clients:$version" </dev/null
 done
 
-# Brokers define the records of internal topics, and with Connect most of the configs.
+# The broker jars define the records of internal topics. The broker and Connect jars define most configs.
 newest=$(jars_of merged | tail -n 1)
 release=$(basename "$newest" .jar)
 release=${release#kafka-clients-}
@@ -69,19 +70,19 @@ END
     mvn --batch-mode --quiet -Dstyle.color=never -f "$work/pom.xml" dependency:copy-dependencies \
         "-DoutputDirectory=$servers" >&2
 fi
-# The list of jars is split at spaces on purpose.
+# Word splitting of the jar lists is intentional.
 # shellcheck disable=SC2046
-python3 "$tools/extract.py" --out "$work/messages" --known "$schema/differences.tsv" $(jars_of merged) \
+python3 -m tools.schema.extract --out "$work/messages" --known "$schema/differences.tsv" $(jars_of merged) \
     --check $(jars_of compared) --records-out "$work/records" --servers "$servers" --known-records "$schema/records"
-# Kafka's classes log that no logger is configured; only a failure is worth reading.
+# Kafka warns that no logger is configured, so show stderr only on failure.
 if ! java -cp "$newest:$jars/slf4j-api-$slf4j.jar" "$tools/ErrorCodes.java" >"$work/errors.tsv" 2>"$work/java.log"; then
     cat "$work/java.log" >&2
     exit 1
 fi
 # shellcheck disable=SC2046
-python3 "$tools/removed.py" $(jars_of) >"$work/removed.tsv"
+python3 -m tools.schema.removed $(jars_of) >"$work/removed.tsv"
 
-# Brokers, Connect and clients define configs. Those of earlier releases stay.
+# Collect the password configs of brokers, Connect and clients, retaining those of earlier releases.
 if ! java -cp "$servers/*" "$tools/PasswordConfigs.java" >"$work/passwords" 2>"$work/java.log"; then
     cat "$work/java.log" >&2
     exit 1
@@ -97,12 +98,12 @@ if [ $check = yes ]; then
     diff "$work/errors.tsv" "$schema/errors.tsv"
     diff "$work/password-configs.txt" "$schema/password-configs.txt"
     diff "$work/removed.tsv" "$schema/removed.tsv"
-    echo "schema/ is what the jars give"
+    echo "schema/ is up to date"
     exit
 fi
 rm -rf "$schema/messages" "$schema/records"
 cp -R "$work/messages" "$work/records" "$schema"
 cp "$work/errors.tsv" "$work/removed.tsv" "$work/password-configs.txt" "$work/releases.tsv" "$schema"
-# Says what has to be added by hand: a name, a meaning, the sentence for a new error code.
-python3 "$tools/compile.py" --schema "$schema" --schema-out "$work/schema_data.c" --display-out "$work/display_data.c" \
+# The compiler reports what must be added by hand, such as a filter name or the description of a new error code.
+python3 -m tools.schema.compile --schema "$schema" --schema-out "$work/schema_data.c" --display-out "$work/display_data.c" \
     --errors-out "$work/errors_data.c" --removed-out "$work/removed_data.c"

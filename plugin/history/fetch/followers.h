@@ -1,42 +1,47 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * How far the followers of partitions have copied the log: each asks its leader for what comes next, so that it has all
- * before that. A Produce request with acks=all is answered once the last one in sync has its records.
+ * Tracks replication progress. A follower's fetch offset confirms that it has all earlier records. The leader responds
+ * to a Produce request with acks=all once every in-sync replica has the records.
  */
 #ifndef KAFKA_HISTORY_FETCH_FOLLOWERS_H
 #define KAFKA_HISTORY_FETCH_FOLLOWERS_H
 
 #include <wsutil/wmem/wmem.h>
 
+#include "history/fetch/fetcher.h"
 #include "history/times.h"
 #include "history/topics.h"
 
-/* All followers. */
 struct kafka_followers;
 
+/* Allocates empty state that lives as long as `scope`. Borrows `topics`. */
 struct kafka_followers *kafka_followers_new(wmem_allocator_t *scope, struct kafka_topics *topics);
 
-/* Learns from a Fetch request of that follower; for the first pass. */
-void kafka_followers_learn(struct kafka_followers *followers, const struct kafka_lesson *lesson, int32_t replica);
+/* Tracks a Fetch request from a follower, and keeps a pointer to `fetcher`. First pass only. */
+void kafka_followers_track(struct kafka_followers *followers, const struct kafka_message_info *info,
+                           const struct kafka_fetcher *fetcher);
 
 /*
- * Learns from a response of Metadata how many replicas of partitions are in sync: where the capture lacks the Fetches
- * of some of them, nothing tells which follower was the last one. For the first pass.
+ * Records the ISR sizes in a Metadata response. They reveal whether the capture lacks the Fetch requests of some
+ * followers, in which case the slowest one cannot be determined. First pass only.
  */
-void kafka_followers_learn_in_sync(struct kafka_followers *followers, const struct kafka_body *body);
+void kafka_followers_track_isr(struct kafka_followers *followers, const struct kafka_body *body);
 
-/* Takes note of how many replicas of a partition are in sync, with the leader. For the first pass. */
-void kafka_followers_take_in_sync(const struct kafka_followers *followers, const struct kafka_partition_ref *place,
+/* Sets a partition's ISR size, including the leader. First pass only. */
+void kafka_followers_set_isr_size(const struct kafka_followers *followers, const struct kafka_partition_ref *ref,
                                   uint32_t count);
 
 /* Returns whether any follower was seen. */
-bool kafka_followers_are_known(const struct kafka_followers *followers);
+bool kafka_followers_any_seen(const struct kafka_followers *followers);
 
 /*
- * Finds the follower that was the last to have the records whose offsets the response of Produce tells, and which came
- * with a request in that frame; its own frame is 0 where the capture does not tell. For the first pass.
+ * Finds the follower that a Produce response on `connection` waited for: the one that had stopped fetching, or else the
+ * last one to replicate the records. The result's kind is KAFKA_CAUSE_NONE if the capture does not show it. Call it in
+ * the first pass, before kafka_times_track_response().
  */
-void kafka_followers_find_last(const struct kafka_followers *followers, const struct kafka_body *produced,
-                               uint32_t request_frame, struct kafka_last_follower *last);
+struct kafka_follower_wait kafka_followers_track_produce(struct kafka_followers *followers,
+                                                         const struct kafka_connection *connection,
+                                                         const struct kafka_exchange *exchange,
+                                                         const struct kafka_message_info *info);
 
 #endif

@@ -13,25 +13,25 @@
 #include "wire/record/record_set.h"
 #include "wire/record/topic_records.h"
 
-/* The log of one partition, as far as it was seen. */
-struct seen_log {
-    int64_t since; /* the offset from which on nothing is missing */
+/* The latest contiguous range of offsets seen in a partition. */
+struct log_range {
+    int64_t start; /* first offset of the range */
     int64_t next;
 };
 
-/* The last value that a record gave to something. */
+/* The latest value of an entity (a transaction's state or a partition's leader) and the offset that set it. */
 struct last_value {
     int32_t value;
     int64_t offset;
 };
 
-/* Keys are texts: of a partition, of a thing in its log, and of that thing at an offset. */
+/* All maps have string keys. */
 struct kafka_internal_log {
     wmem_allocator_t *scope;
-    struct kafka_keepers keepers;
-    wmem_map_t *seen;   /* struct seen_log */
-    wmem_map_t *last;   /* struct last_value */
-    wmem_map_t *before; /* struct last_value */
+    struct kafka_trackers trackers;
+    wmem_map_t *seen;     /* topic and partition → struct log_range */
+    wmem_map_t *last;     /* make_key() → struct last_value */
+    wmem_map_t *previous; /* make_offset_key() → the struct last_value that the record replaced */
 };
 
 const struct kafka_record_topic *kafka_internal_topic_find(const struct kafka_topic_ids *ids,
@@ -47,129 +47,128 @@ const struct kafka_record_topic *kafka_internal_topic_find(const struct kafka_to
     return name != NULL ? kafka_record_topic_find(name->name, strlen(name->name)) : NULL;
 }
 
-struct kafka_internal_log *kafka_internal_log_new(wmem_allocator_t *scope, const struct kafka_keepers *keepers)
+struct kafka_internal_log *kafka_internal_log_new(wmem_allocator_t *scope, const struct kafka_trackers *trackers)
 {
     struct kafka_internal_log *log = wmem_new(scope, struct kafka_internal_log);
 
     log->scope = scope;
-    log->keepers = *keepers;
+    log->trackers = *trackers;
     log->seen = wmem_map_new(scope, wmem_str_hash, g_str_equal);
     log->last = wmem_map_new(scope, wmem_str_hash, g_str_equal);
-    log->before = wmem_map_new(scope, wmem_str_hash, g_str_equal);
+    log->previous = wmem_map_new(scope, wmem_str_hash, g_str_equal);
     return log;
 }
 
-/* What a record changes. */
+/* The update described by one record. */
 struct change {
-    const struct kafka_field *field; /* that tells the new value, or NULL */
+    const struct kafka_field *field; /* field that holds the new value, or NULL */
     int32_t value;
-    struct kafka_span who; /* a transactional id, or a topic's id */
+    struct kafka_span id; /* transactional ID or topic ID */
     int32_t partition;
-    uint32_t in_sync; /* replicas of the partition, with the leader; 0 where the record does not tell */
+    uint32_t isr_size; /* includes the leader; 0 if the record has no ISR */
 };
 
-static bool is_changing(const struct kafka_field *field)
+static bool is_tracked_field(const struct kafka_field *field)
 {
     return field->meaning == KAFKA_MEANING_TRANSACTION_STATE ||
            (field->meaning == KAFKA_MEANING_BROKER_ID && strcmp(field->name, "Leader") == 0);
 }
 
-static void take_leaf(void *context, const struct kafka_leaf *leaf)
+static void on_change_leaf(void *context, const struct kafka_leaf *leaf)
 {
     struct change *change = context;
 
     if (leaf->field->meaning == KAFKA_MEANING_TRANSACTIONAL_ID || leaf->field->meaning == KAFKA_MEANING_TOPIC_ID) {
-        change->who = leaf->value;
+        change->id = leaf->value;
     } else if (leaf->field->meaning == KAFKA_MEANING_PARTITION && leaf->index < 0) {
         change->partition = (int32_t)leaf->integer;
-    } else if (is_changing(leaf->field)) {
+    } else if (is_tracked_field(leaf->field)) {
         change->field = leaf->field;
         change->value = (int32_t)leaf->integer;
     } else if (leaf->field->meaning == KAFKA_MEANING_IN_SYNC_REPLICA && leaf->index >= 0) {
-        change->in_sync = (uint32_t)leaf->index + 1;
+        change->isr_size = (uint32_t)leaf->index + 1;
     }
 }
 
-/* Reads what a record changes. Returns false where it cannot be read. */
+/* Returns false if the record cannot be parsed. */
 static bool read_change(const struct kafka_logged_record *record, struct change *change)
 {
-    struct kafka_visitor visitor = kafka_visit_nothing;
+    struct kafka_visitor visitor = kafka_noop_visitor;
 
-    visitor.leaf = take_leaf;
+    visitor.leaf = on_change_leaf;
     *change = (struct change){0};
     return kafka_internal_walk(record->topic, record->data, record->key, record->value, &visitor, change);
 }
 
-/* Returns the key of what is changed, with its name in digits, since names may be anything. */
-static char *key_of(wmem_allocator_t *scope, const struct kafka_logged_record *record, const struct change *change)
+/* Returns the map key of the changed entity. The ID is hex-encoded because it may contain any byte. */
+static char *make_key(wmem_allocator_t *scope, const struct kafka_logged_record *record, const struct change *change)
 {
     static const char digits[] = "0123456789abcdef";
-    char *who = wmem_alloc(NULL, 2 * change->who.length + 1);
-    char *end = who;
+    char *id = wmem_alloc(NULL, 2 * change->id.length + 1);
+    char *end = id;
 
-    for (size_t i = 0; i < change->who.length; i++) {
-        uint8_t byte = record->data[change->who.offset + i];
+    for (size_t i = 0; i < change->id.length; i++) {
+        uint8_t byte = record->data[change->id.offset + i];
         *end++ = digits[byte >> 4];
         *end++ = digits[byte & 15];
     }
     *end = '\0';
-    char *key =
-        wmem_strdup_printf(scope, "%s %d %s %d", record->topic->name, record->partition, who, change->partition);
-    wmem_free(NULL, who);
+    char *key = wmem_strdup_printf(scope, "%s %d %s %d", record->topic->name, record->partition, id, change->partition);
+    wmem_free(NULL, id);
     return key;
 }
 
-static char *key_at(wmem_allocator_t *scope, const char *key, int64_t offset)
+static char *make_offset_key(wmem_allocator_t *scope, const char *key, int64_t offset)
 {
     return wmem_strdup_printf(scope, "%s %" PRId64, key, offset);
 }
 
-/* Takes note of a record. Returns what was seen of its log, or NULL where the record itself was. */
-static const struct seen_log *see(struct kafka_internal_log *log, const struct kafka_logged_record *record)
+/* Adds a record to its partition's range and returns the range, or NULL if the log is already past its offset. */
+static const struct log_range *extend_range(struct kafka_internal_log *log, const struct kafka_logged_record *record)
 {
     char *name = wmem_strdup_printf(NULL, "%s %d", record->topic->name, record->partition);
-    struct seen_log *seen = wmem_map_lookup(log->seen, name);
+    struct log_range *seen = wmem_map_lookup(log->seen, name);
 
     if (seen == NULL) {
-        seen = wmem_new(log->scope, struct seen_log);
-        *seen = (struct seen_log){record->offset, record->offset};
+        seen = wmem_new(log->scope, struct log_range);
+        *seen = (struct log_range){record->offset, record->offset};
         wmem_map_insert(log->seen, wmem_strdup(log->scope, name), seen);
     }
     wmem_free(NULL, name);
     if (record->offset < seen->next) {
         return NULL;
     }
-    seen->since = record->offset > seen->next ? record->offset : seen->since;
+    seen->start = record->offset > seen->next ? record->offset : seen->start;
     seen->next = kafka_add64(record->offset, 1);
     return seen;
 }
 
-static void learn_change(struct kafka_internal_log *log, const struct kafka_logged_record *record)
+static void track_change(struct kafka_internal_log *log, const struct kafka_logged_record *record)
 {
-    const struct seen_log *seen = see(log, record);
+    const struct log_range *seen = extend_range(log, record);
     struct change change;
 
     if (seen == NULL || !read_change(record, &change)) {
         return;
     }
-    if (change.in_sync > 0) {
-        const struct kafka_partition_ref place = {
-            {record->data + change.who.offset, change.who.length, true},
+    if (change.isr_size > 0) {
+        const struct kafka_partition_ref ref = {
+            {record->data + change.id.offset, change.id.length, true},
             change.partition,
         };
-        kafka_followers_take_in_sync(log->keepers.followers, &place, change.in_sync);
+        kafka_followers_set_isr_size(log->trackers.followers, &ref, change.isr_size);
     }
     if (change.field == NULL) {
         return;
     }
-    char *key = key_of(log->scope, record, &change);
+    char *key = make_key(log->scope, record, &change);
     struct last_value *last = wmem_map_lookup(log->last, key);
     if (last == NULL) {
         last = wmem_new(log->scope, struct last_value);
         wmem_map_insert(log->last, key, last);
     } else {
-        if (last->offset >= seen->since && last->value != change.value) {
-            wmem_map_insert(log->before, key_at(log->scope, key, record->offset),
+        if (last->offset >= seen->start && last->value != change.value) {
+            wmem_map_insert(log->previous, make_offset_key(log->scope, key, record->offset),
                             wmem_memdup(log->scope, last, sizeof *last));
         }
         wmem_free(log->scope, key);
@@ -177,175 +176,175 @@ static void learn_change(struct kafka_internal_log *log, const struct kafka_logg
     *last = (struct last_value){change.value, record->offset};
 }
 
-const struct kafka_field *kafka_internal_find_before(const struct kafka_internal_log *log,
-                                                     const struct kafka_logged_record *record, int32_t *before)
+const struct kafka_field *kafka_internal_find_previous(const struct kafka_internal_log *log,
+                                                       const struct kafka_logged_record *record, int32_t *previous)
 {
     struct change change;
 
-    if (record->offset < 0 || wmem_map_size(log->before) == 0 || !read_change(record, &change) ||
+    if (record->offset < 0 || wmem_map_size(log->previous) == 0 || !read_change(record, &change) ||
         change.field == NULL) {
         return NULL;
     }
-    char *key = key_of(NULL, record, &change);
-    char *at = key_at(NULL, key, record->offset);
-    const struct last_value *last = wmem_map_lookup(log->before, at);
+    char *key = make_key(NULL, record, &change);
+    char *offset_key = make_offset_key(NULL, key, record->offset);
+    const struct last_value *last = wmem_map_lookup(log->previous, offset_key);
     wmem_free(NULL, key);
-    wmem_free(NULL, at);
+    wmem_free(NULL, offset_key);
     if (last == NULL) {
         return NULL;
     }
-    *before = last->value;
+    *previous = last->value;
     return change.field;
 }
 
-/* What a record says of a broker, or of a producer. */
-struct statement {
-    const struct kafka_keepers *keepers;
+/* Broker or producer information collected from one record. */
+struct registration {
+    const struct kafka_trackers *trackers;
     const uint8_t *data;
-    int32_t broker;                     /* −1 before it is known */
-    int64_t broker_epoch;               /* the same */
-    struct kafka_span host;             /* of the endpoint at hand */
-    struct kafka_span transactional_id; /* empty before it is known */
+    int32_t broker;                     /* -1 until read */
+    int64_t broker_epoch;               /* -1 until read */
+    struct kafka_span host;             /* host of the current endpoint */
+    struct kafka_span transactional_id; /* empty until read */
 };
 
-/* Takes note of where a broker listens. */
-static void take_port(const struct statement *said, uint16_t port)
+static void add_listener(const struct registration *registration, uint16_t port)
 {
     char host[256];
 
-    if (said->broker >= 0 && said->host.length > 0 && said->host.length < sizeof host) {
-        memcpy(host, said->data + said->host.offset, said->host.length);
-        host[said->host.length] = '\0';
-        kafka_brokers_take(said->keepers->brokers, said->broker, host, port);
+    if (registration->broker >= 0 && registration->host.length > 0 && registration->host.length < sizeof host) {
+        memcpy(host, registration->data + registration->host.offset, registration->host.length);
+        host[registration->host.length] = '\0';
+        kafka_brokers_add_listener(registration->trackers->brokers, registration->broker, host, port);
     }
 }
 
 /*
- * The state of a transactional id has the producer ids that it has, had or is to get. A broker has a block of them,
- * behind which the next one begins; where its epoch is none, the record only says how many ids were given in all.
+ * In a transaction state record, the ID is the current, previous or next producer ID of the transactional ID. In a
+ * record that allocates a block of IDs to a broker, it is the start of the next block. Without a valid broker epoch,
+ * such a record only gives the total number of IDs allocated.
  */
-static void take_producer_id(const struct statement *said, int64_t producer_id)
+static void track_producer_id(const struct registration *registration, int64_t producer_id)
 {
-    const struct kafka_span *id = &said->transactional_id;
+    const struct kafka_span *id = &registration->transactional_id;
 
     if (id->length > 0 && producer_id >= 0) {
-        kafka_transactions_take_producer(said->keepers->transactions, (const char *)said->data + id->offset, id->length,
-                                         producer_id);
-    } else if (said->broker >= 0 && said->broker_epoch > 0) {
-        kafka_producers_take_block(said->keepers->producers, said->broker, producer_id);
+        kafka_transactions_add_producer(registration->trackers->transactions,
+                                        (const char *)registration->data + id->offset, id->length, producer_id);
+    } else if (registration->broker >= 0 && registration->broker_epoch > 0) {
+        kafka_producers_add_block(registration->trackers->producers, registration->broker, producer_id);
     }
 }
 
-static void take_statement(void *context, const struct kafka_leaf *leaf)
+static void on_registration_leaf(void *context, const struct kafka_leaf *leaf)
 {
-    struct statement *said = context;
+    struct registration *registration = context;
 
     switch (leaf->field->meaning) {
     case KAFKA_MEANING_BROKER_ID:
-        said->broker = (int32_t)leaf->integer;
+        registration->broker = (int32_t)leaf->integer;
         break;
     case KAFKA_MEANING_EPOCH:
-        said->broker_epoch = leaf->integer;
+        registration->broker_epoch = leaf->integer;
         break;
     case KAFKA_MEANING_HOST:
-        said->host = leaf->value;
+        registration->host = leaf->value;
         break;
     case KAFKA_MEANING_PORT:
-        take_port(said, (uint16_t)leaf->integer);
+        add_listener(registration, (uint16_t)leaf->integer);
         break;
     case KAFKA_MEANING_TRANSACTIONAL_ID:
-        said->transactional_id = leaf->value;
+        registration->transactional_id = leaf->value;
         break;
     case KAFKA_MEANING_PRODUCER_ID:
-        take_producer_id(said, leaf->integer);
+        track_producer_id(registration, leaf->integer);
         break;
     default:
         break;
     }
 }
 
-static void learn_statement(const struct kafka_keepers *keepers, const struct kafka_logged_record *record)
+static void track_registration(const struct kafka_trackers *trackers, const struct kafka_logged_record *record)
 {
-    struct statement said = {.keepers = keepers, .data = record->data, .broker = -1, .broker_epoch = -1};
-    struct kafka_visitor visitor = kafka_visit_nothing;
+    struct registration registration = {.trackers = trackers, .data = record->data, .broker = -1, .broker_epoch = -1};
+    struct kafka_visitor visitor = kafka_noop_visitor;
 
-    visitor.leaf = take_statement;
-    (void)kafka_internal_walk(record->topic, record->data, record->key, record->value, &visitor, &said);
+    visitor.leaf = on_registration_leaf;
+    (void)kafka_internal_walk(record->topic, record->data, record->key, record->value, &visitor, &registration);
 }
 
-/* A record set that is being learned from. */
-struct lesson {
+/* State for iterating over a record set. */
+struct record_context {
     struct kafka_internal_log *log;
     struct kafka_logged_record record;
     uint32_t frame;
-    bool is_snapshot; /* whose offsets are not those of the log */
+    bool is_snapshot; /* snapshot offsets are not log offsets */
 };
 
-static void learn_record(void *context, const uint8_t *data, const struct kafka_record *found)
+static void on_record(void *context, const struct kafka_data_record *found)
 {
-    struct lesson *lesson = context;
-    struct kafka_topic_naming naming;
+    const uint8_t *data = found->data;
+    struct record_context *ctx = context;
+    struct kafka_topic_mapping naming;
 
-    lesson->record.data = data;
-    lesson->record.key = &found->key;
-    lesson->record.value = &found->value;
-    lesson->record.offset = found->offset;
-    if (!lesson->is_snapshot) {
-        learn_change(lesson->log, &lesson->record);
+    ctx->record.data = data;
+    ctx->record.key = &found->key;
+    ctx->record.value = &found->value;
+    ctx->record.offset = found->offset;
+    if (!ctx->is_snapshot) {
+        track_change(ctx->log, &ctx->record);
     }
-    if (lesson->record.topic->types[0].key == NULL && kafka_topic_record_read(data, &found->value, &naming)) {
-        kafka_topic_ids_take(lesson->log->keepers.topic_ids, &naming, lesson->frame);
+    if (ctx->record.topic->types[0].key == NULL && kafka_topic_record_read(data, &found->value, &naming)) {
+        kafka_topic_ids_add(ctx->log->trackers.topic_ids, &naming, ctx->frame);
     } else {
-        learn_statement(&lesson->log->keepers, &lesson->record);
+        track_registration(&ctx->log->trackers, &ctx->record);
     }
 }
 
-/* Returns whether records of the topic tell of anything else. */
-static bool tells_more(const struct kafka_record_topic *topic)
+static bool is_tracked_topic(const struct kafka_record_topic *topic)
 {
     return strcmp(topic->name, "__cluster_metadata") == 0 || strcmp(topic->name, "__transaction_state") == 0;
 }
 
-static void learn_set(struct lesson *lesson, const struct kafka_partition_ref *place,
+static void track_set(struct record_context *ctx, const struct kafka_partition_ref *ref,
                       const struct kafka_cursor *records, size_t *budget)
 {
-    const struct kafka_record_topic *topic = kafka_internal_topic_find(lesson->log->keepers.topic_ids, &place->topic);
+    const struct kafka_record_topic *topic = kafka_internal_topic_find(ctx->log->trackers.topic_ids, &ref->topic);
 
-    lesson->record.topic = topic;
-    lesson->record.partition = place->partition;
-    if (topic != NULL && tells_more(topic)) {
-        kafka_find_records(records, budget, learn_record, lesson);
+    ctx->record.topic = topic;
+    ctx->record.partition = ref->partition;
+    if (topic != NULL && is_tracked_topic(topic)) {
+        kafka_find_records(records, budget, on_record, ctx);
     }
 }
 
-void kafka_internal_learn(struct kafka_internal_log *log, const struct kafka_partition_ref *place,
+void kafka_internal_track(struct kafka_internal_log *log, const struct kafka_partition_ref *ref,
                           const struct kafka_cursor *records, size_t *budget, uint32_t frame, bool is_snapshot)
 {
-    struct lesson lesson = {.log = log, .frame = frame, .is_snapshot = is_snapshot};
+    struct record_context ctx = {.log = log, .frame = frame, .is_snapshot = is_snapshot};
 
-    learn_set(&lesson, place, records, budget);
+    track_set(&ctx, ref, records, budget);
 }
 
-/* A response with parts of snapshots. */
-struct message {
-    struct lesson lesson;
+/* State for walking a FetchSnapshot response. */
+struct snapshot_context {
+    struct record_context ctx;
     const struct kafka_body *body;
     size_t budget;
 };
 
-static void take_set(void *context, const struct kafka_partition_ref *place, const struct kafka_leaf *leaf)
+static void on_snapshot_leaf(void *context, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)
 {
-    struct message *message = context;
-    const struct kafka_cursor records = kafka_enter_span(&message->body->cursor, &leaf->value);
+    struct snapshot_context *snapshot = context;
+    const struct kafka_cursor records = kafka_enter_span(&snapshot->body->cursor, &leaf->value);
 
     if (leaf->field->type == KAFKA_TYPE_RECORDS && leaf->value.length > 0) {
-        learn_set(&message->lesson, place, &records, &message->budget);
+        track_set(&snapshot->ctx, ref, &records, &snapshot->budget);
     }
 }
 
-void kafka_internal_learn_snapshot(struct kafka_internal_log *log, const struct kafka_body *body, uint32_t frame)
+void kafka_internal_track_snapshot(struct kafka_internal_log *log, const struct kafka_body *body, uint32_t frame)
 {
-    struct message message = {{.log = log, .frame = frame, .is_snapshot = true}, body, KAFKA_FIND_MAX_BYTES};
+    struct snapshot_context snapshot = {{.log = log, .frame = frame, .is_snapshot = true}, body, KAFKA_FIND_MAX_BYTES};
 
-    (void)kafka_walk_places(body, take_set, &message);
+    (void)kafka_walk_partitions(body, on_snapshot_leaf, &snapshot);
 }

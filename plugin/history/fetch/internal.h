@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What records of Kafka's own topics tell of the rest of a capture: names of topic ids, where brokers listen, who
- * producers are, which replicas are in sync, and what was before what a record changes.
+ * Extracts state from records of internal topics: topic names, broker listeners, producer IDs, ISR sizes, and the
+ * previous values of transaction states and partition leaders.
  */
 #ifndef KAFKA_HISTORY_FETCH_INTERNAL_H
 #define KAFKA_HISTORY_FETCH_INTERNAL_H
 
 #include <wsutil/wmem/wmem.h>
 
-#include "wire/places.h"
+#include "wire/partitions.h"
 
 struct kafka_brokers;
 struct kafka_followers;
@@ -16,15 +16,15 @@ struct kafka_producers;
 struct kafka_topic_ids;
 struct kafka_transactions;
 
-/* Returns the topic where it is one of Kafka's own, as far as its name is known, else NULL. */
+/* Returns the record schema of an internal topic, or NULL for other topics and for unresolved topic IDs. */
 const struct kafka_record_topic *kafka_internal_topic_find(const struct kafka_topic_ids *ids,
                                                            const struct kafka_topic_ref *topic);
 
-/* What is known of the states of transactions and the leaders of partitions. */
+/* History of transaction states and partition leaders. */
 struct kafka_internal_log;
 
-/* Those who keep what else records tell. */
-struct kafka_keepers {
+/* The trackers that are updated from internal records. */
+struct kafka_trackers {
     struct kafka_topic_ids *topic_ids;
     struct kafka_brokers *brokers;
     struct kafka_producers *producers;
@@ -32,34 +32,34 @@ struct kafka_keepers {
     struct kafka_followers *followers;
 };
 
-struct kafka_internal_log *kafka_internal_log_new(wmem_allocator_t *scope, const struct kafka_keepers *keepers);
+/* Allocates empty state that lives as long as `scope`. */
+struct kafka_internal_log *kafka_internal_log_new(wmem_allocator_t *scope, const struct kafka_trackers *trackers);
 
 /*
- * Learns from the record set between the cursor and its limit, which is of that place; for the first pass. Of other
- * topics than Kafka's own nothing is read. What it costs is taken from *budget (kafka_find_records). A snapshot tells
- * nothing of changes.
+ * Tracks a record set of the partition `ref`; ignores all but internal topics. The bytes examined are deducted from
+ * *budget (see kafka_find_records()). Snapshot records are not treated as changes. First pass only.
  */
-void kafka_internal_learn(struct kafka_internal_log *log, const struct kafka_partition_ref *place,
+void kafka_internal_track(struct kafka_internal_log *log, const struct kafka_partition_ref *ref,
                           const struct kafka_cursor *records, size_t *budget, uint32_t frame, bool is_snapshot);
 
-/* The same from a response with parts of snapshots. */
-void kafka_internal_learn_snapshot(struct kafka_internal_log *log, const struct kafka_body *body, uint32_t frame);
+/* Tracks the records in a FetchSnapshot response. First pass only. */
+void kafka_internal_track_snapshot(struct kafka_internal_log *log, const struct kafka_body *body, uint32_t frame);
 
-/* A record of Kafka's own topics; key and value are spans in data. */
+/* A record of an internal topic. `key` and `value` are spans in `data`. */
 struct kafka_logged_record {
     const struct kafka_record_topic *topic;
     int32_t partition;
-    int64_t offset; /* in the log, or −1 where that is not known */
+    int64_t offset; /* log offset, or -1 if unknown */
     const uint8_t *data;
     const struct kafka_span *key;
     const struct kafka_span *value;
 };
 
 /*
- * Finds the field that says what a record changes, and the value before: of a transaction its state, of a partition its
- * leader. Returns NULL where nothing is changed, or the capture does not have all records since the last change.
+ * If a record changes a transaction's state or a partition's leader, returns that field and sets *previous to the old
+ * value. Returns NULL if nothing changes or the capture lacks records since the old value was set.
  */
-const struct kafka_field *kafka_internal_find_before(const struct kafka_internal_log *log,
-                                                     const struct kafka_logged_record *record, int32_t *before);
+const struct kafka_field *kafka_internal_find_previous(const struct kafka_internal_log *log,
+                                                       const struct kafka_logged_record *record, int32_t *previous);
 
 #endif

@@ -1,13 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/fetch/lag.h"
 
-#include "history/list.h"
+#include <string.h>
 
-/* The high watermark of a partition that was seen last. */
+#include "history/list.h"
+#include "wire/topic_names.h"
+
+/* The last high watermark seen for a partition. */
 struct watermark {
-    struct kafka_topic_partition at;
+    struct kafka_topic_partition key;
     int64_t offset;
     uint32_t frame;
+    bool has_id; /* the response identified the topic by `id` */
+    uint8_t id[KAFKA_UUID_SIZE];
 };
 
 struct kafka_watermarks {
@@ -32,51 +37,65 @@ struct kafka_watermarks *kafka_watermarks_new(wmem_allocator_t *scope, struct ka
     return watermarks;
 }
 
-uint32_t kafka_watermarks_take(struct kafka_watermarks *watermarks, const struct kafka_topic_partition *at,
-                               int64_t offset, uint32_t frame)
+uint32_t kafka_watermarks_update(struct kafka_watermarks *watermarks, const struct kafka_topic_partition *key,
+                                 const struct kafka_topic_ref *fetched, int64_t offset, uint32_t frame)
 {
-    struct watermark *watermark = wmem_map_lookup(watermarks->all, at);
+    struct watermark *watermark = wmem_map_lookup(watermarks->all, key);
 
     if (watermark == NULL) {
         watermark = wmem_new0(watermarks->scope, struct watermark);
-        watermark->at = *at;
-        wmem_map_insert(watermarks->all, &watermark->at, watermark);
+        watermark->key = *key;
+        wmem_map_insert(watermarks->all, &watermark->key, watermark);
     }
-    uint32_t before = watermark->frame;
+    uint32_t previous_frame = watermark->frame;
     watermark->offset = offset;
     watermark->frame = frame;
-    return before;
+    watermark->has_id = fetched->is_id;
+    if (fetched->is_id) {
+        memcpy(watermark->id, fetched->bytes, sizeof watermark->id);
+    }
+    return previous_frame;
 }
 
-/* A request that is being learned from. */
+bool kafka_commit_lag_is_valid(const struct kafka_watermarks *watermarks, const struct kafka_commit_lag *lag)
+{
+    return lag->frame != 0 &&
+           (lag->topic_id == NULL || lag->topic_id == lag->topic_partition.topic ||
+            kafka_topic_intern_name(watermarks->topics, &lag->topic_id->ref) == lag->topic_partition.topic);
+}
+
+/* State for walking an offset commit request. */
 struct commit {
     const struct kafka_watermarks *watermarks;
-    struct kafka_topic_at_hand topic;
+    struct kafka_topic_cache topic;
     wmem_array_t *lags;
 };
 
-static void take_leaf(void *context, const struct kafka_partition_ref *place, const struct kafka_leaf *leaf)
+static void on_leaf(void *context, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)
 {
     struct commit *commit = context;
     const struct kafka_watermarks *watermarks = commit->watermarks;
-    struct kafka_commit_lag lag = {0};
 
     if (leaf->field != watermarks->committed && leaf->field != watermarks->committed_in_transaction) {
         return;
     }
-    struct kafka_topic_partition at = {kafka_topic_keep_next(watermarks->topics, &commit->topic, &place->topic),
-                                       place->partition};
-    const struct watermark *watermark = at.topic != NULL ? wmem_map_lookup(watermarks->all, &at) : NULL;
+    struct kafka_topic_partition key = {kafka_topic_intern_cached(watermarks->topics, &commit->topic, &ref->topic),
+                                        ref->partition};
+    const struct watermark *watermark = key.topic != NULL ? wmem_map_lookup(watermarks->all, &key) : NULL;
+    struct kafka_commit_lag lag = {.topic_partition = key, .offset = leaf->integer};
     if (watermark != NULL && leaf->integer >= 0) {
-        lag = (struct kafka_commit_lag){watermark->offset - leaf->integer, watermark->frame};
+        const struct kafka_topic_ref id = {watermark->id, sizeof watermark->id, true};
+        lag.topic_id = watermark->has_id ? kafka_topic_intern(watermarks->topics, &id) : NULL;
+        lag.lag = watermark->offset - leaf->integer;
+        lag.frame = watermark->frame;
     }
     kafka_list_add(&commit->lags, watermarks->scope, &lag, sizeof lag);
 }
 
-wmem_array_t *kafka_watermarks_learn_commit(const struct kafka_watermarks *watermarks, const struct kafka_body *body)
+wmem_array_t *kafka_watermarks_track_commit(const struct kafka_watermarks *watermarks, const struct kafka_body *body)
 {
     struct commit commit = {.watermarks = watermarks};
 
-    (void)kafka_walk_places(body, take_leaf, &commit);
+    (void)kafka_walk_partitions(body, on_leaf, &commit);
     return commit.lags;
 }

@@ -8,69 +8,70 @@
 #include "wire/session.h"
 #include "wire/walk.h"
 
-/* Of a session, changes beyond this number are not kept; a broker holds far fewer partitions for a client. */
-#define MAX_SPANS 50000
+/* Limit on partition additions tracked per session. Real sessions have far fewer partitions. */
+#define MAX_INTERVALS 50000
 
-/* How far a response may list partitions in another order than its request. */
-#define MAX_STEPS 100000
+/* Bounds the search when a response lists partitions in a different order than its request. */
+#define MAX_EXTRA_STEPS 100000
 
-/* A roster may have so many holdings more than twice those that are held. */
-#define SPARE_MEMBERS 64
+/* An entry list is compacted when its length exceeds twice the number of active entries plus this slack. */
+#define COMPACTION_SLACK 64
 
-#define HELD_STILL UINT32_MAX
+#define NOT_REMOVED UINT32_MAX
 
-/* How long a session held a partition. */
-struct span {
-    uint32_t from;  /* number of the request within the session */
-    uint32_t to;    /* that took it out */
-    uint32_t frame; /* of the request that put it in */
+/* A period during which a partition was in a session. */
+struct interval {
+    uint32_t from;  /* session clock when the partition was added */
+    uint32_t to;    /* session clock when the partition was removed, or NOT_REMOVED */
+    uint32_t frame; /* frame of the request that added the partition */
 };
 
-/* A partition that a session holds or held. */
-struct holding {
+/* A current or former partition of a session. */
+struct session_entry {
     const struct kafka_session *session;
     struct kafka_topic_partition at;
-    const struct kafka_session_roster *roster; /* the last one that has it */
-    uint32_t asked;                            /* number of the last request that listed it */
-    int64_t fetch_offset;                      /* that it asked for */
-    struct span *spans;                        /* in their order */
+    const struct kafka_session_entry_list *entry_list; /* newest list that contains this entry */
+    uint32_t requested_at;                             /* session clock when a request last listed the partition */
+    int64_t fetch_offset;                              /* most recently requested offset */
+    struct interval *intervals;                        /* oldest first */
     uint32_t count;
-    uint32_t room;
+    uint32_t capacity;
 };
 
 /*
- * All that a session held for some time, in the order in which they came. When most of them are gone, another roster
- * begins with those that are left: what a request held is found without going through all that ever was.
+ * An append-only list of a session's entries. Once most of them are inactive, the session starts a new list with the
+ * active ones, while older snapshots retain the old list. Listing a snapshot thus avoids scanning the entire history.
  */
-struct kafka_session_roster {
-    struct holding **holdings;
+struct kafka_session_entry_list {
+    struct session_entry **entries;
     uint32_t count;
-    uint32_t room;
+    uint32_t capacity;
 };
 
 struct kafka_session {
     int32_t id;
     bool is_share;
-    bool from_start; /* the request that opened it is in the capture */
-    bool is_partial; /* not every change was kept, or requests are missing or cut */
+    bool from_start;    /* the opening request was captured */
+    bool is_incomplete; /* MAX_INTERVALS was reached, or requests are missing or truncated */
     uint32_t first_frame;
-    uint32_t clock; /* requests so far */
-    uint32_t changed;
+    uint32_t clock; /* logical time: number of fetch requests so far */
+    uint32_t changed_at;
+    uint32_t gap_at; /* `clock` when requests were last missed; fetch offsets up to then may be stale */
     int32_t last_epoch;
     uint32_t last_frame;
-    uint32_t held;
-    uint32_t spans; /* of all holdings */
-    struct kafka_session_roster *roster;
-    /* What was listed last. */
-    struct kafka_session_partitions listed;
-    uint32_t listed_at; /* as `changed`; 0 for nothing */
-    uint32_t listed_most;
+    uint32_t partition_count;
+    uint32_t intervals; /* total number of intervals in all entries */
+    struct kafka_session_entry_list *entry_list;
+    /* Cached result of kafka_session_list(). */
+    struct kafka_session_partitions cached;
+    uint32_t cached_at; /* changed_at of the cached snapshot, or 0 */
+    uint32_t cached_limit;
 };
 
 struct kafka_sessions {
     wmem_allocator_t *scope;
     struct kafka_topics *topics;
-    wmem_map_t *holdings; /* session, topic and partition of a struct holding → it */
+    wmem_map_t *entries; /* set of struct session_entry, keyed by session, topic and partition */
     const struct kafka_field *fetch_id;
     const struct kafka_field *fetch_epoch;
     const struct kafka_field *share_epoch;
@@ -79,7 +80,7 @@ struct kafka_sessions {
     const struct kafka_field *fetch_wait;
     const struct kafka_field *fetch_replica;
     const struct kafka_field *fetch_replica_state;
-    const struct kafka_field *fetch_least;
+    const struct kafka_field *fetch_min_bytes;
     const struct kafka_field *fetch_isolation;
     const struct kafka_field *share_wait;
     const struct kafka_field *share_error;
@@ -87,8 +88,8 @@ struct kafka_sessions {
 };
 
 struct kafka_connection_sessions {
-    wmem_map_t *fetch; /* session id → struct kafka_session */
-    wmem_map_t *share; /* group and member → struct kafka_session */
+    wmem_map_t *fetch; /* session ID → struct kafka_session */
+    wmem_map_t *share; /* group and member ID → struct kafka_session */
 };
 
 struct change {
@@ -98,46 +99,46 @@ struct change {
     bool is_forgotten;
 };
 
-/* What a request says about sessions. */
+/* The session-related fields of a request. */
 struct request {
     const struct kafka_sessions *sessions;
-    const struct kafka_lesson *lesson;
+    const struct kafka_message_info *info;
     int32_t id;
     int32_t epoch;
     bool has_epoch;
-    bool is_cut;
+    bool is_truncated;
     int32_t max_wait;
     int32_t min_bytes;
     int32_t replica;
     bool reads_committed;
     struct kafka_topic_ref group;
     struct kafka_topic_ref member;
-    wmem_array_t *changes; /* of struct change */
-    char *share_key;       /* of a share session: a broker has one for each member of a group; or NULL */
+    wmem_array_t *changes; /* struct change */
+    char *share_key;       /* group and member ID, which identify a share session; NULL for Fetch */
 };
 
-struct kafka_fetch_asked {
+struct kafka_fetch_offsets {
     uint32_t count;
-    uint32_t next;  /* to be looked at first: responses list partitions as requests do */
-    uint32_t steps; /* that looking may still take */
-    struct asked {
+    uint32_t next;  /* index to try first: responses usually follow the order of the request */
+    uint32_t steps; /* remaining search budget */
+    struct requested_offset {
         const struct kafka_topic *topic;
         int32_t partition;
         int64_t fetch_offset;
     } list[];
 };
 
-static unsigned hash_holding(const void *key)
+static unsigned hash_entry(const void *key)
 {
-    const struct holding *holding = key;
+    const struct session_entry *entry = key;
 
-    return g_direct_hash(holding->session) ^ kafka_topic_partition_hash(&holding->at);
+    return g_direct_hash(entry->session) ^ kafka_topic_partition_hash(&entry->at);
 }
 
-static gboolean holdings_equal(const void *a, const void *b)
+static gboolean entries_equal(const void *a, const void *b)
 {
-    const struct holding *one = a;
-    const struct holding *other = b;
+    const struct session_entry *one = a;
+    const struct session_entry *other = b;
 
     return one->session == other->session && kafka_topic_partitions_equal(&one->at, &other->at);
 }
@@ -148,7 +149,7 @@ struct kafka_sessions *kafka_sessions_new(wmem_allocator_t *scope, struct kafka_
 
     sessions->scope = scope;
     sessions->topics = topics;
-    sessions->holdings = wmem_map_new(scope, hash_holding, holdings_equal);
+    sessions->entries = wmem_map_new(scope, hash_entry, entries_equal);
     sessions->fetch_id = kafka_field_at(kafka_apis[KAFKA_API_FETCH].request, "SessionId");
     sessions->fetch_epoch = kafka_field_at(kafka_apis[KAFKA_API_FETCH].request, "SessionEpoch");
     sessions->share_epoch = kafka_field_at(kafka_apis[KAFKA_API_SHARE_FETCH].request, "ShareSessionEpoch");
@@ -157,7 +158,7 @@ struct kafka_sessions *kafka_sessions_new(wmem_allocator_t *scope, struct kafka_
     sessions->fetch_wait = kafka_field_at(kafka_apis[KAFKA_API_FETCH].request, "MaxWaitMs");
     sessions->fetch_replica = kafka_field_at(kafka_apis[KAFKA_API_FETCH].request, "ReplicaId");
     sessions->fetch_replica_state = kafka_field_at(kafka_apis[KAFKA_API_FETCH].request, "ReplicaState.ReplicaId");
-    sessions->fetch_least = kafka_field_at(kafka_apis[KAFKA_API_FETCH].request, "MinBytes");
+    sessions->fetch_min_bytes = kafka_field_at(kafka_apis[KAFKA_API_FETCH].request, "MinBytes");
     sessions->fetch_isolation = kafka_field_at(kafka_apis[KAFKA_API_FETCH].request, "IsolationLevel");
     sessions->share_wait = kafka_field_at(kafka_apis[KAFKA_API_SHARE_FETCH].request, "MaxWaitMs");
     sessions->share_error = kafka_field_at(kafka_apis[KAFKA_API_SHARE_FETCH].response, "ErrorCode");
@@ -165,9 +166,9 @@ struct kafka_sessions *kafka_sessions_new(wmem_allocator_t *scope, struct kafka_
     return sessions;
 }
 
-static struct kafka_topic_ref text_at(const struct request *request, const struct kafka_leaf *leaf)
+static struct kafka_topic_ref get_string(const struct request *request, const struct kafka_leaf *leaf)
 {
-    return (struct kafka_topic_ref){request->lesson->body.cursor.data + leaf->value.offset, leaf->value.length, false};
+    return (struct kafka_topic_ref){request->info->body.cursor.data + leaf->value.offset, leaf->value.length, false};
 }
 
 static bool is_epoch(const struct kafka_sessions *sessions, const struct kafka_field *field)
@@ -175,7 +176,7 @@ static bool is_epoch(const struct kafka_sessions *sessions, const struct kafka_f
     return field == sessions->fetch_epoch || field == sessions->share_epoch || field == sessions->acknowledge_epoch;
 }
 
-static void take_leaf(void *context, const struct kafka_partition_ref *place, const struct kafka_leaf *leaf)
+static void on_request_leaf(void *context, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)
 {
     struct request *request = context;
     const struct kafka_sessions *sessions = request->sessions;
@@ -188,17 +189,17 @@ static void take_leaf(void *context, const struct kafka_partition_ref *place, co
         request->has_epoch = true;
     } else if (field == sessions->fetch_wait || field == sessions->share_wait) {
         request->max_wait = (int32_t)leaf->integer;
-    } else if (field == sessions->fetch_least) {
+    } else if (field == sessions->fetch_min_bytes) {
         request->min_bytes = (int32_t)leaf->integer;
     } else if (field == sessions->fetch_isolation) {
         request->reads_committed = leaf->integer == 1;
     } else if (field->meaning == KAFKA_MEANING_GROUP_ID) {
-        request->group = text_at(request, leaf);
+        request->group = get_string(request, leaf);
     } else if (field->meaning == KAFKA_MEANING_MEMBER_ID) {
-        request->member = text_at(request, leaf);
-    } else if (field->meaning == KAFKA_MEANING_PARTITION && place->topic.bytes != NULL) {
-        /* Those to forget are listed as numbers, those to fetch as structures. */
-        struct change change = {place->topic, place->partition, -1, leaf->index >= 0};
+        request->member = get_string(request, leaf);
+    } else if (field->meaning == KAFKA_MEANING_PARTITION && ref->topic.bytes != NULL) {
+        /* Forgotten partitions are plain array elements; fetched partitions are struct members. */
+        struct change change = {ref->topic, ref->partition, -1, leaf->index >= 0};
         wmem_array_append_one(request->changes, change);
     } else if (field == sessions->fetch_offset && wmem_array_get_count(request->changes) > 0) {
         struct change *last = wmem_array_index(request->changes, wmem_array_get_count(request->changes) - 1);
@@ -208,154 +209,158 @@ static void take_leaf(void *context, const struct kafka_partition_ref *place, co
     }
 }
 
-static struct holding *find_holding(const struct kafka_sessions *sessions, const struct kafka_session *session,
-                                    const struct kafka_topic *topic, int32_t partition)
+static struct session_entry *find_entry(const struct kafka_sessions *sessions, const struct kafka_session *session,
+                                        const struct kafka_topic *topic, int32_t partition)
 {
-    const struct holding wanted = {.session = session, .at = {topic, partition}};
+    const struct session_entry key = {.session = session, .at = {topic, partition}};
 
-    return wmem_map_lookup(sessions->holdings, &wanted);
+    return wmem_map_lookup(sessions->entries, &key);
 }
 
-static void enlist(const struct kafka_sessions *sessions, struct kafka_session_roster *roster, struct holding *holding)
+static void append_entry(const struct kafka_sessions *sessions, struct kafka_session_entry_list *entry_list,
+                         struct session_entry *entry)
 {
-    if (roster->count == roster->room) {
-        roster->room = roster->room == 0 ? 4 : roster->room * 2;
-        roster->holdings = wmem_realloc(sessions->scope, roster->holdings, roster->room * sizeof(struct holding *));
+    if (entry_list->count == entry_list->capacity) {
+        entry_list->capacity = entry_list->capacity == 0 ? 4 : entry_list->capacity * 2;
+        entry_list->entries =
+            wmem_realloc(sessions->scope, entry_list->entries, entry_list->capacity * sizeof(struct session_entry *));
     }
-    roster->holdings[roster->count++] = holding;
-    holding->roster = roster;
+    entry_list->entries[entry_list->count++] = entry;
+    entry->entry_list = entry_list;
 }
 
-static bool is_held(const struct holding *holding)
+static bool is_active(const struct session_entry *entry)
 {
-    return holding->count > 0 && holding->spans[holding->count - 1].to == HELD_STILL;
+    return entry->count > 0 && entry->intervals[entry->count - 1].to == NOT_REMOVED;
 }
 
-/* Begins another roster where most of the last one's holdings are gone. */
-static void renew_roster(const struct kafka_sessions *sessions, struct kafka_session *session)
+/* Starts a new entry list if there is none or most entries are inactive. */
+static void compact_entries(const struct kafka_sessions *sessions, struct kafka_session *session)
 {
-    const struct kafka_session_roster *last = session->roster;
+    const struct kafka_session_entry_list *last = session->entry_list;
 
-    if (last != NULL && last->count <= 2 * session->held + SPARE_MEMBERS) {
+    if (last != NULL && last->count <= 2 * session->partition_count + COMPACTION_SLACK) {
         return;
     }
-    session->roster = wmem_new0(sessions->scope, struct kafka_session_roster);
+    session->entry_list = wmem_new0(sessions->scope, struct kafka_session_entry_list);
     for (uint32_t i = 0; last != NULL && i < last->count; i++) {
-        if (is_held(last->holdings[i])) {
-            enlist(sessions, session->roster, last->holdings[i]);
+        if (is_active(last->entries[i])) {
+            append_entry(sessions, session->entry_list, last->entries[i]);
         }
     }
 }
 
-/* Returns the span of time in which the partition was held when the request of that number had come, or NULL. */
-static const struct span *span_at(const struct holding *holding, uint32_t clock)
+/* Returns the interval that contains `clock`, or NULL. */
+static const struct interval *find_interval(const struct session_entry *entry, uint32_t clock)
 {
     uint32_t low = 0;
-    uint32_t high = holding->count;
+    uint32_t high = entry->count;
 
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
-        if (holding->spans[middle].from <= clock) {
+        if (entry->intervals[middle].from <= clock) {
             low = middle + 1;
         } else {
             high = middle;
         }
     }
-    return low > 0 && clock < holding->spans[low - 1].to ? &holding->spans[low - 1] : NULL;
+    return low > 0 && clock < entry->intervals[low - 1].to ? &entry->intervals[low - 1] : NULL;
 }
 
 static void add_partition(const struct kafka_sessions *sessions, struct kafka_session *session, uint32_t frame,
                           const struct kafka_topic *topic, const struct change *change)
 {
-    struct holding *holding = find_holding(sessions, session, topic, change->partition);
+    struct session_entry *entry = find_entry(sessions, session, topic, change->partition);
 
-    if (holding == NULL || !is_held(holding)) {
-        if (session->spans == MAX_SPANS) {
-            session->is_partial = true;
+    if (entry == NULL || !is_active(entry)) {
+        if (session->intervals == MAX_INTERVALS) {
+            session->is_incomplete = true;
             return;
         }
-        if (holding == NULL) {
-            holding = wmem_new0(sessions->scope, struct holding);
-            holding->session = session;
-            holding->at = (struct kafka_topic_partition){topic, change->partition};
-            wmem_map_insert(sessions->holdings, holding, holding);
+        if (entry == NULL) {
+            entry = wmem_new0(sessions->scope, struct session_entry);
+            entry->session = session;
+            entry->at = (struct kafka_topic_partition){topic, change->partition};
+            wmem_map_insert(sessions->entries, entry, entry);
         }
-        if (holding->roster != session->roster) {
-            enlist(sessions, session->roster, holding);
+        if (entry->entry_list != session->entry_list) {
+            append_entry(sessions, session->entry_list, entry);
         }
-        if (holding->count == holding->room) {
-            holding->room = holding->room == 0 ? 1 : holding->room * 2;
-            holding->spans = wmem_realloc(sessions->scope, holding->spans, holding->room * sizeof *holding->spans);
+        if (entry->count == entry->capacity) {
+            entry->capacity = entry->capacity == 0 ? 1 : entry->capacity * 2;
+            entry->intervals =
+                wmem_realloc(sessions->scope, entry->intervals, entry->capacity * sizeof *entry->intervals);
         }
-        holding->spans[holding->count++] = (struct span){session->clock, HELD_STILL, frame};
-        session->spans++;
-        session->held++;
-        session->changed = session->clock;
+        entry->intervals[entry->count++] = (struct interval){session->clock, NOT_REMOVED, frame};
+        session->intervals++;
+        session->partition_count++;
+        session->changed_at = session->clock;
     }
-    holding->asked = session->clock;
-    holding->fetch_offset = change->fetch_offset;
+    entry->requested_at = session->clock;
+    entry->fetch_offset = change->fetch_offset;
 }
 
 static void forget_partition(const struct kafka_sessions *sessions, struct kafka_session *session,
                              const struct kafka_topic *topic, int32_t partition)
 {
-    struct holding *holding = find_holding(sessions, session, topic, partition);
+    struct session_entry *entry = find_entry(sessions, session, topic, partition);
 
-    if (holding != NULL && is_held(holding)) {
-        holding->spans[holding->count - 1].to = session->clock;
-        session->held--;
-        session->changed = session->clock;
+    if (entry != NULL && is_active(entry)) {
+        entry->intervals[entry->count - 1].to = session->clock;
+        session->partition_count--;
+        session->changed_at = session->clock;
     }
 }
 
-/* Of a session that the broker did not open nothing is worth to be kept. */
+/* Frees a session that the broker declined to open. */
 static void free_session(const struct kafka_sessions *sessions, struct kafka_session *session)
 {
-    for (uint32_t i = 0; i < session->roster->count; i++) {
-        struct holding *holding = session->roster->holdings[i];
-        wmem_map_remove(sessions->holdings, holding);
-        wmem_free(sessions->scope, holding->spans);
-        wmem_free(sessions->scope, holding);
+    for (uint32_t i = 0; i < session->entry_list->count; i++) {
+        struct session_entry *entry = session->entry_list->entries[i];
+        wmem_map_remove(sessions->entries, entry);
+        wmem_free(sessions->scope, entry->intervals);
+        wmem_free(sessions->scope, entry);
     }
-    wmem_free(sessions->scope, session->roster->holdings);
-    wmem_free(sessions->scope, session->roster);
+    wmem_free(sessions->scope, session->entry_list->entries);
+    wmem_free(sessions->scope, session->entry_list);
     wmem_free(sessions->scope, session);
 }
 
-static const struct change *change_at(const struct request *request, unsigned at)
+static const struct change *get_change(const struct request *request, unsigned index)
 {
-    return wmem_array_index(request->changes, at);
+    return wmem_array_index(request->changes, index);
 }
 
-/* Messages list partitions by topic: it is looked up once for all of them. */
-static const struct kafka_topic *topic_of(const struct request *request, unsigned at, const struct kafka_topic *before)
+/* Partitions are grouped by topic, so `previous` is reused until the topic changes. */
+static const struct kafka_topic *intern_topic(const struct request *request, unsigned index,
+                                              const struct kafka_topic *previous)
 {
-    const struct kafka_topic_ref *topic = &change_at(request, at)->topic;
+    const struct kafka_topic_ref *topic = &get_change(request, index)->topic;
 
-    return at > 0 && topic->bytes == change_at(request, at - 1)->topic.bytes
-               ? before
-               : kafka_topic_keep(request->sessions->topics, topic);
+    return index > 0 && topic->bytes == get_change(request, index - 1)->topic.bytes
+               ? previous
+               : kafka_topic_intern(request->sessions->topics, topic);
 }
 
 static void apply_changes(struct kafka_session *session, const struct request *request)
 {
     const struct kafka_topic *topic = NULL;
 
-    renew_roster(request->sessions, session);
+    compact_entries(request->sessions, session);
     session->clock++;
     for (unsigned i = 0; i < wmem_array_get_count(request->changes); i++) {
-        const struct change *change = change_at(request, i);
-        topic = topic_of(request, i, topic);
+        const struct change *change = get_change(request, i);
+        topic = intern_topic(request, i, topic);
         if (change->is_forgotten) {
             forget_partition(request->sessions, session, topic, change->partition);
         } else {
-            add_partition(request->sessions, session, request->lesson->at.frame, topic, change);
+            add_partition(request->sessions, session, request->info->at.frame, topic, change);
         }
     }
 }
 
-/* Returns what a request without session asks for, or NULL for nothing. */
-static struct kafka_fetch_asked *keep_asked(const struct request *request)
+/* Returns the fetch offsets of a sessionless request, or NULL if it has none. */
+static struct kafka_fetch_offsets *copy_fetch_offsets(const struct request *request)
 {
     unsigned count = wmem_array_get_count(request->changes);
     const struct kafka_topic *topic = NULL;
@@ -363,15 +368,17 @@ static struct kafka_fetch_asked *keep_asked(const struct request *request)
     if (count == 0) {
         return NULL;
     }
-    struct kafka_fetch_asked *asked = wmem_alloc(request->sessions->scope, sizeof *asked + count * sizeof *asked->list);
-    asked->count = count;
-    asked->next = 0;
-    asked->steps = count + MAX_STEPS;
+    struct kafka_fetch_offsets *requested =
+        wmem_alloc(request->sessions->scope, sizeof *requested + count * sizeof *requested->list);
+    requested->count = count;
+    requested->next = 0;
+    requested->steps = count + MAX_EXTRA_STEPS;
     for (unsigned i = 0; i < count; i++) {
-        topic = topic_of(request, i, topic);
-        asked->list[i] = (struct asked){topic, change_at(request, i)->partition, change_at(request, i)->fetch_offset};
+        topic = intern_topic(request, i, topic);
+        requested->list[i] =
+            (struct requested_offset){topic, get_change(request, i)->partition, get_change(request, i)->fetch_offset};
     }
-    return asked;
+    return requested;
 }
 
 static struct kafka_session *new_session(const struct request *request, bool from_start)
@@ -380,99 +387,104 @@ static struct kafka_session *new_session(const struct request *request, bool fro
 
     session->is_share = request->share_key != NULL;
     session->from_start = from_start;
-    session->first_frame = request->lesson->at.frame;
-    renew_roster(request->sessions, session);
+    session->first_frame = request->info->at.frame;
+    compact_entries(request->sessions, session);
     return session;
 }
 
-static void drop_session(const struct kafka_connection_sessions *own, int32_t id, const char *share_key)
+static void drop_session(const struct kafka_connection_sessions *connection, int32_t id, const char *share_key)
 {
     if (share_key != NULL) {
-        wmem_map_remove(own->share, share_key);
+        wmem_map_remove(connection->share, share_key);
     } else {
-        wmem_map_remove(own->fetch, GINT_TO_POINTER(id));
+        wmem_map_remove(connection->fetch, GINT_TO_POINTER(id));
     }
 }
 
-static void keep_session(const struct kafka_connection_sessions *own, const struct request *request,
-                         struct kafka_session *session)
+static void store_session(const struct kafka_connection_sessions *connection, const struct request *request,
+                          struct kafka_session *session)
 {
     if (request->share_key != NULL) {
-        wmem_map_insert(own->share, wmem_strdup(request->sessions->scope, request->share_key), session);
+        wmem_map_insert(connection->share, wmem_strdup(request->sessions->scope, request->share_key), session);
     } else {
-        wmem_map_insert(own->fetch, GINT_TO_POINTER(request->id), session);
+        wmem_map_insert(connection->fetch, GINT_TO_POINTER(request->id), session);
     }
 }
 
-/* Begins a session; one that is fetched from gets its id in the response. */
-static struct kafka_session *open_session(const struct kafka_connection_sessions *own, const struct request *request)
+/* A fetch session is not stored until the response assigns its ID. */
+static struct kafka_session *open_session(const struct kafka_connection_sessions *connection,
+                                          const struct request *request)
 {
     struct kafka_session *session = new_session(request, true);
 
-    drop_session(own, request->id, request->share_key);
+    drop_session(connection, request->id, request->share_key);
     if (session->is_share) {
-        keep_session(own, request, session);
+        store_session(connection, request, session);
     }
     return session;
 }
 
-/* Returns the session that the request goes on with or ends; what was before the capture is not known of it. */
-static struct kafka_session *continue_session(const struct kafka_connection_sessions *own,
+/* Returns the session that a request continues or closes, creating it if it predates the capture. */
+static struct kafka_session *continue_session(const struct kafka_connection_sessions *connection,
                                               const struct request *request)
 {
     struct kafka_session *session = request->share_key != NULL
-                                        ? wmem_map_lookup(own->share, request->share_key)
-                                        : wmem_map_lookup(own->fetch, GINT_TO_POINTER(request->id));
+                                        ? wmem_map_lookup(connection->share, request->share_key)
+                                        : wmem_map_lookup(connection->fetch, GINT_TO_POINTER(request->id));
 
     if (session == NULL) {
         session = new_session(request, false);
         session->id = request->id;
-        keep_session(own, request, session);
+        store_session(connection, request, session);
     }
     return session;
 }
 
-static struct kafka_session_use *use_session(struct kafka_connection_sessions *own, const struct request *request)
+static struct kafka_session_snapshot *update_session(struct kafka_connection_sessions *connection,
+                                                     const struct request *request)
 {
-    struct kafka_session_use *use = wmem_new0(request->sessions->scope, struct kafka_session_use);
+    struct kafka_session_snapshot *snapshot = wmem_new0(request->sessions->scope, struct kafka_session_snapshot);
     bool is_last = request->epoch == KAFKA_SESSION_EPOCH_FINAL;
 
-    use->is_opening = request->epoch == KAFKA_SESSION_EPOCH_FIRST;
-    struct kafka_session *session = use->is_opening ? open_session(own, request) : continue_session(own, request);
-    use->session = session;
-    use->epoch = request->epoch;
-    use->previous_frame = session->last_frame;
+    snapshot->is_opening = request->epoch == KAFKA_SESSION_EPOCH_INITIAL;
+    struct kafka_session *session =
+        snapshot->is_opening ? open_session(connection, request) : continue_session(connection, request);
+    snapshot->session = session;
+    snapshot->epoch = request->epoch;
+    snapshot->previous_frame = session->last_frame;
     if (kafka_session_is_incremental(request->epoch) && session->last_frame != 0) {
-        use->wanted_epoch = kafka_session_next_epoch(session->last_epoch);
-        session->is_partial = session->is_partial || use->wanted_epoch != request->epoch;
+        snapshot->expected_epoch = kafka_session_next_epoch(session->last_epoch);
+        session->is_incomplete = session->is_incomplete || snapshot->expected_epoch != request->epoch;
+        session->gap_at = snapshot->expected_epoch != request->epoch ? session->clock : session->gap_at;
     }
-    if (request->lesson->api_key != KAFKA_API_SHARE_ACKNOWLEDGE && !is_last) {
+    if (request->info->api_key != KAFKA_API_SHARE_ACKNOWLEDGE && !is_last) {
+        session->gap_at = request->is_truncated ? session->clock : session->gap_at;
         apply_changes(session, request);
-        session->is_partial = session->is_partial || request->is_cut;
+        session->is_incomplete = session->is_incomplete || request->is_truncated;
     }
     if (is_last) {
-        drop_session(own, request->id, request->share_key);
+        drop_session(connection, request->id, request->share_key);
     }
     session->last_epoch = request->epoch;
-    session->last_frame = request->lesson->at.frame;
-    use->id = session->id;
-    use->is_share = session->is_share;
-    use->first_frame = session->first_frame;
-    use->clock = session->clock;
-    use->changed = session->changed;
-    use->roster = session->roster;
-    use->held = session->held;
-    use->is_complete = session->from_start && !session->is_partial && !is_last;
-    return use;
+    session->last_frame = request->info->at.frame;
+    snapshot->id = session->id;
+    snapshot->is_share = session->is_share;
+    snapshot->first_frame = session->first_frame;
+    snapshot->clock = session->clock;
+    snapshot->changed_at = session->changed_at;
+    snapshot->entry_list = session->entry_list;
+    snapshot->partition_count = session->partition_count;
+    snapshot->is_complete = session->from_start && !session->is_incomplete && !is_last;
+    return snapshot;
 }
 
 static struct kafka_connection_sessions *new_connection(wmem_allocator_t *scope)
 {
-    struct kafka_connection_sessions *own = wmem_new0(scope, struct kafka_connection_sessions);
+    struct kafka_connection_sessions *connection = wmem_new0(scope, struct kafka_connection_sessions);
 
-    own->fetch = wmem_map_new(scope, g_direct_hash, g_direct_equal);
-    own->share = wmem_map_new(scope, wmem_str_hash, g_str_equal);
-    return own;
+    connection->fetch = wmem_map_new(scope, g_direct_hash, g_direct_equal);
+    connection->share = wmem_map_new(scope, wmem_str_hash, g_str_equal);
+    return connection;
 }
 
 static char *new_share_key(const struct request *request)
@@ -483,28 +495,31 @@ static char *new_share_key(const struct request *request)
                               request->member.bytes != NULL ? (const char *)request->member.bytes : "");
 }
 
-struct kafka_fetch_request kafka_sessions_learn_request(struct kafka_sessions *sessions,
-                                                        struct kafka_connection_sessions **own,
-                                                        const struct kafka_lesson *lesson)
+struct kafka_fetch_request kafka_sessions_track_request(struct kafka_sessions *sessions,
+                                                        struct kafka_connection_sessions **connection,
+                                                        const struct kafka_message_info *info)
 {
     struct request request = {
-        .sessions = sessions, .lesson = lesson, .replica = -1, .changes = wmem_array_new(NULL, sizeof(struct change))};
+        .sessions = sessions, .info = info, .replica = -1, .changes = wmem_array_new(NULL, sizeof(struct change))};
     struct kafka_fetch_request found = {.replica = -1};
-    enum kafka_walk_result result = kafka_walk_places(&lesson->body, take_leaf, &request);
+    enum kafka_walk_result result = kafka_walk_partitions(&info->body, on_request_leaf, &request);
 
-    request.is_cut = result != KAFKA_WALK_COMPLETE;
+    request.is_truncated = result != KAFKA_WALK_COMPLETE;
     if (result != KAFKA_WALK_MALFORMED) {
-        bool is_share = lesson->api_key != KAFKA_API_FETCH;
+        bool is_share = info->api_key != KAFKA_API_FETCH;
         found.max_wait = request.max_wait > 0 ? request.max_wait : 0;
         found.min_bytes = request.min_bytes;
         found.replica = request.replica;
         found.reads_committed = request.reads_committed;
-        if (!request.has_epoch || (!is_share && request.id == 0 && request.epoch != KAFKA_SESSION_EPOCH_FIRST)) {
-            found.asked = keep_asked(&request);
+        if (!request.has_epoch || (!is_share && request.id == 0 && request.epoch != KAFKA_SESSION_EPOCH_INITIAL)) {
+            found.offsets = copy_fetch_offsets(&request);
         } else {
-            *own = *own != NULL ? *own : new_connection(sessions->scope);
+            *connection = *connection != NULL ? *connection : new_connection(sessions->scope);
             request.share_key = is_share ? new_share_key(&request) : NULL;
-            found.session = use_session(*own, &request);
+            found.session = update_session(*connection, &request);
+            /* The request that closes a fetch session is itself a full, sessionless fetch (KIP-227). */
+            found.offsets =
+                !is_share && request.epoch == KAFKA_SESSION_EPOCH_FINAL ? copy_fetch_offsets(&request) : NULL;
             wmem_free(NULL, request.share_key);
         }
     }
@@ -518,11 +533,11 @@ struct share_response {
     int16_t error;
 };
 
-static void take_error(void *context, const struct kafka_partition_ref *place, const struct kafka_leaf *leaf)
+static void on_share_response_leaf(void *context, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)
 {
     struct share_response *response = context;
 
-    (void)place;
+    (void)ref;
     if (leaf->field == response->sessions->share_error || leaf->field == response->sessions->acknowledge_error) {
         response->has_error = true;
         response->error = (int16_t)leaf->integer;
@@ -533,147 +548,150 @@ bool kafka_sessions_share_error(const struct kafka_sessions *sessions, const str
 {
     struct share_response response = {.sessions = sessions};
 
-    (void)kafka_walk_places(body, take_error, &response);
+    (void)kafka_walk_partitions(body, on_share_response_leaf, &response);
     *error = response.error;
     return response.has_error;
 }
 
-bool kafka_sessions_learn_response(struct kafka_sessions *sessions, struct kafka_connection_sessions *own,
-                                   struct kafka_session_use *use, int16_t error, int32_t session_id)
+bool kafka_sessions_track_response(struct kafka_sessions *sessions, struct kafka_connection_sessions *connection,
+                                   struct kafka_session_snapshot *snapshot, int16_t error, int32_t session_id)
 {
-    struct kafka_session *session = use->session;
+    struct kafka_session *session = snapshot->session;
 
-    if (use->is_opening && error == 0 && (session->is_share || session_id != 0)) {
-        use->is_open = true;
+    if (snapshot->is_opening && error == 0 && (session->is_share || session_id != 0)) {
+        snapshot->is_open = true;
         if (!session->is_share) {
             session->id = session_id;
-            use->id = session_id;
-            wmem_map_insert(own->fetch, GINT_TO_POINTER(session_id), session);
+            snapshot->id = session_id;
+            wmem_map_insert(connection->fetch, GINT_TO_POINTER(session_id), session);
         }
-    } else if (use->is_opening && !session->is_share) {
+    } else if (snapshot->is_opening && !session->is_share) {
         free_session(sessions, session);
-        wmem_free(sessions->scope, use);
+        wmem_free(sessions->scope, snapshot);
         return false;
     }
     if (kafka_session_is_lost(error)) {
-        use->error = error;
-        /* A share session that is lost is opened anew under its key. */
-        if (!session->is_share && wmem_map_lookup(own->fetch, GINT_TO_POINTER(session->id)) == session) {
-            drop_session(own, session->id, NULL);
+        snapshot->error = error;
+        /* A lost share session is replaced when the client reopens it under the same key. */
+        if (!session->is_share && wmem_map_lookup(connection->fetch, GINT_TO_POINTER(session->id)) == session) {
+            drop_session(connection, session->id, NULL);
         }
     }
     return true;
 }
 
-bool kafka_sessions_fetch_offset(const struct kafka_sessions *sessions, const struct kafka_session_use *use,
-                                 struct kafka_fetch_asked *asked, const struct kafka_partition_ref *place,
+bool kafka_sessions_fetch_offset(const struct kafka_sessions *sessions, const struct kafka_session_snapshot *snapshot,
+                                 struct kafka_fetch_offsets *requested, const struct kafka_partition_ref *ref,
                                  int64_t *offset)
 {
-    const struct kafka_topic *topic = kafka_topic_find(sessions->topics, &place->topic);
+    const struct kafka_topic *topic = kafka_topic_find(sessions->topics, &ref->topic);
 
     if (topic == NULL) {
         return false;
     }
-    if (use != NULL) {
-        const struct holding *holding = find_holding(sessions, use->session, topic, place->partition);
-        *offset = holding != NULL ? holding->fetch_offset : -1;
-        /* Not where a later request, which is under way, asked for another one. */
-        return holding != NULL && holding->asked <= use->clock && *offset >= 0;
+    if (snapshot != NULL && requested == NULL) {
+        const struct session_entry *entry = find_entry(sessions, snapshot->session, topic, ref->partition);
+        *offset = entry != NULL ? entry->fetch_offset : -1;
+        /* A later in-flight request may have overwritten the offset. */
+        return entry != NULL && entry->requested_at <= snapshot->clock &&
+               entry->requested_at > snapshot->session->gap_at && *offset >= 0;
     }
-    for (uint32_t i = 0; asked != NULL && i < asked->count && asked->steps > 0; i++, asked->steps--) {
-        const struct asked *at = &asked->list[(asked->next + i) % asked->count];
-        if (at->topic == topic && at->partition == place->partition) {
-            asked->next = (asked->next + i + 1) % asked->count;
-            *offset = at->fetch_offset;
+    for (uint32_t i = 0; requested != NULL && i < requested->count && requested->steps > 0; i++, requested->steps--) {
+        const struct requested_offset *item = &requested->list[(requested->next + i) % requested->count];
+        if (item->topic == topic && item->partition == ref->partition) {
+            requested->next = (requested->next + i + 1) % requested->count;
+            *offset = item->fetch_offset;
             return *offset >= 0;
         }
     }
     return false;
 }
 
-uint32_t kafka_session_holds_since(const struct kafka_sessions *sessions, const struct kafka_session_use *use,
-                                   const struct kafka_topic_ref *topic, int32_t partition)
+uint32_t kafka_session_find_added_frame(const struct kafka_sessions *sessions,
+                                        const struct kafka_session_snapshot *snapshot,
+                                        const struct kafka_topic_ref *topic, int32_t partition)
 {
     const struct kafka_topic *found = kafka_topic_find(sessions->topics, topic);
-    const struct holding *holding = found != NULL ? find_holding(sessions, use->session, found, partition) : NULL;
-    const struct span *span = holding != NULL ? span_at(holding, use->clock) : NULL;
+    const struct session_entry *entry =
+        found != NULL ? find_entry(sessions, snapshot->session, found, partition) : NULL;
+    const struct interval *interval = entry != NULL ? find_interval(entry, snapshot->clock) : NULL;
 
-    return span != NULL ? span->frame : 0;
+    return interval != NULL ? interval->frame : 0;
 }
 
-/* A holding to list, and by what it is put in order: its topic's first holding, and its own place. */
-struct listed {
-    const struct holding *holding;
+/* An entry and its sort key: the position of its topic's first entry, then its own position. */
+struct sort_item {
+    const struct session_entry *entry;
     uint32_t topic;
-    uint32_t own;
+    uint32_t index;
 };
 
-static int compare_listed(const void *a, const void *b)
+static int compare_sort_items(const void *a, const void *b)
 {
-    const struct listed *one = a;
-    const struct listed *other = b;
+    const struct sort_item *one = a;
+    const struct sort_item *other = b;
 
     if (one->topic != other->topic) {
         return one->topic < other->topic ? -1 : 1;
     }
-    return one->own < other->own ? -1 : one->own > other->own;
+    return one->index < other->index ? -1 : one->index > other->index;
 }
 
-/* Fills the list, which has room for all holdings, and returns how many there are. */
-static uint32_t list_holdings(const struct kafka_session_use *use, uint32_t most, struct listed *list)
+/* Writes up to `limit` entries of a snapshot to `list`, grouped by topic. Returns their number. */
+static uint32_t collect_entries(const struct kafka_session_snapshot *snapshot, uint32_t limit, struct sort_item *list)
 {
     GHashTable *first = g_hash_table_new(NULL, NULL);
     uint32_t count = 0;
     bool is_in_order = true;
 
-    for (uint32_t i = 0; i < use->roster->count && count < most; i++) {
-        const struct holding *holding = use->roster->holdings[i];
-        if (span_at(holding, use->changed) == NULL) {
+    for (uint32_t i = 0; i < snapshot->entry_list->count && count < limit; i++) {
+        const struct session_entry *entry = snapshot->entry_list->entries[i];
+        if (find_interval(entry, snapshot->changed_at) == NULL) {
             continue;
         }
         uint32_t topic = i + 1;
-        if (count > 0 && holding->at.topic == list[count - 1].holding->at.topic) {
+        if (count > 0 && entry->at.topic == list[count - 1].entry->at.topic) {
             topic = list[count - 1].topic;
-        } else if (g_hash_table_contains(first, holding->at.topic)) {
-            topic = GPOINTER_TO_UINT(g_hash_table_lookup(first, holding->at.topic));
+        } else if (g_hash_table_contains(first, entry->at.topic)) {
+            topic = GPOINTER_TO_UINT(g_hash_table_lookup(first, entry->at.topic));
             is_in_order = false;
         } else {
-            g_hash_table_insert(first, (void *)holding->at.topic, GUINT_TO_POINTER(topic));
+            g_hash_table_insert(first, (void *)entry->at.topic, GUINT_TO_POINTER(topic));
         }
-        list[count++] = (struct listed){holding, topic, i};
+        list[count++] = (struct sort_item){entry, topic, i};
     }
     if (!is_in_order) {
-        qsort(list, count, sizeof *list, compare_listed);
+        qsort(list, count, sizeof *list, compare_sort_items);
     }
     g_hash_table_destroy(first);
     return count;
 }
 
 const struct kafka_session_partitions *kafka_session_list(const struct kafka_sessions *sessions,
-                                                          const struct kafka_session_use *use, uint32_t most)
+                                                          const struct kafka_session_snapshot *snapshot, uint32_t limit)
 {
-    struct kafka_session *session = use->session;
-    struct kafka_session_partitions *listed = &session->listed;
+    struct kafka_session *session = snapshot->session;
+    struct kafka_session_partitions *cached = &session->cached;
 
-    most = most < use->held ? most : use->held;
-    if (session->listed_at == use->changed && session->listed_most == most) {
-        return listed;
+    limit = limit < snapshot->partition_count ? limit : snapshot->partition_count;
+    if (session->cached_at == snapshot->changed_at && session->cached_limit == limit) {
+        return cached;
     }
-    struct listed *list = wmem_alloc_array(NULL, struct listed, (size_t)most + 1);
-    listed->count = list_holdings(use, most, list);
-    listed->topic_count = 0;
-    listed->partitions = wmem_realloc(sessions->scope, listed->partitions, ((size_t)most + 1) * sizeof(int32_t));
-    listed->topics =
-        wmem_realloc(sessions->scope, listed->topics, ((size_t)most + 1) * sizeof(struct kafka_session_topic));
-    for (uint32_t i = 0; i < listed->count; i++) {
+    struct sort_item *list = wmem_alloc_array(NULL, struct sort_item, (size_t)limit + 1);
+    cached->count = collect_entries(snapshot, limit, list);
+    cached->topic_count = 0;
+    cached->partitions = wmem_realloc(sessions->scope, cached->partitions, ((size_t)limit + 1) * sizeof(int32_t));
+    cached->topics =
+        wmem_realloc(sessions->scope, cached->topics, ((size_t)limit + 1) * sizeof(struct kafka_session_topic));
+    for (uint32_t i = 0; i < cached->count; i++) {
         if (i == 0 || list[i].topic != list[i - 1].topic) {
-            listed->topics[listed->topic_count++].topic = list[i].holding->at.topic;
+            cached->topics[cached->topic_count++].topic = list[i].entry->at.topic;
         }
-        listed->topics[listed->topic_count - 1].end = i + 1;
-        listed->partitions[i] = list[i].holding->at.partition;
+        cached->topics[cached->topic_count - 1].end = i + 1;
+        cached->partitions[i] = list[i].entry->at.partition;
     }
     wmem_free(NULL, list);
-    session->listed_at = use->changed;
-    session->listed_most = most;
-    return listed;
+    session->cached_at = snapshot->changed_at;
+    session->cached_limit = limit;
+    return cached;
 }

@@ -1,97 +1,100 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Fetch sessions (KIP-227) and share sessions (KIP-932): a request that goes on with one lists only what changes, so
- * that what it asks for is known from the requests before it.
+ * Tracks fetch sessions (KIP-227) and share sessions (KIP-932). An incremental request lists only changes, so the full
+ * set of partitions must be reconstructed from earlier requests.
  */
 #ifndef KAFKA_HISTORY_FETCH_SESSIONS_H
 #define KAFKA_HISTORY_FETCH_SESSIONS_H
 
-#include "history/lesson.h"
+#include "history/message_info.h"
 #include "history/topics.h"
 
-/* What is known of the sessions of a capture, and those that a connection has. */
+/* Opaque state per capture, per connection and per session. */
 struct kafka_sessions;
 struct kafka_connection_sessions;
 
 struct kafka_session;
 
-/* What a session was when an exchange used it. */
-struct kafka_session_use {
+/* The state of a session at the time of one exchange. */
+struct kafka_session_snapshot {
     struct kafka_session *session;
-    int32_t id; /* of a Fetch session, once the broker gave it */
+    int32_t id; /* fetch session ID; 0 until the broker assigns it */
     bool is_share;
-    uint32_t first_frame; /* of the request that opened it, or of the first one in the capture */
-    uint32_t clock;       /* requests of the session so far, */
-    uint32_t changed;     /* up to the last one that put a partition in or took one out */
-    struct kafka_session_roster *roster;
-    uint32_t held; /* partitions */
+    uint32_t first_frame; /* frame of the session's first captured request */
+    uint32_t clock;       /* logical time: number of fetch requests in the session so far */
+    uint32_t changed_at;  /* value of `clock` when a partition was last added or removed */
+    struct kafka_session_entry_list *entry_list;
+    uint32_t partition_count; /* number of partitions in the session */
     int32_t epoch;
-    int32_t wanted_epoch;    /* that should have come, or 0 where any may */
-    uint32_t previous_frame; /* of the request before */
-    bool is_complete;        /* all that a response can be about is known */
+    int32_t expected_epoch;  /* 0 if any epoch is acceptable */
+    uint32_t previous_frame; /* frame of the session's previous request, or 0 */
+    bool is_complete;        /* the full set of partitions is known */
     bool is_opening;
-    bool is_open;  /* the broker opened it: shown in the response */
-    int16_t error; /* by which the broker refused it */
+    bool is_open;  /* the response confirmed the new session */
+    int16_t error; /* session error in the response, or 0 */
 };
 
-/* What a request without session asks for, until its response comes. */
-struct kafka_fetch_asked;
+/* The fetch offsets of a sessionless request. Freed when the Fetch response is tracked. */
+struct kafka_fetch_offsets;
 
-/* What a Fetch, ShareFetch or ShareAcknowledge request tells; NULL and 0 for nothing. */
+/* Parameters of a Fetch, ShareFetch or ShareAcknowledge request. Absent values are NULL or 0 unless noted. */
 struct kafka_fetch_request {
-    struct kafka_session_use *session;
-    struct kafka_fetch_asked *asked;
-    int32_t max_wait;     /* milliseconds that the broker may wait for data, */
-    int32_t min_bytes;    /* until it has so much */
-    int32_t replica;      /* the follower that asks, or −1 for a consumer */
-    bool reads_committed; /* up to the last stable offset, not to the high watermark */
+    struct kafka_session_snapshot *session;
+    struct kafka_fetch_offsets *offsets;
+    int32_t max_wait;     /* maximum time to wait for data, in milliseconds */
+    int32_t min_bytes;    /* amount of data that ends the wait */
+    int32_t replica;      /* broker ID of the follower, or -1 for a consumer */
+    bool reads_committed; /* reads up to the last stable offset instead of the high watermark */
 };
 
-/* What a session held. */
+/* The partitions of a session, grouped by topic. */
 struct kafka_session_partitions {
     uint32_t topic_count;
     struct kafka_session_topic {
         const struct kafka_topic *topic;
-        uint32_t end; /* of its partitions in the list; they begin where those of the topic before end */
+        uint32_t end; /* exclusive end index in `partitions`; the next topic starts there */
     } * topics;
     int32_t *partitions;
     uint32_t count;
 };
 
+/* Allocates empty state that lives as long as `scope`. Borrows `topics`. */
 struct kafka_sessions *kafka_sessions_new(wmem_allocator_t *scope, struct kafka_topics *topics);
 
-/* Learns from a request; *own is NULL before the connection had any. For the first pass. */
-struct kafka_fetch_request kafka_sessions_learn_request(struct kafka_sessions *sessions,
-                                                        struct kafka_connection_sessions **own,
-                                                        const struct kafka_lesson *lesson);
+/* Tracks a request. *connection is initially NULL and is allocated on first use. First pass only. */
+struct kafka_fetch_request kafka_sessions_track_request(struct kafka_sessions *sessions,
+                                                        struct kafka_connection_sessions **connection,
+                                                        const struct kafka_message_info *info);
 
 /*
- * Learns from the error and session id (0 for none) of a response. Returns false where the broker opened no session:
- * then the use is gone.
+ * Applies a response's error code and session ID (0 if none). If the broker declined to open a fetch session, frees
+ * `snapshot` and returns false. First pass only.
  */
-bool kafka_sessions_learn_response(struct kafka_sessions *sessions, struct kafka_connection_sessions *own,
-                                   struct kafka_session_use *use, int16_t error, int32_t session_id);
+bool kafka_sessions_track_response(struct kafka_sessions *sessions, struct kafka_connection_sessions *connection,
+                                   struct kafka_session_snapshot *snapshot, int16_t error, int32_t session_id);
 
-/* Finds the error of a share session's response; false where the capture cut it. */
+/* Reads the top-level error code of a ShareFetch or ShareAcknowledge response. Returns false if it is truncated. */
 bool kafka_sessions_share_error(const struct kafka_sessions *sessions, const struct kafka_body *body, int16_t *error);
 
 /*
- * Finds the offset that a request, whose session or list is given, asked for in the partition of its response; false
- * where that is not known. For the first pass.
+ * Finds the fetch offset requested for a partition: in `requested` or, if that is NULL, in `snapshot` (may also be
+ * NULL). Returns false if the offset is unknown. First pass only.
  */
-bool kafka_sessions_fetch_offset(const struct kafka_sessions *sessions, const struct kafka_session_use *use,
-                                 struct kafka_fetch_asked *asked, const struct kafka_partition_ref *place,
+bool kafka_sessions_fetch_offset(const struct kafka_sessions *sessions, const struct kafka_session_snapshot *snapshot,
+                                 struct kafka_fetch_offsets *requested, const struct kafka_partition_ref *ref,
                                  int64_t *offset);
 
-/* Returns the frame of the request that put the partition into the session; 0 where the session did not hold it. */
-uint32_t kafka_session_holds_since(const struct kafka_sessions *sessions, const struct kafka_session_use *use,
-                                   const struct kafka_topic_ref *topic, int32_t partition);
+/* Returns the frame of the request that added a partition to the session, or 0 if the snapshot lacks it. */
+uint32_t kafka_session_find_added_frame(const struct kafka_sessions *sessions,
+                                        const struct kafka_session_snapshot *snapshot,
+                                        const struct kafka_topic_ref *topic, int32_t partition);
 
 /*
- * Returns the partitions that the session held, topic by topic in the order in which they came, but no more than
- * `most`. They are kept until they are asked for as they were at another time.
+ * Returns up to `limit` partitions of a snapshot, grouped by topic in order of first appearance. The result belongs to
+ * the session and is valid until the next call for that session.
  */
 const struct kafka_session_partitions *kafka_session_list(const struct kafka_sessions *sessions,
-                                                          const struct kafka_session_use *use, uint32_t most);
+                                                          const struct kafka_session_snapshot *snapshot,
+                                                          uint32_t limit);
 
 #endif

@@ -3,10 +3,10 @@
 
 #include <string.h>
 
-#include "wire/facts.h"
+#include "wire/key_fields.h"
 
-/* Returns the text of a span, or NULL for null and for an empty one. */
-static const char *keep(wmem_allocator_t *scope, const struct kafka_body *body, const struct kafka_span *span)
+/* Returns NULL for a null or empty string. */
+static const char *copy_string(wmem_allocator_t *scope, const struct kafka_body *body, const struct kafka_span *span)
 {
     if (span->length == 0) {
         return NULL;
@@ -14,23 +14,23 @@ static const char *keep(wmem_allocator_t *scope, const struct kafka_body *body, 
     return wmem_strndup(scope, (const char *)body->cursor.data + span->offset, span->length);
 }
 
-static bool same_text(const char *one, const char *other)
+static bool strings_equal(const char *one, const char *other)
 {
     return one == other || (one != NULL && other != NULL && strcmp(one, other) == 0);
 }
 
-/* Joins what a message says of a group with what is known of it. */
-static const struct kafka_group *update(wmem_map_t *groups, wmem_allocator_t *scope, const char *group_id,
-                                        const char *type, const char *name)
+/* Merges a message's protocol type and name (either may be NULL) into the stored group. */
+static const struct kafka_group *update_group(wmem_map_t *groups, wmem_allocator_t *scope, const char *group_id,
+                                              const char *type, const char *name)
 {
     const struct kafka_group *known = wmem_map_lookup(groups, group_id);
 
     if (known != NULL) {
         type = type != NULL ? type : known->type;
-        /* Members of another type have another protocol. */
-        name = name == NULL && same_text(type, known->type) ? known->name : name;
+        /* The protocol name carries over only if the type is unchanged. */
+        name = name == NULL && strings_equal(type, known->type) ? known->name : name;
     }
-    if (known != NULL && same_text(type, known->type) && same_text(name, known->name)) {
+    if (known != NULL && strings_equal(type, known->type) && strings_equal(name, known->name)) {
         return known;
     }
     struct kafka_group *group = wmem_new0(scope, struct kafka_group);
@@ -40,25 +40,26 @@ static const struct kafka_group *update(wmem_map_t *groups, wmem_allocator_t *sc
     return group;
 }
 
-void kafka_groups_learn(wmem_map_t **groups, wmem_allocator_t *scope, const struct kafka_body *body, bool is_request,
-                        struct kafka_group_use **use)
+void kafka_groups_track(wmem_map_t **groups, wmem_allocator_t *scope, const struct kafka_body *body, bool is_request,
+                        struct kafka_group_exchange **state)
 {
-    struct kafka_facts facts;
+    struct kafka_key_fields key_fields;
 
-    kafka_facts_read(body, &facts);
-    if (is_request && facts.group_id.length > 0) {
-        *use = wmem_new0(scope, struct kafka_group_use);
-        (*use)->group_id = keep(scope, body, &facts.group_id);
-        /* The leader tells what the others wait for. */
-        (*use)->waits = body->message != kafka_apis[KAFKA_API_SYNC_GROUP].request || facts.elements == 0;
+    kafka_key_fields_read(body, &key_fields);
+    if (is_request && key_fields.group_id.length > 0) {
+        *state = wmem_new0(scope, struct kafka_group_exchange);
+        (*state)->group_id = copy_string(scope, body, &key_fields.group_id);
+        /* The leader's SyncGroup carries the assignments that the other members wait for. */
+        (*state)->waits = body->message != kafka_apis[KAFKA_API_SYNC_GROUP].request || key_fields.elements == 0;
     }
-    if (*use == NULL) {
+    if (*state == NULL) {
         return;
     }
-    (*use)->waits = (*use)->waits && facts.error == 0;
+    (*state)->waits = (*state)->waits && key_fields.error == 0;
     if (*groups == NULL) {
         *groups = wmem_map_new(scope, wmem_str_hash, g_str_equal);
     }
-    (*use)->group = update(*groups, scope, (*use)->group_id, keep(scope, body, &facts.protocol_type),
-                           keep(scope, body, &facts.protocol_name));
+    (*state)->group =
+        update_group(*groups, scope, (*state)->group_id, copy_string(scope, body, &key_fields.protocol_type),
+                     copy_string(scope, body, &key_fields.protocol_name));
 }

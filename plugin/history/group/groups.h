@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What groups speak: protocol type and name, which not every message about a group tells, by connection and group. */
-#ifndef KAFKA_HISTORY_GROUPS_H
-#define KAFKA_HISTORY_GROUPS_H
+/* Tracks each group's protocol type and name per connection, because not every group message contains them. */
+#ifndef KAFKA_HISTORY_GROUP_GROUPS_H
+#define KAFKA_HISTORY_GROUP_GROUPS_H
 
 #include <stdbool.h>
 
@@ -9,24 +9,24 @@
 
 #include "wire/body.h"
 
-/* What is known of a group; it does not change once it is there. */
+/* A group's protocol type and name. Immutable: a change creates a new instance. */
 struct kafka_group {
-    const char *type; /* NULL where it is not known */
+    const char *type; /* NULL if unknown */
     const char *name;
 };
 
-/* Of a request and its response. */
-struct kafka_group_use {
+/* The group state of one exchange. */
+struct kafka_group_exchange {
     const char *group_id;
     const struct kafka_group *group;
-    bool waits; /* the broker answers once the other members, or their leader, have said what it needs of them */
+    bool waits; /* the coordinator delays the response for the other members or the group leader */
 };
 
 /*
- * Learns from a message about a group. *groups is what is known of a connection's, group id → struct kafka_group, and
- * *use what is known of the group of this request or of the request to this response; both are NULL at first.
+ * Tracks a JoinGroup or SyncGroup message. *groups is the connection's map from group ID to struct kafka_group, and
+ * *state belongs to the exchange. Both are initially NULL and are allocated in `scope` as needed. First pass only.
  */
-void kafka_groups_learn(wmem_map_t **groups, wmem_allocator_t *scope, const struct kafka_body *body, bool is_request,
-                        struct kafka_group_use **use);
+void kafka_groups_track(wmem_map_t **groups, wmem_allocator_t *scope, const struct kafka_body *body, bool is_request,
+                        struct kafka_group_exchange **state);
 
 #endif

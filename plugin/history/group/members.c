@@ -3,20 +3,21 @@
 
 #include <string.h>
 
-#include "wire/places.h"
+#include "wire/partitions.h"
 #include "wire/walk.h"
 
-/* How far back in a group an explanation is looked for: groups may rebalance without end. */
-#define MOST_SEARCHED 500
+/* Bounds the search through a group's events, since a group may rebalance indefinitely. */
+#define MAX_SEARCHED 500
 
 struct kafka_members {
     wmem_allocator_t *scope;
-    wmem_map_t *groups; /* group id → struct group */
+    wmem_map_t *groups; /* group ID → struct group */
     const struct kafka_field *session_timeout;
 };
 
 struct group {
-    struct kafka_membership *last;
+    wmem_tree_t *by_frame; /* frame number → the last event in that frame */
+    struct kafka_member_event *last;
 };
 
 struct kafka_members *kafka_members_new(wmem_allocator_t *scope)
@@ -29,345 +30,358 @@ struct kafka_members *kafka_members_new(wmem_allocator_t *scope)
     return members;
 }
 
-/* A message that is being learned from. What it names is copied where it is to be kept. */
-struct reading {
+/* State for walking a request or response. Strings are copied only when an event is stored. */
+struct walk_context {
     struct kafka_members *members;
-    const struct kafka_lesson *lesson;
-    const struct kafka_who *who;
+    const struct kafka_message_info *info;
+    const struct kafka_identity *identity;
     const struct kafka_connection *connection;
-    bool leaves;
+    bool is_leave;
     struct kafka_span group_id;
-    struct group *group; /* that of the id, found once for all members of the message */
+    struct group *group; /* cached lookup of group_id */
     struct kafka_span member;
     struct kafka_span instance;
     struct kafka_span reason;
     wmem_strbuf_t *protocols;
-    int64_t epoch; /* of the member, in newer protocols (KIP-848) */
+    int64_t epoch; /* member epoch in a group heartbeat (KIP-848) */
     int64_t session_timeout;
-    uint32_t count;                  /* of members that the request is about, so far */
-    struct kafka_membership **asked; /* of a response: these, in the order of both */
-    uint32_t told;                   /* of these, that it has spoken of */
-    bool has_error;                  /* the message's own, which comes before those of members */
+    int64_t rebalance_timeout;
+    uint32_t count;                     /* number of members in the request */
+    struct kafka_member_event **events; /* for a response: the request's events, in wire order */
+    uint32_t next_event;                /* index in `events` of the response's next member */
+    bool has_error;                     /* the top-level error code has been read */
 };
 
-static const char *keep(const struct reading *reading, const struct kafka_span *span)
+static const char *copy_string(const struct walk_context *ctx, const struct kafka_span *span)
 {
-    const struct kafka_cursor *cursor = &reading->lesson->body.cursor;
+    const struct kafka_cursor *cursor = &ctx->info->body.cursor;
 
     if (span->length == 0 || span->offset + span->length > cursor->captured) {
         return NULL;
     }
-    return wmem_strndup(reading->members->scope, (const char *)cursor->data + span->offset, span->length);
+    return wmem_strndup(ctx->members->scope, (const char *)cursor->data + span->offset, span->length);
 }
 
-/* Returns the group of the message, which is made when there is none; NULL where it is not named. */
-static struct group *group_of(const struct reading *reading)
+/* Finds or creates the message's group. Returns NULL if the message has no group ID. */
+static struct group *ensure_group(const struct walk_context *ctx)
 {
-    const struct kafka_members *members = reading->members;
-    const char *id = keep(reading, &reading->group_id);
+    const struct kafka_members *members = ctx->members;
+    const char *id = copy_string(ctx, &ctx->group_id);
     struct group *group = id != NULL ? wmem_map_lookup(members->groups, id) : NULL;
 
     if (id != NULL && group == NULL) {
         group = wmem_new0(members->scope, struct group);
+        group->by_frame = wmem_tree_new(members->scope);
         wmem_map_insert(members->groups, id, group);
     }
     return group;
 }
 
-/* Takes note of who joins or leaves; NULL where the group is not named. */
-static struct kafka_membership *publish(struct reading *reading)
+/* Stores a join or leave event for the current member. Returns NULL if the message has no group ID. */
+static struct kafka_member_event *add_event(struct walk_context *ctx)
 {
-    const struct kafka_members *members = reading->members;
+    const struct kafka_members *members = ctx->members;
 
-    if (reading->group == NULL) {
-        reading->group = group_of(reading);
+    if (ctx->group == NULL) {
+        ctx->group = ensure_group(ctx);
     }
-    if (reading->group == NULL) {
+    if (ctx->group == NULL) {
         return NULL;
     }
-    struct kafka_membership *one = wmem_new(members->scope, struct kafka_membership);
-    *one = (struct kafka_membership){
-        .leaves = reading->leaves,
-        .member = keep(reading, &reading->member),
-        .instance = keep(reading, &reading->instance),
-        .reason = keep(reading, &reading->reason),
-        .protocols = reading->protocols != NULL ? wmem_strbuf_get_str(reading->protocols) : NULL,
-        .who = reading->who,
-        .session_timeout = reading->session_timeout,
-        .connection = reading->connection,
-        .at = reading->lesson->at,
-        .index = reading->count++,
-        .before = reading->group->last,
+    struct kafka_member_event *event = wmem_new(members->scope, struct kafka_member_event);
+    *event = (struct kafka_member_event){
+        .is_leave = ctx->is_leave,
+        .member = copy_string(ctx, &ctx->member),
+        .instance = copy_string(ctx, &ctx->instance),
+        .reason = copy_string(ctx, &ctx->reason),
+        .protocols = ctx->protocols != NULL ? wmem_strbuf_get_str(ctx->protocols) : NULL,
+        .identity = ctx->identity,
+        .session_timeout = ctx->session_timeout,
+        .rebalance_timeout = ctx->rebalance_timeout,
+        .connection = ctx->connection,
+        .at = ctx->info->at,
+        .index = ctx->count++,
+        .previous = ctx->group->last,
     };
-    reading->group->last = one;
-    return one;
+    ctx->group->last = event;
+    wmem_tree_insert32(ctx->group->by_frame, event->at.frame, event);
+    return event;
 }
 
-static void add_protocol(struct reading *reading, const struct kafka_span *span)
+static void add_protocol(struct walk_context *ctx, const struct kafka_span *span)
 {
-    const struct kafka_cursor *cursor = &reading->lesson->body.cursor;
+    const struct kafka_cursor *cursor = &ctx->info->body.cursor;
 
     if (span->offset + span->length > cursor->captured) {
         return;
     }
-    if (reading->protocols == NULL) {
-        reading->protocols = wmem_strbuf_new(reading->members->scope, "");
+    if (ctx->protocols == NULL) {
+        ctx->protocols = wmem_strbuf_new(ctx->members->scope, "");
     } else {
-        wmem_strbuf_append(reading->protocols, ", ");
+        wmem_strbuf_append(ctx->protocols, ", ");
     }
-    wmem_strbuf_append_len(reading->protocols, (const char *)cursor->data + span->offset, span->length);
+    wmem_strbuf_append_len(ctx->protocols, (const char *)cursor->data + span->offset, span->length);
 }
 
-static void take_request_leaf(void *context, const struct kafka_leaf *leaf)
+static void on_request_leaf(void *context, const struct kafka_leaf *leaf)
 {
-    struct reading *reading = context;
+    struct walk_context *ctx = context;
 
     switch (leaf->field->meaning) {
     case KAFKA_MEANING_GROUP_ID:
-        reading->group_id = leaf->value;
+        ctx->group_id = leaf->value;
         break;
     case KAFKA_MEANING_MEMBER_ID:
-        if (reading->member.length > 0 || reading->instance.length > 0) {
-            (void)publish(reading);
-            reading->instance = reading->reason = (struct kafka_span){0};
+        if (ctx->member.length > 0 || ctx->instance.length > 0) {
+            (void)add_event(ctx);
+            ctx->instance = ctx->reason = (struct kafka_span){0};
         }
-        reading->member = leaf->value;
+        ctx->member = leaf->value;
         break;
     case KAFKA_MEANING_GROUP_INSTANCE_ID:
-        reading->instance = leaf->value;
+        ctx->instance = leaf->value;
         break;
     case KAFKA_MEANING_REASON:
-        reading->reason = leaf->value;
+        ctx->reason = leaf->value;
         break;
     case KAFKA_MEANING_PROTOCOL_NAME:
-        add_protocol(reading, &leaf->value);
+        add_protocol(ctx, &leaf->value);
         break;
     case KAFKA_MEANING_MEMBER_EPOCH:
-        reading->epoch = leaf->integer;
+        ctx->epoch = leaf->integer;
         break;
     case KAFKA_MEANING_DURATION_MS:
-        reading->session_timeout =
-            leaf->field == reading->members->session_timeout ? leaf->integer : reading->session_timeout;
+        if (leaf->field == ctx->members->session_timeout) {
+            ctx->session_timeout = leaf->integer;
+        } else if (strcmp(leaf->field->name, "RebalanceTimeoutMs") == 0) {
+            ctx->rebalance_timeout = MAX(leaf->integer, 0);
+        }
         break;
     default:
         break;
     }
 }
 
-static bool is_text_of(const struct reading *reading, const struct kafka_span *span, const char *text)
+static bool span_equals(const struct walk_context *ctx, const struct kafka_span *span, const char *text)
 {
-    const struct kafka_cursor *cursor = &reading->lesson->body.cursor;
+    const struct kafka_cursor *cursor = &ctx->info->body.cursor;
 
     return text != NULL && span->length == strlen(text) && span->offset + span->length <= cursor->captured &&
            memcmp(cursor->data + span->offset, text, span->length) == 0;
 }
 
-/* Takes note of an error that the whole request has. */
-static void refuse_all(const struct reading *reading)
+/* Applies a top-level error to all members. */
+static void reject_all(const struct walk_context *ctx)
 {
-    for (uint32_t i = 0; i < reading->count; i++) {
-        reading->asked[i]->is_refused = true;
+    for (uint32_t i = 0; i < ctx->count; i++) {
+        ctx->events[i]->is_rejected = true;
     }
 }
 
-/* Takes note of an error that the next one of the members has, if the response speaks of that one. */
-static void refuse_next(const struct reading *reading)
+/* Applies a per-member error to the next event if the member ID or instance ID matches. */
+static void reject_next(const struct walk_context *ctx)
 {
-    if (reading->told < reading->count) {
-        struct kafka_membership *one = reading->asked[reading->told];
-        one->is_refused = one->is_refused || is_text_of(reading, &reading->member, one->member) ||
-                          is_text_of(reading, &reading->instance, one->instance);
+    if (ctx->next_event < ctx->count) {
+        struct kafka_member_event *event = ctx->events[ctx->next_event];
+        event->is_rejected = event->is_rejected || span_equals(ctx, &ctx->member, event->member) ||
+                             span_equals(ctx, &ctx->instance, event->instance);
     }
 }
 
-static void take_error(struct reading *reading, int64_t error)
+static void track_error(struct walk_context *ctx, int64_t error)
 {
-    if (!reading->has_error) {
-        reading->has_error = true;
+    if (!ctx->has_error) {
+        ctx->has_error = true;
         if (error != 0) {
-            refuse_all(reading);
+            reject_all(ctx);
         }
         return;
     }
     if (error != 0) {
-        refuse_next(reading);
+        reject_next(ctx);
     }
-    reading->told++;
+    ctx->next_event++;
 }
 
-/* A response's own fields come before those of members. */
-static void take_response_leaf(void *context, const struct kafka_leaf *leaf)
+/* Top-level fields precede per-member fields. */
+static void on_response_leaf(void *context, const struct kafka_leaf *leaf)
 {
-    struct reading *reading = context;
+    struct walk_context *ctx = context;
 
     switch (leaf->field->meaning) {
     case KAFKA_MEANING_ERROR_CODE:
-        take_error(reading, leaf->integer);
+        track_error(ctx, leaf->integer);
         break;
     case KAFKA_MEANING_MEMBER_ID:
-        if (reading->asked[0]->leaves || reading->member.length == 0) {
-            reading->member = leaf->value;
+        if (ctx->events[0]->is_leave || ctx->member.length == 0) {
+            ctx->member = leaf->value;
         }
         break;
     case KAFKA_MEANING_GROUP_INSTANCE_ID:
-        reading->instance = leaf->value;
+        ctx->instance = leaf->value;
         break;
     default:
         break;
     }
 }
 
-static void read_leaves(struct reading *reading, void (*leaf)(void *context, const struct kafka_leaf *leaf))
+static void walk_body(struct walk_context *ctx, void (*leaf)(void *context, const struct kafka_leaf *leaf))
 {
-    const struct kafka_body *body = &reading->lesson->body;
-    struct kafka_visitor visitor = kafka_visit_nothing;
+    const struct kafka_body *body = &ctx->info->body;
+    struct kafka_visitor visitor = kafka_noop_visitor;
     struct kafka_cursor cursor = body->cursor;
 
     visitor.leaf = leaf;
-    (void)kafka_walk(&cursor, body->message, body->version, &visitor, reading);
+    (void)kafka_walk(&cursor, body->message, body->version, &visitor, ctx);
 }
 
-struct kafka_membership *kafka_members_learn(struct kafka_members *members, const struct kafka_lesson *lesson,
-                                             const struct kafka_who *who, const struct kafka_connection *connection)
+struct kafka_member_event *kafka_members_track(struct kafka_members *members, const struct kafka_message_info *info,
+                                               const struct kafka_identity *identity,
+                                               const struct kafka_connection *connection)
 {
-    bool is_heartbeat = lesson->api_key != KAFKA_API_JOIN_GROUP && lesson->api_key != KAFKA_API_LEAVE_GROUP;
-    struct reading reading = {members, lesson, who, connection, .leaves = lesson->api_key == KAFKA_API_LEAVE_GROUP};
+    bool is_heartbeat = info->api_key != KAFKA_API_JOIN_GROUP && info->api_key != KAFKA_API_LEAVE_GROUP;
+    struct walk_context ctx = {members, info, identity, connection, .is_leave = info->api_key == KAFKA_API_LEAVE_GROUP};
 
-    /* Newer protocols have no messages of their own for those who join, with epoch 0, and leave, with one below. */
-    reading.epoch = is_heartbeat ? 1 : 0;
-    read_leaves(&reading, take_request_leaf);
-    reading.leaves = reading.leaves || reading.epoch < 0;
-    return reading.epoch <= 0 ? publish(&reading) : NULL;
+    /* Heartbeat-based protocols join with epoch 0 and leave with a negative epoch. */
+    ctx.epoch = is_heartbeat ? 1 : 0;
+    walk_body(&ctx, on_request_leaf);
+    ctx.is_leave = ctx.is_leave || ctx.epoch < 0;
+    return ctx.epoch <= 0 ? add_event(&ctx) : NULL;
 }
 
-void kafka_members_learn_answer(struct kafka_members *members, const struct kafka_lesson *lesson,
-                                struct kafka_membership *last)
+void kafka_members_track_response(struct kafka_members *members, const struct kafka_message_info *info,
+                                  struct kafka_member_event *last)
 {
-    struct reading reading = {.members = members, .lesson = lesson, .count = last->index + 1};
+    struct walk_context ctx = {.members = members, .info = info, .count = last->index + 1};
 
-    reading.asked = wmem_alloc_array(NULL, struct kafka_membership *, reading.count);
-    for (uint32_t left = reading.count; left > 0; left--, last = last->before) {
-        last->answered = lesson->at.frame;
-        reading.asked[left - 1] = last;
+    ctx.events = wmem_alloc_array(NULL, struct kafka_member_event *, ctx.count);
+    for (uint32_t remaining = ctx.count; remaining > 0; remaining--, last = last->previous) {
+        last->response_frame = info->at.frame;
+        ctx.events[remaining - 1] = last;
     }
-    last = reading.asked[reading.count - 1];
-    read_leaves(&reading, take_response_leaf);
-    wmem_free(NULL, reading.asked);
-    if (!last->leaves && last->member == NULL) {
-        last->member = keep(&reading, &reading.member);
+    last = ctx.events[ctx.count - 1];
+    walk_body(&ctx, on_response_leaf);
+    wmem_free(NULL, ctx.events);
+    if (!last->is_leave && last->member == NULL) {
+        last->member = copy_string(&ctx, &ctx.member);
     }
 }
 
-static bool is_named(const char *text, const struct kafka_name *name)
+static bool name_equals(const char *text, const struct kafka_name *name)
 {
     return text != NULL && name->length > 0 && strlen(text) == name->length &&
            memcmp(text, name->bytes, name->length) == 0;
 }
 
-typedef bool explains_function(const struct kafka_membership *one, const struct kafka_member_ref *ref,
-                               const char *instance);
+typedef bool match_cb(const struct kafka_member_event *event, const struct kafka_member_ref *ref, const char *instance);
 
-/* Returns the last one before the error that the function accepts. */
-static const struct kafka_membership *search(const struct kafka_members *members, const struct kafka_member_ref *ref,
-                                             explains_function *explains, const char *instance)
+/* Returns the latest matching event before ref->frame, or NULL. */
+static const struct kafka_member_event *search(const struct kafka_members *members, const struct kafka_member_ref *ref,
+                                               match_cb *matches, const char *instance)
 {
     char *id = wmem_strndup(NULL, (const char *)ref->group->bytes, ref->group->length);
     const struct group *group = wmem_map_lookup(members->groups, id);
-    const struct kafka_membership *one = group != NULL ? group->last : NULL;
+    const struct kafka_member_event *event =
+        group != NULL ? wmem_tree_lookup32_le(group->by_frame, ref->frame - 1) : NULL;
 
     wmem_free(NULL, id);
-    for (unsigned i = 0; one != NULL && i < MOST_SEARCHED; i++, one = one->before) {
-        if (one->at.frame < ref->frame && explains(one, ref, instance)) {
-            return one;
+    for (unsigned i = 0; event != NULL && i < MAX_SEARCHED; i++, event = event->previous) {
+        if (matches(event, ref, instance)) {
+            return event;
         }
     }
     return NULL;
 }
 
-static bool is_in(const struct kafka_membership *one, const struct kafka_member_ref *ref)
+static bool has_joined(const struct kafka_member_event *event, const struct kafka_member_ref *ref)
 {
-    return !one->leaves && one->answered != 0 && one->answered < ref->frame && !one->is_refused;
+    return !event->is_leave && event->response_frame != 0 && event->response_frame < ref->frame && !event->is_rejected;
 }
 
-/* Returns whether it is known by then that the coordinator did not do it. */
-static bool was_refused(const struct kafka_membership *one, const struct kafka_member_ref *ref)
+/* Returns whether the coordinator had rejected the request by ref->frame. */
+static bool was_rejected(const struct kafka_member_event *event, const struct kafka_member_ref *ref)
 {
-    return one->is_refused && one->answered <= ref->frame;
+    return event->is_rejected && event->response_frame <= ref->frame;
 }
 
-static bool is_leaving(const struct kafka_membership *one, const struct kafka_member_ref *ref, const char *instance)
-{
-    (void)instance;
-    return one->leaves && !was_refused(one, ref) &&
-           (ref->member->length > 0 ? is_named(one->member, ref->member) : one->connection == ref->connection);
-}
-
-static bool is_own_join(const struct kafka_membership *one, const struct kafka_member_ref *ref, const char *instance)
+static bool is_leaving(const struct kafka_member_event *event, const struct kafka_member_ref *ref, const char *instance)
 {
     (void)instance;
-    return is_in(one, ref) && one->instance != NULL && is_named(one->member, ref->member);
+    return event->is_leave && !was_rejected(event, ref) &&
+           (ref->member->length > 0 ? name_equals(event->member, ref->member) : event->connection == ref->connection);
 }
 
-static bool has_instance(const struct kafka_membership *one, const struct kafka_member_ref *ref, const char *instance)
-{
-    return is_in(one, ref) && one->instance != NULL && strcmp(one->instance, instance) == 0 &&
-           !is_named(one->member, ref->member);
-}
-
-static bool is_change(const struct kafka_membership *one, const struct kafka_member_ref *ref, const char *instance)
+static bool is_own_join(const struct kafka_member_event *event, const struct kafka_member_ref *ref,
+                        const char *instance)
 {
     (void)instance;
-    return !was_refused(one, ref) && !is_named(one->member, ref->member);
+    return has_joined(event, ref) && event->instance != NULL && name_equals(event->member, ref->member);
 }
 
-static bool is_other_member(const struct kafka_membership *one, const struct kafka_member_ref *ref,
+static bool has_instance(const struct kafka_member_event *event, const struct kafka_member_ref *ref,
+                         const char *instance)
+{
+    return has_joined(event, ref) && event->instance != NULL && strcmp(event->instance, instance) == 0 &&
+           !name_equals(event->member, ref->member);
+}
+
+static bool is_rebalance_cause(const struct kafka_member_event *event, const struct kafka_member_ref *ref,
+                               const char *instance)
+{
+    (void)instance;
+    return !was_rejected(event, ref) && !name_equals(event->member, ref->member);
+}
+
+static bool is_other_member(const struct kafka_member_event *event, const struct kafka_member_ref *ref,
                             const char *instance)
 {
     (void)instance;
-    return is_in(one, ref) && one->protocols != NULL && !is_named(one->member, ref->member);
+    return has_joined(event, ref) && event->protocols != NULL && !name_equals(event->member, ref->member);
 }
 
-const struct kafka_membership *kafka_members_leaving(const struct kafka_members *members,
-                                                     const struct kafka_member_ref *ref)
+const struct kafka_member_event *kafka_members_find_leave(const struct kafka_members *members,
+                                                          const struct kafka_member_ref *ref)
 {
     return search(members, ref, is_leaving, NULL);
 }
 
-const struct kafka_membership *kafka_members_successor(const struct kafka_members *members,
-                                                       const struct kafka_member_ref *ref)
+const struct kafka_member_event *kafka_members_find_fencing_join(const struct kafka_members *members,
+                                                                 const struct kafka_member_ref *ref)
 {
-    const struct kafka_membership *own = search(members, ref, is_own_join, NULL);
+    const struct kafka_member_event *own_join = search(members, ref, is_own_join, NULL);
 
-    return own != NULL ? search(members, ref, has_instance, own->instance) : NULL;
+    return own_join != NULL ? search(members, ref, has_instance, own_join->instance) : NULL;
 }
 
-const struct kafka_membership *kafka_members_holder(const struct kafka_members *members,
-                                                    const struct kafka_member_ref *ref, const char *instance)
+const struct kafka_member_event *kafka_members_find_instance_owner(const struct kafka_members *members,
+                                                                   const struct kafka_member_ref *ref,
+                                                                   const char *instance)
 {
     return search(members, ref, has_instance, instance);
 }
 
-const struct kafka_membership *kafka_members_change(const struct kafka_members *members,
-                                                    const struct kafka_member_ref *ref)
+const struct kafka_member_event *kafka_members_find_rebalance_cause(const struct kafka_members *members,
+                                                                    const struct kafka_member_ref *ref)
 {
-    return search(members, ref, is_change, NULL);
+    return search(members, ref, is_rebalance_cause, NULL);
 }
 
-const struct kafka_membership *kafka_members_other(const struct kafka_members *members,
-                                                   const struct kafka_member_ref *ref)
+const struct kafka_member_event *kafka_members_find_other_join(const struct kafka_members *members,
+                                                               const struct kafka_member_ref *ref)
 {
     return search(members, ref, is_other_member, NULL);
 }
 
-static bool is_last_join(const struct kafka_membership *one, const struct kafka_member_ref *ref, const char *instance)
+static bool is_last_join(const struct kafka_member_event *event, const struct kafka_member_ref *ref,
+                         const char *instance)
 {
     (void)instance;
-    return !one->leaves && is_named(one->member, ref->member);
+    return !event->is_leave && name_equals(event->member, ref->member);
 }
 
 int64_t kafka_members_session_timeout(const struct kafka_members *members, const struct kafka_member_ref *ref)
 {
-    const struct kafka_membership *joined = search(members, ref, is_last_join, NULL);
+    const struct kafka_member_event *joined = search(members, ref, is_last_join, NULL);
 
     return joined != NULL ? joined->session_timeout : 0;
 }

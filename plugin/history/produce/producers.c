@@ -3,10 +3,10 @@
 
 #include "history/list.h"
 
-/* Brokers get so many ids at a time, in all releases (KIP-730, and ZooKeeper before it), from 0 on. */
+/* All releases allocate producer IDs to brokers in blocks of this size, from 0 (KIP-730, and ZooKeeper before it). */
 #define BLOCK_SIZE 1000
 
-struct counted {
+struct producer_entry {
     struct kafka_producer_partition key;
     struct kafka_producer producer;
 };
@@ -19,8 +19,8 @@ struct block {
 struct kafka_producers {
     wmem_allocator_t *scope;
     struct kafka_topics *topics;
-    wmem_map_t *all;    /* struct kafka_producer_partition → struct counted */
-    wmem_map_t *blocks; /* first producer id of a block → struct block */
+    wmem_map_t *all;    /* struct kafka_producer_partition → struct producer_entry */
+    wmem_map_t *blocks; /* first producer ID of a block → struct block */
 };
 
 struct kafka_producers *kafka_producers_new(wmem_allocator_t *scope, struct kafka_topics *topics)
@@ -34,39 +34,44 @@ struct kafka_producers *kafka_producers_new(wmem_allocator_t *scope, struct kafk
     return producers;
 }
 
-static struct kafka_producer *producer_of(struct kafka_producers *producers, const struct kafka_producer_partition *key)
+static struct kafka_producer *ensure_producer(struct kafka_producers *producers,
+                                              const struct kafka_producer_partition *key)
 {
-    struct counted *counted = wmem_map_lookup(producers->all, key);
+    struct producer_entry *entry = wmem_map_lookup(producers->all, key);
 
-    if (counted == NULL) {
-        counted = wmem_new0(producers->scope, struct counted);
-        counted->key = *key;
-        wmem_map_insert(producers->all, &counted->key, counted);
+    if (entry == NULL) {
+        entry = wmem_new0(producers->scope, struct producer_entry);
+        entry->key = *key;
+        wmem_map_insert(producers->all, &entry->key, entry);
     }
-    struct kafka_producer *producer = &counted->producer;
-    uint32_t room = kafka_producer_wanted_room(producer);
-    if (room > producer->room) {
-        producer->kept = wmem_realloc(producers->scope, producer->kept, room * sizeof *producer->kept);
-        producer->room = room;
+    struct kafka_producer *producer = &entry->producer;
+    uint32_t capacity = kafka_producer_needed_capacity(producer);
+    if (capacity > producer->cache_capacity) {
+        producer->cache = wmem_realloc(producers->scope, producer->cache, capacity * sizeof *producer->cache);
+        producer->cache_capacity = capacity;
     }
     return producer;
 }
 
-void kafka_producers_take(struct kafka_producers *producers, const struct kafka_partition_ref *place,
-                          const struct kafka_batch *batch, uint32_t frame, size_t offset, wmem_array_t **remarks)
+struct kafka_exchange *kafka_producers_track_batch(struct kafka_producers *producers,
+                                                   const struct kafka_partition_ref *ref,
+                                                   const struct kafka_batch *batch, struct kafka_exchange *exchange,
+                                                   size_t offset, wmem_array_t **anomalies)
 {
-    struct kafka_batch_remark remark = {.offset = offset};
-    struct kafka_producer_batch counted = {batch->base_sequence, kafka_batch_last_sequence(batch), frame};
+    struct kafka_batch_anomaly anomaly = {.offset = offset};
+    struct kafka_producer_batch sequences = {batch->base_sequence, kafka_batch_last_sequence(batch),
+                                             exchange->request_frame, exchange};
     struct kafka_producer_partition key = {batch->producer_id,
-                                           {kafka_topic_keep(producers->topics, &place->topic), place->partition}};
+                                           {kafka_topic_intern(producers->topics, &ref->topic), ref->partition}};
 
-    kafka_producer_take(producer_of(producers, &key), batch->producer_epoch, &counted, &remark.report);
-    if (remark.report.finding != KAFKA_PRODUCER_FOLLOWS) {
-        kafka_list_add(remarks, producers->scope, &remark, sizeof remark);
+    kafka_producer_add_batch(ensure_producer(producers, &key), batch->producer_epoch, &sequences, &anomaly.report);
+    if (anomaly.report.status != KAFKA_PRODUCER_IN_ORDER) {
+        kafka_list_add(anomalies, producers->scope, &anomaly, sizeof anomaly);
     }
+    return anomaly.report.original;
 }
 
-void kafka_producers_take_block(struct kafka_producers *producers, int32_t broker, int64_t next)
+void kafka_producers_add_block(struct kafka_producers *producers, int32_t broker, int64_t next)
 {
     if (next < BLOCK_SIZE || next % BLOCK_SIZE != 0) {
         return;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Idempotent producers (KIP-98): whether each batch follows the last one of its producer and partition, whichever
- * connection it came on, of which only what does not follow is kept; and which broker gave them their ids.
+ * Tracks idempotent producers (KIP-98). Checks batch sequence numbers per producer and partition, across connections,
+ * and stores only the anomalies. Also tracks which broker allocated each producer ID.
  */
 #ifndef KAFKA_HISTORY_PRODUCE_PRODUCERS_H
 #define KAFKA_HISTORY_PRODUCE_PRODUCERS_H
@@ -11,29 +11,33 @@
 #include "history/topics.h"
 #include "wire/record/batch.h"
 #include "wire/record/producer.h"
+#include "history/in_flight.h"
 
-/* All producers. */
 struct kafka_producers;
 
+/* Allocates empty state that lives as long as `scope`. Borrows `topics`. */
 struct kafka_producers *kafka_producers_new(wmem_allocator_t *scope, struct kafka_topics *topics);
 
-/* A batch that does not follow the one before. */
-struct kafka_batch_remark {
-    size_t offset; /* of the batch in the PDU */
-    struct kafka_producer_report report;
+/* A batch that is not the expected successor of the previous one. */
+struct kafka_batch_anomaly {
+    size_t offset; /* byte offset of the batch in the PDU */
+    struct kafka_sequence_result report;
 };
 
 /*
- * Takes note of a batch that was produced to that place in this frame. Where it does not follow the one before, that is
- * added to the remarks, a list of struct kafka_batch_remark, under the offset.
+ * Tracks a batch produced to the partition `ref`. `offset` is its byte offset in the PDU. If the batch is out of
+ * sequence, appends a struct kafka_batch_anomaly to *anomalies (see list.h). Returns the exchange of the first attempt
+ * if the batch is a retry, otherwise NULL. First pass only.
  */
-void kafka_producers_take(struct kafka_producers *producers, const struct kafka_partition_ref *place,
-                          const struct kafka_batch *batch, uint32_t frame, size_t offset, wmem_array_t **remarks);
+struct kafka_exchange *kafka_producers_track_batch(struct kafka_producers *producers,
+                                                   const struct kafka_partition_ref *ref,
+                                                   const struct kafka_batch *batch, struct kafka_exchange *exchange,
+                                                   size_t offset, wmem_array_t **anomalies);
 
-/* Learns that the broker has the block of producer ids that ends before next. */
-void kafka_producers_take_block(struct kafka_producers *producers, int32_t broker, int64_t next);
+/* Records that `broker` owns the block of producer IDs that ends just before `next`. */
+void kafka_producers_add_block(struct kafka_producers *producers, int32_t broker, int64_t next);
 
-/* Returns the broker that gave a producer its id, or −1 where that is not known. */
+/* Returns the broker that allocated a producer ID, or -1 if unknown. */
 int32_t kafka_producers_find_broker(const struct kafka_producers *producers, int64_t producer_id);
 
 #endif

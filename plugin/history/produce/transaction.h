@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A transaction, and what is known of its transactional id. */
+/* The state of a transaction and of its transactional ID. */
 #ifndef KAFKA_HISTORY_PRODUCE_TRANSACTION_H
 #define KAFKA_HISTORY_PRODUCE_TRANSACTION_H
 
@@ -7,67 +7,73 @@
 #include <stdint.h>
 
 #include <wsutil/nstime.h>
+#include <wsutil/wmem/wmem.h>
 
-/* As the broker that coordinates it sees it, in Kafka's own words, as far as messages tell. */
+/* The coordinator's transaction state, with Kafka's names, as inferred from messages. */
 enum kafka_transaction_state {
-    KAFKA_TRANSACTION_EMPTY, /* its producer begins; no request of it was seen */
+    KAFKA_TRANSACTION_EMPTY, /* only InitProducerId has been seen */
     KAFKA_TRANSACTION_ONGOING,
-    KAFKA_TRANSACTION_PREPARE_COMMIT, /* EndTxn asks for it */
+    KAFKA_TRANSACTION_PREPARE_COMMIT, /* EndTxn requested a commit */
     KAFKA_TRANSACTION_PREPARE_ABORT,
-    KAFKA_TRANSACTION_COMPLETE_COMMIT, /* the broker says so, or did so by itself */
+    KAFKA_TRANSACTION_COMPLETE_COMMIT, /* confirmed by a response or a marker */
     KAFKA_TRANSACTION_COMPLETE_ABORT,
 };
 
 struct kafka_transaction {
     struct kafka_transaction_history *history;
-    int64_t producer_id;   /* −1 while it is not known */
-    int16_t epoch;         /* of the producer */
-    int16_t marker_epoch;  /* that its markers have, once it has ended */
-    bool is_only_of_epoch; /* no other transaction of the producer has markers of that epoch */
+    int64_t producer_id;   /* -1 if unknown */
+    int16_t epoch;         /* producer epoch */
+    int16_t marker_epoch;  /* epoch of the markers; set when the transaction ends */
+    bool has_unique_epoch; /* no other transaction of the producer has the same marker_epoch */
     enum kafka_transaction_state state;
-    bool is_outcome_unknown; /* the capture cut how EndTxn asks to end it: the state is a guess in that */
-    bool is_refused; /* the broker's last answer to InitProducerId or EndTxn is an error: it may be asked again */
-    /* Frames in which it came to these states; 0 where none was seen. */
-    uint32_t init_frame; /* of the InitProducerId from which its producer has its epoch */
+    bool is_outcome_unknown; /* EndTxn was truncated, so commit versus abort is a guess */
+    bool is_rejected;        /* the last InitProducerId or EndTxn failed and may be retried */
+    bool is_partial;         /* nothing earlier was seen of its transactional ID, so it may predate first_frame */
+    /* Frames of the state transitions; 0 if not seen. */
+    uint32_t init_frame; /* InitProducerId request that initialized the producer */
     uint32_t first_frame;
     uint32_t end_frame;
-    uint32_t complete_frame; /* the same as end_frame where nobody asked the broker for it */
+    uint32_t complete_frame; /* equals end_frame if the transaction ended without EndTxn */
+    wmem_array_t *offsets;   /* struct kafka_group_offset, to be committed with the transaction; NULL if none */
     nstime_t first_time;
-    nstime_t duration; /* from then to the broker's answer; unset while that is not known */
+    nstime_t duration; /* from first_time to completion; unset if unknown */
 };
 
+/* Returns whether the transaction is being, or has been, committed or aborted. */
 static inline bool kafka_transaction_has_ended(const struct kafka_transaction *transaction)
 {
     return transaction->state >= KAFKA_TRANSACTION_PREPARE_COMMIT;
 }
 
+/* Returns whether the commit or abort has completed. */
 static inline bool kafka_transaction_is_complete(const struct kafka_transaction *transaction)
 {
     return transaction->state >= KAFKA_TRANSACTION_COMPLETE_COMMIT;
 }
 
-/* Returns whether it ends, or has ended, by being committed. */
+/* Returns whether the transaction is committing or committed. */
 static inline bool kafka_transaction_commits(const struct kafka_transaction *transaction)
 {
     return transaction->state == KAFKA_TRANSACTION_PREPARE_COMMIT ||
            transaction->state == KAFKA_TRANSACTION_COMPLETE_COMMIT;
 }
 
-/* What is known of a transactional id. */
+/* The state of a transactional ID. */
 struct kafka_transaction_history {
-    const char *id;                 /* as it is shown */
-    bool is_plain;                  /* short, and without control characters */
-    struct kafka_transaction *last; /* the one that began last */
+    const char *id;                 /* display form */
+    struct kafka_transaction *last; /* most recently started transaction */
     struct kafka_transaction *ended;
-    struct kafka_transaction *aborted;  /* the last one that a broker ended by itself */
-    struct kafka_transaction *to_abort; /* under way when InitProducerId came that has no response yet */
+    struct kafka_transaction *aborted;  /* last transaction that the coordinator aborted on its own */
+    struct kafka_transaction *to_abort; /* transaction to abort if the pending InitProducerId succeeds */
 };
 
-/* Takes note that the message in this frame ends it: the state is one of those above that say so. */
+/* Records that the message in `frame` ends the transaction. `state` must be a PREPARE or COMPLETE state. */
 void kafka_transaction_end(struct kafka_transaction *transaction, enum kafka_transaction_state state, uint32_t frame);
 
-/* Returns whether a marker of that epoch can be the transaction's; where its outcome is not known, the marker tells it.
+/*
+ * Returns whether a marker can belong to the transaction. If the epoch matches and the outcome was unknown, also sets
+ * the outcome from the marker.
  */
-bool kafka_transaction_takes_marker(struct kafka_transaction *transaction, int16_t epoch, bool is_committed);
+bool kafka_transaction_match_marker(struct kafka_transaction *transaction, int16_t epoch, bool is_committed);
 
 #endif

@@ -6,143 +6,154 @@
 #include "wire/record/control.h"
 #include "wire/record/record_set.h"
 
-struct begin {
+struct transaction_start {
     int64_t offset;
     struct kafka_transaction *transaction;
 };
 
-/* Where in a partition the transactions of a producer begin. */
-struct begins {
-    struct kafka_producer_partition place;
-    struct begin *list; /* offsets ascend */
+/* The start offsets of one producer's transactions in one partition. */
+struct start_list {
+    struct kafka_producer_partition key;
+    struct transaction_start *list; /* sorted by offset */
     uint32_t count;
-    uint32_t room;
+    uint32_t capacity;
 };
 
 struct kafka_transaction_log {
     wmem_allocator_t *scope;
     struct kafka_topics *topics;
     const struct kafka_transactions *transactions;
-    wmem_map_t *places; /* struct kafka_producer_partition → struct begins */
-    const struct kafka_field *produced_error;
-    const struct kafka_field *produced_offset;
+    wmem_map_t *partitions; /* struct kafka_producer_partition → struct start_list */
+    const struct kafka_field *produce_error;
+    const struct kafka_field *produce_offset;
 };
 
 struct kafka_transaction_log *kafka_transaction_log_new(wmem_allocator_t *scope, struct kafka_topics *topics,
                                                         const struct kafka_transactions *transactions)
 {
-    const struct kafka_message *produced = kafka_apis[KAFKA_API_PRODUCE].response;
+    const struct kafka_message *response = kafka_apis[KAFKA_API_PRODUCE].response;
     struct kafka_transaction_log *log = wmem_new0(scope, struct kafka_transaction_log);
 
     log->scope = scope;
     log->topics = topics;
     log->transactions = transactions;
-    log->places = wmem_map_new(scope, kafka_producer_partition_hash, kafka_producer_partitions_equal);
-    log->produced_error = kafka_field_at(produced, "Responses.PartitionResponses.ErrorCode");
-    log->produced_offset = kafka_field_at(produced, "Responses.PartitionResponses.BaseOffset");
+    log->partitions = wmem_map_new(scope, kafka_producer_partition_hash, kafka_producer_partitions_equal);
+    log->produce_error = kafka_field_at(response, "Responses.PartitionResponses.ErrorCode");
+    log->produce_offset = kafka_field_at(response, "Responses.PartitionResponses.BaseOffset");
     return log;
 }
 
-static struct kafka_producer_partition place_of(const struct kafka_transaction_log *log, int64_t producer_id,
-                                                const struct kafka_partition_ref *place)
+static struct kafka_producer_partition make_key(const struct kafka_transaction_log *log, int64_t producer_id,
+                                                const struct kafka_partition_ref *ref)
 {
     return (struct kafka_producer_partition){producer_id,
-                                             {kafka_topic_keep_name(log->topics, &place->topic), place->partition}};
+                                             {kafka_topic_intern_name(log->topics, &ref->topic), ref->partition}};
 }
 
-/* A broker tells at which offset it put a batch: the first of a transaction is where that begins in the partition. */
-static void add_begin(const struct kafka_transaction_log *log, struct kafka_transaction *transaction,
-                      const struct kafka_partition_ref *at, int64_t offset)
+/* Records the base offset of a transaction's first batch in a partition. Later batches are ignored. */
+static void add_start(const struct kafka_transaction_log *log, struct kafka_transaction *transaction,
+                      const struct kafka_partition_ref *ref, int64_t offset)
 {
-    struct kafka_producer_partition place = place_of(log, transaction->producer_id, at);
+    struct kafka_producer_partition key = make_key(log, transaction->producer_id, ref);
 
-    if (place.at.topic == NULL) {
+    if (key.topic_partition.topic == NULL) {
         return;
     }
-    struct begins *begins = wmem_map_lookup(log->places, &place);
-    if (begins == NULL) {
-        begins = wmem_new0(log->scope, struct begins);
-        begins->place = place;
-        wmem_map_insert(log->places, &begins->place, begins);
+    struct start_list *starts = wmem_map_lookup(log->partitions, &key);
+    if (starts == NULL) {
+        starts = wmem_new0(log->scope, struct start_list);
+        starts->key = key;
+        wmem_map_insert(log->partitions, &starts->key, starts);
     }
-    if (begins->count > 0 && begins->list[begins->count - 1].transaction == transaction) {
+    if (starts->count > 0 && starts->list[starts->count - 1].transaction == transaction) {
         return;
     }
-    if (begins->count > 0 && begins->list[begins->count - 1].offset >= offset) {
-        /* The log was cut off, or is another one. */
-        begins->count = 0;
+    if (starts->count > 0 && starts->list[starts->count - 1].offset >= offset) {
+        /* The log was truncated or replaced. */
+        starts->count = 0;
     }
-    if (begins->count == begins->room) {
-        begins->room = begins->room == 0 ? 2 : 2 * begins->room;
-        begins->list = wmem_realloc(log->scope, begins->list, begins->room * sizeof *begins->list);
+    if (starts->count == starts->capacity) {
+        starts->capacity = starts->capacity == 0 ? 2 : 2 * starts->capacity;
+        starts->list = wmem_realloc(log->scope, starts->list, starts->capacity * sizeof *starts->list);
     }
-    begins->list[begins->count++] = (struct begin){offset, transaction};
+    starts->list[starts->count++] = (struct transaction_start){offset, transaction};
 }
 
-/* A response of Produce that is being learned from. */
-struct produced {
+struct walk_context {
     struct kafka_transaction_log *log;
     struct kafka_transaction *transaction;
     int16_t error;
 };
 
-static void take_produced(void *context, const struct kafka_partition_ref *place, const struct kafka_leaf *leaf)
+static void on_produce_leaf(void *context, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)
 {
-    struct produced *produced = context;
-    const struct kafka_transaction_log *log = produced->log;
+    struct walk_context *ctx = context;
+    const struct kafka_transaction_log *log = ctx->log;
 
-    if (leaf->field == log->produced_error) {
-        produced->error = (int16_t)leaf->integer;
-    } else if (leaf->field == log->produced_offset && produced->error == 0 && leaf->integer >= 0) {
-        add_begin(log, produced->transaction, place, leaf->integer);
+    if (leaf->field == log->produce_error) {
+        ctx->error = (int16_t)leaf->integer;
+    } else if (leaf->field == log->produce_offset && ctx->error == 0 && leaf->integer >= 0) {
+        add_start(log, ctx->transaction, ref, leaf->integer);
     }
 }
 
-void kafka_transaction_log_learn_produced(struct kafka_transaction_log *log, const struct kafka_body *body,
-                                          struct kafka_transaction *transaction)
+void kafka_transaction_log_track_produce(struct kafka_transaction_log *log, const struct kafka_body *body,
+                                         struct kafka_transaction *transaction)
 {
-    struct produced produced = {.log = log, .transaction = transaction};
+    struct walk_context ctx = {.log = log, .transaction = transaction};
 
-    (void)kafka_walk_places(body, take_produced, &produced);
+    (void)kafka_walk_partitions(body, on_produce_leaf, &ctx);
 }
 
-/* Returns the last transaction of the producer that begins in the partition before the offset, or NULL. */
-static struct kafka_transaction *begun_before(const struct kafka_transaction_log *log, int64_t producer_id,
-                                              const struct kafka_partition_ref *at, int64_t offset)
+void kafka_transaction_log_for_each(const struct kafka_transaction_log *log, kafka_transaction_start_cb *callback,
+                                    void *context)
 {
-    struct kafka_producer_partition place = place_of(log, producer_id, at);
-    const struct begins *begins = place.at.topic != NULL ? wmem_map_lookup(log->places, &place) : NULL;
+    wmem_list_t *keys = wmem_map_get_keys(NULL, log->partitions);
+
+    for (wmem_list_frame_t *key = wmem_list_head(keys); key != NULL; key = wmem_list_frame_next(key)) {
+        const struct start_list *starts = wmem_list_frame_data(key);
+        for (uint32_t i = 0; i < starts->count; i++) {
+            callback(context, &starts->key.topic_partition, starts->list[i].offset, starts->list[i].transaction);
+        }
+    }
+    wmem_destroy_list(keys);
+}
+
+/* Returns the producer's last transaction that starts before `offset` in the partition, or NULL. */
+static struct kafka_transaction *find_started_before(const struct kafka_transaction_log *log, int64_t producer_id,
+                                                     const struct kafka_partition_ref *ref, int64_t offset)
+{
+    struct kafka_producer_partition key = make_key(log, producer_id, ref);
+    const struct start_list *starts = key.topic_partition.topic != NULL ? wmem_map_lookup(log->partitions, &key) : NULL;
     uint32_t low = 0;
-    uint32_t high = begins != NULL ? begins->count : 0;
+    uint32_t high = starts != NULL ? starts->count : 0;
 
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
-        if (begins->list[middle].offset < offset) {
+        if (starts->list[middle].offset < offset) {
             low = middle + 1;
         } else {
             high = middle;
         }
     }
-    return low > 0 ? begins->list[low - 1].transaction : NULL;
+    return low > 0 ? starts->list[low - 1].transaction : NULL;
 }
 
-/*
- * Returns the transaction that the marker in the log ends, or NULL. Where nothing else told its end, the marker does.
- */
-static struct kafka_transaction *ended_by(const struct kafka_transaction_log *log, uint32_t frame,
-                                          const struct kafka_partition_ref *place, const struct kafka_batch *batch,
-                                          bool is_committed)
+/* Returns the transaction that a marker ends, or NULL. Completes the transaction if it is still ongoing. */
+static struct kafka_transaction *match_marker(const struct kafka_transaction_log *log, uint32_t frame,
+                                              const struct kafka_partition_ref *ref, const struct kafka_batch *batch,
+                                              bool is_committed)
 {
-    struct kafka_transaction_history *history = kafka_transactions_of(log->transactions, batch->producer_id);
+    struct kafka_transaction_history *history = kafka_transactions_find(log->transactions, batch->producer_id);
 
     if (history == NULL) {
         return NULL;
     }
-    struct kafka_transaction *transaction = begun_before(log, batch->producer_id, place, batch->base_offset);
+    struct kafka_transaction *transaction = find_started_before(log, batch->producer_id, ref, batch->base_offset);
     if (transaction == NULL) {
         transaction = history->ended;
-        return transaction != NULL && transaction->is_only_of_epoch && transaction->producer_id == batch->producer_id &&
-                       kafka_transaction_takes_marker(transaction, batch->producer_epoch, is_committed)
+        return transaction != NULL && transaction->has_unique_epoch && transaction->producer_id == batch->producer_id &&
+                       kafka_transaction_match_marker(transaction, batch->producer_epoch, is_committed)
                    ? transaction
                    : NULL;
     }
@@ -153,15 +164,15 @@ static struct kafka_transaction *ended_by(const struct kafka_transaction_log *lo
         transaction->marker_epoch = batch->producer_epoch;
         history->aborted = is_committed ? history->aborted : transaction;
     }
-    return kafka_transaction_takes_marker(transaction, batch->producer_epoch, is_committed) ? transaction : NULL;
+    return kafka_transaction_match_marker(transaction, batch->producer_epoch, is_committed) ? transaction : NULL;
 }
 
-/* Reads what the one record of a control batch says about a transaction; false for other control batches. */
+/* Reads the outcome from a commit or abort marker. Returns false for any other batch. */
 static bool read_marker(const uint8_t *data, const struct kafka_batch *batch, bool *is_committed)
 {
-    const uint16_t marks = KAFKA_ATTRIBUTE_CONTROL | KAFKA_ATTRIBUTE_TRANSACTIONAL;
+    const uint16_t flags = KAFKA_ATTRIBUTE_CONTROL | KAFKA_ATTRIBUTE_TRANSACTIONAL;
 
-    if (!kafka_batch_has_header(batch) || (batch->attributes & marks) != marks) {
+    if (!kafka_batch_has_header(batch) || (batch->attributes & flags) != flags) {
         return false;
     }
     int16_t type = kafka_control_batch_type(data, batch);
@@ -169,11 +180,11 @@ static bool read_marker(const uint8_t *data, const struct kafka_batch *batch, bo
     return type == KAFKA_CONTROL_COMMIT || type == KAFKA_CONTROL_ABORT;
 }
 
-void kafka_transaction_log_learn_fetched(struct kafka_transaction_log *log, const struct kafka_lesson *lesson,
-                                         const struct kafka_partition_ref *place, const struct kafka_leaf *leaf,
-                                         wmem_array_t **markers)
+void kafka_transaction_log_track_fetch(struct kafka_transaction_log *log, const struct kafka_message_info *info,
+                                       const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf,
+                                       wmem_array_t **markers)
 {
-    struct kafka_cursor cursor = kafka_enter_span(&lesson->body.cursor, &leaf->value);
+    struct kafka_cursor cursor = kafka_enter_span(&info->body.cursor, &leaf->value);
     struct kafka_record_set_entry entry;
     bool is_committed;
 
@@ -184,8 +195,8 @@ void kafka_transaction_log_learn_fetched(struct kafka_transaction_log *log, cons
         if (entry.kind != KAFKA_ENTRY_BATCH || !read_marker(cursor.data, &entry.batch, &is_committed)) {
             continue;
         }
-        struct kafka_transaction_marker marker = {entry.offset - lesson->start,
-                                                  ended_by(log, lesson->at.frame, place, &entry.batch, is_committed)};
+        struct kafka_transaction_marker marker = {entry.offset - info->start,
+                                                  match_marker(log, info->at.frame, ref, &entry.batch, is_committed)};
         if (marker.transaction != NULL) {
             kafka_list_add(markers, log->scope, &marker, sizeof marker);
         }

@@ -1,37 +1,44 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Where in partitions transactions begin, as responses of Produce tell, and which one a marker in the log ends. */
+/* Matches fetched transaction markers to transactions, using the start offsets from Produce responses. */
 #ifndef KAFKA_HISTORY_PRODUCE_TRANSACTION_LOG_H
 #define KAFKA_HISTORY_PRODUCE_TRANSACTION_LOG_H
 
 #include <wsutil/wmem/wmem.h>
 
-#include "history/lesson.h"
+#include "history/message_info.h"
 #include "history/topics.h"
 #include "history/produce/transactions.h"
-#include "wire/places.h"
+#include "wire/partitions.h"
 
-/* What is known of the log of all partitions. */
 struct kafka_transaction_log;
 
+/* Allocates empty state that lives as long as `scope`. Borrows `topics` and `transactions`. */
 struct kafka_transaction_log *kafka_transaction_log_new(wmem_allocator_t *scope, struct kafka_topics *topics,
                                                         const struct kafka_transactions *transactions);
 
-/* Learns from the response to a Produce request that belongs to the transaction. */
-void kafka_transaction_log_learn_produced(struct kafka_transaction_log *log, const struct kafka_body *body,
-                                          struct kafka_transaction *transaction);
+/* Tracks the response to a Produce request of `transaction`. First pass only. */
+void kafka_transaction_log_track_produce(struct kafka_transaction_log *log, const struct kafka_body *body,
+                                         struct kafka_transaction *transaction);
 
-/* A control batch that ends a transaction that is known. */
+typedef void kafka_transaction_start_cb(void *context, const struct kafka_topic_partition *partition, int64_t offset,
+                                        const struct kafka_transaction *transaction);
+
+/* Reports the first acknowledged offset of each transaction in each of its partitions, in no particular order. */
+void kafka_transaction_log_for_each(const struct kafka_transaction_log *log, kafka_transaction_start_cb *callback,
+                                    void *context);
+
+/* A control batch that ends a known transaction. */
 struct kafka_transaction_marker {
-    size_t offset; /* of the batch in the PDU */
+    size_t offset; /* byte offset of the batch in the PDU */
     const struct kafka_transaction *transaction;
 };
 
 /*
- * Learns from a record set that was fetched from that place, which the leaf is: adds its markers, in the order of the
- * bytes, to a list of struct kafka_transaction_marker.
+ * Tracks the record set `leaf`, fetched from the partition `ref`. Appends a struct kafka_transaction_marker to *markers
+ * (see list.h) for each matched marker, in wire order. First pass only.
  */
-void kafka_transaction_log_learn_fetched(struct kafka_transaction_log *log, const struct kafka_lesson *lesson,
-                                         const struct kafka_partition_ref *place, const struct kafka_leaf *leaf,
-                                         wmem_array_t **markers);
+void kafka_transaction_log_track_fetch(struct kafka_transaction_log *log, const struct kafka_message_info *info,
+                                       const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf,
+                                       wmem_array_t **markers);
 
 #endif

@@ -6,31 +6,30 @@
 #include "history/list.h"
 #include "history/topics.h"
 #include "wire/fit.h"
-#include "wire/places.h"
+#include "wire/partitions.h"
 
-/* From this version of EndTxn on, each transaction has an epoch of its own, which its markers have (KIP-890). */
+/* From this EndTxn version on, every transaction bumps the epoch, and its markers carry the new one (KIP-890). */
 #define END_TXN_BUMPS_EPOCH 5
 
-/* Transactions of one message beyond this number are not kept; brokers put fewer into one request. */
-#define MAX_USES 1000
+/* Limit on transactions tracked per message. Brokers batch fewer than this. */
+#define MAX_REFS 1000
 
 struct kafka_transactions {
     wmem_allocator_t *scope;
-    wmem_map_t *histories; /* transactional id → struct kafka_transaction_history */
-    wmem_map_t *producers; /* producer id → the same */
+    wmem_map_t *histories; /* transactional ID → struct kafka_transaction_history */
+    wmem_map_t *producers; /* producer ID → struct kafka_transaction_history */
 };
 
-/* A message that is being learned from. */
-struct heard {
+struct walk_context {
     struct kafka_transactions *transactions;
-    const struct kafka_lesson *lesson;
-    struct kafka_transaction_uses *uses;
-    const char *id; /* not terminated; NULL where there is none */
+    const struct kafka_message_info *info;
+    struct kafka_transaction_refs *refs;
+    const char *id; /* transactional ID, not NUL-terminated; NULL if absent */
     size_t id_length;
     int64_t producer_id;
     int16_t epoch;
     bool has_producer;
-    bool has_outcome; /* what the capture cut is not known */
+    bool has_outcome; /* is_committed is present and was captured */
     bool is_committed;
     bool has_error;
     int16_t error;
@@ -47,8 +46,8 @@ struct kafka_transactions *kafka_transactions_new(wmem_allocator_t *scope)
     return transactions;
 }
 
-static struct kafka_transaction_history *history_of(struct kafka_transactions *transactions, const char *id,
-                                                    size_t length)
+static struct kafka_transaction_history *ensure_history(struct kafka_transactions *transactions, const char *id,
+                                                        size_t length)
 {
     char *key = wmem_strndup(NULL, id, length);
     struct kafka_transaction_history *history = wmem_map_lookup(transactions->histories, key);
@@ -62,9 +61,10 @@ static struct kafka_transaction_history *history_of(struct kafka_transactions *t
     return history;
 }
 
-static struct kafka_transaction *new_transaction(const struct heard *heard, struct kafka_transaction_history *history)
+static struct kafka_transaction *new_transaction(const struct walk_context *ctx,
+                                                 struct kafka_transaction_history *history)
 {
-    struct kafka_transaction *transaction = wmem_new0(heard->transactions->scope, struct kafka_transaction);
+    struct kafka_transaction *transaction = wmem_new0(ctx->transactions->scope, struct kafka_transaction);
 
     transaction->producer_id = -1;
     transaction->epoch = -1;
@@ -75,17 +75,17 @@ static struct kafka_transaction *new_transaction(const struct heard *heard, stru
     return transaction;
 }
 
-static void use(const struct heard *heard, struct kafka_transaction *transaction)
+static void add_ref(const struct walk_context *ctx, struct kafka_transaction *transaction)
 {
-    uint32_t count = kafka_list_count(heard->uses->all);
+    uint32_t count = kafka_list_count(ctx->refs->all);
 
-    if (count == 0 || *(struct kafka_transaction **)wmem_array_index(heard->uses->all, count - 1) != transaction) {
-        kafka_list_add(&heard->uses->all, heard->transactions->scope, &transaction, sizeof(struct kafka_transaction *));
+    if (count == 0 || *(struct kafka_transaction **)wmem_array_index(ctx->refs->all, count - 1) != transaction) {
+        kafka_list_add(&ctx->refs->all, ctx->transactions->scope, &transaction, sizeof(struct kafka_transaction *));
     }
 }
 
-struct kafka_transaction_history *kafka_transactions_of(const struct kafka_transactions *transactions,
-                                                        int64_t producer_id)
+struct kafka_transaction_history *kafka_transactions_find(const struct kafka_transactions *transactions,
+                                                          int64_t producer_id)
 {
     return wmem_map_lookup(transactions->producers, &producer_id);
 }
@@ -100,52 +100,54 @@ struct kafka_transaction *kafka_transactions_first(wmem_array_t *all)
     return *(struct kafka_transaction **)wmem_array_index(all, 0);
 }
 
-/* Returns the transaction that a request belongs to, which it begins where none is under way. */
-static struct kafka_transaction *go_on(const struct heard *heard, struct kafka_transaction_history *history)
+/* Returns the ongoing transaction, starting one if needed. */
+static struct kafka_transaction *ensure_ongoing(const struct walk_context *ctx,
+                                                struct kafka_transaction_history *history)
 {
-    const struct kafka_transaction *before = history->last;
+    const struct kafka_transaction *previous = history->last;
     struct kafka_transaction *transaction = history->last;
 
     if (transaction == NULL || kafka_transaction_has_ended(transaction)) {
-        transaction = new_transaction(heard, history);
-        if (before != NULL) {
-            transaction->init_frame = before->init_frame;
-            transaction->producer_id = before->producer_id;
-            transaction->epoch = before->epoch;
+        transaction = new_transaction(ctx, history);
+        transaction->is_partial = previous == NULL;
+        if (previous != NULL) {
+            transaction->init_frame = previous->init_frame;
+            transaction->producer_id = previous->producer_id;
+            transaction->epoch = previous->epoch;
         }
     }
     if (transaction->state == KAFKA_TRANSACTION_EMPTY) {
         transaction->state = KAFKA_TRANSACTION_ONGOING;
-        transaction->first_frame = heard->lesson->at.frame;
-        transaction->first_time = heard->lesson->at.time;
+        transaction->first_frame = ctx->info->at.frame;
+        transaction->first_time = ctx->info->at.time;
     }
     return transaction;
 }
 
-static void name_producer(struct kafka_transactions *transactions, struct kafka_transaction_history *history,
-                          int64_t producer_id)
+static void map_producer(struct kafka_transactions *transactions, struct kafka_transaction_history *history,
+                         int64_t producer_id)
 {
-    if (kafka_transactions_of(transactions, producer_id) != history) {
+    if (kafka_transactions_find(transactions, producer_id) != history) {
         wmem_map_insert(transactions->producers, wmem_memdup(transactions->scope, &producer_id, sizeof producer_id),
                         history);
     }
 }
 
-void kafka_transactions_take_producer(struct kafka_transactions *transactions, const char *id, size_t length,
-                                      int64_t producer_id)
+void kafka_transactions_add_producer(struct kafka_transactions *transactions, const char *id, size_t length,
+                                     int64_t producer_id)
 {
-    name_producer(transactions, history_of(transactions, id, length), producer_id);
+    map_producer(transactions, ensure_history(transactions, id, length), producer_id);
 }
 
-/* Takes note of the producer that the message tells, if it tells one. */
-static void take_producer(const struct heard *heard, struct kafka_transaction *transaction)
+/* Copies the message's producer ID and epoch, if it has them, to the transaction. */
+static void set_producer(const struct walk_context *ctx, struct kafka_transaction *transaction)
 {
-    if (!heard->has_producer) {
+    if (!ctx->has_producer) {
         return;
     }
-    name_producer(heard->transactions, transaction->history, heard->producer_id);
-    transaction->producer_id = heard->producer_id;
-    transaction->epoch = heard->epoch;
+    map_producer(ctx->transactions, transaction->history, ctx->producer_id);
+    transaction->producer_id = ctx->producer_id;
+    transaction->epoch = ctx->epoch;
 }
 
 void kafka_transaction_end(struct kafka_transaction *transaction, enum kafka_transaction_state state, uint32_t frame)
@@ -160,7 +162,7 @@ void kafka_transaction_end(struct kafka_transaction *transaction, enum kafka_tra
     transaction->history->ended = transaction;
 }
 
-bool kafka_transaction_takes_marker(struct kafka_transaction *transaction, int16_t epoch, bool is_committed)
+bool kafka_transaction_match_marker(struct kafka_transaction *transaction, int16_t epoch, bool is_committed)
 {
     if (!kafka_transaction_has_ended(transaction) || transaction->marker_epoch != epoch) {
         return false;
@@ -174,145 +176,152 @@ bool kafka_transaction_takes_marker(struct kafka_transaction *transaction, int16
     return kafka_transaction_commits(transaction) == is_committed;
 }
 
-/* Takes note that the broker's answer says that the transaction has ended. */
-static void complete(struct kafka_transaction *transaction, bool is_committed, const struct kafka_lesson *lesson)
+/* Marks the transaction as complete and computes its duration. */
+static void complete(struct kafka_transaction *transaction, bool is_committed, const struct kafka_message_info *info)
 {
     kafka_transaction_end(transaction,
                           is_committed ? KAFKA_TRANSACTION_COMPLETE_COMMIT : KAFKA_TRANSACTION_COMPLETE_ABORT,
-                          lesson->at.frame);
-    transaction->is_refused = false;
+                          info->at.frame);
+    transaction->is_rejected = false;
     if (transaction->first_frame != 0) {
-        nstime_delta(&transaction->duration, &lesson->at.time, &transaction->first_time);
+        nstime_delta(&transaction->duration, &info->at.time, &transaction->first_time);
     }
 }
 
-static void take_end(const struct heard *heard, struct kafka_transaction_history *history)
+static void track_end_request(const struct walk_context *ctx, struct kafka_transaction_history *history)
 {
     struct kafka_transaction *last = history->last;
     bool is_complete = last != NULL && kafka_transaction_is_complete(last);
 
-    /* The broker ended it by itself, before it was asked to. */
+    /* The coordinator ended the transaction before this EndTxn arrived. */
     if (is_complete && last->complete_frame == last->end_frame) {
-        use(heard, last);
+        add_ref(ctx, last);
         return;
     }
-    /* EndTxn is sent again where no response came, or an error that may pass. */
-    bool is_again = last != NULL && kafka_transaction_has_ended(last) && !is_complete;
-    struct kafka_transaction *transaction = is_again ? last : go_on(heard, history);
-    use(heard, transaction);
-    if (heard->has_producer) {
-        bool is_bumped = heard->lesson->body.version >= END_TXN_BUMPS_EPOCH;
-        take_producer(heard, transaction);
-        transaction->marker_epoch = (int16_t)(heard->epoch + is_bumped);
-        transaction->is_only_of_epoch = is_bumped;
+    /* EndTxn is retried after a missing response or a retriable error. */
+    bool is_retry = last != NULL && kafka_transaction_has_ended(last) && !is_complete;
+    struct kafka_transaction *transaction = is_retry ? last : ensure_ongoing(ctx, history);
+    add_ref(ctx, transaction);
+    if (ctx->has_producer) {
+        bool is_bumped = ctx->info->body.version >= END_TXN_BUMPS_EPOCH;
+        set_producer(ctx, transaction);
+        transaction->marker_epoch = (int16_t)(ctx->epoch + is_bumped);
+        transaction->has_unique_epoch = is_bumped;
     }
-    if (heard->has_outcome || !kafka_transaction_has_ended(transaction)) {
+    if (ctx->has_outcome || !kafka_transaction_has_ended(transaction)) {
         kafka_transaction_end(transaction,
-                              heard->is_committed ? KAFKA_TRANSACTION_PREPARE_COMMIT : KAFKA_TRANSACTION_PREPARE_ABORT,
-                              heard->lesson->at.frame);
-        transaction->is_outcome_unknown = !heard->has_outcome;
+                              ctx->is_committed ? KAFKA_TRANSACTION_PREPARE_COMMIT : KAFKA_TRANSACTION_PREPARE_ABORT,
+                              ctx->info->at.frame);
+        transaction->is_outcome_unknown = !ctx->has_outcome;
     }
 }
 
-/* A producer that begins anew ends what was under way, once the broker accepts it. */
-static void take_init(const struct heard *heard, struct kafka_transaction_history *history)
+/* InitProducerId aborts the ongoing transaction once the coordinator accepts it. */
+static void track_init_request(const struct walk_context *ctx, struct kafka_transaction_history *history)
 {
-    struct kafka_transaction *before = history->last;
-    bool is_again = before != NULL && before->state == KAFKA_TRANSACTION_EMPTY && before->is_refused;
+    struct kafka_transaction *previous = history->last;
+    bool is_retry = previous != NULL && previous->state == KAFKA_TRANSACTION_EMPTY && previous->is_rejected;
 
-    if (!is_again) {
-        if (before != NULL && before->state == KAFKA_TRANSACTION_ONGOING) {
-            history->to_abort = before;
+    if (!is_retry) {
+        if (previous != NULL && previous->state == KAFKA_TRANSACTION_ONGOING) {
+            history->to_abort = previous;
         }
-        new_transaction(heard, history)->init_frame = heard->lesson->at.frame;
+        new_transaction(ctx, history)->init_frame = ctx->info->at.frame;
     }
-    use(heard, history->last);
+    add_ref(ctx, history->last);
 }
 
-/* The broker ends a transaction without having been asked to; its markers have an epoch that nobody else has. */
-static void abort_by_broker(struct kafka_transaction *transaction, const struct kafka_lesson *lesson,
-                            int16_t marker_epoch)
+/* Records an abort that the producer did not request. Its markers have a unique epoch. */
+static void abort_by_coordinator(struct kafka_transaction *transaction, const struct kafka_message_info *info,
+                                 int16_t marker_epoch)
 {
-    complete(transaction, false, lesson);
+    complete(transaction, false, info);
     transaction->marker_epoch = marker_epoch;
-    transaction->is_only_of_epoch = true;
+    transaction->has_unique_epoch = true;
     transaction->history->aborted = transaction;
 }
 
-/* What the coordinator writes without having been asked to: a transaction that took too long is aborted. */
-static bool is_abort_of(const struct kafka_transaction_history *history, int16_t epoch, bool is_committed)
+/* Detects the marker of an abort initiated by the coordinator, as after a transaction timeout. */
+static bool is_coordinator_abort(const struct kafka_transaction_history *history, int16_t epoch, bool is_committed)
 {
     const struct kafka_transaction *last = history->last;
 
     return !is_committed && last != NULL && last->state == KAFKA_TRANSACTION_ONGOING && epoch > last->epoch;
 }
 
-static void take_marker(const struct heard *heard, bool is_committed)
+static void track_marker(const struct walk_context *ctx, bool is_committed)
 {
     struct kafka_transaction_history *history =
-        heard->has_producer ? kafka_transactions_of(heard->transactions, heard->producer_id) : NULL;
+        ctx->has_producer ? kafka_transactions_find(ctx->transactions, ctx->producer_id) : NULL;
 
     if (history == NULL) {
         return;
     }
     struct kafka_transaction *ended = history->ended;
-    if (ended != NULL && ended->producer_id == heard->producer_id &&
-        kafka_transaction_takes_marker(ended, heard->epoch, is_committed)) {
-        use(heard, ended);
-    } else if (is_abort_of(history, heard->epoch, is_committed)) {
+    if (ended != NULL && ended->producer_id == ctx->producer_id &&
+        kafka_transaction_match_marker(ended, ctx->epoch, is_committed)) {
+        add_ref(ctx, ended);
+    } else if (is_coordinator_abort(history, ctx->epoch, is_committed)) {
         struct kafka_transaction *last = history->last;
-        abort_by_broker(last, heard->lesson, heard->epoch);
-        use(heard, last);
+        abort_by_coordinator(last, ctx->info, ctx->epoch);
+        add_ref(ctx, last);
     }
 }
 
-/* Returns whether another producer has the transactional id by now: the broker refuses what this one asks for. */
-static bool is_fenced(const struct kafka_transaction_history *history, const struct heard *heard)
+/* Returns whether a producer with a newer epoch now owns the transactional ID. */
+static bool is_fenced(const struct kafka_transaction_history *history, const struct walk_context *ctx)
 {
     const struct kafka_transaction *last = history->last;
 
-    return heard->has_producer && last != NULL && last->producer_id == heard->producer_id && heard->epoch < last->epoch;
+    return ctx->has_producer && last != NULL && last->producer_id == ctx->producer_id && ctx->epoch < last->epoch;
 }
 
-/* Takes note of the transaction whose id and producer id the message has. */
-static void take_request(struct heard *heard)
+/* Tracks the transaction identified by the fields collected in `ctx`. */
+static void track_request(struct walk_context *ctx)
 {
-    if (heard->count == MAX_USES) {
+    if (ctx->count == MAX_REFS) {
         return;
     }
-    heard->count++;
-    struct kafka_transaction_history *history = history_of(heard->transactions, heard->id, heard->id_length);
-    if (is_fenced(history, heard)) {
-        heard->uses->successor = history->last->init_frame;
-        if (history->aborted != NULL && history->aborted->epoch == heard->epoch) {
-            use(heard, history->aborted);
+    ctx->count++;
+    struct kafka_transaction_history *history = ensure_history(ctx->transactions, ctx->id, ctx->id_length);
+    if (is_fenced(history, ctx)) {
+        ctx->refs->fenced_frame = history->last->init_frame;
+        if (history->aborted != NULL && history->aborted->epoch == ctx->epoch) {
+            add_ref(ctx, history->aborted);
         }
         return;
     }
-    switch (heard->lesson->api_key) {
+    /* A producer that has not noticed the coordinator's abort continues with the old epoch. */
+    if (ctx->info->api_key != KAFKA_API_INIT_PRODUCER_ID && history->aborted != NULL &&
+        history->aborted == history->last && ctx->has_producer && ctx->producer_id == history->last->producer_id &&
+        ctx->epoch < history->last->marker_epoch) {
+        add_ref(ctx, history->aborted);
+        return;
+    }
+    switch (ctx->info->api_key) {
     case KAFKA_API_INIT_PRODUCER_ID:
-        take_init(heard, history);
+        track_init_request(ctx, history);
         break;
     case KAFKA_API_END_TXN:
-        take_end(heard, history);
+        track_end_request(ctx, history);
         break;
     default: {
-        struct kafka_transaction *transaction = go_on(heard, history);
-        take_producer(heard, transaction);
-        use(heard, transaction);
+        struct kafka_transaction *transaction = ensure_ongoing(ctx, history);
+        set_producer(ctx, transaction);
+        add_ref(ctx, transaction);
         break;
     }
     }
 }
 
-void kafka_transactions_learn_produce(struct kafka_transactions *transactions, const struct kafka_lesson *lesson,
+void kafka_transactions_track_produce(struct kafka_transactions *transactions, const struct kafka_message_info *info,
                                       const char *id, size_t length, int64_t producer_id, int16_t epoch,
-                                      struct kafka_transaction_uses *uses)
+                                      struct kafka_transaction_refs *refs)
 {
-    struct heard heard = {
+    struct walk_context ctx = {
         .transactions = transactions,
-        .lesson = lesson,
-        .uses = uses,
+        .info = info,
+        .refs = refs,
         .id = id,
         .id_length = length,
         .producer_id = producer_id,
@@ -320,99 +329,99 @@ void kafka_transactions_learn_produce(struct kafka_transactions *transactions, c
         .has_producer = producer_id >= 0,
     };
 
-    take_request(&heard);
+    track_request(&ctx);
 }
 
-static void take_leaf(void *context, const struct kafka_partition_ref *place _U_, const struct kafka_leaf *leaf)
+static void on_leaf(void *context, const struct kafka_partition_ref *ref _U_, const struct kafka_leaf *leaf)
 {
-    struct heard *heard = context;
+    struct walk_context *ctx = context;
 
     switch (leaf->field->meaning) {
     case KAFKA_MEANING_TRANSACTIONAL_ID:
-        /* Some requests have several transactions, one behind the other. */
-        if (heard->id != NULL) {
-            take_request(heard);
+        /* A request may contain several transactions; finish the previous one. */
+        if (ctx->id != NULL) {
+            track_request(ctx);
         }
-        heard->id = leaf->value.length > 0 ? (const char *)heard->lesson->body.cursor.data + leaf->value.offset : NULL;
-        heard->id_length = leaf->value.length;
-        heard->has_producer = false;
+        ctx->id = leaf->value.length > 0 ? (const char *)ctx->info->body.cursor.data + leaf->value.offset : NULL;
+        ctx->id_length = leaf->value.length;
+        ctx->has_producer = false;
         break;
     case KAFKA_MEANING_PRODUCER_ID:
-        heard->producer_id = leaf->integer;
-        heard->has_producer = false;
+        ctx->producer_id = leaf->integer;
+        ctx->has_producer = false;
         break;
     case KAFKA_MEANING_PRODUCER_EPOCH:
-        /* It stands behind the id, which is of no use without it. */
-        heard->epoch = (int16_t)leaf->integer;
-        heard->has_producer = heard->producer_id >= 0;
+        /* The epoch follows the producer ID, and both are required. */
+        ctx->epoch = (int16_t)leaf->integer;
+        ctx->has_producer = ctx->producer_id >= 0;
         break;
     case KAFKA_MEANING_TRANSACTION_RESULT:
-        heard->has_outcome = true;
-        heard->is_committed = leaf->integer != 0;
-        if (heard->lesson->api_key == KAFKA_API_WRITE_TXN_MARKERS) {
-            take_marker(heard, heard->is_committed);
+        ctx->has_outcome = true;
+        ctx->is_committed = leaf->integer != 0;
+        if (ctx->info->api_key == KAFKA_API_WRITE_TXN_MARKERS) {
+            track_marker(ctx, ctx->is_committed);
         }
         break;
     case KAFKA_MEANING_ERROR_CODE:
-        heard->has_error = true;
-        heard->error = (int16_t)leaf->integer;
+        ctx->has_error = true;
+        ctx->error = (int16_t)leaf->integer;
         break;
     default:
         break;
     }
 }
 
-void kafka_transactions_learn_request(struct kafka_transactions *transactions, const struct kafka_lesson *lesson,
-                                      struct kafka_transaction_uses *uses)
+void kafka_transactions_track_request(struct kafka_transactions *transactions, const struct kafka_message_info *info,
+                                      struct kafka_transaction_refs *refs)
 {
-    struct heard heard = {.transactions = transactions, .lesson = lesson, .uses = uses};
-    const struct kafka_body *body = &lesson->body;
+    struct walk_context ctx = {.transactions = transactions, .info = info, .refs = refs};
+    const struct kafka_body *body = &info->body;
 
     if (kafka_check_fit(&body->cursor, body->message, body->version) == KAFKA_WALK_MALFORMED) {
         return;
     }
-    (void)kafka_walk_places(body, take_leaf, &heard);
-    if (heard.id != NULL) {
-        take_request(&heard);
+    (void)kafka_walk_partitions(body, on_leaf, &ctx);
+    if (ctx.id != NULL) {
+        track_request(&ctx);
     }
 }
 
-void kafka_transactions_learn_init(struct kafka_transactions *transactions, const struct kafka_lesson *lesson,
+void kafka_transactions_track_init(struct kafka_transactions *transactions, const struct kafka_message_info *info,
                                    struct kafka_transaction *transaction)
 {
-    struct heard heard = {.transactions = transactions, .lesson = lesson};
+    struct walk_context ctx = {.transactions = transactions, .info = info};
 
-    if (kafka_walk_places(&lesson->body, take_leaf, &heard) == KAFKA_WALK_MALFORMED || !heard.has_error) {
+    if (kafka_walk_partitions(&info->body, on_leaf, &ctx) == KAFKA_WALK_MALFORMED || !ctx.has_error) {
         return;
     }
     struct kafka_transaction_history *history = transaction->history;
     struct kafka_transaction *aborted = history->to_abort;
-    transaction->is_refused = heard.error != 0;
-    if (heard.error != 0) {
+    transaction->is_rejected = ctx.error != 0;
+    if (ctx.error != 0) {
         return;
     }
     history->to_abort = NULL;
     if (aborted != NULL && aborted->state == KAFKA_TRANSACTION_ONGOING) {
-        /* It wrote the markers before it answered. */
-        abort_by_broker(aborted, lesson, (int16_t)(aborted->epoch + 1));
+        /* The coordinator wrote the abort markers before responding. */
+        abort_by_coordinator(aborted, info, (int16_t)(aborted->epoch + 1));
     }
-    take_producer(&heard, transaction);
+    set_producer(&ctx, transaction);
 }
 
-void kafka_transactions_learn_end(struct kafka_transactions *transactions, const struct kafka_lesson *lesson,
+void kafka_transactions_track_end(struct kafka_transactions *transactions, const struct kafka_message_info *info,
                                   struct kafka_transaction *transaction)
 {
-    struct heard heard = {.transactions = transactions, .lesson = lesson};
+    struct walk_context ctx = {.transactions = transactions, .info = info};
 
-    if (kafka_walk_places(&lesson->body, take_leaf, &heard) == KAFKA_WALK_MALFORMED || !heard.has_error) {
+    if (kafka_walk_partitions(&info->body, on_leaf, &ctx) == KAFKA_WALK_MALFORMED || !ctx.has_error) {
         return;
     }
     if (kafka_transaction_is_complete(transaction)) {
         return;
     }
-    if (heard.error != 0) {
-        transaction->is_refused = true;
+    if (ctx.error != 0) {
+        transaction->is_rejected = true;
     } else {
-        complete(transaction, kafka_transaction_commits(transaction), lesson);
+        complete(transaction, kafka_transaction_commits(transaction), info);
     }
 }

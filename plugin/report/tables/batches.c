@@ -1,258 +1,200 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "compat.h"
 
-#include "report/tables/batches.h"
+#include "report/tables/tables.h"
 
-#include <stdio.h>
+#include "report/output/dump_log.h"
 
-#include "report/record_sets.h"
-
-static const char *truth(unsigned bits)
-{
-    return bits != 0 ? "true" : "false";
-}
-
-/* What the dump tool writes of a batch before its position. */
-static void print_batch(const struct kafka_batch *batch)
-{
-    printf("baseOffset: %" PRId64 " lastOffset: %" PRId64 " count: %d baseSequence: %d lastSequence: %d "
-           "producerId: %" PRId64 " producerEpoch: %d partitionLeaderEpoch: %d isTransactional: %s isControl: %s "
-           "deleteHorizonMs: ",
-           batch->base_offset, kafka_batch_last_offset(batch), batch->record_count, batch->base_sequence,
-           kafka_batch_last_sequence(batch), batch->producer_id, batch->producer_epoch, batch->leader_epoch,
-           truth(batch->attributes & KAFKA_ATTRIBUTE_TRANSACTIONAL),
-           truth(batch->attributes & KAFKA_ATTRIBUTE_CONTROL));
-    if ((batch->attributes & KAFKA_ATTRIBUTE_DELETE_HORIZON) != 0) {
-        printf("OptionalLong[%" PRId64 "]", batch->base_timestamp);
-    } else {
-        fputs("OptionalLong.empty", stdout);
-    }
-}
-
-/* What batches and old messages both have. */
-struct common {
-    uint16_t attributes;
-    int magic;
-    bool has_time;
-    bool is_append_time;
-    int64_t time;
-    uint32_t checksum;
+static const struct kafka_column columns[KAFKA_BATCHES_COLUMN_COUNT] = {
+    [KAFKA_BATCHES_FRAME] = {"frame", KAFKA_CELL_INTEGER, "Frame number", .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_BATCHES_POSITION] = {"position", KAFKA_CELL_INTEGER, "Position in the log file", .text = KAFKA_SHOW_ALWAYS,
+                                .unit = "bytes"},
+    [KAFKA_BATCHES_API] = {"api", KAFKA_CELL_STRING, "API name", .text = KAFKA_SHOW_NEVER},
+    [KAFKA_BATCHES_CLIENT_ID] = {"client_id", KAFKA_CELL_STRING, "Client ID", .text = KAFKA_SHOW_NEVER},
+    [KAFKA_BATCHES_TOPIC] = {"topic", KAFKA_CELL_TOPIC, "Topic name", .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_BATCHES_PARTITION] = {"partition", KAFKA_CELL_INTEGER, "Partition index", .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_BATCHES_BASE_OFFSET] = {"base_offset", KAFKA_CELL_INTEGER,
+                                   "Offset of the first record; null for a legacy record", .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_BATCHES_LAST_OFFSET] = {"last_offset", KAFKA_CELL_INTEGER, "Offset of the last record",
+                                   .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_BATCHES_RECORDS] = {"records", KAFKA_CELL_INTEGER,
+                               "Number of records; a legacy wrapper needs decompress=yes", .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_BATCHES_BASE_SEQUENCE] = {"base_sequence", KAFKA_CELL_INTEGER, "Sequence number of the first record",
+                                     .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_BATCHES_LAST_SEQUENCE] = {"last_sequence", KAFKA_CELL_INTEGER, "Sequence number of the last record",
+                                     .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_BATCHES_PRODUCER_ID] = {"producer_id", KAFKA_CELL_INTEGER, "Producer ID", .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_BATCHES_PRODUCER_EPOCH] = {"producer_epoch", KAFKA_CELL_INTEGER, "Producer epoch",
+                                      .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_BATCHES_LEADER_EPOCH] = {"leader_epoch", KAFKA_CELL_INTEGER, "Partition leader epoch",
+                                    .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_BATCHES_TRANSACTIONAL] = {"transactional", KAFKA_CELL_BOOLEAN, "The batch is part of a transaction",
+                                     .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_BATCHES_CONTROL] = {"control", KAFKA_CELL_BOOLEAN, "The batch contains control records",
+                               .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_BATCHES_DELETE_HORIZON] = {"delete_horizon", KAFKA_CELL_INTEGER,
+                                      "When compaction may remove tombstones and markers", .text = KAFKA_SHOW_ALWAYS,
+                                      .unit = "ms since the Unix epoch"},
+    [KAFKA_BATCHES_TIMESTAMP_TYPE] = {"timestamp_type", KAFKA_CELL_STRING, "CreateTime or LogAppendTime",
+                                      .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_BATCHES_TIMESTAMP] = {"timestamp", KAFKA_CELL_INTEGER, "Maximum record timestamp", .text = KAFKA_SHOW_ALWAYS,
+                                 .unit = "ms since the Unix epoch"},
+    [KAFKA_BATCHES_BYTES] = {"bytes", KAFKA_CELL_INTEGER, "Size including the header", .text = KAFKA_SHOW_ALWAYS,
+                             .unit = "bytes"},
+    [KAFKA_BATCHES_MAGIC] = {"magic", KAFKA_CELL_INTEGER, "Record format version", .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_BATCHES_CODEC] = {"codec", KAFKA_CELL_STRING, "Compression codec", .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_BATCHES_CRC] = {"crc", KAFKA_CELL_INTEGER, "Checksum in the header", .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_BATCHES_VALID] = {"valid", KAFKA_CELL_BOOLEAN, "The checksum is correct; null if it was not verified",
+                             .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_BATCHES_PROBLEM] = {"problem", KAFKA_CELL_STRING,
+                               "Why records cannot be read: corrupt, truncated or oversized",
+                               .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_BATCHES_FOLLOWER] = {"follower", KAFKA_CELL_BOOLEAN, "Replication between brokers",
+                                .text = KAFKA_SHOW_NEVER},
+    [KAFKA_BATCHES_ASSUMED] = KAFKA_ASSUMED_COLUMN,
+    [KAFKA_BATCHES_TIME] = {"time", KAFKA_CELL_TIME, "Time of the packet", .text = KAFKA_SHOW_NEVER},
+    [KAFKA_BATCHES_SOURCE] = KAFKA_SOURCE_COLUMNS(NULL),
 };
 
-/* Returns false where there is nothing to tell of the entry. */
-static bool read_common(const struct kafka_record_set_entry *found, struct common *common)
-{
-    const struct kafka_batch *batch = &found->batch;
-    const struct kafka_old_message *old = &found->old_message;
-    bool is_old = found->kind == KAFKA_ENTRY_OLD_MESSAGE;
+enum { OPTION_DECOMPRESS };
 
-    if (found->status == KAFKA_ITEM_PARTIAL || found->kind == KAFKA_ENTRY_OTHER ||
-        (is_old ? old->parts <= KAFKA_OLD_ATTRIBUTES : !kafka_batch_has_header(batch))) {
-        return false;
-    }
-    common->attributes = is_old ? old->attributes : batch->attributes;
-    common->magic = is_old ? old->magic : batch->magic;
-    common->has_time = common->magic > 0;
-    common->is_append_time = common->has_time && (common->attributes & KAFKA_ATTRIBUTE_LOG_APPEND_TIME) != 0;
-    common->time = is_old ? old->timestamp : batch->max_timestamp;
-    common->checksum = is_old ? old->crc : batch->crc;
-    return true;
-}
+static const struct kafka_option options[] = {
+    [OPTION_DECOMPRESS] = {"decompress", KAFKA_OPTION_CHOICE, "Decompress and parse the records to find problems",
+                           .default_value = "yes", .choices = "no|yes"},
+};
 
-static const char *topic_of(const struct kafka_tapped_entry *entry)
-{
-    return entry->topic != NULL ? entry->topic : entry->topic_id;
-}
-
-/* A message whose batches are printed. */
-struct printed {
-    const packet_info *pinfo;
+struct batches {
     const struct kafka_tapped *message;
+    struct kafka_cell source[KAFKA_SOURCE_COLUMN_COUNT];
 };
 
-static void print_entry(void *context, const struct kafka_tapped_entry *entry)
+/* Only -1 means "none". Other negative values are invalid and worth seeing. */
+static struct kafka_cell optional(int64_t value)
 {
-    const struct printed *printed = context;
-    const struct kafka_record_set_entry *found = &entry->entry;
-    struct common common;
-
-    if (!read_common(found, &common)) {
-        return;
-    }
-    const char *topic = topic_of(entry);
-    if (topic != NULL) {
-        char *printable = g_strescape(topic, NULL);
-        printf("topic: %s partition: %d ", printable, entry->partition);
-        g_free(printable);
-    }
-    if (found->kind == KAFKA_ENTRY_OLD_MESSAGE) {
-        printf("offset: %" PRId64, found->old_message.offset);
-    } else {
-        print_batch(&found->batch);
-    }
-    if (printed->message->stored != NULL) {
-        printf(" position: %" PRId64, printed->message->position + (int64_t)found->offset);
-    } else {
-        printf(" frame: %u", printed->pinfo->num);
-    }
-    printf(" %s: %" PRId64 " size: %zu magic: %d compresscodec: %s crc: %u",
-           common.is_append_time ? "LogAppendTime"
-           : common.has_time     ? "CreateTime"
-                                 : "NoTimestampType",
-           common.time, found->size, common.magic, kafka_codec_name(kafka_attributes_codec(common.attributes)),
-           common.checksum);
-    if (entry->has_checksum) {
-        printf(" isvalid: %s", truth(entry->is_valid));
-    }
-    putchar('\n');
+    return kafka_cell_if(value != -1, kafka_cell_integer(value));
 }
 
-static void *begin(char *const *values _U_, char **error _U_)
+static void set_format(struct kafka_cell *row, int magic, uint16_t attributes)
 {
-    static char nothing;
+    const char *type = (attributes & KAFKA_ATTRIBUTE_LOG_APPEND_TIME) != 0 ? "LogAppendTime" : "CreateTime";
 
-    return &nothing;
+    row[KAFKA_BATCHES_MAGIC] = kafka_cell_integer(magic);
+    row[KAFKA_BATCHES_TIMESTAMP_TYPE] = kafka_cell_string(magic > 0 ? type : NULL);
+    row[KAFKA_BATCHES_CODEC] = kafka_cell_string(kafka_codec_name(kafka_attributes_codec(attributes)));
 }
 
-static void take(void *context _U_, packet_info *pinfo, const struct kafka_tapped *message)
+static void set_batch(struct kafka_cell *row, const struct kafka_batch *batch)
 {
-    struct printed printed = {pinfo, message};
-
-    kafka_each_entry(message, pinfo->pool, print_entry, &printed);
+    set_format(row, batch->magic, batch->attributes);
+    row[KAFKA_BATCHES_BASE_OFFSET] = kafka_cell_integer(batch->base_offset);
+    row[KAFKA_BATCHES_LAST_OFFSET] = kafka_cell_integer(kafka_batch_last_offset(batch));
+    row[KAFKA_BATCHES_RECORDS] = kafka_cell_integer(batch->record_count);
+    row[KAFKA_BATCHES_BASE_SEQUENCE] = optional(batch->base_sequence);
+    row[KAFKA_BATCHES_LAST_SEQUENCE] = optional(kafka_batch_last_sequence(batch));
+    row[KAFKA_BATCHES_PRODUCER_ID] = optional(batch->producer_id);
+    row[KAFKA_BATCHES_PRODUCER_EPOCH] = optional(batch->producer_epoch);
+    row[KAFKA_BATCHES_LEADER_EPOCH] = optional(batch->leader_epoch);
+    row[KAFKA_BATCHES_TRANSACTIONAL] = kafka_cell_boolean(batch->attributes & KAFKA_ATTRIBUTE_TRANSACTIONAL);
+    row[KAFKA_BATCHES_CONTROL] = kafka_cell_boolean(batch->attributes & KAFKA_ATTRIBUTE_CONTROL);
+    row[KAFKA_BATCHES_DELETE_HORIZON] =
+        kafka_cell_if(batch->attributes & KAFKA_ATTRIBUTE_DELETE_HORIZON, kafka_cell_integer(batch->base_timestamp));
+    row[KAFKA_BATCHES_TIMESTAMP] = optional(batch->max_timestamp);
+    row[KAFKA_BATCHES_CRC] = kafka_cell_integer(batch->crc);
 }
 
-static void nothing_more(void *context _U_)
+static void set_legacy_record(struct kafka_cell *row, const struct kafka_legacy_record *record)
 {
+    set_format(row, record->magic, record->attributes);
+    row[KAFKA_BATCHES_LAST_OFFSET] = kafka_cell_integer(record->offset);
+    row[KAFKA_BATCHES_RECORDS] =
+        kafka_cell_if(kafka_attributes_codec(record->attributes) == KAFKA_CODEC_NONE, kafka_cell_integer(1));
+    row[KAFKA_BATCHES_TIMESTAMP] = optional(record->timestamp);
+    row[KAFKA_BATCHES_CRC] = kafka_cell_integer(record->crc);
 }
 
-/* The same names, but that an old message has its offset in lastOffset, as it has that of the last record in it. */
-static const struct kafka_column columns[] = {
-    {"topic", false},
-    {"partition", true},
-    {"baseOffset", true},
-    {"lastOffset", true},
-    {"count", true},
-    {"baseSequence", true},
-    {"lastSequence", true},
-    {"producerId", true},
-    {"producerEpoch", true},
-    {"partitionLeaderEpoch", true},
-    {"isTransactional", false},
-    {"isControl", false},
-    {"deleteHorizonMs", true},
-    {"frame", true},
-    {"CreateTime", true},
-    {"LogAppendTime", true},
-    {"size", true},
-    {"magic", true},
-    {"compresscodec", false},
-    {"crc", true},
-    {"isvalid", false},
-};
-
-struct listed {
-    struct kafka_grid grid;
-    uint32_t frame; /* at hand */
-};
-
-static void add_unknown(struct kafka_grid *grid, size_t count)
+static void count_record(void *context, const struct kafka_data_record *record _U_)
 {
-    for (size_t i = 0; i < count; i++) {
-        kafka_grid_text(grid, NULL);
+    ++*(int64_t *)context;
+}
+
+static void set_checks(const struct kafka_report *report, struct kafka_cell *row, struct kafka_entries *entries)
+{
+    static const char *const problems[KAFKA_READ_RESULTS] = {
+        [KAFKA_READ_TRUNCATED] = "truncated", [KAFKA_READ_CORRUPT] = "corrupt", [KAFKA_READ_OVERSIZED] = "oversized"};
+    bool is_valid = entries->result == KAFKA_READ_OK;
+    int64_t records = 0;
+
+    if (entries->reader->options.verify_checksums &&
+        (is_valid || kafka_entry_verify_crc(&entries->entry, entries->cursor.data, &is_valid))) {
+        row[KAFKA_BATCHES_VALID] = kafka_cell_boolean(is_valid);
     }
-}
-
-static void add_batch(struct kafka_grid *grid, const struct kafka_batch *batch)
-{
-    kafka_grid_number(grid, batch->base_offset);
-    kafka_grid_number(grid, kafka_batch_last_offset(batch));
-    kafka_grid_number(grid, batch->record_count);
-    kafka_grid_number(grid, batch->base_sequence);
-    kafka_grid_number(grid, kafka_batch_last_sequence(batch));
-    kafka_grid_number(grid, batch->producer_id);
-    kafka_grid_number(grid, batch->producer_epoch);
-    kafka_grid_number(grid, batch->leader_epoch);
-    kafka_grid_text(grid, truth(batch->attributes & KAFKA_ATTRIBUTE_TRANSACTIONAL));
-    kafka_grid_text(grid, truth(batch->attributes & KAFKA_ATTRIBUTE_CONTROL));
-    kafka_grid_known(grid, (batch->attributes & KAFKA_ATTRIBUTE_DELETE_HORIZON) != 0, batch->base_timestamp);
-}
-
-static void add_entry(void *context, const struct kafka_tapped_entry *entry)
-{
-    struct listed *listed = context;
-    struct kafka_grid *grid = &listed->grid;
-    const struct kafka_record_set_entry *found = &entry->entry;
-    struct common common;
-
-    if (kafka_window_is_full(&listed->grid) || !read_common(found, &common)) {
-        return;
+    if (report->options[OPTION_DECOMPRESS].number != 0) {
+        kafka_entries_read(entries, NULL, count_record, &records);
     }
-    kafka_grid_text(grid, topic_of(entry));
-    kafka_grid_known(grid, topic_of(entry) != NULL, entry->partition);
-    if (found->kind == KAFKA_ENTRY_OLD_MESSAGE) {
-        add_unknown(grid, 1);
-        kafka_grid_number(grid, found->old_message.offset);
-        add_unknown(grid, 9);
-    } else {
-        add_batch(grid, &found->batch);
+    if (records > 0 && entries->result == KAFKA_READ_OK) {
+        row[KAFKA_BATCHES_RECORDS] = kafka_cell_integer(records);
     }
-    kafka_grid_number(grid, listed->frame);
-    kafka_grid_known(grid, common.has_time && !common.is_append_time, common.time);
-    kafka_grid_known(grid, common.is_append_time, common.time);
-    kafka_grid_number(grid, (int64_t)found->size);
-    kafka_grid_number(grid, common.magic);
-    kafka_grid_text(grid, kafka_codec_name(kafka_attributes_codec(common.attributes)));
-    kafka_grid_number(grid, common.checksum);
-    kafka_grid_text(grid, entry->has_checksum ? truth(entry->is_valid) : NULL);
+    row[KAFKA_BATCHES_PROBLEM] = kafka_cell_string(problems[entries->result]);
 }
 
-static void *begin_listed(char *const *values _U_, char **error _U_)
+static void on_entry(void *context, struct kafka_entries *entries)
 {
-    struct listed *listed = g_new0(struct listed, 1);
+    struct kafka_report *report = context;
+    struct batches *batches = report->state;
+    const struct kafka_tapped *message = batches->message;
+    const struct kafka_record_set_entry *entry = &entries->entry;
+    bool has_header = kafka_entry_has_header(entry);
+    size_t size = has_header ? entry->size : entry->present;
+    struct kafka_cell row[KAFKA_BATCHES_COLUMN_COUNT] = {
+        [KAFKA_BATCHES_FRAME] = kafka_cell_integer(message->pinfo->num),
+        [KAFKA_BATCHES_POSITION] = kafka_cell_if(
+            message->stored != NULL, kafka_cell_integer(kafka_add64(message->position, (int64_t)entry->offset))),
+        [KAFKA_BATCHES_API] = kafka_cell_api(message),
+        [KAFKA_BATCHES_CLIENT_ID] = kafka_cell_client_id(message),
+        [KAFKA_BATCHES_TOPIC] = kafka_cell_topic(kafka_topic_handle(&entries->set->ref.topic)),
+        [KAFKA_BATCHES_PARTITION] = kafka_cell_nonnegative(entries->set->ref.partition),
+        [KAFKA_BATCHES_BYTES] = kafka_cell_if(size > 0, kafka_cell_integer((int64_t)size)),
+        [KAFKA_BATCHES_FOLLOWER] = kafka_cell_follower(message, entries->set),
+        [KAFKA_BATCHES_ASSUMED] = kafka_cell_boolean(kafka_tapped_is_assumed(message)),
+        [KAFKA_BATCHES_TIME] = kafka_cell_packet_time(message),
+    };
 
-    listed->grid = kafka_grid_new(columns, array_length(columns));
-    return listed;
+    memcpy(&row[KAFKA_BATCHES_SOURCE], batches->source, sizeof batches->source);
+    kafka_source_next(batches->source);
+    if (has_header && entry->kind == KAFKA_ENTRY_LEGACY_RECORD) {
+        set_legacy_record(row, &entry->legacy_record);
+    } else if (has_header) {
+        set_batch(row, &entry->batch);
+    }
+    set_checks(report, row, entries);
+    kafka_report_add_row(report, row);
 }
 
-static void take_listed(void *context, packet_info *pinfo, const struct kafka_tapped *message)
+static void on_message(struct kafka_report *report, const struct kafka_tapped *message)
 {
-    struct listed *listed = context;
+    struct batches *batches = report->state;
+    wmem_array_t *sets = kafka_scan_sets(message);
 
-    listed->frame = pinfo->num;
-    if (!kafka_window_is_full(&listed->grid)) {
-        kafka_each_entry(message, pinfo->pool, add_entry, listed);
+    batches->message = message;
+    if (sets != NULL) {
+        kafka_source_begin(batches->source, message);
+    }
+    for (uint32_t i = 0; i < kafka_list_count(sets); i++) {
+        kafka_scan_entries(&report->scan, message, wmem_array_index(sets, i), on_entry, report);
     }
 }
-
-static struct kafka_grid rows(void *context)
-{
-    const struct listed *listed = context;
-
-    return kafka_grid_share(&listed->grid);
-}
-
-static void end_listed(void *context)
-{
-    struct listed *listed = context;
-
-    kafka_grid_free(&listed->grid);
-    g_free(listed);
-}
-
-static const struct kafka_table window = {
-    .name = "kafka,batches",
-    .title = "Kafka Batches",
-    .begin = begin_listed,
-    .take = take_listed,
-    .rows = rows,
-    .end = end_listed,
-};
 
 const struct kafka_table kafka_batches_table = {
     .name = "kafka,batches",
-    .begin = begin,
-    .take = take,
-    .finish = nothing_more,
-    .end = nothing_more,
-    .window = &window,
+    .title = "Batches",
+    .dialog_order = "frame topic partition base_offset last_offset records bytes codec valid problem",
+    .columns = columns,
+    .column_count = array_length(columns),
+    .options = options,
+    .option_count = array_length(options),
+    .text_format = &kafka_dump_log_format,
+    .is_streaming = true,
+    .supports_log_files = true,
+    .state_size = sizeof(struct batches),
+    .on_message = on_message,
 };

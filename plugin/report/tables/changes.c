@@ -1,254 +1,322 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "compat.h"
 
-#include "report/tables/changes.h"
+#include "report/tables/tables.h"
 
-#include "history/created.h"
+#include <epan/to_str.h>
+
+#include "history/auto_create.h"
+#include "history/forwarded.h"
+#include "history/group/members.h"
 #include "history/list.h"
 #include "history/state.h"
-#include "history/topics.h"
-#include "report/grid.h"
-#include "report/names.h"
-#include "wire/secret.h"
+#include "report/tables/resources.h"
 
-static const struct kafka_column columns[] = {
-    {"frame", true},  {"time", true},  {"api", false},       {"what", false},
-    {"error", false}, {"user", false}, {"client_id", false}, {"address", false},
+enum {
+    COLUMN_FRAME,
+    COLUMN_TIME,
+    COLUMN_API,
+    COLUMN_RESOURCES,
+    COLUMN_RESULT,
+    COLUMN_ERROR,
+    COLUMN_USER,
+    COLUMN_CLIENT_ID,
+    COLUMN_ADDRESS,
+    COLUMN_FORWARDED,
+    COLUMN_ASSUMED,
+    COLUMN_COUNT
 };
 
-/* Requests that change what a cluster has, beside its records. */
-static const int16_t changing[] = {
-    KAFKA_API_CREATE_TOPICS,
-    KAFKA_API_DELETE_TOPICS,
-    KAFKA_API_DELETE_RECORDS,
-    KAFKA_API_CREATE_PARTITIONS,
-    KAFKA_API_ALTER_PARTITION_REASSIGNMENTS,
-    KAFKA_API_ELECT_LEADERS,
-    KAFKA_API_ALTER_CONFIGS,
-    KAFKA_API_INCREMENTAL_ALTER_CONFIGS,
-    KAFKA_API_CREATE_ACLS,
-    KAFKA_API_DELETE_ACLS,
-    KAFKA_API_ALTER_CLIENT_QUOTAS,
-    KAFKA_API_ALTER_USER_SCRAM_CREDENTIALS,
-    KAFKA_API_DELETE_GROUPS,
-    KAFKA_API_OFFSET_COMMIT, /* of somebody who is no member of the group */
-    KAFKA_API_OFFSET_DELETE,
-    KAFKA_API_ALTER_SHARE_GROUP_OFFSETS,
-    KAFKA_API_DELETE_SHARE_GROUP_OFFSETS,
-    KAFKA_API_ALTER_REPLICA_LOG_DIRS,
-    KAFKA_API_ADD_RAFT_VOTER,
-    KAFKA_API_REMOVE_RAFT_VOTER,
-    KAFKA_API_UNREGISTER_BROKER,
-    KAFKA_API_UPDATE_FEATURES,
+static const struct kafka_column columns[COLUMN_COUNT] = {
+    [COLUMN_FRAME] = {"frame", KAFKA_CELL_INTEGER, "Frame of the request, or of a response that implies the change",
+                      .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_TIME] = {"time", KAFKA_CELL_SECONDS, "Time since the start of the capture", .text = KAFKA_SHOW_IF_ROOM},
+    [COLUMN_API] = {"api", KAFKA_CELL_STRING, "API name", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_RESOURCES] = {"resources", KAFKA_CELL_STRINGS, "What is changed; never config values or secrets",
+                          .text = KAFKA_SHOW_ALWAYS, .text_width = 44},
+    [COLUMN_RESULT] = {"result", KAFKA_CELL_STRING, "succeeded, failed, partly failed or no response",
+                       .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_ERROR] = {"error", KAFKA_CELL_STRING, "First error in the response", .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_USER] = {"user", KAFKA_CELL_STRING, "SASL user name, or the principal of a forwarded request",
+                     .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_CLIENT_ID] = {"client_id", KAFKA_CELL_STRING, "Client ID", .text = KAFKA_SHOW_ALWAYS, .text_width = 20},
+    [COLUMN_ADDRESS] = {"address", KAFKA_CELL_STRING, "IP address of the client", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_FORWARDED] = KAFKA_FORWARDED_COLUMN,
+    [COLUMN_ASSUMED] = KAFKA_ASSUMED_COLUMN,
 };
 
 struct change {
-    uint32_t frame;
-    nstime_t time; /* since the capture began */
-    int16_t api_key;
-    char *what;
-    char *user;
-    char *client;
-    char *address;
-    char *client_key;
-    int64_t error; /* the first one of the response */
+    struct kafka_cell *row;
+    struct kafka_elements resources;
+    const char *committer; /* client key if this is an OffsetCommit, otherwise NULL */
 };
 
 struct changes {
-    GPtrArray *rows; /* of struct change */
-    GHashTable *by_exchange;
-    GHashTable *readers; /* keys of the clients that fetch */
+    GPtrArray *all;        /* struct change */
+    GHashTable *pending;   /* struct kafka_exchange → struct change */
+    GHashTable *consumers; /* set of the keys of clients that fetch */
+    uint64_t undecided;    /* see is_undecided() */
 };
 
-static void free_change(void *data)
+/* Returns whether an API always modifies the cluster on behalf of an operator. */
+static bool is_administrative(int16_t api_key)
 {
-    struct change *change = data;
-
-    g_free(change->what);
-    g_free(change->user);
-    g_free(change->client);
-    g_free(change->address);
-    g_free(change->client_key);
-    g_free(change);
-}
-
-static bool is_change(int16_t api_key)
-{
-    for (size_t i = 0; i < array_length(changing); i++) {
-        if (changing[i] == api_key) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* The names in a request. */
-struct naming {
-    packet_info *pinfo;
-    const struct kafka_tapped *message;
-    const struct kafka_cursor *bytes;
-    struct kafka_listing names;
-    bool is_trial; /* the broker shall only say whether it would do it */
-};
-
-static void take_name(void *context, const struct kafka_partition_ref *place, const struct kafka_leaf *leaf)
-{
-    struct naming *naming = context;
-    bool is_topic = leaf->field->meaning == KAFKA_MEANING_TOPIC_ID;
-
-    if (leaf->field->meaning == KAFKA_MEANING_VALIDATE_ONLY) {
-        naming->is_trial = leaf->integer != 0;
-    }
-    if ((leaf->field->type != KAFKA_TYPE_STRING && !is_topic) || kafka_may_be_secret(leaf->field) ||
-        leaf->value.length == 0 || leaf->value.offset + leaf->value.length > naming->bytes->captured) {
-        return;
-    }
-    const char *name =
-        is_topic ? kafka_topic_called(naming->pinfo, naming->message, &place->topic)
-                 : kafka_text_called(naming->pinfo, naming->bytes->data + leaf->value.offset, leaf->value.length);
-    if (name != NULL) {
-        kafka_listing_add(&naming->names, name);
+    switch (api_key) {
+    case KAFKA_API_CREATE_TOPICS:
+    case KAFKA_API_DELETE_TOPICS:
+    case KAFKA_API_DELETE_RECORDS:
+    case KAFKA_API_CREATE_PARTITIONS:
+    case KAFKA_API_ALTER_PARTITION_REASSIGNMENTS:
+    case KAFKA_API_ELECT_LEADERS:
+    case KAFKA_API_ALTER_CONFIGS:
+    case KAFKA_API_INCREMENTAL_ALTER_CONFIGS:
+    case KAFKA_API_CREATE_ACLS:
+    case KAFKA_API_DELETE_ACLS:
+    case KAFKA_API_ALTER_CLIENT_QUOTAS:
+    case KAFKA_API_ALTER_USER_SCRAM_CREDENTIALS:
+    case KAFKA_API_CREATE_DELEGATION_TOKEN:
+    case KAFKA_API_RENEW_DELEGATION_TOKEN:
+    case KAFKA_API_EXPIRE_DELEGATION_TOKEN:
+    case KAFKA_API_DELETE_GROUPS:
+    case KAFKA_API_OFFSET_DELETE:
+    case KAFKA_API_ALTER_SHARE_GROUP_OFFSETS:
+    case KAFKA_API_DELETE_SHARE_GROUP_OFFSETS:
+    case KAFKA_API_ALTER_REPLICA_LOG_DIRS:
+    case KAFKA_API_ADD_RAFT_VOTER:
+    case KAFKA_API_REMOVE_RAFT_VOTER:
+    case KAFKA_API_UNREGISTER_BROKER:
+    case KAFKA_API_UNREGISTER_CONTROLLER:
+    case KAFKA_API_UPDATE_FEATURES:
+        return true;
+    default:
+        return false;
     }
 }
 
-/* Adds a row for something that the client of the message changed; what is freed with it. */
-static struct change *add_change(const struct changes *changes, packet_info *pinfo, const struct kafka_tapped *message,
-                                 char *what)
+/* Operators also use some APIs that are routine for group members and brokers. */
+static bool is_change(const struct kafka_tapped *request, int16_t api_key)
 {
-    struct change *change = g_new0(struct change, 1);
+    if (api_key == KAFKA_API_OFFSET_COMMIT) {
+        return kafka_identity_name(request, KAFKA_IDENTITY_MEMBER_ID) == NULL;
+    }
+    if (api_key == KAFKA_API_LEAVE_GROUP) {
+        const struct kafka_member_event *last = kafka_tapped_state(request)->member_event;
+        return last != NULL && last->is_removal;
+    }
+    if (api_key == KAFKA_API_WRITE_TXN_MARKERS) { /* aborts a hanging transaction (KIP-664) */
+        const char *client_id = kafka_identity_name(request, KAFKA_IDENTITY_CLIENT_ID);
+        return client_id == NULL || !g_str_has_suffix(client_id, "-txn-marker-sender");
+    }
+    return is_administrative(api_key);
+}
 
-    change->frame = pinfo->num;
-    change->time = pinfo->rel_ts;
-    change->api_key = message->pdu->exchange->api_key;
-    change->what = what;
-    change->user = g_strdup(kafka_who_name(pinfo, message, KAFKA_WHO_USER));
-    change->client = g_strdup(kafka_who_name(pinfo, message, KAFKA_WHO_CLIENT_ID));
-    change->address = g_strdup(kafka_client_address(pinfo, message));
-    change->client_key = g_strdup(kafka_client_key(pinfo, message));
-    g_ptr_array_add(changes->rows, change);
+/* Returns whether a request may look like a change only because the ID that would make it routine was cut off. */
+static bool is_undecided(const struct kafka_tapped *request, int16_t api_key)
+{
+    if (request->bytes.captured >= request->bytes.limit) {
+        return false;
+    }
+    if (api_key == KAFKA_API_OFFSET_COMMIT) {
+        return kafka_tapped_state(request)->commits == NULL; /* the offsets follow the member ID */
+    }
+    return api_key == KAFKA_API_WRITE_TXN_MARKERS && kafka_identity_name(request, KAFKA_IDENTITY_CLIENT_ID) == NULL;
+}
+
+static void set_original_sender(struct kafka_cell *row, const struct kafka_tapped *message,
+                                const struct kafka_forwarded *forwarded)
+{
+    const struct kafka_endpoint *client = &forwarded->client;
+    const address ip = ADDRESS_INIT(client->length == 4 ? AT_IPv4 : AT_IPv6, client->length, client->address);
+
+    row[COLUMN_API] = kafka_cell_string(kafka_api_text(forwarded->api_key));
+    row[COLUMN_USER] = kafka_cell_name(message, forwarded->principal);
+    row[COLUMN_CLIENT_ID] = kafka_cell_name(message, forwarded->identity->names[KAFKA_IDENTITY_CLIENT_ID]);
+    row[COLUMN_ADDRESS] = kafka_cell_string(client->length > 0 ? address_to_str(message->pinfo->pool, &ip) : NULL);
+}
+
+/* Stores a change without a result, and takes ownership of `resources`. */
+static struct change *add_change(struct kafka_report *report, const struct kafka_tapped *message,
+                                 struct kafka_elements resources)
+{
+    struct changes *changes = report->state;
+    const struct kafka_forwarded *forwarded = kafka_tapped_state(message)->forwarded;
+    struct change *change = wmem_new(report->scope, struct change);
+    struct kafka_cell row[COLUMN_COUNT] = {
+        [COLUMN_FRAME] = kafka_cell_integer(message->pinfo->num),
+        [COLUMN_TIME] = kafka_cell_seconds(&message->pinfo->rel_ts),
+        [COLUMN_API] = kafka_cell_api(message),
+        [COLUMN_USER] = kafka_cell_string(kafka_identity_name(message, KAFKA_IDENTITY_USER)),
+        [COLUMN_CLIENT_ID] = kafka_cell_client_id(message),
+        [COLUMN_ADDRESS] = kafka_cell_string(kafka_client_address(message)),
+        [COLUMN_FORWARDED] = kafka_cell_boolean(forwarded != NULL),
+        [COLUMN_ASSUMED] = kafka_cell_boolean(kafka_tapped_is_assumed(message)),
+    };
+
+    if (forwarded != NULL) {
+        set_original_sender(row, message, forwarded);
+    }
+    *change = (struct change){.row = kafka_row_copy(report->scope, row, COLUMN_COUNT), .resources = resources};
+    if (kafka_tapped_api_key(message) == KAFKA_API_OFFSET_COMMIT) {
+        change->committer = wmem_strdup(report->scope, kafka_client_key(message));
+    }
+    g_ptr_array_add(changes->all, change);
     return change;
 }
 
-static void take_request(const struct changes *changes, packet_info *pinfo, const struct kafka_tapped *message)
+static void on_request(struct kafka_report *report, const struct kafka_tapped *message)
 {
-    struct naming naming = {.pinfo = pinfo, .message = message};
+    struct changes *changes = report->state;
+    struct kafka_exchange *exchange = message->pdu->exchange;
+    const struct kafka_forwarded *forwarded = kafka_tapped_state(message)->forwarded;
+    int16_t api_key = (int16_t)(forwarded != NULL ? forwarded->api_key : exchange->api_key);
+    struct kafka_elements resources = {0};
     struct kafka_body body;
 
-    /* Members commit where they are all the time. */
-    if (message->pdu->exchange->api_key == KAFKA_API_OFFSET_COMMIT &&
-        kafka_who_name(pinfo, message, KAFKA_WHO_MEMBER_ID) != NULL) {
+    if (api_key == KAFKA_API_FETCH) {
+        g_hash_table_add(changes->consumers, g_strdup(kafka_client_key(message)));
+    }
+    if (!is_change(message, api_key)) {
         return;
     }
-    if (kafka_tapped_body(message, &body)) {
-        naming.bytes = &body.cursor;
-        (void)kafka_walk_places(&body, take_name, &naming);
-    }
-    char *names = kafka_listing_end(&naming.names);
-    if (naming.is_trial) {
-        g_free(names);
+    if (is_undecided(message, api_key)) {
+        changes->undecided++;
         return;
     }
-    struct change *change = add_change(changes, pinfo, message, names);
-    g_hash_table_insert(changes->by_exchange, message->pdu->exchange, change);
-}
-
-/* A Metadata response may tell of topics that its client had the broker create. */
-static void take_created(const struct changes *changes, packet_info *pinfo, const struct kafka_tapped *message)
-{
-    const struct kafka_state *state = message->pdu->exchange->state;
-
-    for (uint32_t i = 0; state != NULL && i < kafka_list_count(state->created); i++) {
-        const struct kafka_created_topic *created = wmem_array_index(state->created, i);
-        (void)add_change(changes, pinfo, message, g_strdup(kafka_topic_called(pinfo, message, &created->topic->ref)));
+    bool is_readable =
+        kafka_tapped_body(message, &body) && (forwarded == NULL || kafka_forwarded_find_request(&body, &body));
+    if (!is_readable || kafka_resources_list(&resources, message, api_key, &body)) {
+        g_hash_table_insert(changes->pending, exchange, add_change(report, message, resources));
+    } else {
+        kafka_elements_clear(&resources);
     }
 }
 
-static void take_error(void *context, const struct kafka_partition_ref *place _U_, const struct kafka_leaf *leaf)
+static void keep_first_error(void *context, const struct kafka_response_error *error)
 {
-    struct change *change = context;
+    struct kafka_cell *cell = context;
 
-    if (leaf->field->meaning == KAFKA_MEANING_ERROR_CODE && change->error == 0) {
-        change->error = leaf->integer;
+    if (cell->type == KAFKA_CELL_NULL) {
+        *cell = kafka_cell_error(error->code);
     }
 }
 
-static void take(void *context, packet_info *pinfo, const struct kafka_tapped *message)
+static void set_result(struct change *change, const struct kafka_tapped *response)
 {
-    struct changes *changes = context;
-    const struct kafka_exchange *exchange = message->pdu->exchange;
-    bool is_request = message->pdu->kind == KAFKA_PDU_REQUEST;
+    const struct kafka_error_totals totals =
+        kafka_tapped_errors(response, keep_first_error, &change->row[COLUMN_ERROR]);
+
+    if (totals.failed > 0 && totals.succeeded > 0) {
+        change->row[COLUMN_RESULT] = kafka_cell_string("partly failed");
+    } else if (totals.is_complete) {
+        change->row[COLUMN_RESULT] = kafka_cell_string(totals.failed > 0 ? "failed" : "succeeded");
+    }
+    kafka_resources_set_previous(&change->resources, kafka_tapped_state(response)->offsets);
+}
+
+static void on_response(struct kafka_report *report, const struct kafka_tapped *message)
+{
+    struct changes *changes = report->state;
+    struct change *change = g_hash_table_lookup(changes->pending, message->pdu->exchange);
+    wmem_array_t *created = kafka_tapped_state(message)->created;
+    int16_t api_key = kafka_tapped_api_key(message);
     struct kafka_body body;
 
-    if (exchange == NULL) {
-        return;
+    if (kafka_tapped_is_assumed(message) && is_administrative(api_key) && kafka_tapped_body(message, &body)) {
+        change = add_change(report, message, (struct kafka_elements){0});
+        (void)kafka_resources_list(&change->resources, message, api_key, &body);
     }
-    if (is_request && exchange->api_key == KAFKA_API_FETCH) {
-        g_hash_table_add(changes->readers, g_strdup(kafka_client_key(pinfo, message)));
-    } else if (!is_request && exchange->api_key == KAFKA_API_METADATA) {
-        take_created(changes, pinfo, message);
-    } else if (is_request && is_change(exchange->api_key)) {
-        take_request(changes, pinfo, message);
-    } else if (!is_request) {
-        struct change *change = g_hash_table_lookup(changes->by_exchange, exchange);
-        if (change != NULL && kafka_tapped_body(message, &body)) {
-            (void)kafka_walk_places(&body, take_error, change);
+    if (change != NULL) {
+        set_result(change, message);
+        g_hash_table_remove(changes->pending, message->pdu->exchange);
+    }
+    for (uint32_t i = 0; i < kafka_list_count(created); i++) {
+        const struct kafka_created_topic *topic = wmem_array_index(created, i);
+        change = add_change(report, message, (struct kafka_elements){0});
+        kafka_elements_add(&change->resources, kafka_topic_handle(&topic->topic->ref), "%s", "");
+        change->row[COLUMN_RESULT] = kafka_cell_string("succeeded");
+    }
+}
+
+static void on_message(struct kafka_report *report, const struct kafka_tapped *message)
+{
+    if (message->pdu->kind == KAFKA_PDU_REQUEST && message->pdu->exchange != NULL) {
+        on_request(report, message);
+    } else if (message->pdu->kind == KAFKA_PDU_RESPONSE) {
+        on_response(report, message);
+    }
+}
+
+static void on_reset(struct kafka_report *report)
+{
+    struct changes *changes = report->state;
+
+    g_hash_table_remove_all(changes->pending);
+}
+
+/* The result remains unknown if the response is incomplete or the table's filter excluded it. */
+static void mark_unanswered(void *key, void *value, void *context _U_)
+{
+    const struct kafka_exchange *exchange = key;
+    struct change *change = value;
+
+    change->row[COLUMN_RESULT] = kafka_cell_string(exchange->response_frame == 0 ? "no response" : NULL);
+}
+
+static void finish(struct kafka_report *report)
+{
+    struct changes *changes = report->state;
+
+    if (changes->undecided > 0) {
+        kafka_warn(&report->warnings,
+                   "omitted %" PRIu64
+                   " truncated OffsetCommit or WriteTxnMarkers request%s that may be routine; capture whole packets",
+                   changes->undecided, changes->undecided == 1 ? "" : "s");
+    }
+    g_hash_table_foreach(changes->pending, mark_unanswered, NULL);
+    for (unsigned i = 0; i < changes->all->len; i++) {
+        const struct change *change = changes->all->pdata[i];
+        /* Consumers with manually assigned partitions commit without a member ID, just like an offset reset. */
+        if (change->committer == NULL || !g_hash_table_contains(changes->consumers, change->committer)) {
+            change->row[COLUMN_RESOURCES] =
+                kafka_cell_if(change->resources.array != NULL, kafka_cell_strings(&change->resources));
+            kafka_report_add_row(report, change->row);
         }
     }
 }
 
-/* Consumers that choose their partitions themselves are no members of a group, and commit like one who resets it. */
-static bool is_progress(const struct changes *changes, const struct change *change)
+static void clear_change(void *change)
 {
-    return change->api_key == KAFKA_API_OFFSET_COMMIT && g_hash_table_contains(changes->readers, change->client_key);
+    kafka_elements_clear(&((struct change *)change)->resources);
 }
 
-static struct kafka_grid rows(void *context)
+static void init(struct kafka_report *report)
 {
-    const struct changes *changes = context;
-    struct kafka_grid grid = kafka_grid_new(columns, array_length(columns));
+    struct changes *changes = report->state;
 
-    for (unsigned i = 0; i < changes->rows->len; i++) {
-        const struct change *change = g_ptr_array_index(changes->rows, i);
-        if (is_progress(changes, change)) {
-            continue;
-        }
-        kafka_grid_number(&grid, change->frame);
-        kafka_grid_time(&grid, &change->time);
-        kafka_grid_text(&grid, kafka_api_text(change->api_key));
-        kafka_grid_text(&grid, change->what);
-        kafka_grid_error(&grid, change->error);
-        kafka_grid_text(&grid, change->user);
-        kafka_grid_text(&grid, change->client);
-        kafka_grid_text(&grid, change->address);
-    }
-    return grid;
+    changes->all = g_ptr_array_new_with_free_func(clear_change);
+    changes->pending = g_hash_table_new(g_direct_hash, g_direct_equal);
+    changes->consumers = g_hash_table_new_full(wmem_str_hash, g_str_equal, g_free, NULL);
 }
 
-static void *begin(char *const *values _U_, char **error _U_)
+static void clear(struct kafka_report *report)
 {
-    struct changes *changes = g_new0(struct changes, 1);
+    struct changes *changes = report->state;
 
-    changes->rows = g_ptr_array_new_with_free_func(free_change);
-    changes->by_exchange = g_hash_table_new(g_direct_hash, g_direct_equal);
-    changes->readers = g_hash_table_new_full(wmem_str_hash, g_str_equal, g_free, NULL);
-    return changes;
-}
-
-static void end(void *context)
-{
-    struct changes *changes = context;
-
-    g_hash_table_destroy(changes->by_exchange);
-    g_hash_table_destroy(changes->readers);
-    g_ptr_array_free(changes->rows, TRUE);
-    g_free(changes);
+    g_ptr_array_unref(changes->all);
+    g_hash_table_destroy(changes->pending);
+    g_hash_table_destroy(changes->consumers);
 }
 
 const struct kafka_table kafka_changes_table = {
     .name = "kafka,changes",
-    .title = "Kafka Changes",
-    .begin = begin,
-    .take = take,
-    .rows = rows,
-    .end = end,
+    .title = "Changes",
+    .dialog_order = "frame time api result error user resources",
+    .columns = columns,
+    .column_count = array_length(columns),
+    .state_size = sizeof(struct changes),
+    .init = init,
+    .on_message = on_message,
+    .on_reset = on_reset,
+    .finish = finish,
+    .clear = clear,
 };

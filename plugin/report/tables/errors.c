@@ -1,190 +1,196 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "compat.h"
 
-#include "report/tables/errors.h"
+#include "report/tables/tables.h"
 
-#include "report/grid.h"
-#include "report/names.h"
-#include "wire/walk.h"
+#include <epan/to_str.h>
 
-static const struct kafka_column columns[] = {
-    {"frame", true},      {"time", true},      {"api", false},   {"error", false},
-    {"topic", false},     {"partition", true}, {"group", false}, {"transactional_id", false},
-    {"client_id", false}, {"broker", false},
+#include "history/tcp/coverage.h"
+#include "history/tcp/tls.h"
+#include "host/takeover.h"
+
+enum {
+    COLUMN_FRAME,
+    COLUMN_TIME,
+    COLUMN_API,
+    COLUMN_ERROR,
+    COLUMN_FIELD,
+    COLUMN_SUBJECT,
+    COLUMN_TOPIC,
+    COLUMN_PARTITION,
+    COLUMN_GROUP,
+    COLUMN_MEMBER,
+    COLUMN_TRANSACTIONAL_ID,
+    COLUMN_RESOURCE,
+    COLUMN_CLIENT_ID,
+    COLUMN_BROKER,
+    COLUMN_FORWARDED,
+    COLUMN_ASSUMED,
+    COLUMN_CLIENT_ADDRESS,
+    COLUMN_ENDED_BY,
+    COLUMN_COUNT
 };
 
-/* The walker goes no deeper than 32 structures. */
-#define MAX_DEPTH 34
-
-/* What a structure says of where an error is, whether before it or behind it. */
-struct place {
-    struct kafka_topic_ref topic;
-    int32_t partition; /* −1 for none */
-    struct kafka_span group;
-    struct kafka_span transactional_id;
-    int64_t error; /* 0 for none */
+static const struct kafka_column columns[COLUMN_COUNT] = {
+    [COLUMN_FRAME] = {"frame", KAFKA_CELL_INTEGER, "Frame of the response or TLS failure", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_TIME] = KAFKA_TIME_COLUMN,
+    [COLUMN_API] = {"api", KAFKA_CELL_STRING, "API name; null for a TLS handshake", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_ERROR] = {"error", KAFKA_CELL_STRING, "Error name, or the code if it has no name",
+                      .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_FIELD] = {"field", KAFKA_CELL_STRING, "Protocol field with the code, such as AcknowledgeErrorCode",
+                      .text = KAFKA_SHOW_NEVER},
+    [COLUMN_SUBJECT] = {"subject", KAFKA_CELL_STRINGS,
+                        "Digest of the following columns up to resource, or of a TLS failure",
+                        .text = KAFKA_SHOW_EXCLUSIVELY, .text_width = 44},
+    [COLUMN_TOPIC] = {"topic", KAFKA_CELL_TOPIC, "Topic name", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_PARTITION] = {"partition", KAFKA_CELL_INTEGER, "Partition index", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_GROUP] = {"group", KAFKA_CELL_STRING, "Group ID", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_MEMBER] = {"member", KAFKA_CELL_STRING, "Member ID or group instance ID", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_TRANSACTIONAL_ID] = {"transactional_id", KAFKA_CELL_STRING, "Transactional ID", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_RESOURCE] = {"resource", KAFKA_CELL_STRING, "Any other subject, such as a broker, user or feature",
+                         .text = KAFKA_SHOW_NEVER},
+    [COLUMN_CLIENT_ID] = {"client_id", KAFKA_CELL_STRING, "Client ID", .text = KAFKA_SHOW_ALWAYS, .text_width = 20},
+    [COLUMN_BROKER] = {"broker", KAFKA_CELL_BROKER, "Broker ID", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_FORWARDED] = KAFKA_FORWARDED_COLUMN,
+    [COLUMN_ASSUMED] = {"assumed", KAFKA_CELL_BOOLEAN,
+                        "The API was inferred from the response, or a TLS failure from encrypted records",
+                        .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_CLIENT_ADDRESS] = {"client_address", KAFKA_CELL_STRING, "Client's IP address", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_ENDED_BY] = {"ended_by", KAFKA_CELL_STRING, "Side that ended a TLS handshake: client or broker",
+                         .text = KAFKA_SHOW_NEVER},
 };
 
-struct errors {
-    struct kafka_grid grid;
-    /* The message at hand. */
-    packet_info *pinfo;
+/* Failed TLS handshakes on ports that are not known to be Kafka's. */
+struct unlisted {
+    uint64_t count;
+    uint16_t port; /* the highest */
+};
+
+struct response {
+    struct kafka_report *report;
     const struct kafka_tapped *message;
-    const struct kafka_cursor *bytes;
-    struct place places[MAX_DEPTH]; /* up to depth */
-    size_t depth;
 };
 
-/* Adds who it is that the message names, or that its request did. */
-static void add_who(struct errors *errors, const struct kafka_span *named, enum kafka_who_kind kind)
+static void list_subject(const struct kafka_cell *row, struct kafka_elements *subject)
 {
-    packet_info *pinfo = errors->pinfo;
+    const struct kafka_topic_handle *topic = row[COLUMN_TOPIC].topic;
 
-    kafka_grid_text(&errors->grid, named->length > 0
-                                       ? kafka_text_called(pinfo, errors->bytes->data + named->offset, named->length)
-                                       : kafka_who_name(pinfo, errors->message, kind));
-}
-
-/* Adds the error of the innermost structure; what that does not say, those around it do. */
-static void add_row(struct errors *errors)
-{
-    struct place place = errors->places[errors->depth];
-    struct kafka_grid *grid = &errors->grid;
-    packet_info *pinfo = errors->pinfo;
-
-    for (size_t i = errors->depth; i-- > 0;) {
-        const struct place *around = &errors->places[i];
-        place.topic = place.topic.bytes != NULL ? place.topic : around->topic;
-        place.partition = place.partition >= 0 ? place.partition : around->partition;
-        place.group = place.group.length > 0 ? place.group : around->group;
-        place.transactional_id = place.transactional_id.length > 0 ? place.transactional_id : around->transactional_id;
+    if (row[COLUMN_PARTITION].type != KAFKA_CELL_NULL) {
+        kafka_elements_add(subject, topic, "%s %" PRId64, topic != NULL ? "" : "?", row[COLUMN_PARTITION].integer);
+    } else if (topic != NULL) {
+        kafka_elements_add(subject, topic, "%s", "");
     }
-    kafka_grid_number(grid, pinfo->num);
-    kafka_grid_time(grid, &pinfo->rel_ts);
-    kafka_grid_text(grid, kafka_api_text(errors->message->pdu->exchange->api_key));
-    kafka_grid_error(grid, place.error);
-    kafka_grid_text(grid, kafka_topic_called(pinfo, errors->message, &place.topic));
-    kafka_grid_known(grid, place.partition >= 0, place.partition);
-    add_who(errors, &place.group, KAFKA_WHO_GROUP_ID);
-    add_who(errors, &place.transactional_id, KAFKA_WHO_TRANSACTIONAL_ID);
-    kafka_grid_text(grid, kafka_who_name(pinfo, errors->message, KAFKA_WHO_CLIENT_ID));
-    kafka_grid_text(grid, kafka_broker_name(pinfo, errors->message));
-}
-
-static void begin_place(struct errors *errors)
-{
-    errors->places[errors->depth] = (struct place){.partition = -1};
-}
-
-static void end_place(struct errors *errors)
-{
-    if (errors->places[errors->depth].error != 0) {
-        add_row(errors);
+    if (row[COLUMN_GROUP].data != NULL) {
+        kafka_elements_add(subject, NULL, "group %s", row[COLUMN_GROUP].data);
+    } else if (row[COLUMN_TRANSACTIONAL_ID].data != NULL) {
+        kafka_elements_add(subject, NULL, "transaction %s", row[COLUMN_TRANSACTIONAL_ID].data);
+    } else if (row[COLUMN_RESOURCE].data != NULL) {
+        kafka_elements_add(subject, NULL, "%s", row[COLUMN_RESOURCE].data);
     }
 }
 
-static void take_struct(void *context, const struct kafka_field *field _U_, int32_t index _U_, size_t offset _U_,
-                        bool is_null _U_)
+static void add_row(void *context, const struct kafka_response_error *error)
 {
-    struct errors *errors = context;
+    const struct response *response = context;
+    const struct kafka_tapped *message = response->message;
+    struct kafka_elements subject = {0};
+    struct kafka_cell row[COLUMN_COUNT] = {
+        [COLUMN_FRAME] = kafka_cell_integer(message->pinfo->num),
+        [COLUMN_TIME] = kafka_cell_seconds(&message->pinfo->rel_ts),
+        [COLUMN_API] = kafka_cell_string(kafka_api_text(error->api_key)),
+        [COLUMN_ERROR] = kafka_cell_error(error->code),
+        [COLUMN_FIELD] = kafka_cell_string(error->field->name),
+        [COLUMN_TOPIC] = kafka_cell_topic(kafka_topic_handle(&error->ref.topic)),
+        [COLUMN_PARTITION] = kafka_cell_nonnegative(error->ref.partition),
+        [COLUMN_GROUP] = kafka_cell_name(message, error->group),
+        [COLUMN_MEMBER] = kafka_cell_name(message, error->member.length > 0 ? error->member : error->instance),
+        [COLUMN_TRANSACTIONAL_ID] = kafka_cell_name(message, error->transactional_id),
+        [COLUMN_RESOURCE] = kafka_cell_name(message, error->resource),
+        [COLUMN_CLIENT_ID] = kafka_cell_name(message, error->client_id),
+        [COLUMN_BROKER] = kafka_cell_broker(kafka_broker_handle(&message->connection->broker)),
+        [COLUMN_FORWARDED] = kafka_cell_boolean(error->is_forwarded),
+        [COLUMN_ASSUMED] = kafka_cell_boolean(kafka_tapped_is_assumed(message)),
+        [COLUMN_CLIENT_ADDRESS] = kafka_cell_string(kafka_client_address(message)),
+    };
 
-    errors->depth++;
-    begin_place(errors);
+    list_subject(row, &subject);
+    row[COLUMN_SUBJECT] = kafka_cell_strings(&subject);
+    kafka_report_add_row(response->report, row);
+    kafka_elements_clear(&subject);
 }
 
-static void take_struct_end(void *context, size_t end _U_)
+static void on_message(struct kafka_report *report, const struct kafka_tapped *message)
 {
-    struct errors *errors = context;
-
-    end_place(errors);
-    errors->depth--;
+    (void)kafka_tapped_errors(message, add_row, &(struct response){report, message});
 }
 
-static void take_leaf(void *context, const struct kafka_leaf *leaf)
+static void describe_failure(const struct kafka_tls_failure *failure, const char *client,
+                             struct kafka_elements *subject)
 {
-    struct errors *errors = context;
-    struct place *place = &errors->places[errors->depth];
+    const char *action = failure->kind == KAFKA_TLS_FAILED_ALERT ? "sent" : "closed";
 
-    if (leaf->value.offset + leaf->value.length > errors->bytes->captured) {
+    if (failure->kind == KAFKA_TLS_FAILED_PLAINTEXT) {
+        kafka_elements_add(subject, NULL, "client %s sent plaintext", client);
+    } else if (failure->by_client) {
+        kafka_elements_add(subject, NULL, "%s by client %s", action, client);
+    } else if (failure->kind == KAFKA_TLS_FAILED_NO_SERVER_HELLO) {
+        kafka_elements_add(subject, NULL, "closed by broker; port may not use TLS");
+    } else {
+        kafka_elements_add(subject, NULL, "%s by broker; client %s", action, client);
+    }
+}
+
+static void on_tls_failure(struct kafka_report *report, const packet_info *pinfo,
+                           const struct kafka_tls_failure *failure)
+{
+    const struct kafka_coverage_settings settings = {.is_kafka_port = kafka_is_configured_port};
+    const struct kafka_broker_peer broker = {.endpoint = kafka_tcp_peer(failure->client)->sender};
+    const struct kafka_endpoint *sender = &failure->client->sender;
+    struct unlisted *unlisted = report->state;
+    struct kafka_elements subject = {0};
+
+    if (!kafka_is_related_port(failure->client->tcp->all, &settings, broker.endpoint.port)) {
+        unlisted->count++;
+        unlisted->port = MAX(unlisted->port, broker.endpoint.port);
         return;
     }
-    switch (leaf->field->meaning) {
-    case KAFKA_MEANING_ERROR_CODE:
-        place->error = leaf->integer;
-        break;
-    case KAFKA_MEANING_TOPIC_NAME:
-        kafka_place_take_topic(&place->topic, errors->bytes->data, leaf, false);
-        break;
-    case KAFKA_MEANING_TOPIC_ID:
-        /* Of a topic that has a name but does not exist, the id is zero. */
-        if (place->topic.bytes == NULL) {
-            kafka_place_take_topic(&place->topic, errors->bytes->data, leaf, true);
-        }
-        break;
-    case KAFKA_MEANING_PARTITION:
-        place->partition = (int32_t)leaf->integer;
-        break;
-    case KAFKA_MEANING_GROUP_ID:
-        place->group = leaf->value;
-        break;
-    case KAFKA_MEANING_TRANSACTIONAL_ID:
-        place->transactional_id = leaf->value;
-        break;
-    default:
-        break;
+    const address ip = ADDRESS_INIT(sender->length == 4 ? AT_IPv4 : AT_IPv6, sender->length, sender->address);
+    const char *client = sender->length != 0 ? address_to_str(pinfo->pool, &ip) : NULL;
+    describe_failure(failure, client != NULL ? client : "?", &subject);
+    const struct kafka_cell row[COLUMN_COUNT] = {
+        [COLUMN_FRAME] = kafka_cell_integer(pinfo->num),
+        [COLUMN_TIME] = kafka_cell_seconds(&pinfo->rel_ts),
+        [COLUMN_ERROR] = kafka_cell_string(kafka_tls_failure_name(pinfo->pool, failure)),
+        [COLUMN_SUBJECT] = kafka_cell_strings(&subject),
+        [COLUMN_BROKER] = kafka_cell_broker(kafka_broker_handle(&broker)),
+        [COLUMN_FORWARDED] = kafka_cell_boolean(false),
+        [COLUMN_ASSUMED] = kafka_cell_boolean(failure->is_inferred),
+        [COLUMN_CLIENT_ADDRESS] = kafka_cell_string(client),
+        [COLUMN_ENDED_BY] = kafka_cell_string(failure->by_client ? "client" : "broker"),
+    };
+    kafka_report_add_row(report, row);
+    kafka_elements_clear(&subject);
+}
+
+static void finish(struct kafka_report *report)
+{
+    const struct unlisted *unlisted = report->state;
+
+    if (unlisted->count > 0) {
+        kafka_warn(&report->warnings,
+                   "%" PRIu64 " failed TLS %s not listed; if a port such as %u is Kafka's, add it to kafka.tcp.ports",
+                   unlisted->count, unlisted->count == 1 ? "handshake was" : "handshakes were", unlisted->port);
     }
-}
-
-static void take(void *context, packet_info *pinfo, const struct kafka_tapped *message)
-{
-    struct errors *errors = context;
-    struct kafka_visitor visitor = kafka_visit_nothing;
-    struct kafka_body body;
-
-    if (message->pdu->kind != KAFKA_PDU_RESPONSE || !kafka_tapped_body(message, &body)) {
-        return;
-    }
-    struct kafka_cursor cursor = body.cursor;
-    visitor.leaf = take_leaf;
-    visitor.struct_begin = take_struct;
-    visitor.struct_end = take_struct_end;
-    errors->pinfo = pinfo;
-    errors->message = message;
-    errors->bytes = &body.cursor;
-    errors->depth = 0;
-    begin_place(errors);
-    (void)kafka_walk(&cursor, body.message, body.version, &visitor, errors);
-    end_place(errors);
-}
-
-static void *begin(char *const *values _U_, char **error _U_)
-{
-    struct errors *errors = g_new0(struct errors, 1);
-
-    errors->grid = kafka_grid_new(columns, array_length(columns));
-    return errors;
-}
-
-static struct kafka_grid rows(void *context)
-{
-    const struct errors *errors = context;
-
-    return kafka_grid_share(&errors->grid);
-}
-
-static void end(void *context)
-{
-    struct errors *errors = context;
-
-    kafka_grid_free(&errors->grid);
-    g_free(errors);
 }
 
 const struct kafka_table kafka_errors_table = {
     .name = "kafka,errors",
-    .title = "Kafka Errors",
-    .begin = begin,
-    .take = take,
-    .rows = rows,
-    .end = end,
+    .title = "Errors",
+    .dialog_order = "frame time api error broker client_id topic partition group",
+    .columns = columns,
+    .column_count = array_length(columns),
+    .state_size = sizeof(struct unlisted),
+    .on_message = on_message,
+    .on_tls_failure = on_tls_failure,
+    .finish = finish,
 };

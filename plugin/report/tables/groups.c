@@ -1,440 +1,224 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "compat.h"
 
-#include "report/tables/groups.h"
+#include "report/tables/tables.h"
 
-#include "history/group/groups.h"
-#include "history/state.h"
-#include "report/grid.h"
-#include "report/names.h"
-#include "wire/nested.h"
-#include "wire/places.h"
+#include "history/group/members.h"
+#include "history/group/rebalances.h"
+#include "history/list.h"
+#include "wire/text/builder.h"
 
-static const struct kafka_column columns[] = {
-    {"frame", true},      {"time", true},    {"group", false},      {"event", false},
-    {"generation", true}, {"seconds", true}, {"error", false},      {"member", false},
-    {"client_id", false}, {"reason", false}, {"partitions", false},
+enum {
+    COLUMN_FRAME,
+    COLUMN_TIME,
+    COLUMN_GROUP,
+    COLUMN_EVENT,
+    COLUMN_GENERATION,
+    COLUMN_DURATION,
+    COLUMN_MEMBER,
+    COLUMN_CLIENT_ID,
+    COLUMN_DETAILS,
+    COLUMN_ERROR,
+    COLUMN_REASON,
+    COLUMN_PARTITIONS,
+    COLUMN_ASSUMED,
+    COLUMN_COUNT
 };
 
-/* How a message about a group is told; NULL for nothing, unless the broker refuses it. */
-static const struct event {
-    int16_t api_key;
-    const char *request;
-    const char *response;
-} events[] = {
-    {KAFKA_API_JOIN_GROUP, "join", "joined"},
-    {KAFKA_API_SYNC_GROUP, NULL, "synced"},
-    {KAFKA_API_LEAVE_GROUP, "leave", NULL},
-    {KAFKA_API_HEARTBEAT, NULL, NULL},
-    {KAFKA_API_OFFSET_COMMIT, NULL, NULL},
-    {KAFKA_API_CONSUMER_GROUP_HEARTBEAT, NULL, "epoch"},
-    {KAFKA_API_SHARE_GROUP_HEARTBEAT, NULL, "epoch"},
-    {KAFKA_API_STREAMS_GROUP_HEARTBEAT, NULL, "epoch"},
+static const struct kafka_column columns[COLUMN_COUNT] = {
+    [COLUMN_FRAME] = {"frame", KAFKA_CELL_INTEGER, "Frame number", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_TIME] = KAFKA_TIME_COLUMN,
+    [COLUMN_GROUP] = {"group", KAFKA_CELL_STRING, "Group ID", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_EVENT] = {"event", KAFKA_CELL_STRING, "What happened, or the API of a rejected request",
+                      .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_GENERATION] = {"generation", KAFKA_CELL_INTEGER, "Group generation or member epoch",
+                           .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_DURATION] = {"duration", KAFKA_CELL_SECONDS, "Time since the request that started the rebalance",
+                         .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_MEMBER] = {"member", KAFKA_CELL_STRING, "Member ID or group instance ID", .text = KAFKA_SHOW_ALWAYS,
+                       .text_width = 18},
+    [COLUMN_CLIENT_ID] = {"client_id", KAFKA_CELL_STRING, "Client ID", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_DETAILS] = {"details", KAFKA_CELL_STRINGS, "The error, reason or partitions",
+                        .text = KAFKA_SHOW_EXCLUSIVELY, .text_width = 32},
+    [COLUMN_ERROR] = {"error", KAFKA_CELL_STRING, "First error for the member", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_REASON] = {"reason", KAFKA_CELL_STRING, "The client's reason for joining or leaving",
+                       .text = KAFKA_SHOW_NEVER},
+    [COLUMN_PARTITIONS] = {"partitions", KAFKA_CELL_STRINGS, "Assigned partitions or Kafka Streams tasks",
+                           .text = KAFKA_SHOW_NEVER},
+    [COLUMN_ASSUMED] = KAFKA_ASSUMED_COLUMN,
 };
 
-struct group {
-    bool is_joining; /* a member asked to join, and none of them knows the next generation */
-    nstime_t begun;  /* when the first one did */
-};
+/* Bytes of a reason in text output. */
+#define MAX_DETAIL 44
 
-struct member {
-    char *client;       /* the key of who joined */
-    int64_t generation; /* or epoch */
-    int64_t timeout;    /* milliseconds without a word from it, after which the broker forgets it; 0 if not known */
-    nstime_t accepted;  /* when the broker did what it asked for last */
-};
-
-struct groups {
-    struct kafka_grid grid;
-    GHashTable *groups;   /* by their ids */
-    GHashTable *members;  /* by theirs */
-    GHashTable *timeouts; /* struct kafka_exchange of JoinGroup → milliseconds */
-    /* The message at hand. */
-    packet_info *pinfo;
+struct source {
+    struct kafka_report *report;
     const struct kafka_tapped *message;
+    int16_t api_key;
+    const struct kafka_state *state; /* never NULL */
+    bool has_error;
 };
 
-/* What a message says; spans that are not there are null or empty. */
-struct said {
-    struct groups *groups;
-    struct kafka_cursor bytes;
-    int64_t error;
-    int64_t generation; /* or epoch; −1 for none */
-    int64_t timeout;
-    struct kafka_span member;
-    struct kafka_span instance;
-    struct kafka_span reason;
-    struct kafka_listing partitions;
-};
-
-static void free_member(void *data)
+/* Completes and adds a row. `detail` is the text for the details column, or NULL to show the partitions. */
+static void add_row(const struct source *source, struct kafka_cell *row, const char *detail)
 {
-    struct member *member = data;
+    const struct kafka_tapped *message = source->message;
+    struct kafka_elements details = {0};
 
-    g_free(member->client);
-    g_free(member);
-}
-
-static void list_partition(void *context, const struct kafka_partition_ref *place, const struct kafka_leaf *leaf)
-{
-    struct said *said = context;
-
-    if (leaf->field->meaning == KAFKA_MEANING_PARTITION) {
-        const char *topic = kafka_topic_called(said->groups->pinfo, said->groups->message, &place->topic);
-        char *name = g_strdup_printf("%s %d", topic != NULL ? topic : "?", place->partition);
-        kafka_listing_add(&said->partitions, name);
-        g_free(name);
+    if (detail != NULL) {
+        int length = (int)kafka_utf8_prefix(detail, strlen(detail), MAX_DETAIL);
+        kafka_elements_add(&details, NULL, "%.*s%s", length, detail, detail[length] != '\0' ? KAFKA_ELLIPSIS : "");
     }
+    row[COLUMN_FRAME] = kafka_cell_integer(message->pinfo->num);
+    row[COLUMN_TIME] = kafka_cell_seconds(&message->pinfo->rel_ts);
+    row[COLUMN_GROUP] = kafka_cell_string(kafka_identity_name(message, KAFKA_IDENTITY_GROUP_ID));
+    row[COLUMN_CLIENT_ID] = kafka_cell_client_id(message);
+    row[COLUMN_DETAILS] = detail != NULL ? kafka_cell_strings(&details) : row[COLUMN_PARTITIONS];
+    row[COLUMN_ASSUMED] = kafka_cell_boolean(kafka_tapped_is_assumed(message));
+    kafka_report_add_row(source->report, row);
+    kafka_elements_clear(&details);
 }
 
-/* The tasks that a member of Kafka Streams works on, among those that it only prepares, and others' partitions. */
-struct tasks {
-    struct said *said;
-    bool is_active;
-    struct kafka_span subtopology;
-};
-
-static void begin_task(void *context, const struct kafka_field *field, int32_t index _U_, size_t offset _U_,
-                       bool is_null _U_)
+static struct kafka_cell text_cell(const struct source *source, const char *text)
 {
-    struct tasks *tasks = context;
-
-    tasks->is_active = strcmp(field->name, "ActiveTasks") == 0;
+    return kafka_cell_name(source->message,
+                           (struct kafka_name){(const uint8_t *)text, text != NULL ? strlen(text) : 0});
 }
 
-static void list_task(void *context, const struct kafka_leaf *leaf)
+static void add_event(void *data, void *context)
 {
-    struct tasks *tasks = context;
-    struct said *said = tasks->said;
+    const struct kafka_member_event *event = data;
+    const struct source *source = context;
+    /* In the second pass, a first join already has the ID from its response. */
+    const char *member =
+        event->is_leave ? event->member : kafka_identity_name(source->message, KAFKA_IDENTITY_MEMBER_ID);
+    struct kafka_cell row[COLUMN_COUNT] = {
+        [COLUMN_EVENT] = kafka_cell_string(event->is_removal ? "removed"
+                                           : event->is_leave ? "leave"
+                                                             : "join"),
+        [COLUMN_MEMBER] = text_cell(source, member != NULL ? member : event->instance),
+        [COLUMN_REASON] = text_cell(source, event->reason),
+    };
 
-    if (!tasks->is_active || leaf->value.offset + leaf->value.length > said->bytes.captured) {
+    add_row(source, row, row[COLUMN_REASON].data);
+}
+
+static void on_request(struct source *source)
+{
+    GSList *events = NULL;
+
+    for (struct kafka_member_event *event = source->state->member_event; event != NULL;
+         event = event->index > 0 ? event->previous : NULL) {
+        events = g_slist_prepend(events, event);
+    }
+    g_slist_foreach(events, add_event, source);
+    g_slist_free(events);
+}
+
+static void add_error(void *context, const struct kafka_response_error *error)
+{
+    struct source *source = context;
+    bool is_expired = error->code == KAFKA_ERROR_UNKNOWN_MEMBER_ID && source->state->session_timeout != NULL;
+
+    /* Only LeaveGroup concerns several members. */
+    if (source->has_error && source->api_key != KAFKA_API_LEAVE_GROUP) {
         return;
     }
-    if (leaf->field->meaning == KAFKA_MEANING_PARTITION) {
-        const uint8_t *subtopology = said->bytes.data + tasks->subtopology.offset;
-        const char *id = kafka_text_called(said->groups->pinfo, subtopology, tasks->subtopology.length);
-        char *name = g_strdup_printf("%s_%" PRId64, id, leaf->integer);
-        kafka_listing_add(&said->partitions, name);
-        g_free(name);
-    } else if (strcmp(leaf->field->name, "SubtopologyId") == 0) {
-        tasks->subtopology = leaf->value;
+    struct kafka_cell row[COLUMN_COUNT] = {
+        [COLUMN_EVENT] = kafka_cell_string(is_expired ? "timed out" : kafka_api_text(source->api_key)),
+        [COLUMN_MEMBER] = kafka_cell_name(source->message, error->member.length > 0 ? error->member : error->instance),
+        [COLUMN_ERROR] = kafka_cell_error(error->code),
+    };
+    add_row(source, row, row[COLUMN_ERROR].data);
+    source->has_error = true;
+}
+
+static const char *change_name(int16_t api_key, int32_t generation)
+{
+    if (api_key == KAFKA_API_JOIN_GROUP || api_key == KAFKA_API_SYNC_GROUP) {
+        return api_key == KAFKA_API_JOIN_GROUP ? "joined" : "synced";
     }
+    return generation >= 0 ? "epoch" : generation == KAFKA_EPOCH_STATIC_LEAVE ? "left temporarily" : "left";
 }
 
-static void list_tasks(struct said *said, const struct kafka_body *body)
+static void add_change(const struct source *source, const struct kafka_member_change *change)
 {
-    struct kafka_visitor visitor = kafka_visit_nothing;
-    struct kafka_cursor cursor = body->cursor;
-    struct tasks tasks = {.said = said};
+    const struct kafka_membership *now = &change->membership;
+    struct kafka_elements partitions = {0};
 
-    visitor.struct_begin = begin_task;
-    visitor.leaf = list_task;
-    (void)kafka_walk(&cursor, body->message, body->version, &visitor, &tasks);
-}
-
-/* Lists the partitions in what the group's leader assigns a member. */
-static void take_assignment(struct said *said, const struct kafka_leaf *leaf)
-{
-    const struct kafka_state *state = said->groups->message->pdu->exchange->state;
-    const struct kafka_group *group = state != NULL && state->group != NULL ? state->group->group : NULL;
-    struct kafka_cursor bytes = kafka_enter_span(&said->bytes, &leaf->value);
-    struct kafka_nested nested;
-
-    if (group == NULL || group->type == NULL || leaf->value.length == 0) {
-        return;
+    for (uint32_t i = 0; i < kafka_list_count(now->assignment); i++) {
+        const struct kafka_assigned *assigned = wmem_array_index(now->assignment, i);
+        const struct kafka_topic_handle *topic = kafka_topic_handle(&assigned->ref.topic);
+        kafka_elements_add(&partitions, topic, "%s%c%d", topic != NULL ? "" : "?", assigned->is_task ? '_' : ' ',
+                           assigned->ref.partition);
     }
-    const struct kafka_group_protocol protocol = {group->type, strlen(group->type), group->name,
-                                                  group->name != NULL ? strlen(group->name) : 0};
-    if (kafka_nested_find(&bytes, KAFKA_NESTED_ASSIGNMENT, &protocol, &nested) == KAFKA_NESTED_FITS) {
-        bytes.offset = nested.begin;
-        const struct kafka_body body = {nested.message, nested.version, bytes};
-        (void)kafka_walk_places(&body, list_partition, said);
-    }
+    struct kafka_cell row[COLUMN_COUNT] = {
+        [COLUMN_EVENT] = kafka_cell_string(change_name(source->api_key, now->generation)),
+        [COLUMN_GENERATION] = kafka_cell_if(now->has_generation, kafka_cell_nonnegative(now->generation)),
+        [COLUMN_DURATION] = kafka_cell_if(change->duration >= 0, kafka_cell_nanoseconds(change->duration)),
+        [COLUMN_MEMBER] = kafka_cell_name(source->message, now->member),
+        [COLUMN_PARTITIONS] = kafka_cell_if(now->assignment != NULL, kafka_cell_strings(&partitions)),
+    };
+    add_row(source, row, now->assignment != NULL && partitions.array == NULL ? "none" : NULL);
+    kafka_elements_clear(&partitions);
 }
 
-static void keep_first(struct kafka_span *span, const struct kafka_leaf *leaf)
+/* A response of an unknown group is not tracked. It has a row if it shows a change by itself. */
+static void on_untracked_response(const struct source *source)
 {
-    *span = span->length > 0 ? *span : leaf->value;
-}
-
-static bool has_others_partitions(int16_t api_key)
-{
-    return api_key == KAFKA_API_OFFSET_COMMIT || api_key == KAFKA_API_STREAMS_GROUP_HEARTBEAT;
-}
-
-static void take_leaf(void *context, const struct kafka_partition_ref *place, const struct kafka_leaf *leaf)
-{
-    struct said *said = context;
-
-    if (leaf->value.offset + leaf->value.length > said->bytes.captured) {
-        return;
-    }
-    switch (leaf->field->meaning) {
-    case KAFKA_MEANING_ERROR_CODE:
-        said->error = said->error != 0 ? said->error : leaf->integer;
-        break;
-    case KAFKA_MEANING_GENERATION:
-    case KAFKA_MEANING_MEMBER_EPOCH:
-        said->generation = leaf->integer;
-        break;
-    case KAFKA_MEANING_DURATION_MS:
-        said->timeout = strcmp(leaf->field->name, "SessionTimeoutMs") == 0 ? leaf->integer : said->timeout;
-        break;
-    case KAFKA_MEANING_MEMBER_ID:
-        keep_first(&said->member, leaf);
-        break;
-    case KAFKA_MEANING_GROUP_INSTANCE_ID:
-        keep_first(&said->instance, leaf);
-        break;
-    case KAFKA_MEANING_REASON:
-        keep_first(&said->reason, leaf);
-        break;
-    case KAFKA_MEANING_CONSUMER_ASSIGNMENT:
-        take_assignment(said, leaf);
-        break;
-    case KAFKA_MEANING_PARTITION:
-        if (!has_others_partitions(said->groups->message->pdu->exchange->api_key)) {
-            list_partition(said, place, leaf);
-        }
-        break;
-    default:
-        break;
-    }
-}
-
-static const char *text_in(const struct said *said, const struct kafka_span *span)
-{
-    return span->length > 0 ? kafka_text_called(said->groups->pinfo, said->bytes.data + span->offset, span->length)
-                            : NULL;
-}
-
-static struct group *find_group(const struct groups *groups, const char *id)
-{
-    struct group *group = id != NULL ? g_hash_table_lookup(groups->groups, id) : NULL;
-
-    if (group == NULL && id != NULL) {
-        group = g_new0(struct group, 1);
-        g_hash_table_insert(groups->groups, g_strdup(id), group);
-    }
-    return group;
-}
-
-static struct member *find_member(const struct groups *groups, const char *id)
-{
-    struct member *member = id != NULL ? g_hash_table_lookup(groups->members, id) : NULL;
-
-    if (member == NULL && id != NULL) {
-        member = g_new0(struct member, 1);
-        member->generation = -2;
-        g_hash_table_insert(groups->members, g_strdup(id), member);
-    }
-    return member;
-}
-
-/* A row of the table; what is not set is not known. */
-struct row {
-    const char *group;
-    const char *event; /* NULL for none: there is no row */
-    const char *member;
-    bool has_generation;
-    int64_t generation;
-    bool has_duration;
-    nstime_t duration;
-};
-
-/* Members leave by themselves; who names another one, or only an instance id, removes it. */
-static bool is_removed(const struct groups *groups, const struct said *said, const char *member)
-{
-    const struct member *known = member != NULL ? g_hash_table_lookup(groups->members, member) : NULL;
-    bool is_other = known != NULL && known->client != NULL &&
-                    strcmp(known->client, kafka_client_key(groups->pinfo, groups->message)) != 0;
-
-    return is_other || (member == NULL && said->instance.length > 0);
-}
-
-static void take_request(struct groups *groups, const struct said *said, const struct event *event, struct row *row)
-{
-    struct group *group = find_group(groups, row->group);
-
-    row->event = event->request;
-    if (event->api_key == KAFKA_API_JOIN_GROUP) {
-        g_hash_table_insert(groups->timeouts, groups->message->pdu->exchange, GINT_TO_POINTER((int)said->timeout));
-        if (group != NULL && !group->is_joining) {
-            group->is_joining = true;
-            group->begun = groups->pinfo->abs_ts;
-        }
-    } else if (event->api_key == KAFKA_API_LEAVE_GROUP && is_removed(groups, said, row->member)) {
-        row->event = "removed";
-    }
-    row->member = row->member != NULL ? row->member : text_in(said, &said->instance);
-}
-
-/* The broker forgets members that say nothing for too long. */
-static bool has_timed_out(const struct groups *groups, const struct member *member)
-{
-    nstime_t silence;
-
-    if (member == NULL || member->timeout <= 0 || nstime_is_zero(&member->accepted)) {
-        return false;
-    }
-    nstime_delta(&silence, &groups->message->pdu->exchange->request_time, &member->accepted);
-    return nstime_to_msec(&silence) > (double)member->timeout;
-}
-
-static void take_refusal(const struct groups *groups, const struct said *said, const struct event *event,
-                         const struct member *member, struct row *row)
-{
-    bool is_forgotten = said->error == KAFKA_ERROR_UNKNOWN_MEMBER_ID && has_timed_out(groups, member);
-
-    row->event = is_forgotten ? "timed out" : kafka_api_text(event->api_key);
-}
-
-static void take_joined(const struct groups *groups, const struct said *said, struct member *member,
-                        struct group *group)
-{
-    if (member != NULL) {
-        g_free(member->client);
-        member->client = g_strdup(kafka_client_key(groups->pinfo, groups->message));
-        member->timeout = GPOINTER_TO_INT(g_hash_table_lookup(groups->timeouts, groups->message->pdu->exchange));
-        member->generation = said->generation;
-    }
-    if (group != NULL) {
-        group->is_joining = false;
-    }
-}
-
-static void take_response(struct groups *groups, const struct said *said, const struct event *event, struct row *row)
-{
-    struct member *member = find_member(groups, row->member);
-    struct group *group = find_group(groups, row->group);
-
-    if (said->error != 0) {
-        take_refusal(groups, said, event, member, row);
-        return;
-    }
-    row->event = event->response;
-    row->has_generation = said->generation >= 0;
-    row->generation = said->generation;
-    if (event->api_key == KAFKA_API_JOIN_GROUP) {
-        take_joined(groups, said, member, group);
-    } else if (event->api_key == KAFKA_API_SYNC_GROUP) {
-        row->has_generation = member != NULL && member->generation >= 0;
-        row->generation = row->has_generation ? member->generation : 0;
-        row->has_duration = group != NULL && !nstime_is_zero(&group->begun);
-        if (row->has_duration) {
-            nstime_delta(&row->duration, &groups->pinfo->abs_ts, &group->begun);
-        }
-    } else if (event->response != NULL && member != NULL) {
-        /* Heartbeats with an epoch tell something when that is new, or what the member is assigned. */
-        bool is_new = member->generation != said->generation || said->partitions.count > 0;
-        row->event = !is_new ? NULL : said->generation < 0 ? "left" : event->response;
-        member->generation = said->generation;
-    }
-    if (member != NULL) {
-        member->accepted = groups->pinfo->abs_ts;
-    }
-}
-
-static void add_row(struct groups *groups, struct said *said, const struct row *row)
-{
-    struct kafka_grid *grid = &groups->grid;
-    packet_info *pinfo = groups->pinfo;
-
-    kafka_grid_number(grid, pinfo->num);
-    kafka_grid_time(grid, &pinfo->rel_ts);
-    kafka_grid_text(grid, row->group);
-    kafka_grid_text(grid, row->event);
-    kafka_grid_known(grid, row->has_generation, row->generation);
-    if (row->has_duration) {
-        kafka_grid_time(grid, &row->duration);
-    } else {
-        kafka_grid_text(grid, NULL);
-    }
-    kafka_grid_error(grid, said->error);
-    kafka_grid_text(grid, row->member);
-    kafka_grid_text(grid, kafka_who_name(pinfo, groups->message, KAFKA_WHO_CLIENT_ID));
-    kafka_grid_text(grid, text_in(said, &said->reason));
-    kafka_grid_take(grid, kafka_listing_end(&said->partitions));
-}
-
-static void take_event(struct groups *groups, const struct event *event)
-{
-    bool is_request = groups->message->pdu->kind == KAFKA_PDU_REQUEST;
     struct kafka_body body;
 
-    if ((is_request && event->request == NULL) || !kafka_tapped_body(groups->message, &body)) {
+    if (!kafka_tapped_body(source->message, &body)) {
         return;
     }
-    struct said said = {.groups = groups, .bytes = body.cursor, .generation = -1};
-    (void)kafka_walk_places(&body, take_leaf, &said);
-    if (event->api_key == KAFKA_API_STREAMS_GROUP_HEARTBEAT) {
-        list_tasks(&said, &body);
-    }
-    const char *member = text_in(&said, &said.member);
-    struct row row = {
-        .group = kafka_who_name(groups->pinfo, groups->message, KAFKA_WHO_GROUP_ID),
-        .member = member != NULL ? member : kafka_who_name(groups->pinfo, groups->message, KAFKA_WHO_MEMBER_ID),
-    };
-    if (is_request) {
-        take_request(groups, &said, event, &row);
-    } else {
-        take_response(groups, &said, event, &row);
-        g_hash_table_remove(groups->timeouts, groups->message->pdu->exchange);
-    }
-    if (row.event != NULL) {
-        add_row(groups, &said, &row);
-    }
-    g_free(kafka_listing_end(&said.partitions));
-}
-
-static void take(void *context, packet_info *pinfo, const struct kafka_tapped *message)
-{
-    struct groups *groups = context;
-    const struct kafka_exchange *exchange = message->pdu->exchange;
-
-    groups->pinfo = pinfo;
-    groups->message = message;
-    for (size_t i = 0; exchange != NULL && i < array_length(events); i++) {
-        if (events[i].api_key == exchange->api_key) {
-            take_event(groups, &events[i]);
-        }
+    const struct kafka_membership now = kafka_membership_read(source->message->pinfo->pool, &body, NULL);
+    if (now.is_accepted && (source->api_key == KAFKA_API_JOIN_GROUP || source->api_key == KAFKA_API_SYNC_GROUP ||
+                            now.assignment != NULL || now.generation < 0)) {
+        add_change(source, &(struct kafka_member_change){now, -1});
     }
 }
 
-static struct kafka_grid rows(void *context)
+static bool is_group_api(int16_t api_key)
 {
-    const struct groups *groups = context;
-
-    return kafka_grid_share(&groups->grid);
+    switch (api_key) {
+    case KAFKA_API_JOIN_GROUP:
+    case KAFKA_API_SYNC_GROUP:
+    case KAFKA_API_LEAVE_GROUP:
+    case KAFKA_API_HEARTBEAT:
+    case KAFKA_API_OFFSET_COMMIT:
+    case KAFKA_API_CONSUMER_GROUP_HEARTBEAT:
+    case KAFKA_API_SHARE_GROUP_HEARTBEAT:
+    case KAFKA_API_STREAMS_GROUP_HEARTBEAT:
+        return true;
+    default:
+        return false;
+    }
 }
 
-static void *begin(char *const *values _U_, char **error _U_)
+static void on_message(struct kafka_report *report, const struct kafka_tapped *message)
 {
-    struct groups *groups = g_new0(struct groups, 1);
+    struct source source = {report, message, kafka_tapped_api_key(message), .state = kafka_tapped_state(message)};
 
-    groups->grid = kafka_grid_new(columns, array_length(columns));
-    groups->groups = g_hash_table_new_full(wmem_str_hash, g_str_equal, g_free, g_free);
-    groups->members = g_hash_table_new_full(wmem_str_hash, g_str_equal, g_free, free_member);
-    groups->timeouts = g_hash_table_new(g_direct_hash, g_direct_equal);
-    return groups;
-}
-
-static void end(void *context)
-{
-    struct groups *groups = context;
-
-    kafka_grid_free(&groups->grid);
-    g_hash_table_destroy(groups->groups);
-    g_hash_table_destroy(groups->members);
-    g_hash_table_destroy(groups->timeouts);
-    g_free(groups);
+    if (!is_group_api(source.api_key)) {
+        return;
+    }
+    if (message->pdu->kind == KAFKA_PDU_REQUEST) {
+        on_request(&source);
+        return;
+    }
+    (void)kafka_tapped_errors(message, add_error, &source);
+    if (source.state->member_change != NULL) {
+        add_change(&source, source.state->member_change);
+    } else if (kafka_identity_name(message, KAFKA_IDENTITY_GROUP_ID) == NULL) {
+        on_untracked_response(&source);
+    }
 }
 
 const struct kafka_table kafka_groups_table = {
     .name = "kafka,groups",
-    .title = "Kafka Groups",
-    .begin = begin,
-    .take = take,
-    .rows = rows,
-    .end = end,
+    .title = "Groups",
+    .dialog_order = "frame time group event generation duration client_id error reason partitions",
+    .columns = columns,
+    .column_count = array_length(columns),
+    .on_message = on_message,
 };

@@ -1,225 +1,267 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "compat.h"
 
-#include "report/tables/latency.h"
+#include "report/tables/tables.h"
 
 #include "history/times.h"
-#include "report/grid.h"
-#include "report/names.h"
 
-/* How many values are below a share of them, in thousandths. */
-#define MEDIAN 500
-#define P95    950
-#define P99    990
-
-enum part { PART_BEHIND, PART_THROTTLED, PART_WAITING, PART_TRANSFER, PART_UNKNOWN, PART_COUNT };
-
-/* Behind that by which the calls are counted. */
-static const struct kafka_column columns[] = {
-    {"", false},       {"api", false},     {"calls", true},   {"min", true},    {"p50", true},
-    {"p95", true},     {"p99", true},      {"max", true},     {"behind", true}, {"throttled", true},
-    {"waiting", true}, {"transfer", true}, {"unknown", true},
+enum {
+    COLUMN_BROKER,
+    COLUMN_CLIENT_ID,
+    COLUMN_TOPIC,
+    COLUMN_API,
+    COLUMN_REQUESTS,
+    COLUMN_MIN,
+    COLUMN_P50,
+    COLUMN_P95,
+    COLUMN_P99,
+    COLUMN_MAX,
+    COLUMN_QUEUED,
+    COLUMN_THROTTLED,
+    COLUMN_WAITING,
+    COLUMN_NETWORK,
+    COLUMN_TRANSFER,
+    COLUMN_UNKNOWN,
+    COLUMN_COUNT
 };
 
-/* All calls of an API by one broker, client or topic. Times are in nanoseconds. */
-struct calls {
-    char *by;
-    bool by_broker;
-    /* Of the last one; by the end of the capture it may be known which broker that is. */
-    const struct kafka_history *history;
-    const struct kafka_connection *connection;
+static const struct kafka_column columns[COLUMN_COUNT] = {
+    [COLUMN_BROKER] = {"broker", KAFKA_CELL_BROKER, "Broker ID", .text = KAFKA_SHOW_ALWAYS, .shows_address = true,
+                       .only_with = "by=broker"},
+    [COLUMN_CLIENT_ID] = {"client_id", KAFKA_CELL_STRING, "Client ID", .text = KAFKA_SHOW_ALWAYS,
+                          .only_with = "by=client"},
+    [COLUMN_TOPIC] = {"topic", KAFKA_CELL_TOPIC, "Topic name", .text = KAFKA_SHOW_ALWAYS, .only_with = "by=topic"},
+    [COLUMN_API] = {"api", KAFKA_CELL_STRING, "API name", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_REQUESTS] = {"requests", KAFKA_CELL_INTEGER, "Number of answered requests", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_MIN] = {"min", KAFKA_CELL_SECONDS, "Minimum processing time", .text = KAFKA_SHOW_IF_ROOM},
+    [COLUMN_P50] = {"p50", KAFKA_CELL_SECONDS, "Median processing time", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_P95] = {"p95", KAFKA_CELL_SECONDS, "95th percentile of the processing time", .text = KAFKA_SHOW_IF_ROOM},
+    [COLUMN_P99] = {"p99", KAFKA_CELL_SECONDS, "99th percentile of the processing time", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_MAX] = {"max", KAFKA_CELL_SECONDS, "Maximum processing time", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_QUEUED] = {"queued", KAFKA_CELL_SECONDS, "Total time queued behind earlier requests",
+                       .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_THROTTLED] = {"throttled", KAFKA_CELL_SECONDS, "Total time throttled", .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_WAITING] = {"waiting", KAFKA_CELL_SECONDS, "Total time waiting for data, followers or group members",
+                        .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_NETWORK] = {"network", KAFKA_CELL_SECONDS, "Total time lost to TCP retransmissions",
+                        .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_TRANSFER] = {"transfer", KAFKA_CELL_SECONDS, "Total time transferring responses",
+                         .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_UNKNOWN] = {"unknown", KAFKA_CELL_SECONDS, "Total time that cannot be attributed",
+                        .text = KAFKA_SHOW_IF_NOTABLE},
+};
+
+enum { OPTION_BY };
+enum { BY_BROKER, BY_CLIENT, BY_TOPIC };
+
+static const struct kafka_option options[] = {
+    [OPTION_BY] = {"by", KAFKA_OPTION_CHOICE, "How to group requests", .default_value = "broker",
+                   .choices = "broker|client|topic"},
+};
+
+enum { PROCESSING, QUEUED, THROTTLED, WAITING, NETWORK, TRANSFER, UNKNOWN, COMPONENT_COUNT };
+
+/* All members are interned. At most one of the last three is set. */
+struct key {
     const char *api;
-    GArray *own; /* of int64_t */
-    int64_t parts[PART_COUNT];
+    const struct kafka_broker_handle *broker;
+    const char *client_id;
+    const struct kafka_topic_handle *topic;
 };
 
-enum by { BY_BROKER, BY_CLIENT, BY_TOPIC };
-
-static const char *const names[] = {[BY_BROKER] = "broker", [BY_CLIENT] = "client", [BY_TOPIC] = "topic"};
+/* The response times of one row, in nanoseconds. */
+struct series {
+    struct key key;
+    GArray *processing; /* int64_t */
+    int64_t totals[COMPONENT_COUNT];
+};
 
 struct latency {
-    enum by by;
-    struct kafka_column columns[array_length(columns)];
-    GHashTable *calls; /* by their API and name */
-    /* The response at hand. */
-    packet_info *pinfo;
+    GHashTable *series;     /* struct key → struct series */
+    GHashTable *client_ids; /* set of interned strings */
     const struct kafka_tapped *message;
 };
 
-static void free_calls(void *data)
+static unsigned hash_key(const void *key)
 {
-    struct calls *calls = data;
-
-    g_free(calls->by);
-    g_array_free(calls->own, TRUE);
-    g_free(calls);
+    return wmem_strong_hash(key, sizeof(struct key));
 }
 
-static struct calls *find(struct latency *latency, const char *by, int16_t api_key)
+static gboolean keys_equal(const void *a, const void *b)
 {
-    const char *api = kafka_api_text(api_key);
-    char *key = g_strdup_printf("%s %s", api, by != NULL ? by : "");
-    struct calls *calls = g_hash_table_lookup(latency->calls, key);
+    return memcmp(a, b, sizeof(struct key)) == 0;
+}
 
-    if (calls != NULL) {
-        g_free(key);
-        return calls;
+static void free_series(void *data)
+{
+    struct series *series = data;
+
+    g_array_unref(series->processing);
+    g_free(series);
+}
+
+static void add_samples(GHashTable *all, const struct key *key, const void *samples, unsigned count,
+                        const int64_t totals[COMPONENT_COUNT])
+{
+    struct series *series = g_hash_table_lookup(all, key);
+
+    if (series == NULL) {
+        series = g_new0(struct series, 1);
+        series->key = *key;
+        series->processing = g_array_new(FALSE, FALSE, sizeof(int64_t));
+        g_hash_table_insert(all, &series->key, series);
     }
-    calls = g_new0(struct calls, 1);
-    calls->by = g_strdup(by);
-    calls->by_broker = latency->by == BY_BROKER;
-    calls->api = api;
-    calls->own = g_array_new(FALSE, FALSE, sizeof(int64_t));
-    g_hash_table_insert(latency->calls, key, calls);
-    return calls;
+    g_array_append_vals(series->processing, samples, count);
+    for (size_t i = 0; i < COMPONENT_COUNT; i++) {
+        series->totals[i] += CLAMP(totals[i], 0, INT64_MAX - series->totals[i]);
+    }
 }
 
-static void count(struct latency *latency, const char *by)
+static void add_response(struct latency *latency, struct key key)
 {
     const struct kafka_exchange *exchange = latency->message->pdu->exchange;
-    const struct kafka_times times = kafka_times_of(exchange);
-    struct calls *calls = find(latency, by, exchange->api_key);
-    const int64_t parts[PART_COUNT] = {times.behind, times.throttled, times.waiting, times.transfer, times.unknown};
+    const struct kafka_times times = kafka_times_get(exchange);
     nstime_t elapsed;
 
-    calls->history = latency->message->history;
-    calls->connection = latency->message->connection;
-    nstime_delta(&elapsed, &latency->pinfo->abs_ts, &exchange->request_time);
-    int64_t own = MAX(kafka_times_own(&times, &elapsed), 0);
-    for (size_t i = 0; i < PART_COUNT; i++) {
-        calls->parts[i] += parts[i];
-    }
-    g_array_append_val(calls->own, own);
+    nstime_delta(&elapsed, &latency->message->pinfo->abs_ts, &exchange->request_time);
+    int64_t processing = MAX(kafka_times_processing(&times, &elapsed), 0);
+    const int64_t components[COMPONENT_COUNT] = {processing,    times.queued,   times.throttled, times.waiting,
+                                                 times.network, times.transfer, times.unknown};
+    key.api = kafka_api_text(exchange->api_key);
+    add_samples(latency->series, &key, &processing, 1, components);
 }
 
-static void take_topic(void *context, const char *topic)
+static void on_topic(void *latency, const struct kafka_topic_handle *topic)
 {
-    count(context, topic);
+    add_response(latency, (struct key){.topic = topic});
 }
 
-static void take(void *context, packet_info *pinfo, const struct kafka_tapped *message)
+static void on_message(struct kafka_report *report, const struct kafka_tapped *message)
 {
-    struct latency *latency = context;
+    struct latency *latency = report->state;
 
     if (message->pdu->kind != KAFKA_PDU_RESPONSE || message->pdu->exchange == NULL) {
         return;
     }
-    latency->pinfo = pinfo;
     latency->message = message;
-    if (latency->by == BY_BROKER) {
-        count(latency, kafka_broker_address(pinfo, message));
-    } else if (latency->by == BY_CLIENT) {
-        count(latency, kafka_who_name(pinfo, message, KAFKA_WHO_CLIENT_ID));
+    if (report->options[OPTION_BY].number == BY_BROKER) {
+        add_response(latency, (struct key){.broker = kafka_broker_handle(&message->connection->broker)});
+    } else if (report->options[OPTION_BY].number == BY_CLIENT) {
+        const char *id = kafka_identity_name(message, KAFKA_IDENTITY_CLIENT_ID);
+        if (id != NULL && !g_hash_table_contains(latency->client_ids, id)) {
+            g_hash_table_add(latency->client_ids, g_strdup(id));
+        }
+        id = id != NULL ? g_hash_table_lookup(latency->client_ids, id) : NULL;
+        add_response(latency, (struct key){.client_id = id});
     } else {
-        /* One about several topics counts for each. */
-        kafka_each_topic(pinfo, message, take_topic, latency);
+        kafka_each_topic(message, on_topic, latency);
     }
 }
 
 static int compare_times(const void *a, const void *b)
 {
-    int64_t one = *(const int64_t *)a;
-    int64_t other = *(const int64_t *)b;
+    int64_t left = *(const int64_t *)a;
+    int64_t right = *(const int64_t *)b;
 
-    return (one > other) - (one < other);
+    return (left > right) - (left < right);
 }
 
-/* The slowest calls first: by what they took of the broker's own time together. */
-static int compare_calls(const void *a, const void *b)
+static const char *key_name(const struct key *key)
 {
-    const struct calls *calls[] = {a, b};
-    int64_t sums[2] = {0, 0};
-
-    for (size_t i = 0; i < 2; i++) {
-        for (unsigned j = 0; j < calls[i]->own->len; j++) {
-            sums[i] += g_array_index(calls[i]->own, int64_t, j);
-        }
-    }
-    int order = (sums[0] < sums[1]) - (sums[0] > sums[1]);
-
-    order = order != 0 ? order : strcmp(calls[0]->api, calls[1]->api);
-    return order != 0 ? order : g_strcmp0(calls[0]->by, calls[1]->by);
+    return key->broker != NULL ? key->broker->address : key->topic != NULL ? key->topic->text : key->client_id;
 }
 
-/* Returns the least value that so many thousandths of all do not exceed; they are sorted. */
-static int64_t quantile(const GArray *values, unsigned thousandths)
+/* Sorts by descending total processing time. */
+static int compare_series(const void *a, const void *b)
 {
-    unsigned rank = (unsigned)(((uint64_t)values->len * thousandths + 999) / 1000);
+    const struct series *left = a;
+    const struct series *right = b;
+    int order = compare_times(&right->totals[PROCESSING], &left->totals[PROCESSING]);
 
-    return g_array_index(values, int64_t, rank > 0 ? rank - 1 : 0);
+    order = order != 0 ? order : strcmp(left->key.api, right->key.api);
+    return order != 0 ? order : g_strcmp0(key_name(&left->key), key_name(&right->key));
 }
 
-/* Adds by what the calls are counted; to the address of a broker its id, where it is known by now. */
-static void add_name(struct kafka_grid *grid, const struct calls *calls)
+/* Returns a nearest-rank percentile. */
+static int64_t percentile(const GArray *sorted, unsigned percent)
 {
-    int32_t id = calls->by_broker
-                     ? kafka_brokers_find(calls->history->brokers, &calls->connection->broker, UINT32_MAX, true)
-                     : -1;
-    char *name = id >= 0 ? g_strdup_printf("%d (%s)", id, calls->by) : g_strdup(calls->by);
+    unsigned rank = (unsigned)(((uint64_t)sorted->len * percent + 99) / 100);
 
-    kafka_grid_text(grid, name);
-    g_free(name);
+    return g_array_index(sorted, int64_t, rank > 0 ? rank - 1 : 0);
 }
 
-static void add_row(void *data, void *context)
+static void add_row(void *data, void *report)
 {
-    struct calls *calls = data;
-    struct kafka_grid *grid = context;
-    static const unsigned shares[] = {0, MEDIAN, P95, P99, 1000};
+    struct series *series = data;
 
-    g_array_sort(calls->own, compare_times);
-    add_name(grid, calls);
-    kafka_grid_text(grid, calls->api);
-    kafka_grid_number(grid, calls->own->len);
-    for (size_t i = 0; i < array_length(shares); i++) {
-        kafka_grid_seconds(grid, quantile(calls->own, shares[i]));
-    }
-    for (size_t i = 0; i < PART_COUNT; i++) {
-        kafka_grid_seconds(grid, calls->parts[i]);
-    }
+    g_array_sort(series->processing, compare_times);
+    const struct kafka_cell row[COLUMN_COUNT] = {
+        [COLUMN_BROKER] = kafka_cell_broker(series->key.broker),
+        [COLUMN_CLIENT_ID] = kafka_cell_string(series->key.client_id),
+        [COLUMN_TOPIC] = kafka_cell_topic(series->key.topic),
+        [COLUMN_API] = kafka_cell_string(series->key.api),
+        [COLUMN_REQUESTS] = kafka_cell_integer(series->processing->len),
+        [COLUMN_MIN] = kafka_cell_nanoseconds(percentile(series->processing, 0)),
+        [COLUMN_P50] = kafka_cell_nanoseconds(percentile(series->processing, 50)),
+        [COLUMN_P95] = kafka_cell_nanoseconds(percentile(series->processing, 95)),
+        [COLUMN_P99] = kafka_cell_nanoseconds(percentile(series->processing, 99)),
+        [COLUMN_MAX] = kafka_cell_nanoseconds(percentile(series->processing, 100)),
+        [COLUMN_QUEUED] = kafka_cell_nanoseconds(series->totals[QUEUED]),
+        [COLUMN_THROTTLED] = kafka_cell_nanoseconds(series->totals[THROTTLED]),
+        [COLUMN_WAITING] = kafka_cell_nanoseconds(series->totals[WAITING]),
+        [COLUMN_NETWORK] = kafka_cell_nanoseconds(series->totals[NETWORK]),
+        [COLUMN_TRANSFER] = kafka_cell_nanoseconds(series->totals[TRANSFER]),
+        [COLUMN_UNKNOWN] = kafka_cell_nanoseconds(series->totals[UNKNOWN]),
+    };
+    kafka_report_add_row(report, row);
 }
 
-static struct kafka_grid rows(void *context)
+static void merge_resolved(void *key _U_, void *value, void *merged)
 {
-    const struct latency *latency = context;
-    struct kafka_grid grid = kafka_grid_new(latency->columns, array_length(columns));
+    const struct series *series = value;
+    struct key resolved = series->key;
 
-    kafka_grid_add_values(&grid, latency->calls, compare_calls, add_row);
-    return grid;
+    resolved.broker = kafka_broker_resolve(resolved.broker);
+    resolved.topic = kafka_topic_resolve(resolved.topic);
+    add_samples(merged, &resolved, series->processing->data, series->processing->len, series->totals);
 }
 
-static void *begin(char *const *values, char **error)
+static void finish(struct kafka_report *report)
 {
-    const char *by = values[0] != NULL ? values[0] : names[BY_BROKER];
+    struct latency *latency = report->state;
+    GHashTable *merged = g_hash_table_new_full(hash_key, keys_equal, NULL, free_series);
 
-    for (size_t i = 0; i < array_length(names); i++) {
-        if (strcmp(by, names[i]) == 0) {
-            struct latency *latency = g_new0(struct latency, 1);
-            latency->by = (enum by)i;
-            memcpy(latency->columns, columns, sizeof columns);
-            latency->columns[0].name = names[i];
-            latency->calls = g_hash_table_new_full(wmem_str_hash, g_str_equal, g_free, free_calls);
-            return latency;
-        }
-    }
-    *error = g_strdup_printf("by=broker, client or topic, not %s", by);
-    return NULL;
+    g_hash_table_foreach(latency->series, merge_resolved, merged);
+    kafka_report_add_sorted(report, merged, compare_series, add_row);
+    g_hash_table_destroy(merged);
 }
 
-static void end(void *context)
+static void init(struct kafka_report *report)
 {
-    struct latency *latency = context;
+    struct latency *latency = report->state;
 
-    g_hash_table_destroy(latency->calls);
-    g_free(latency);
+    latency->series = g_hash_table_new_full(hash_key, keys_equal, NULL, free_series);
+    latency->client_ids = g_hash_table_new_full(wmem_str_hash, g_str_equal, g_free, NULL);
+}
+
+static void clear(struct kafka_report *report)
+{
+    struct latency *latency = report->state;
+
+    g_hash_table_destroy(latency->series);
+    g_hash_table_destroy(latency->client_ids);
 }
 
 const struct kafka_table kafka_latency_table = {
     .name = "kafka,latency",
-    .title = "Kafka Latency",
-    .options = {"by"},
-    .begin = begin,
-    .take = take,
-    .rows = rows,
-    .end = end,
+    .title = "Latency",
+    .columns = columns,
+    .column_count = array_length(columns),
+    .options = options,
+    .option_count = array_length(options),
+    .state_size = sizeof(struct latency),
+    .init = init,
+    .on_message = on_message,
+    .finish = finish,
+    .clear = clear,
 };

@@ -1,494 +1,459 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "compat.h"
 
-#include "report/tables/records.h"
+#include "report/tables/tables.h"
 
-#include <errno.h>
-#include <stdio.h>
-#include <string.h>
+#include <wsutil/str_util.h>
 
-#include <wsutil/json_dumper.h>
-
-#include "history/who.h"
-#include "report/names.h"
-#include "report/record_sets.h"
+#include "wire/text/escape.h"
+#include "report/decode.h"
+#include "report/source.h"
+#include "report/topic_selection.h"
 #include "wire/record/record.h"
-#include "wire/text_kind.h"
+#include "wire/text/kind.h"
+#include "history/payload/evidence.h"
 
-enum option { OPTION_TOPIC, OPTION_PARTITION, OPTION_KEY, OPTION_OFFSETS, OPTION_FROM, OPTION_TO, OPTION_COUNT };
+/* The names follow kcat -J. Adding KAFKA_PART_VALUE to a key's column gives the value's. */
+enum {
+    COLUMN_FRAME,
+    COLUMN_TIME,
+    COLUMN_API,
+    COLUMN_CLIENT_ID,
+    COLUMN_TOPIC,
+    COLUMN_PARTITION,
+    COLUMN_OFFSET,
+    COLUMN_STATUS,
+    COLUMN_STATUS_INFERRED,
+    COLUMN_ERROR,
+    COLUMN_DELIVERY_COUNT,
+    COLUMN_TSTYPE,
+    COLUMN_TS,
+    COLUMN_KEY,
+    COLUMN_PAYLOAD,
+    COLUMN_HEADERS,
+    COLUMN_CODEC,
+    COLUMN_PRODUCER_ID,
+    COLUMN_ASSUMED,
+    COLUMN_KEY_FORMAT,
+    COLUMN_VALUE_FORMAT,
+    COLUMN_KEY_SCHEMA_ID,
+    COLUMN_VALUE_SCHEMA_ID,
+    COLUMN_KEY_SCHEMA_GUID,
+    COLUMN_VALUE_SCHEMA_GUID,
+    COLUMN_KEY_TYPE,
+    COLUMN_VALUE_TYPE,
+    COLUMN_DECODE_ERROR,
+    COLUMN_DECODE_NOTE,
+    COLUMN_FOLLOWER,
+    COLUMN_SOURCE,
+    COLUMN_COUNT = COLUMN_SOURCE + KAFKA_SOURCE_COLUMN_COUNT
+};
 
-/* Both ends belong to it. */
-struct range {
-    int64_t first;
-    int64_t last;
+static const struct kafka_column columns[COLUMN_COUNT] = {
+    [COLUMN_FRAME] = {"frame", KAFKA_CELL_INTEGER, "Frame number", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_TIME] = {"time", KAFKA_CELL_TIME, "Time of the packet", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_API] = {"api", KAFKA_CELL_STRING, "API name", .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_CLIENT_ID] = {"client_id", KAFKA_CELL_STRING, "Client ID", .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_TOPIC] = {"topic", KAFKA_CELL_TOPIC, "Topic name", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_PARTITION] = {"partition", KAFKA_CELL_INTEGER, "Partition index", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_OFFSET] = {"offset", KAFKA_CELL_INTEGER, "Log offset; for produced records, known only with -2",
+                       .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_STATUS] = {"status", KAFKA_CELL_STRING,
+                       "What became of the record; for produced records, known only with -2",
+                       .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_STATUS_INFERRED] = {"status_inferred", KAFKA_CELL_BOOLEAN,
+                                "The fetch offset was not captured, so the record is assumed to be delivered",
+                                .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_ERROR] = {"error", KAFKA_CELL_STRING, "The broker's error for a failed record",
+                      .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_DELIVERY_COUNT] = {"delivery_count", KAFKA_CELL_INTEGER,
+                               "Number of times that a share group has acquired the record",
+                               .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_TSTYPE] = {"tstype", KAFKA_CELL_STRING, "Who set the timestamp: create (producer) or logappend (broker)",
+                       .text = KAFKA_SHOW_NEVER},
+    [COLUMN_TS] = {"ts", KAFKA_CELL_INTEGER, "Record timestamp", .text = KAFKA_SHOW_ALWAYS,
+                   .unit = "ms since the Unix epoch"},
+    [COLUMN_KEY] = {"key", KAFKA_CELL_BYTES, "Record key", .text = KAFKA_SHOW_ALWAYS, .text_width = 20},
+    [COLUMN_PAYLOAD] = {"payload", KAFKA_CELL_BYTES,
+                        "Record value; null for a tombstone, unless payload_base64 has the value",
+                        .text = KAFKA_SHOW_ALWAYS, .text_width = 40},
+    [COLUMN_HEADERS] = {"headers", KAFKA_CELL_JSON, "Array of alternating header names and values",
+                        .text = KAFKA_SHOW_NEVER},
+    [COLUMN_CODEC] = {"codec", KAFKA_CELL_STRING, "Compression codec", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_PRODUCER_ID] = {"producer_id", KAFKA_CELL_INTEGER, "Producer ID", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_ASSUMED] = KAFKA_ASSUMED_COLUMN,
+    [COLUMN_KEY_FORMAT] = {"key_format", KAFKA_CELL_STRING, "Format of the decoded key; null if it is not decoded",
+                           .text = KAFKA_SHOW_NEVER, .only_with = "decode=yes"},
+    [COLUMN_VALUE_FORMAT] = {"value_format", KAFKA_CELL_STRING,
+                             "Format of the decoded value; null if it is not decoded", .text = KAFKA_SHOW_NEVER,
+                             .only_with = "decode=yes"},
+    [COLUMN_KEY_SCHEMA_ID] = {"key_schema_id", KAFKA_CELL_INTEGER, "Schema ID of the key",
+                              .text = KAFKA_SHOW_IF_NOTABLE, .only_with = "decode=yes"},
+    [COLUMN_VALUE_SCHEMA_ID] = {"value_schema_id", KAFKA_CELL_INTEGER, "Schema ID of the value",
+                                .text = KAFKA_SHOW_IF_NOTABLE, .only_with = "decode=yes"},
+    [COLUMN_KEY_SCHEMA_GUID] = {"key_schema_guid", KAFKA_CELL_STRING, "Schema GUID of the key",
+                                .text = KAFKA_SHOW_IF_NOTABLE, .only_with = "decode=yes"},
+    [COLUMN_VALUE_SCHEMA_GUID] = {"value_schema_guid", KAFKA_CELL_STRING, "Schema GUID of the value",
+                                  .text = KAFKA_SHOW_IF_NOTABLE, .only_with = "decode=yes"},
+    [COLUMN_KEY_TYPE] = {"key_type", KAFKA_CELL_STRING, "Avro record or Protobuf message type of the key",
+                         .text = KAFKA_SHOW_NEVER, .only_with = "decode=yes"},
+    [COLUMN_VALUE_TYPE] = {"value_type", KAFKA_CELL_STRING, "Avro record or Protobuf message type of the value",
+                           .text = KAFKA_SHOW_NEVER, .only_with = "decode=yes"},
+    [COLUMN_DECODE_ERROR] = {"decode_error", KAFKA_CELL_STRING, "Why data was not decoded, or would break a consumer",
+                             .text = KAFKA_SHOW_IF_NOTABLE, .only_with = "decode=yes"},
+    [COLUMN_DECODE_NOTE] = {"decode_note", KAFKA_CELL_STRING, "What was inferred or guessed",
+                            .text = KAFKA_SHOW_IF_NOTABLE, .only_with = "decode=yes"},
+    [COLUMN_FOLLOWER] = {"follower", KAFKA_CELL_BOOLEAN, "Replication between brokers", .text = KAFKA_SHOW_NEVER,
+                         .only_with = "source=yes"},
+    [COLUMN_SOURCE] = KAFKA_SOURCE_COLUMNS("source=yes"),
+};
+
+enum {
+    OPTION_TOPIC,
+    OPTION_PARTITION,
+    OPTION_KEY,
+    OPTION_OFFSETS,
+    OPTION_FROM,
+    OPTION_TO,
+    OPTION_STATUS,
+    OPTION_DECODE,
+    OPTION_FOLLOWERS,
+    OPTION_SOURCE
+};
+
+static const struct kafka_option options[] = {
+    [OPTION_TOPIC] = {"topic", KAFKA_OPTION_STRING, .description = "Only this topic, given by name or ID"},
+    [OPTION_PARTITION] = {"partition", KAFKA_OPTION_RANGE, .description = "Only these partitions"},
+    [OPTION_KEY] = {"key", KAFKA_OPTION_STRING, .description = "Only records with exactly this key"},
+    [OPTION_OFFSETS] = {"offsets", KAFKA_OPTION_RANGE, .description = "Only these log offsets"},
+    [OPTION_FROM] = {"from", KAFKA_OPTION_TIME, .description = "Earliest record timestamp"},
+    [OPTION_TO] = {"to", KAFKA_OPTION_TIME, .description = "Latest record timestamp", .not_below = "from"},
+    /* In the order of enum kafka_record_status. */
+    [OPTION_STATUS] =
+        {"status", KAFKA_OPTION_CHOICE, "Only records with this status",
+         .choices =
+             "delivered|aborted|before_fetch_offset|not_acquired|acknowledged|duplicate|failed|unacknowledged|stored"},
+    [OPTION_DECODE] = {"decode", KAFKA_OPTION_CHOICE, "Decode keys and values to JSON", .default_value = "no",
+                       .choices = "no|yes"},
+    [OPTION_FOLLOWERS] = KAFKA_FOLLOWERS_OPTION,
+    [OPTION_SOURCE] = {"source", KAFKA_OPTION_CHOICE, "Identify the connection and message of each record",
+                       .default_value = "no", .choices = "no|yes"},
 };
 
 struct records {
-    char *topic; /* NULL for all */
-    char *key;   /* the same */
-    struct range partitions;
-    struct range offsets;
-    struct range times; /* milliseconds since 1970 */
-    struct kafka_buffer buffer;
-    GString *text;
-    GString *line;       /* of the record at hand */
-    json_dumper begun;   /* has written what the lines of all records of a batch begin with, */
-    size_t begun_length; /* which takes so many bytes of the line */
-    uint64_t unread;     /* batches */
-    kafka_take_record *tell;
-    struct kafka_grid grid; /* of a window */
-    /* The packet and the batch at hand. */
-    packet_info *pinfo;
     const struct kafka_tapped *message;
-    const struct kafka_tapped_entry *entry;
+    struct kafka_cell row[COLUMN_COUNT]; /* reused, so that the cells of a batch are computed only once */
+    const struct kafka_entries *entries;
+    enum kafka_record_status status; /* from status=, or KAFKA_STATUS_UNKNOWN */
+    struct kafka_topic_selection topic;
+    GString *headers;
+    uint64_t without_offset; /* produced records that offsets= could not be applied to */
+    GHashTable *unmarked;    /* struct kafka_payload_evidence → payloads written without an error, by evidence kind */
+    uint64_t missed_pills;
+    bool should_decode;
+    struct kafka_decoder decoder;
+    GString *decoded[KAFKA_PART_VALUE + 1];
+    GString *errors; /* of the current record */
+    GString *notes;
 };
 
-static bool is_within(const struct range *range, int64_t value)
+/* Does nothing if `text` is NULL. */
+static void add_remark(GString *remarks, enum kafka_payload_part part, const char *text)
 {
-    return value >= range->first && value <= range->last;
+    static const char *const prefixes[] = {"key: ", "value: ", "header: "};
+
+    if (text != NULL) {
+        g_string_append(remarks, remarks->len > 0 ? "; " : "");
+        g_string_append(remarks, prefixes[part]);
+        g_string_append(remarks, text);
+    }
 }
 
-static void put_name(json_dumper *json, const char *name)
+/* Like kafka_decoder_append_json(), but also adds to the record's errors and notes. */
+static bool append_decoded(struct records *records, GString *json)
 {
-    json_dumper_set_member_name(json, name);
+    const struct kafka_payload *payload = &records->decoder.payload;
+    enum kafka_payload_part part = records->decoder.input.part;
+    bool is_decoded = kafka_decoder_append_json(&records->decoder, json);
+    bool is_unknown = !is_decoded && payload->error == NULL && !payload->is_from_rule && payload->body_size > 0;
+
+    add_remark(records->errors, part, is_unknown ? "unknown format" : payload->error);
+    add_remark(records->notes, part, payload->is_id_inferred ? "the schema ID is inferred" : NULL);
+    add_remark(records->notes, part, payload->guess);
+    add_remark(records->notes, part, payload->unknown_fields > 0 ? "some fields are not in the schema" : NULL);
+    return is_decoded;
 }
 
-static void put_text(json_dumper *json, const char *name, const char *value)
+/* Replaces the raw key or value in the row if it can be decoded. */
+static void decode_part(struct records *records, const struct kafka_data_record *record, enum kafka_payload_part part)
 {
-    put_name(json, name);
-    json_dumper_value_string(json, value);
-}
+    const struct kafka_payload *payload = &records->decoder.payload;
+    struct kafka_cell *row = records->row;
+    GString *json = g_string_truncate(records->decoded[part], 0);
+    bool is_decoded = kafka_decoder_resolve(&records->decoder, record, part, NULL) && append_decoded(records, json);
 
-static void put_number(json_dumper *json, const char *name, int64_t value)
-{
-    put_name(json, name);
-    json_dumper_value_anyf(json, "%" PRId64, value);
-}
-
-static void put_base64(json_dumper *json, const uint8_t *bytes, size_t length)
-{
-    json_dumper_begin_base64(json);
-    json_dumper_write_base64(json, bytes, length);
-    json_dumper_end_base64(json);
-}
-
-/*
- * Puts text of ASCII without control characters, in which quotes and backslashes alone are to be marked: the dumper
- * does that character by character, each with two calls, which was most of the work.
- */
-static void put_printable(struct records *records, json_dumper *json, const uint8_t *bytes, size_t length)
-{
-    char *to = g_string_set_size(records->text, 2 * length + 2)->str;
-
-    *to++ = '"';
-    for (size_t i = 0; i < length; i++) {
-        if (bytes[i] == '"' || bytes[i] == '\\') {
-            *to++ = '\\';
+    if (payload->evidence != NULL && payload->error == NULL && payload->evidence_kind < KAFKA_EVIDENCE_KNOWN_ID) {
+        uint64_t *counts = g_hash_table_lookup(records->unmarked, payload->evidence);
+        if (counts == NULL) {
+            counts = g_new0(uint64_t, KAFKA_EVIDENCE_KNOWN_ID);
+            g_hash_table_insert(records->unmarked, (void *)payload->evidence, counts);
         }
-        *to++ = (char)bytes[i];
+        counts[payload->evidence_kind]++;
     }
-    *to++ = '"';
-    *to = '\0';
-    json_dumper_value_anyf(json, "%s", records->text->str);
+    if (is_decoded) {
+        row[COLUMN_KEY + part] = kafka_cell_json(json->str);
+    }
+    row[COLUMN_KEY_FORMAT + part] = kafka_cell_string(is_decoded ? kafka_payload_format_name(payload->format) : NULL);
+    row[COLUMN_KEY_SCHEMA_ID + part] = kafka_cell_nonnegative(payload->framing.id);
+    row[COLUMN_KEY_SCHEMA_GUID + part] = kafka_decoder_guid(&records->decoder);
+    row[COLUMN_KEY_TYPE + part] = kafka_cell_string(payload->type_name);
 }
 
-/* Puts text, or null. */
-static void put_span(struct records *records, json_dumper *json, const uint8_t *data, const struct kafka_span *span)
+static void append_header(struct records *records, const struct kafka_data_record *record,
+                          const struct kafka_record_header *header)
 {
-    if (span->is_null) {
-        json_dumper_value_anyf(json, "null");
+    GString *json = records->headers;
+    const uint8_t *data = record->data;
+    const uint8_t *value = data + header->value.offset;
+
+    kafka_append_escaped(json, (const char *)data + header->key.offset, header->key.length, KAFKA_QUOTE_JSON);
+    g_string_append_c(json, ',');
+    if (records->should_decode && kafka_decoder_resolve(&records->decoder, record, KAFKA_PART_HEADER, header) &&
+        records->decoder.payload.is_from_rule && append_decoded(records, json)) {
         return;
     }
-    if (kafka_text_kind(data + span->offset, span->length) == KAFKA_TEXT_PRINTABLE) {
-        put_printable(records, json, data + span->offset, span->length);
-        return;
-    }
-    g_string_truncate(records->text, 0);
-    g_string_append_len(records->text, (const char *)data + span->offset, (gssize)span->length);
-    json_dumper_value_string(json, records->text->str);
-}
-
-static bool is_text(const uint8_t *data, const struct kafka_span *span)
-{
-    return span->is_null || kafka_is_text(data + span->offset, span->length);
-}
-
-/* Puts a key or value: what is no text has another name, so that nobody takes the one for the other. */
-static void put_payload(struct records *records, json_dumper *json, const char *name, const char *binary_name,
-                        const uint8_t *data, const struct kafka_span *span)
-{
-    if (is_text(data, span)) {
-        put_name(json, name);
-        put_span(records, json, data, span);
+    if (header->value.is_null) {
+        g_string_append(json, "null");
+    } else if (kafka_is_text(value, header->value.length)) {
+        kafka_append_escaped(json, (const char *)value, header->value.length, KAFKA_QUOTE_JSON);
     } else {
-        put_name(json, binary_name);
-        put_base64(json, data + span->offset, span->length);
+        g_string_append(json, "{\"base64\":\"");
+        kafka_append_base64(json, (const char *)value, header->value.length);
+        g_string_append(json, "\"}");
     }
 }
 
-/* Names and values by turns, as kcat has them; a value that is no text is an object with its base64. */
-static void put_headers(struct records *records, json_dumper *json, const struct kafka_tapped_record *record)
+static const char *format_headers(struct records *records, const struct kafka_data_record *record)
 {
+    GString *json = records->headers;
     struct kafka_record_headers headers;
     struct kafka_record_header header;
 
-    json_dumper_begin_array(json);
-    kafka_record_headers_init(&headers, record->record, record->data);
+    if (record->v2 == NULL || record->v2->header_count == 0) {
+        return "[]";
+    }
+    g_string_assign(json, "[");
+    kafka_record_headers_init(&headers, record->v2, record->data);
     while (kafka_record_headers_next(&headers, &header)) {
-        char *name = g_utf8_make_valid((const char *)record->data + header.key.offset, (gssize)header.key.length);
-        json_dumper_value_string(json, name);
-        g_free(name);
-        if (is_text(record->data, &header.value)) {
-            put_span(records, json, record->data, &header.value);
-        } else {
-            json_dumper_begin_object(json);
-            put_name(json, "base64");
-            put_base64(json, record->data + header.value.offset, header.value.length);
-            json_dumper_end_object(json);
+        if (json->len > 1) {
+            g_string_append_c(json, ',');
         }
+        append_header(records, record, &header);
     }
-    json_dumper_end_array(json);
+    g_string_append_c(json, ']');
+    return json->str;
 }
 
-static bool has_headers(const struct kafka_tapped_record *record)
+static struct kafka_cell span_cell(const uint8_t *bytes, const struct kafka_span *span)
 {
-    return record->record != NULL && record->record->header_count > 0;
+    return kafka_cell_if(!span->is_null, kafka_cell_bytes(bytes, span->length));
 }
 
-/* Puts what all records of a packet have in common. */
-static void put_message(json_dumper *json, const packet_info *pinfo, const struct kafka_exchange *exchange)
+static bool is_selected(const struct kafka_option_value *values, const struct kafka_data_record *record)
 {
-    put_number(json, "frame", pinfo->num);
-    if (pinfo->fd->has_ts) {
-        put_name(json, "time");
-        json_dumper_value_anyf(json, "%.6f", nstime_to_sec(&pinfo->abs_ts));
-    }
-    if (exchange == NULL) {
+    const struct kafka_option_value *from = &values[OPTION_FROM];
+    const struct kafka_option_value *to = &values[OPTION_TO];
+    const char *key = values[OPTION_KEY].text;
+
+    return (from->text == NULL || (record->timestamp != -1 && record->timestamp >= from->number)) &&
+           (to->text == NULL || (record->timestamp != -1 && record->timestamp <= to->number)) &&
+           (key == NULL || (!record->key.is_null && record->key.length == strlen(key) &&
+                            memcmp(record->data + record->key.offset, key, record->key.length) == 0));
+}
+
+static void on_record(void *context, const struct kafka_data_record *record)
+{
+    struct kafka_report *report = context;
+    struct records *records = report->state;
+    const struct kafka_record_set *set = records->entries->set;
+    const struct kafka_status_range range = kafka_record_status(set, record->offset);
+    int64_t offset = kafka_entries_offset(records->entries, record);
+    struct kafka_cell *row = records->row;
+
+    if (!is_selected(report->options, record) ||
+        (records->status != KAFKA_STATUS_UNKNOWN && records->status != range.status)) {
         return;
     }
-    put_text(json, "api", kafka_api_find(exchange->api_key)->name);
-    const struct kafka_name *client = exchange->who != NULL ? &exchange->who->names[KAFKA_WHO_CLIENT_ID] : NULL;
-    if (client != NULL && client->length > 0) {
-        char *name = g_utf8_make_valid((const char *)client->bytes, (gssize)client->length);
-        put_text(json, "client_id", name);
-        g_free(name);
-    }
-}
-
-static void put_place(json_dumper *json, const struct kafka_tapped_entry *entry)
-{
-    if (entry->topic != NULL) {
-        put_text(json, "topic", entry->topic);
-    } else if (entry->topic_id != NULL) {
-        put_text(json, "topic_id", entry->topic_id);
-    }
-    if (entry->partition >= 0) {
-        put_number(json, "partition", entry->partition);
-    }
-}
-
-static bool is_chosen(const struct records *records, const struct kafka_tapped_record *record)
-{
-    const struct kafka_span *key = &record->key;
-    bool all_offsets = records->offsets.first == INT64_MIN && records->offsets.last == INT64_MAX;
-    bool all_times = records->times.first == INT64_MIN && records->times.last == INT64_MAX;
-
-    return (all_offsets || (record->offset >= 0 && is_within(&records->offsets, record->offset))) &&
-           (all_times || (record->has_timestamp && is_within(&records->times, record->timestamp))) &&
-           (records->key == NULL || (!key->is_null && key->length == strlen(records->key) &&
-                                     memcmp(record->data + key->offset, records->key, key->length) == 0));
-}
-
-static void print_record(void *context, const struct kafka_tapped_record *record)
-{
-    struct records *records = context;
-    json_dumper json = records->begun;
-
-    if (record->offset >= 0) {
-        put_number(&json, "offset", record->offset);
-    }
-    if (record->has_timestamp) {
-        put_text(&json, "tstype", record->is_append_time ? "logappend" : "create");
-        put_number(&json, "ts", record->timestamp);
-    }
-    put_text(&json, "codec", kafka_codec_name(record->codec));
-    if (record->producer_id >= 0) {
-        put_number(&json, "producer_id", record->producer_id);
-    }
-    if (has_headers(record)) {
-        put_name(&json, "headers");
-        put_headers(records, &json, record);
-    }
-    put_payload(records, &json, "key", "key_base64", record->data, &record->key);
-    put_payload(records, &json, "payload", "payload_base64", record->value_data, &record->value);
-    json_dumper_end_object(&json);
-    json_dumper_finish(&json);
-    fwrite(records->line->str, 1, records->line->len, stdout);
-    g_string_truncate(records->line, records->begun_length);
-}
-
-/* Begins the lines of a batch's records, which print_record ends. */
-static void begin_lines(struct records *records)
-{
-    /* To write to stdout itself, character by character, took long. */
-    g_string_truncate(records->line, 0);
-    records->begun = (json_dumper){.output_string = records->line};
-    json_dumper_begin_object(&records->begun);
-    put_message(&records->begun, records->pinfo, records->message->pdu->exchange);
-    put_place(&records->begun, records->entry);
-    records->begun_length = records->line->len;
-}
-
-static const struct kafka_column columns[] = {
-    {"frame", true},           {"time", true},      {"api", false},        {"client_id", false},
-    {"topic", false},          {"partition", true}, {"offset", true},      {"ts", true},
-    {"tstype", false},         {"key", false},      {"key_base64", false}, {"payload", false},
-    {"payload_base64", false}, {"headers", false},  {"codec", false},      {"producer_id", true},
-};
-
-/* The most that a window shows of a value: Wireshark draws one line of it. */
-#define CELL_BYTES 240
-
-/* Adds text, or how it begins. */
-static void add_text(struct kafka_grid *grid, const char *text, size_t length)
-{
-    const char *end;
-
-    (void)g_utf8_validate(text, (gssize)MIN(length, CELL_BYTES), &end);
-    char *shown = g_strndup(text, (size_t)(end - text));
-    kafka_grid_take(grid, length > CELL_BYTES ? g_strconcat(shown, "…", NULL) : g_strdup(shown));
-    g_free(shown);
-}
-
-static void add_payload(struct kafka_grid *grid, const uint8_t *data, const struct kafka_span *span)
-{
-    const uint8_t *bytes = data + span->offset;
-
-    if (span->is_null) {
-        kafka_grid_text(grid, "null");
-        kafka_grid_text(grid, NULL);
-    } else if (is_text(data, span)) {
-        add_text(grid, (const char *)bytes, span->length);
-        kafka_grid_text(grid, NULL);
-    } else {
-        char *encoded = g_base64_encode(bytes, MIN(span->length, CELL_BYTES));
-        kafka_grid_text(grid, NULL);
-        add_text(grid, encoded, strlen(encoded));
-        g_free(encoded);
-    }
-}
-
-/* Adds the same as a row of a window, where it can be long. */
-static void add_record(void *context, const struct kafka_tapped_record *record)
-{
-    struct records *records = context;
-    struct kafka_grid *grid = &records->grid;
-    packet_info *pinfo = records->pinfo;
-    const struct kafka_tapped_entry *entry = records->entry;
-    const struct kafka_exchange *exchange = records->message->pdu->exchange;
-
-    if (kafka_window_is_full(grid)) {
+    if (!kafka_option_includes(&report->options[OPTION_OFFSETS], offset)) {
+        records->without_offset += set->origin == KAFKA_SET_PRODUCE && range.status == KAFKA_STATUS_UNKNOWN;
         return;
     }
-    kafka_grid_number(grid, pinfo->num);
-    if (pinfo->fd->has_ts) {
-        kafka_grid_time(grid, &pinfo->abs_ts);
-    } else {
-        kafka_grid_text(grid, NULL);
+    row[COLUMN_OFFSET] = kafka_cell_nonnegative(offset);
+    row[COLUMN_STATUS] = kafka_cell_string(kafka_record_status_names[range.status]);
+    row[COLUMN_STATUS_INFERRED] = kafka_cell_boolean(set->is_inferred && range.status == KAFKA_STATUS_DELIVERED);
+    row[COLUMN_DELIVERY_COUNT] = kafka_cell_if(range.delivery_count != 0, kafka_cell_integer(range.delivery_count));
+    row[COLUMN_TS] = kafka_cell_if(record->timestamp != -1, kafka_cell_integer(record->timestamp));
+    row[COLUMN_HEADERS] = kafka_cell_json(format_headers(records, record));
+    row[COLUMN_KEY] = span_cell(record->data + record->key.offset, &record->key);
+    row[COLUMN_PAYLOAD] = span_cell(record->value_bytes, &record->value);
+    if (records->should_decode) {
+        decode_part(records, record, KAFKA_PART_KEY);
+        decode_part(records, record, KAFKA_PART_VALUE);
+        row[COLUMN_DECODE_ERROR] = kafka_cell_string(records->errors->len > 0 ? records->errors->str : NULL);
+        row[COLUMN_DECODE_NOTE] = kafka_cell_string(records->notes->len > 0 ? records->notes->str : NULL);
     }
-    kafka_grid_text(grid, exchange != NULL ? kafka_api_text(exchange->api_key) : NULL);
-    kafka_grid_text(grid, kafka_who_name(pinfo, records->message, KAFKA_WHO_CLIENT_ID));
-    kafka_grid_text(grid, entry->topic != NULL ? entry->topic : entry->topic_id);
-    kafka_grid_known(grid, entry->partition >= 0, entry->partition);
-    kafka_grid_known(grid, record->offset >= 0, record->offset);
-    kafka_grid_known(grid, record->has_timestamp, record->timestamp);
-    kafka_grid_text(grid, !record->has_timestamp ? NULL : record->is_append_time ? "logappend" : "create");
-    add_payload(grid, record->data, &record->key);
-    add_payload(grid, record->value_data, &record->value);
-    if (has_headers(record)) {
-        json_dumper json = {.output_string = records->line};
-        put_headers(records, &json, record);
-        add_text(grid, records->line->str, records->line->len);
-        g_string_truncate(records->line, 0);
-    } else {
-        kafka_grid_text(grid, NULL);
-    }
-    kafka_grid_text(grid, kafka_codec_name(record->codec));
-    kafka_grid_known(grid, record->producer_id >= 0, record->producer_id);
+    kafka_report_add_row(report, row);
+    kafka_source_next(&row[COLUMN_SOURCE]);
+    g_string_truncate(records->errors, 0);
+    g_string_truncate(records->notes, 0);
 }
 
-static void tell_chosen(void *context, const struct kafka_tapped_record *record)
+static void on_entry(void *context, struct kafka_entries *entries)
 {
-    struct records *records = context;
+    struct kafka_report *report = context;
+    struct records *records = report->state;
+    const struct kafka_record_set_entry *entry = &entries->entry;
+    bool is_batch = entry->kind == KAFKA_ENTRY_BATCH;
 
-    if (is_chosen(records, record)) {
-        records->tell(records, record);
+    if (!kafka_entry_has_header(entry)) {
+        return;
     }
+    uint16_t attributes = kafka_entry_attributes(entry);
+    const char *timestamp_type = (attributes & KAFKA_ATTRIBUTE_LOG_APPEND_TIME) != 0 ? "logappend" : "create";
+    records->row[COLUMN_TSTYPE] = kafka_cell_string(is_batch || entry->legacy_record.magic > 0 ? timestamp_type : NULL);
+    records->row[COLUMN_CODEC] = kafka_cell_string(kafka_codec_name(kafka_attributes_codec(attributes)));
+    records->row[COLUMN_PRODUCER_ID] = kafka_cell_nonnegative(is_batch ? entry->batch.producer_id : -1);
+    records->entries = entries;
+    kafka_scan_records(records->message, entries, on_record, report);
 }
 
-static void take_entry(void *context, const struct kafka_tapped_entry *entry)
+static void add_set(struct kafka_report *report, const struct kafka_record_set *set)
 {
-    struct records *records = context;
+    struct records *records = report->state;
+    const struct kafka_tapped *message = records->message;
+    struct kafka_cell *row = records->row;
 
-    if ((records->topic == NULL || (entry->topic != NULL && strcmp(entry->topic, records->topic) == 0)) &&
-        is_within(&records->partitions, entry->partition)) {
-        records->entry = entry;
-        if (records->tell == print_record) {
-            begin_lines(records);
-        }
-        records->unread += !kafka_each_record(entry, &records->buffer, tell_chosen, records);
+    if ((set->is_replication && report->options[OPTION_FOLLOWERS].number == 0) ||
+        !kafka_option_includes(&report->options[OPTION_PARTITION], set->ref.partition) ||
+        !kafka_topic_selection_includes(&records->topic, set)) {
+        return;
     }
+    row[COLUMN_FRAME] = kafka_cell_integer(message->pinfo->num);
+    row[COLUMN_TIME] = kafka_cell_packet_time(message);
+    row[COLUMN_FOLLOWER] = kafka_cell_follower(message, set);
+    row[COLUMN_API] = kafka_cell_api(message);
+    row[COLUMN_CLIENT_ID] = kafka_cell_client_id(message);
+    row[COLUMN_TOPIC] = kafka_cell_topic(kafka_topic_handle(&set->ref.topic));
+    row[COLUMN_PARTITION] = kafka_cell_nonnegative(set->ref.partition);
+    row[COLUMN_ERROR] = kafka_cell_error(set->error);
+    row[COLUMN_ASSUMED] = kafka_cell_boolean(kafka_tapped_is_assumed(message));
+    kafka_decoder_begin(&records->decoder, message, set);
+    kafka_scan_entries(&report->scan, message, set, on_entry, report);
 }
 
-static void take(void *context, packet_info *pinfo, const struct kafka_tapped *message)
+static void on_message(struct kafka_report *report, const struct kafka_tapped *message)
 {
-    struct records *records = context;
+    struct records *records = report->state;
+    wmem_array_t *sets = kafka_scan_sets(message);
 
-    records->pinfo = pinfo;
+    if (!message->is_later_pass && records->status >= KAFKA_STATUS_ACKNOWLEDGED &&
+        records->status <= KAFKA_STATUS_UNACKNOWLEDGED) {
+        kafka_report_fail(report, "status=%s needs two passes (-2), because it depends on the response",
+                          report->options[OPTION_STATUS].text);
+        return;
+    }
     records->message = message;
-    kafka_each_entry(message, pinfo->pool, take_entry, records);
+    if (sets != NULL && report->options[OPTION_SOURCE].number != 0) {
+        kafka_source_begin(&records->row[COLUMN_SOURCE], message);
+    }
+    kafka_scan_check_abort(&report->scan, message);
+    for (uint32_t i = 0; i < kafka_list_count(sets); i++) {
+        add_set(report, wmem_array_index(sets, i));
+    }
 }
 
-/* Reads "7", "7-", "-9" or "7-9"; without text all is within the range. */
-static bool read_range(const char *text, struct range *range)
+static gboolean judge_again(void *evidence, void *counts, void *records)
 {
-    char *end;
-
-    *range = (struct range){INT64_MIN, INT64_MAX};
-    if (text == NULL) {
-        return true;
-    }
-    if (*text != '-') {
-        range->first = g_ascii_strtoll(text, &end, 10);
-        if (end == text) {
-            return false;
+    for (unsigned kind = 0; kind < KAFKA_EVIDENCE_KNOWN_ID; kind++) {
+        if (kafka_evidence_judge(evidence, kind) != KAFKA_PAYLOAD_OK) {
+            ((struct records *)records)->missed_pills += ((const uint64_t *)counts)[kind];
         }
-        if (*end == '\0') {
-            range->last = range->first;
-        }
-        text = end;
     }
-    if (*text == '-' && text[1] != '\0') {
-        range->last = g_ascii_strtoll(text + 1, &end, 10);
-        return *end == '\0' && end != text + 1;
-    }
-    return *text == '\0' || strcmp(text, "-") == 0;
+    return TRUE;
 }
 
-/* Reads a time as ISO 8601 has it, or in seconds since 1970; without text *milliseconds stays. */
-static bool read_time(const char *text, int64_t *milliseconds)
+/* A row is written before later records show what is normal for its topic. */
+static void count_missed_pills(struct kafka_report *report)
 {
-    nstime_t time;
+    struct records *records = report->state;
 
-    if (text == NULL) {
-        return true;
-    }
-    if (!unix_epoch_to_nstime(&time, text) && !iso8601_to_nstime(&time, text, ISO8601_DATETIME_AUTO)) {
-        return false;
-    }
-    *milliseconds = (int64_t)time.secs * 1000 + time.nsecs / 1000000;
-    return true;
+    g_hash_table_foreach_remove(records->unmarked, judge_again, records);
 }
 
-static void end(void *context)
+static void finish(struct kafka_report *report)
 {
-    struct records *records = context;
+    struct records *records = report->state;
 
-    g_free(records->topic);
-    g_free(records->key);
-    kafka_buffer_free(&records->buffer);
-    g_string_free(records->text, TRUE);
-    g_string_free(records->line, TRUE);
-    if (records->grid.cells != NULL) {
-        kafka_grid_free(&records->grid);
+    kafka_topic_selection_warn(&records->topic, &report->warnings, "batch", "batches");
+    kafka_decoder_warn(&records->decoder, &report->warnings);
+    count_missed_pills(report);
+    if (records->missed_pills > 0) {
+        kafka_warn(&report->warnings,
+                   "decode_error is missing for %" PRIu64
+                   " poison pill%s that only later records revealed; see -z kafka,schemas",
+                   records->missed_pills, plurality(records->missed_pills, "", "s"));
     }
-    g_free(records);
-}
-
-static void *begin(char *const *values, char **error)
-{
-    struct records *records = g_new0(struct records, 1);
-
-    records->topic = g_strdup(values[OPTION_TOPIC]);
-    records->key = g_strdup(values[OPTION_KEY]);
-    records->tell = print_record;
-    records->text = g_string_new(NULL);
-    records->line = g_string_new(NULL);
-    records->times = (struct range){INT64_MIN, INT64_MAX};
-    if (!read_range(values[OPTION_PARTITION], &records->partitions)) {
-        *error = g_strdup_printf("no partition: %s", values[OPTION_PARTITION]);
-    } else if (!read_range(values[OPTION_OFFSETS], &records->offsets)) {
-        *error = g_strdup_printf("no offsets (N or N-M): %s", values[OPTION_OFFSETS]);
-    } else if (!read_time(values[OPTION_FROM], &records->times.first)) {
-        *error = g_strdup_printf("no time (2026-05-01T10:00:00Z, or seconds since 1970): %s", values[OPTION_FROM]);
-    } else if (!read_time(values[OPTION_TO], &records->times.last)) {
-        *error = g_strdup_printf("no time (2026-05-01T10:00:00Z, or seconds since 1970): %s", values[OPTION_TO]);
-    } else {
-        return records;
-    }
-    end(records);
-    return NULL;
-}
-
-static void finish(void *context)
-{
-    const struct records *records = context;
-
-    if (records->unread > 0) {
-        fprintf(stderr,
-                "kafka,records: %" PRIu64 " batches are damaged, cut or too large, so that records are missing "
-                "(-z kafka,batches lists them)\n",
-                records->unread);
+    if (records->without_offset > 0) {
+        kafka_warn(&report->warnings,
+                   "offsets= skipped %" PRIu64 " produced record%s, because offsets come from the response; use -2",
+                   records->without_offset, plurality(records->without_offset, "", "s"));
     }
 }
 
-static void *begin_window(char *const *values, char **error)
+static void init(struct kafka_report *report)
 {
-    struct records *records = begin(values, error);
+    struct records *records = report->state;
+    const struct kafka_option_value *status = &report->options[OPTION_STATUS];
 
-    if (records != NULL) {
-        records->tell = add_record;
-        records->grid = kafka_grid_new(columns, array_length(columns));
-    }
-    return records;
+    records->status = status->text != NULL ? KAFKA_STATUS_DELIVERED + (int)status->number : KAFKA_STATUS_UNKNOWN;
+    kafka_topic_selection_init(&records->topic, report->options[OPTION_TOPIC].text);
+    records->should_decode = report->options[OPTION_DECODE].number != 0;
+    records->unmarked = g_hash_table_new_full(NULL, NULL, NULL, g_free);
+    records->headers = g_string_new(NULL);
+    records->decoded[KAFKA_PART_KEY] = g_string_new(NULL);
+    records->decoded[KAFKA_PART_VALUE] = g_string_new(NULL);
+    records->errors = g_string_new(NULL);
+    records->notes = g_string_new(NULL);
 }
 
-static void take_for_window(void *context, packet_info *pinfo, const struct kafka_tapped *message)
+static void clear(struct kafka_report *report)
 {
-    const struct records *records = context;
+    struct records *records = report->state;
 
-    if (!kafka_window_is_full(&records->grid)) {
-        take(context, pinfo, message);
-    }
+    kafka_topic_selection_clear(&records->topic);
+    g_hash_table_destroy(records->unmarked);
+    g_string_free(records->headers, TRUE);
+    g_string_free(records->decoded[KAFKA_PART_KEY], TRUE);
+    g_string_free(records->decoded[KAFKA_PART_VALUE], TRUE);
+    g_string_free(records->errors, TRUE);
+    g_string_free(records->notes, TRUE);
 }
-
-static struct kafka_grid rows(void *context)
-{
-    const struct records *records = context;
-
-    return kafka_grid_share(&records->grid);
-}
-
-static const struct kafka_table window = {
-    .name = "kafka,records",
-    .title = "Kafka Records",
-    .begin = begin_window,
-    .take = take_for_window,
-    .rows = rows,
-    .end = end,
-};
 
 const struct kafka_table kafka_records_table = {
     .name = "kafka,records",
-    .options = {[OPTION_TOPIC] = "topic",
-                [OPTION_PARTITION] = "partition",
-                [OPTION_KEY] = "key",
-                [OPTION_OFFSETS] = "offsets",
-                [OPTION_FROM] = "from",
-                [OPTION_TO] = "to"},
-    .begin = begin,
-    .take = take,
+    .title = "Records",
+    .dialog_order = "frame api topic partition offset status status_inferred key payload",
+    .columns = columns,
+    .column_count = array_length(columns),
+    .options = options,
+    .option_count = array_length(options),
+    .default_format = "json",
+    .is_streaming = true,
+    .supports_log_files = true,
+    .state_size = sizeof(struct records),
+    .init = init,
+    .on_message = on_message,
+    .on_reset = count_missed_pills,
     .finish = finish,
-    .end = end,
-    .window = &window,
+    .clear = clear,
 };

@@ -1,145 +1,165 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "compat.h"
 
-#include "report/tables/slow.h"
+#include "report/tables/tables.h"
 
-#include "history/reasons.h"
-#include "report/grid.h"
-#include "report/names.h"
+#include "history/slow_reason.h"
 
-static const struct kafka_column columns[] = {
-    {"frame", true},  {"time", true},       {"seconds", true}, {"api", false},
-    {"topic", false}, {"client_id", false}, {"broker", false}, {"reason", false},
+enum {
+    COLUMN_FRAME,
+    COLUMN_TIME,
+    COLUMN_DURATION,
+    COLUMN_API,
+    COLUMN_TOPICS,
+    COLUMN_CLIENT_ID,
+    COLUMN_BROKER,
+    COLUMN_REASON,
+    COLUMN_COUNT
 };
 
-#define USUAL_ROWS 20
-#define MOST_ROWS  1000
+static const struct kafka_column columns[COLUMN_COUNT] = {
+    [COLUMN_FRAME] = {"frame", KAFKA_CELL_INTEGER, "Frame of the response", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_TIME] = {"time", KAFKA_CELL_SECONDS, "Time since the start of the capture", .text = KAFKA_SHOW_IF_ROOM},
+    [COLUMN_DURATION] = {"duration", KAFKA_CELL_SECONDS, "Response time, excluding waits for data or group members",
+                         .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_API] = {"api", KAFKA_CELL_STRING, "API name", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_TOPICS] = {"topics", KAFKA_CELL_STRINGS, "Topics in the response", .text = KAFKA_SHOW_ALWAYS,
+                       .text_width = 20},
+    [COLUMN_CLIENT_ID] = {"client_id", KAFKA_CELL_STRING, "Client ID", .text = KAFKA_SHOW_ALWAYS, .text_width = 20},
+    [COLUMN_BROKER] = {"broker", KAFKA_CELL_BROKER, "Broker ID", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_REASON] = {"reason", KAFKA_CELL_STRING, "Largest component of the duration", .text = KAFKA_SHOW_ALWAYS},
+};
+
+enum { OPTION_LIMIT };
+
+static const struct kafka_option options[] = {
+    [OPTION_LIMIT] = {"limit", KAFKA_OPTION_INTEGER, "Number of responses to list", .default_value = "20", .min = 1,
+                      .max = 1000},
+};
 
 struct response {
     int64_t busy; /* nanoseconds */
     uint32_t frame;
-    nstime_t time; /* since the capture began */
+    nstime_t time; /* since the start of the capture */
     const char *api;
-    char *topics;
+    struct kafka_elements topics;
     char *client;
-    char *broker;
+    const struct kafka_broker_handle *broker;
     char *reason;
 };
 
 struct slow {
-    unsigned most;
-    GArray *responses; /* the slowest first; of the same time, in the order of the capture */
+    unsigned limit;
+    GArray *responses; /* slowest first, with ties in capture order */
 };
 
 static void clear_response(void *data)
 {
     struct response *response = data;
 
-    g_free(response->topics);
+    kafka_elements_clear(&response->topics);
     g_free(response->client);
-    g_free(response->broker);
     g_free(response->reason);
 }
 
-static void take_topic(void *context, const char *topic)
+static void on_topic(void *context, const struct kafka_topic_handle *topic)
 {
-    kafka_listing_add(context, topic);
+    kafka_elements_add(context, topic, "%s", "");
 }
 
-/* Returns at which place among the slowest a response belongs. */
-static unsigned find_place(const GArray *responses, int64_t busy)
+/* Returns the index at which to insert a response. */
+static unsigned find_rank(const GArray *responses, int64_t busy)
 {
-    unsigned place = responses->len;
+    unsigned rank = responses->len;
 
-    while (place > 0 && g_array_index(responses, struct response, place - 1).busy < busy) {
-        place--;
+    while (rank > 0 && g_array_index(responses, struct response, rank - 1).busy < busy) {
+        rank--;
     }
-    return place;
+    return rank;
 }
 
-static void take(void *context, packet_info *pinfo, const struct kafka_tapped *message)
+static void on_message(struct kafka_report *report, const struct kafka_tapped *message)
 {
-    struct slow *slow = context;
+    struct slow *slow = report->state;
     const struct kafka_exchange *exchange = message->pdu->exchange;
+    const packet_info *pinfo = message->pinfo;
     nstime_t elapsed;
 
     if (message->pdu->kind != KAFKA_PDU_RESPONSE || exchange == NULL) {
         return;
     }
-    const struct kafka_times times = kafka_times_of(exchange);
+    const struct kafka_times times = kafka_times_get(exchange);
     nstime_delta(&elapsed, &pinfo->abs_ts, &exchange->request_time);
     int64_t busy = kafka_times_busy(&times, &elapsed);
-    unsigned place = find_place(slow->responses, busy);
-    if (place == slow->most) {
+    unsigned rank = find_rank(slow->responses, busy);
+    if (rank == slow->limit) {
         return;
     }
-    struct kafka_listing topics = {0};
-    kafka_each_topic(pinfo, message, take_topic, &topics);
+    struct kafka_elements topics = {0};
+    kafka_each_topic(message, on_topic, &topics);
     const struct response response = {
         .busy = busy,
         .frame = pinfo->num,
         .time = pinfo->rel_ts,
         .api = kafka_api_text(exchange->api_key),
-        .topics = kafka_listing_end(&topics),
-        .client = g_strdup(kafka_who_name(pinfo, message, KAFKA_WHO_CLIENT_ID)),
-        .broker = g_strdup(kafka_broker_name(pinfo, message)),
+        .topics = topics,
+        .client = g_strdup(kafka_identity_name(message, KAFKA_IDENTITY_CLIENT_ID)),
+        .broker = kafka_broker_handle(&message->connection->broker),
         .reason = g_strdup(kafka_times_reason(pinfo->pool, &times, &elapsed, pinfo->num)),
     };
-    g_array_insert_val(slow->responses, place, response);
-    if (slow->responses->len > slow->most) {
-        g_array_set_size(slow->responses, slow->most);
+    g_array_insert_val(slow->responses, rank, response);
+    if (slow->responses->len > slow->limit) {
+        g_array_set_size(slow->responses, slow->limit);
     }
 }
 
-static struct kafka_grid rows(void *context)
+static void finish(struct kafka_report *report)
 {
-    const struct slow *slow = context;
-    struct kafka_grid grid = kafka_grid_new(columns, array_length(columns));
+    struct slow *slow = report->state;
 
     for (unsigned i = 0; i < slow->responses->len; i++) {
         const struct response *response = &g_array_index(slow->responses, struct response, i);
-        kafka_grid_number(&grid, response->frame);
-        kafka_grid_time(&grid, &response->time);
-        kafka_grid_seconds(&grid, response->busy);
-        kafka_grid_text(&grid, response->api);
-        kafka_grid_text(&grid, response->topics);
-        kafka_grid_text(&grid, response->client);
-        kafka_grid_text(&grid, response->broker);
-        kafka_grid_text(&grid, response->reason);
+        const struct kafka_cell row[COLUMN_COUNT] = {
+            [COLUMN_FRAME] = kafka_cell_integer(response->frame),
+            [COLUMN_TIME] = kafka_cell_seconds(&response->time),
+            [COLUMN_DURATION] = kafka_cell_nanoseconds(response->busy),
+            [COLUMN_API] = kafka_cell_string(response->api),
+            [COLUMN_TOPICS] = kafka_cell_strings(&response->topics),
+            [COLUMN_CLIENT_ID] = kafka_cell_string(response->client),
+            [COLUMN_BROKER] = kafka_cell_broker(response->broker),
+            [COLUMN_REASON] = kafka_cell_string(response->reason),
+        };
+        kafka_report_add_row(report, row);
     }
-    return grid;
 }
 
-static void *begin(char *const *values, char **error)
+static void init(struct kafka_report *report)
 {
-    char *end = NULL;
-    uint64_t most = values[0] != NULL ? g_ascii_strtoull(values[0], &end, 10) : USUAL_ROWS;
+    struct slow *slow = report->state;
 
-    if (most == 0 || most > MOST_ROWS || (end != NULL && *end != '\0')) {
-        *error = g_strdup_printf("most=1 to %d, not %s", MOST_ROWS, values[0]);
-        return NULL;
-    }
-    struct slow *slow = g_new0(struct slow, 1);
-    slow->most = (unsigned)most;
+    slow->limit = (unsigned)report->options[OPTION_LIMIT].number;
     slow->responses = g_array_new(FALSE, FALSE, sizeof(struct response));
     g_array_set_clear_func(slow->responses, clear_response);
-    return slow;
 }
 
-static void end(void *context)
+static void clear(struct kafka_report *report)
 {
-    struct slow *slow = context;
+    struct slow *slow = report->state;
 
-    g_array_free(slow->responses, TRUE);
-    g_free(slow);
+    g_array_unref(slow->responses);
 }
 
 const struct kafka_table kafka_slow_table = {
     .name = "kafka,slow",
-    .title = "Kafka Slow Responses",
-    .options = {"most"},
-    .begin = begin,
-    .take = take,
-    .rows = rows,
-    .end = end,
+    .title = "Slow Responses",
+    .dialog_order = "frame time duration api broker reason",
+    .columns = columns,
+    .column_count = array_length(columns),
+    .options = options,
+    .option_count = array_length(options),
+    .state_size = sizeof(struct slow),
+    .init = init,
+    .on_message = on_message,
+    .finish = finish,
+    .clear = clear,
 };

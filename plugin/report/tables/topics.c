@@ -1,452 +1,700 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* kafka,topics: totals for each partition, API and client. */
 #include "compat.h"
 
-#include "report/tables/topics.h"
+#include "report/tables/tables.h"
 
-#include "history/fetch/fetched.h"
-#include "history/state.h"
-#include "report/grid.h"
-#include "report/names.h"
-#include "report/record_sets.h"
-#include "report/tables/flow.h"
-#include "wire/places.h"
+#include "history/group/offsets.h"
+#include "report/topic_selection.h"
+#include "report/totals.h"
+#include "wire/schema/errors.h"
 
-static const struct kafka_column columns[] = {
-    {"topic", false},   {"partition", true}, {"api", false},    {"address", false},  {"client_id", false},
-    {"group", false},   {"batches", true},   {"records", true}, {"per_batch", true}, {"bytes", true},
-    {"unpacked", true}, {"codec", false},    {"from", true},    {"to", true},        {"again", true},
-    {"lag", true},      {"age", true},       {"damaged", true}, {"errors", false},
+/* A client ID that more groups share identifies none of them. This also bounds the work for each row. */
+#define MAX_GROUPS 100
+
+enum {
+    COLUMN_TOPIC,
+    COLUMN_PARTITION,
+    COLUMN_API,
+    COLUMN_ADDRESS,
+    COLUMN_CLIENT_ID,
+    COLUMN_GROUP,
+    COLUMN_RECORDS,
+    COLUMN_LAG,
+    COLUMN_END_LAG,
+    COLUMN_FETCH_LAG,
+    COLUMN_BYTES,
+    COLUMN_ABORTED,
+    COLUMN_BEFORE_FETCH_OFFSET,
+    COLUMN_NOT_ACQUIRED,
+    COLUMN_DUPLICATE,
+    COLUMN_FAILED,
+    COLUMN_UNACKNOWLEDGED,
+    COLUMN_ASSUMED,
+    COLUMN_REFETCHED,
+    COLUMN_SKIPPED,
+    COLUMN_BATCHES,
+    COLUMN_PER_BATCH,
+    COLUMN_UNCOMPRESSED_BYTES,
+    COLUMN_CODEC,
+    COLUMN_FIRST_OFFSET,
+    COLUMN_LAST_OFFSET,
+    COLUMN_AGE,
+    COLUMN_CORRUPT_BATCHES,
+    COLUMN_ERRORS,
+    COLUMN_COUNT
 };
 
-/* Who sends requests: from one address, with one client id. */
-struct client {
-    char *address;
-    char *id;
-    GHashTable *known_groups; /* that it takes part in, as a set; */
-    struct kafka_listing listing;
-    char *groups; /* and when all packets were read, their names; NULL for none */
+static const struct kafka_column columns[COLUMN_COUNT] = {
+    [COLUMN_TOPIC] = {"topic", KAFKA_CELL_TOPIC, "Topic name", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_PARTITION] = {"partition", KAFKA_CELL_INTEGER, "Partition index", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_API] = {"api", KAFKA_CELL_STRING, "API name; null in a log file", .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_ADDRESS] = {"address", KAFKA_CELL_STRING, "IP address of the client", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_CLIENT_ID] = {"client_id", KAFKA_CELL_STRING, "Client ID", .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_GROUP] = {"group", KAFKA_CELL_STRINGS, "Groups that the client may be consuming for; null if over 100",
+                      .text = KAFKA_SHOW_IF_ROOM},
+    [COLUMN_RECORDS] = {"records", KAFKA_CELL_INTEGER, "Records delivered, acknowledged, sent with acks=0 or stored",
+                        .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_LAG] = {"lag", KAFKA_CELL_INTEGER, "High watermark minus the group's committed offset, at its last commit",
+                    .text = KAFKA_SHOW_IF_NOTABLE, .unit = "offsets"},
+    [COLUMN_END_LAG] = {"end_lag", KAFKA_CELL_INTEGER, "Like `lag`, but at the end of the capture",
+                        .text = KAFKA_SHOW_IF_NOTABLE, .unit = "offsets"},
+    [COLUMN_FETCH_LAG] = {"fetch_lag", KAFKA_CELL_INTEGER,
+                          "High watermark minus the client's fetch position in the last response",
+                          .text = KAFKA_SHOW_IF_NOTABLE, .unit = "offsets"},
+    [COLUMN_BYTES] = {"bytes", KAFKA_CELL_INTEGER, "Size of all valid batches on the wire", .text = KAFKA_SHOW_IF_ROOM,
+                      .unit = "bytes"},
+    [COLUMN_ABORTED] = {"aborted", KAFKA_CELL_INTEGER,
+                        "Records of aborted transactions, for read_committed and in log files",
+                        .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_BEFORE_FETCH_OFFSET] = {"before_fetch_offset", KAFKA_CELL_INTEGER,
+                                    "Records that precede the fetch offset in their batch", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_NOT_ACQUIRED] = {"not_acquired", KAFKA_CELL_INTEGER,
+                             "Records sent to a share consumer that did not acquire them", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_DUPLICATE] = {"duplicate", KAFKA_CELL_INTEGER,
+                          "Records in idempotent retries of a batch that was already acknowledged",
+                          .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_FAILED] = {"failed", KAFKA_CELL_INTEGER, "Produced records that got an error, counting each attempt",
+                       .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_UNACKNOWLEDGED] = {"unacknowledged", KAFKA_CELL_INTEGER,
+                               "Produced records whose expected response is not in the capture",
+                               .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_ASSUMED] = {"assumed", KAFKA_CELL_INTEGER,
+                        "Of `records`, those assumed delivered because the fetch offset was not captured",
+                        .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_REFETCHED] = {"refetched", KAFKA_CELL_INTEGER,
+                          "Of `records`, those delivered to this client before; null if it may be several consumers",
+                          .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_SKIPPED] = {"skipped", KAFKA_CELL_INTEGER, "Offsets that the client jumped over after OFFSET_OUT_OF_RANGE",
+                        .text = KAFKA_SHOW_IF_NOTABLE, .unit = "offsets"},
+    [COLUMN_BATCHES] = {"batches", KAFKA_CELL_INTEGER, "Number of valid batches, including transaction markers",
+                        .text = KAFKA_SHOW_NEVER},
+    [COLUMN_PER_BATCH] = {"per_batch", KAFKA_CELL_INTEGER, "Average number of records per batch",
+                          .text = KAFKA_SHOW_NEVER},
+    [COLUMN_UNCOMPRESSED_BYTES] = {"uncompressed_bytes", KAFKA_CELL_INTEGER, "Size without compression",
+                                   .text = KAFKA_SHOW_ALWAYS, .unit = "bytes", .only_with = "decompress=yes"},
+    [COLUMN_CODEC] = {"codec", KAFKA_CELL_STRINGS, "Compression codecs", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_FIRST_OFFSET] = {"first_offset", KAFKA_CELL_INTEGER, "Lowest log offset of `records`",
+                             .text = KAFKA_SHOW_NEVER},
+    [COLUMN_LAST_OFFSET] = {"last_offset", KAFKA_CELL_INTEGER, "Highest log offset of `records`",
+                            .text = KAFKA_SHOW_NEVER},
+    [COLUMN_AGE] = {"age", KAFKA_CELL_SECONDS, "Maximum time from record creation to fetch", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_CORRUPT_BATCHES] = {"corrupt_batches", KAFKA_CELL_INTEGER,
+                                "Batches that are malformed or have a bad checksum", .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_ERRORS] = {"errors", KAFKA_CELL_STRINGS, "Errors of the partition and their counts",
+                       .text = KAFKA_SHOW_IF_NOTABLE},
 };
 
-/* What a client does with a partition. */
-struct row {
-    const struct client *client;
-    const char *topic;
+enum { OPTION_TOPIC, OPTION_GROUP, OPTION_DECOMPRESS, OPTION_FOLLOWERS };
+
+static const struct kafka_option options[] = {
+    [OPTION_TOPIC] = {"topic", KAFKA_OPTION_STRING, .description = "Only this topic, given by name or ID"},
+    [OPTION_GROUP] = {"group", KAFKA_OPTION_STRING, .description = "Only the consumers of this group"},
+    [OPTION_DECOMPRESS] = {"decompress", KAFKA_OPTION_CHOICE, "Decompress batches to measure and validate them",
+                           .default_value = "no", .choices = "no|yes"},
+    [OPTION_FOLLOWERS] = KAFKA_FOLLOWERS_OPTION,
+};
+
+/* The key of all maps; each uses some of the members. Strings are interned, and there is no padding. */
+struct key {
+    const struct kafka_topic_handle *topic;
+    intptr_t partition;
     const char *api;
-    int32_t partition;
-    bool is_fetched;
-    struct kafka_flow flow;
-    bool has_lag;
-    int64_t lag; /* in the last response that tells it */
-    bool has_age;
-    int64_t age; /* the greatest that a record had at delivery, in milliseconds */
+    const char *address;
+    const char *client_id;
+    const char *group;                         /* in a row: the share group, or the group of a commit */
+    const struct kafka_connection *connection; /* in a row: stands in for the client if the request is missing */
 };
 
-/* What a Produce request sends to a partition: where that goes is in the response. */
-struct sent {
-    struct row *row;
-    int64_t offsets; /* −1 where it is not known how many */
+/* A value and the number of the message that it came from, which is 0 if there is no value. */
+struct sample {
+    int64_t value;
+    uint64_t clock;
+};
+
+struct row {
+    struct key key;
+    enum kafka_set_origin origin;
+    const struct kafka_topic_handle *topic_id; /* the ID that key.topic was resolved from, or NULL */
+    struct kafka_totals totals;
+    struct sample fetch_lag;
+    int64_t out_of_range; /* fetch offset that was just rejected, or -1 */
+    int64_t skipped;
+    uint32_t ports[2];  /* client ports of the current and the previous connection, or 0 */
+    bool is_concurrent; /* two connections alternated, so the row covers several consumers */
 };
 
 struct topics {
-    bool unpacks;
-    struct kafka_buffer buffer;
-    GStringChunk *names;
-    GHashTable *clients; /* by their address and id */
-    GHashTable *rows;    /* as a set */
-    GHashTable *sent;    /* struct kafka_exchange → GArray of struct sent, as long as there is no response */
-    /* The message at hand. */
-    packet_info *pinfo;
-    const struct kafka_tapped *message;
-    const struct kafka_body *body;
-    struct client *client;
-    GArray *sent_now;
-    unsigned next_sent; /* that the response speaks of next */
-    unsigned compared;
-    int64_t high_watermark;
-    int16_t error;
+    const struct kafka_history *history;
+    uint64_t clock;
+    GStringChunk *strings;
+    GHashTable *rows;    /* set of struct row */
+    GHashTable *offsets; /* partition and group → GArray of struct sample; high watermarks have no group */
+    GHashTable *groups;  /* address and client ID → set of group IDs */
+    GHashTable *fetched; /* set of the partitions and groups of Fetch rows; filled at the end */
+    struct kafka_topic_selection selection;
+    uint64_t without_group; /* consumers' rows that group= skipped because their group is unknown */
 };
 
-static void free_client(void *data)
+static unsigned hash_key(const void *data)
 {
-    struct client *client = data;
+    const struct key *key = data;
+    const void *const parts[] = {key->topic, key->api, key->address, key->client_id, key->group, key->connection};
+    unsigned hash = (unsigned)key->partition;
 
-    g_free(client->address);
-    g_free(client->id);
-    g_hash_table_destroy(client->known_groups);
-    g_free(kafka_listing_end(&client->listing));
-    g_free(client->groups);
-    g_free(client);
-}
-
-static struct client *find_client(const struct topics *topics)
-{
-    const char *key = kafka_client_key(topics->pinfo, topics->message);
-    struct client *client = g_hash_table_lookup(topics->clients, key);
-
-    if (client == NULL) {
-        client = g_new0(struct client, 1);
-        client->address = g_strdup(kafka_client_address(topics->pinfo, topics->message));
-        client->id = g_strdup(kafka_who_name(topics->pinfo, topics->message, KAFKA_WHO_CLIENT_ID));
-        client->known_groups = g_hash_table_new_full(wmem_str_hash, g_str_equal, g_free, NULL);
-        g_hash_table_insert(topics->clients, g_strdup(key), client);
+    for (size_t i = 0; i < array_length(parts); i++) {
+        hash = hash * 31 + g_direct_hash(parts[i]);
     }
-    return client;
+    return hash;
 }
 
-static void take_group(const struct topics *topics)
+static gboolean keys_equal(const void *a, const void *b)
 {
-    const char *group = kafka_who_name(topics->pinfo, topics->message, KAFKA_WHO_GROUP_ID);
+    return memcmp(a, b, sizeof(struct key)) == 0;
+}
 
-    if (group != NULL && !g_hash_table_contains(topics->client->known_groups, group)) {
-        g_hash_table_add(topics->client->known_groups, g_strdup(group));
-        kafka_listing_add(&topics->client->listing, group);
+static const char *intern(const struct topics *topics, const char *text)
+{
+    return text != NULL ? g_string_chunk_insert_const(topics->strings, text) : NULL;
+}
+
+static const char *intern_name(const struct topics *topics, const void *bytes, size_t length)
+{
+    char *name = length > 0 ? g_utf8_make_valid(bytes, (gssize)MIN(length, KAFKA_TOPIC_NAME_MAX)) : NULL;
+    const char *interned = intern(topics, name);
+
+    g_free(name);
+    return interned;
+}
+
+static const char *intern_identity(const struct topics *topics, const struct kafka_identity *identity,
+                                   enum kafka_identity_kind kind)
+{
+    return identity != NULL ? intern_name(topics, identity->names[kind].bytes, identity->names[kind].length) : NULL;
+}
+
+static struct sample latest(struct sample one, struct sample other)
+{
+    return one.clock > other.clock ? one : other;
+}
+
+static GArray *ensure_samples(const struct topics *topics, struct key key)
+{
+    GArray *samples = g_hash_table_lookup(topics->offsets, &key);
+
+    if (samples == NULL) {
+        samples = g_array_new(FALSE, FALSE, sizeof(struct sample));
+        g_hash_table_insert(topics->offsets, g_memdup2(&key, sizeof key), samples);
+    }
+    return samples;
+}
+
+/* Keeps a group's last offset, but every high watermark: a name that links the two may become known only later. */
+static void set_offset(const struct topics *topics, struct key key, struct sample sample)
+{
+    GArray *samples = ensure_samples(topics, key);
+
+    if (key.group != NULL) {
+        g_array_set_size(samples, 0);
+    }
+    if (samples->len == 0 || g_array_index(samples, struct sample, samples->len - 1).value != sample.value) {
+        g_array_append_val(samples, sample);
     }
 }
 
-static unsigned hash_row(const void *key)
+/* Returns the last of the sorted samples up to `clock`, or the first one if all are later. */
+static struct sample sample_at(const GArray *samples, uint64_t clock)
 {
-    const struct row *row = key;
+    unsigned low = 0;
 
-    return g_direct_hash(row->client) * 31 + g_direct_hash(row->topic) * 7 + g_direct_hash(row->api) +
-           (unsigned)row->partition;
+    for (unsigned high = samples->len; high - low > 1;) {
+        unsigned middle = low + (high - low) / 2;
+        if (g_array_index(samples, struct sample, middle).clock <= clock) {
+            low = middle;
+        } else {
+            high = middle;
+        }
+    }
+    return g_array_index(samples, struct sample, low);
 }
 
-static gboolean are_same_row(const void *a, const void *b)
+static struct row *ensure_row(const struct topics *topics, const struct key *key, enum kafka_set_origin origin)
 {
-    const struct row *one = a;
-    const struct row *other = b;
-
-    return one->client == other->client && one->topic == other->topic && one->api == other->api &&
-           one->partition == other->partition;
-}
-
-static void free_row(void *data)
-{
-    struct row *row = data;
-
-    kafka_flow_clear(&row->flow);
-    g_free(row);
-}
-
-static struct row *find_row(const struct topics *topics, const char *topic, int32_t partition)
-{
-    const struct row key = {
-        .client = topics->client,
-        .topic = topic != NULL ? g_string_chunk_insert_const(topics->names, topic) : NULL,
-        .api = kafka_api_text(topics->message->pdu->exchange->api_key),
-        .partition = partition,
-        .is_fetched = topics->message->pdu->exchange->api_key != KAFKA_API_PRODUCE,
-    };
-    struct row *row = g_hash_table_lookup(topics->rows, &key);
+    struct row *row = g_hash_table_lookup(topics->rows, key);
 
     if (row == NULL) {
-        row = g_memdup2(&key, sizeof key);
+        row = g_memdup2(&(struct row){*key, origin, .out_of_range = -1}, sizeof *row);
+        kafka_totals_init(&row->totals);
         g_hash_table_add(topics->rows, row);
     }
     return row;
 }
 
-/* Adds to what the request sends to a partition. */
-static void take_sent(const struct topics *topics, struct row *row, int64_t offsets)
+static void free_row(void *row)
 {
-    struct sent sent = {row, offsets};
-    unsigned count = topics->sent_now->len;
-    struct sent *last = count > 0 ? &g_array_index(topics->sent_now, struct sent, count - 1) : NULL;
+    kafka_totals_clear(&((struct row *)row)->totals);
+    g_free(row);
+}
 
-    if (last == NULL || last->row != row) {
-        g_array_append_val(topics->sent_now, sent);
-    } else {
-        last->offsets = last->offsets >= 0 && offsets >= 0 ? kafka_add64(last->offsets, offsets) : -1;
+static void add_fetch(struct row *row, const struct kafka_record_set *set, uint32_t port, uint64_t clock)
+{
+    if (set->has_fetch_lag && set->error == 0) {
+        row->fetch_lag = (struct sample){MAX(set->fetch_lag, 0), clock};
+    }
+    if (row->out_of_range >= 0 && set->fetch_offset > row->out_of_range) {
+        row->skipped = kafka_add64(row->skipped, set->fetch_offset - row->out_of_range);
+    }
+    row->out_of_range = set->error == KAFKA_ERROR_OFFSET_OUT_OF_RANGE ? set->fetch_offset : -1;
+    if (port != row->ports[0]) {
+        row->is_concurrent = row->is_concurrent || port == row->ports[1];
+        row->ports[1] = row->ports[0];
+        row->ports[0] = port;
     }
 }
 
-static int64_t first_offset(const struct kafka_tapped_entry *entry, int64_t offsets)
+static void add_set(struct kafka_report *report, const struct kafka_tapped *message, const struct kafka_record_set *set,
+                    struct key key)
 {
-    const struct kafka_record_set_entry *found = &entry->entry;
+    struct topics *topics = report->state;
 
-    return found->kind == KAFKA_ENTRY_BATCH ? found->batch.base_offset : found->old_message.offset - offsets + 1;
-}
-
-static void take_age(const struct topics *topics, struct row *row, const struct kafka_record_set_entry *found)
-{
-    struct kafka_created created = {.last = -1};
-
-    kafka_created_take(&created, found);
-    if (created.last >= 0) {
-        int64_t now = (int64_t)topics->pinfo->abs_ts.secs * 1000 + topics->pinfo->abs_ts.nsecs / 1000000;
-        int64_t age = kafka_subtract64(now, created.first);
-        row->age = row->has_age ? MAX(row->age, age) : age;
-        row->has_age = true;
+    key.topic = kafka_topic_handle(&set->ref.topic);
+    key.partition = set->ref.partition;
+    if (set->high_watermark >= 0 && set->error == 0) {
+        set_offset(topics, (struct key){key.topic, .partition = key.partition},
+                   (struct sample){set->high_watermark, topics->clock});
     }
-}
-
-static void take_entry(void *context, const struct kafka_tapped_entry *entry)
-{
-    struct topics *topics = context;
-
-    /* What a fetch limit left of the last batch is fetched again. */
-    if (entry->entry.status == KAFKA_ITEM_PARTIAL) {
+    if (set->origin == KAFKA_SET_SNAPSHOT || (set->is_replication && report->options[OPTION_FOLLOWERS].number == 0)) {
         return;
     }
-    struct row *row = find_row(topics, entry->topic != NULL ? entry->topic : entry->topic_id, entry->partition);
-    uint64_t records = row->flow.records;
-    uint64_t damaged = row->flow.damaged;
-    int64_t offsets = kafka_flow_take(&row->flow, entry, &topics->buffer, topics->unpacks);
-    if (!row->is_fetched) {
-        take_sent(topics, row, offsets);
-    } else if (damaged == row->flow.damaged) {
-        take_age(topics, row, &entry->entry);
-        int64_t first = first_offset(entry, offsets);
-        if (offsets > 0 && kafka_flow_take_offsets(&row->flow, first, kafka_add64(first, offsets - 1))) {
-            row->flow.again += row->flow.records - records;
+    struct row *row = ensure_row(topics, &key, set->origin);
+    kafka_totals_add(&row->totals, &report->scan, message, set, report->options[OPTION_DECOMPRESS].number != 0);
+    if (set->origin == KAFKA_SET_FETCH) {
+        add_fetch(row, set, message->pinfo->destport, topics->clock);
+    }
+}
+
+/* Fetch requests carry no group, so a client's groups come from its other requests. */
+static void add_group(const struct topics *topics, const struct key *key)
+{
+    const struct key client = {.address = key->address, .client_id = key->client_id};
+    GHashTable *groups = g_hash_table_lookup(topics->groups, &client);
+
+    if (groups == NULL) {
+        groups = g_hash_table_new(NULL, NULL);
+        g_hash_table_insert(topics->groups, g_memdup2(&client, sizeof client), groups);
+    }
+    if (g_hash_table_size(groups) <= MAX_GROUPS) {
+        g_hash_table_add(groups, (void *)key->group);
+    }
+}
+
+static void add_commits(const struct topics *topics, const struct kafka_tapped *response)
+{
+    const struct kafka_exchange *exchange = response->pdu->exchange;
+    wmem_array_t *commits = exchange->state->offsets;
+    int16_t api_key = exchange->api_key == KAFKA_API_END_TXN ? KAFKA_API_TXN_OFFSET_COMMIT : KAFKA_API_OFFSET_COMMIT;
+
+    for (uint32_t i = 0; i < kafka_list_count(commits); i++) {
+        const struct kafka_group_offset *commit = wmem_array_index(commits, i);
+        struct key key = {kafka_topic_handle(&commit->topic_partition.topic->ref), commit->topic_partition.partition,
+                          .group = intern_name(topics, commit->group, strlen(commit->group))};
+        set_offset(topics, key, (struct sample){commit->offset, topics->clock});
+        if (exchange->api_key != KAFKA_API_OFFSET_FETCH && key.group != NULL) {
+            key.api = kafka_api_text(api_key);
+            key.address = intern(topics, kafka_client_address(response));
+            key.client_id = intern_identity(topics, exchange->identity, KAFKA_IDENTITY_CLIENT_ID);
+            (void)ensure_row(topics, &key, KAFKA_SET_FETCH);
         }
     }
 }
 
-/* So many partitions are compared for one response, which may name them in any order. */
-#define MOST_COMPARED 1000000
-
-/* Takes note of where the log has what was sent to a partition. */
-static void take_base_offset(struct topics *topics, const struct row *row, int64_t base_offset)
+static void on_message(struct kafka_report *report, const struct kafka_tapped *message)
 {
-    unsigned count = topics->sent_now != NULL ? topics->sent_now->len : 0;
+    struct topics *topics = report->state;
+    const struct kafka_exchange *exchange = message->pdu->exchange;
+    const struct kafka_identity *identity = exchange != NULL ? exchange->identity : NULL;
+    wmem_array_t *sets = kafka_scan_sets(message);
+    struct key key = {.group = intern_identity(topics, identity, KAFKA_IDENTITY_GROUP_ID)};
 
-    for (unsigned i = 0; i < count && topics->compared < MOST_COMPARED; i++) {
-        const struct sent *sent = &g_array_index(topics->sent_now, struct sent, topics->next_sent);
-        topics->next_sent = (topics->next_sent + 1) % count;
-        topics->compared++;
-        if (sent->row == row) {
-            if (sent->offsets > 0) {
-                (void)kafka_flow_take_offsets(&sent->row->flow, base_offset,
-                                              kafka_add64(base_offset, sent->offsets - 1));
-            }
-            return;
-        }
+    topics->history = message->history;
+    topics->clock++;
+    kafka_scan_check_abort(&report->scan, message);
+    if (message->pdu->kind == KAFKA_PDU_RESPONSE && exchange != NULL && exchange->state != NULL) {
+        add_commits(topics, message);
+    }
+    if (message->connection != NULL && (sets != NULL || key.group != NULL)) {
+        key.api = kafka_api_text(kafka_tapped_api_key(message));
+        key.address = intern(topics, kafka_client_address(message));
+        key.client_id = intern_identity(topics, identity, KAFKA_IDENTITY_CLIENT_ID);
+        key.connection = exchange == NULL ? message->connection : NULL;
+    }
+    if (key.group != NULL) {
+        add_group(topics, &key);
+    }
+    for (uint32_t i = 0; i < kafka_list_count(sets); i++) {
+        add_set(report, message, wmem_array_index(sets, i), key);
     }
 }
 
-static void take_lag(const struct topics *topics, const struct kafka_partition_ref *place,
-                     const struct kafka_leaf *leaf)
+/* Moves a row to the key that is known by now: its topic's name, and the client that uses its connection. */
+static void settle_row(void *data, void *context)
 {
-    const struct kafka_exchange *exchange = topics->message->pdu->exchange;
-    size_t begin = topics->message->bytes.offset - KAFKA_LENGTH_SIZE;
-    const struct kafka_cursor records = kafka_enter_span(&topics->body->cursor, &leaf->value);
-    int64_t lag;
+    const struct kafka_report *report = context;
+    const struct topics *topics = report->state;
+    struct row *row = data;
+    const struct kafka_connection *connection = row->key.connection;
+    struct key key = row->key;
 
-    if (kafka_fetch_lag_find(exchange->state, records, leaf->offset - begin, topics->high_watermark, &lag)) {
-        struct row *row =
-            find_row(topics, kafka_topic_called(topics->pinfo, topics->message, &place->topic), place->partition);
-        row->lag = lag;
-        row->has_lag = true;
+    kafka_totals_settle(&row->totals, topics->history);
+    key.topic = kafka_topic_resolve(key.topic);
+    if (connection != NULL) {
+        key.connection = NULL;
+        key.client_id = intern_identity(topics, connection->identity, KAFKA_IDENTITY_CLIENT_ID);
+        key.group = row->origin == KAFKA_SET_SHARE_FETCH
+                        ? intern_identity(topics, connection->identity, KAFKA_IDENTITY_GROUP_ID)
+                        : NULL;
     }
-}
-
-/* What a response says of a partition, beside its records. */
-static void take_leaf(void *context, const struct kafka_partition_ref *place, const struct kafka_leaf *leaf)
-{
-    struct topics *topics = context;
-    const struct kafka_history *history = topics->message->history;
-    bool is_error = leaf->field->meaning == KAFKA_MEANING_ERROR_CODE;
-    bool is_base_offset = leaf->field == history->produced.base_offset;
-
-    if (place->partition < 0) {
+    if (keys_equal(&key, &row->key)) {
         return;
     }
-    if (leaf->field == history->fetched.high_watermark) {
-        topics->high_watermark = leaf->integer;
-    } else if (leaf->field->type == KAFKA_TYPE_RECORDS) {
-        take_lag(topics, place, leaf);
-        topics->high_watermark = -1;
-    } else if ((is_error && leaf->integer != 0) || (is_base_offset && leaf->integer >= 0)) {
-        struct row *row =
-            find_row(topics, kafka_topic_called(topics->pinfo, topics->message, &place->topic), place->partition);
-        if (is_error) {
-            kafka_flow_take_error(&row->flow, (int16_t)leaf->integer);
-        } else {
-            take_base_offset(topics, row, leaf->integer);
+    if (connection == NULL || !connection->is_replication || report->options[OPTION_FOLLOWERS].number != 0) {
+        struct row *target = ensure_row(topics, &key, row->origin);
+        if (target->ports[0] != row->ports[0] || row->ports[1] != 0) {
+            target->ports[1] = row->ports[1] != 0 ? row->ports[1] : target->ports[0];
+            target->ports[0] = row->ports[0];
         }
+        target->topic_id = row->key.topic != key.topic ? row->key.topic : target->topic_id;
+        kafka_totals_merge(&target->totals, &row->totals);
+        target->fetch_lag = latest(target->fetch_lag, row->fetch_lag);
+        target->skipped = kafka_add64(target->skipped, row->skipped);
+        target->is_concurrent = target->is_concurrent || row->is_concurrent;
+    }
+    g_hash_table_remove(topics->rows, row);
+}
+
+static void resolve_offset(void *data, void *topics)
+{
+    const struct key *key = data;
+    struct key resolved = *key;
+
+    resolved.topic = kafka_topic_resolve(key->topic);
+    if (resolved.topic != key->topic) {
+        const GArray *samples = ensure_samples(topics, *key);
+        g_array_append_vals(ensure_samples(topics, resolved), samples->data, samples->len);
     }
 }
 
-static bool is_about_records(int16_t api_key)
+static int compare_samples(const void *a, const void *b)
 {
-    return api_key == KAFKA_API_PRODUCE || api_key == KAFKA_API_FETCH || api_key == KAFKA_API_SHARE_FETCH;
+    const struct sample *one = a;
+    const struct sample *other = b;
+
+    return (one->clock > other->clock) - (one->clock < other->clock);
 }
 
-static void take_request(struct topics *topics)
+static void sort_samples(void *key _U_, void *samples, void *context _U_)
 {
-    const struct kafka_exchange *exchange = topics->message->pdu->exchange;
-
-    take_group(topics);
-    if (exchange->api_key == KAFKA_API_PRODUCE) {
-        topics->sent_now = g_array_new(FALSE, FALSE, sizeof(struct sent));
-        kafka_each_entry(topics->message, topics->pinfo->pool, take_entry, topics);
-        if (exchange->expects_response) {
-            g_hash_table_insert(topics->sent, (void *)exchange, topics->sent_now);
-        } else {
-            g_array_unref(topics->sent_now);
-        }
-    }
+    g_array_sort(samples, compare_samples);
 }
 
-static void take_response(struct topics *topics)
+/* Invokes a callback that may modify the set. */
+static void for_each(GHashTable *set, GFunc callback, void *context)
 {
-    const struct kafka_exchange *exchange = topics->message->pdu->exchange;
-    struct kafka_body body;
+    GList *members = g_hash_table_get_keys(set);
 
-    if (is_about_records(exchange->api_key) && kafka_tapped_body(topics->message, &body)) {
-        topics->sent_now = g_hash_table_lookup(topics->sent, exchange);
-        topics->next_sent = 0;
-        topics->compared = 0;
-        topics->body = &body;
-        topics->high_watermark = -1;
-        kafka_each_entry(topics->message, topics->pinfo->pool, take_entry, topics);
-        (void)kafka_walk_places(&body, take_leaf, topics);
-        g_hash_table_remove(topics->sent, exchange);
-    }
+    g_list_foreach(members, callback, context);
+    g_list_free(members);
 }
 
-static void take(void *context, packet_info *pinfo, const struct kafka_tapped *message)
+static void settle(struct kafka_report *report)
 {
-    struct topics *topics = context;
+    struct topics *topics = report->state;
 
-    if (message->pdu->exchange == NULL) {
-        return;
-    }
-    topics->pinfo = pinfo;
-    topics->message = message;
-    topics->client = find_client(topics);
-    if (message->pdu->kind == KAFKA_PDU_REQUEST) {
-        take_request(topics);
-    } else {
-        take_response(topics);
-    }
+    for_each(topics->rows, settle_row, report);
 }
 
 static int compare_rows(const void *a, const void *b)
 {
-    const struct row *one = a;
-    const struct row *other = b;
-    int order = g_strcmp0(one->topic, other->topic);
+    const struct key *one = a;
+    const struct key *other = b;
+    int order =
+        g_strcmp0(one->topic != NULL ? one->topic->text : NULL, other->topic != NULL ? other->topic->text : NULL);
 
     order = order != 0 ? order : (one->partition > other->partition) - (one->partition < other->partition);
-    order = order != 0 ? order : strcmp(other->api, one->api);
-    order = order != 0 ? order : g_strcmp0(one->client->id, other->client->id);
-    return order != 0 ? order : strcmp(one->client->address, other->client->address);
+    order = order != 0 ? order : (int)((const struct row *)a)->origin - (int)((const struct row *)b)->origin;
+    order = order != 0 ? order : g_strcmp0(one->api, other->api);
+    order = order != 0 ? order : g_strcmp0(one->client_id, other->client_id);
+    order = order != 0 ? order : g_strcmp0(one->address, other->address);
+    return order != 0 ? order : g_strcmp0(one->group, other->group);
 }
 
-static void end_listing(void *key _U_, void *value, void *context _U_)
+/* Returns the set of all groups of a fetching client, or NULL. */
+static GHashTable *client_groups(const struct topics *topics, const struct row *row)
 {
-    struct client *client = value;
+    const struct key client = {.address = row->key.address, .client_id = row->key.client_id};
 
-    g_free(client->groups);
-    client->groups = kafka_listing_end(&client->listing);
+    return row->origin == KAFKA_SET_FETCH ? g_hash_table_lookup(topics->groups, &client) : NULL;
 }
 
-static void add_offsets(struct kafka_grid *grid, const struct row *row)
+/* Returns the client's groups that have an offset for the partition, or else all. The caller frees the sorted list. */
+static GList *find_groups(const struct topics *topics, const struct row *row)
 {
-    bool has_offsets = row->flow.offsets != NULL;
+    GHashTable *groups = client_groups(topics, row);
+    GList *found = NULL;
+    GHashTableIter iterator;
+    void *group;
 
-    kafka_grid_known(grid, has_offsets, row->flow.all.first);
-    kafka_grid_known(grid, has_offsets, row->flow.all.last);
-    kafka_grid_known(grid, row->is_fetched, (int64_t)row->flow.again);
+    if (row->key.group != NULL) {
+        return g_list_append(NULL, (void *)row->key.group);
+    }
+    if (groups == NULL || g_hash_table_size(groups) > MAX_GROUPS) {
+        return NULL;
+    }
+    for (g_hash_table_iter_init(&iterator, groups); g_hash_table_iter_next(&iterator, &group, NULL);) {
+        if (g_hash_table_contains(topics->offsets, &(struct key){row->key.topic, row->key.partition, .group = group})) {
+            found = g_list_prepend(found, group);
+        }
+    }
+    return g_list_sort(found != NULL ? found : g_hash_table_get_keys(groups), (GCompareFunc)strcmp);
+}
+
+/* A row of commits stands in for a consumer whose Fetches, if any, were not captured or cannot be matched. */
+static bool is_commit(const struct row *row)
+{
+    return row->origin == KAFKA_SET_FETCH && row->key.group != NULL;
+}
+
+static void mark_fetched(void *data, void *context)
+{
+    const struct topics *topics = context;
+    const struct row *row = data;
+    GList *groups = is_commit(row) ? NULL : find_groups(topics, row);
+
+    for (; groups != NULL; groups = g_list_delete_link(groups, groups)) {
+        const struct key key = {row->key.topic, row->key.partition, .group = groups->data};
+        void *stored;
+        if (g_hash_table_lookup_extended(topics->offsets, &key, &stored, NULL)) {
+            g_hash_table_add(topics->fetched, stored);
+        }
+    }
+}
+
+/* Returns whether a Fetch row covers a row of commits. In a transaction, a producer commits for the consumer. */
+static bool is_covered(const struct topics *topics, struct key key)
+{
+    if (key.api == kafka_api_text(KAFKA_API_TXN_OFFSET_COMMIT)) {
+        return g_hash_table_contains(topics->fetched, &(struct key){key.topic, key.partition, .group = key.group});
+    }
+    key.api = kafka_api_text(KAFKA_API_FETCH);
+    key.group = NULL;
+    return g_hash_table_contains(topics->rows, &key);
+}
+
+static bool is_selected(const struct kafka_report *report, const struct row *row, GList *groups)
+{
+    struct topics *topics = report->state;
+    const char *group = report->options[OPTION_GROUP].text;
+    bool is_consumer = row->origin == KAFKA_SET_FETCH || row->origin == KAFKA_SET_SHARE_FETCH;
+    bool is_match = group == NULL || g_list_find(groups, intern_name(topics, group, strlen(group))) != NULL;
+    bool may_match = is_match || (is_consumer && groups == NULL);
+
+    if (!may_match || (is_commit(row) && is_covered(topics, row->key)) ||
+        !kafka_topic_selection_includes_row(&topics->selection, row->key.topic)) {
+        return false;
+    }
+    topics->without_group += !is_match;
+    return is_match;
+}
+
+/* Negative unless exactly one of the groups has an offset for the partition and the high watermark is up to date. */
+static int64_t find_lag(const struct topics *topics, const struct row *row, const GList *groups, bool at_end)
+{
+    struct key key = {row->key.topic, .partition = row->key.partition};
+    const GArray *watermarks = g_hash_table_lookup(topics->offsets, &key);
+    struct sample commit = {0};
+    unsigned matches = 0;
+
+    for (; groups != NULL; groups = groups->next) {
+        key.group = groups->data;
+        const GArray *commits = g_hash_table_lookup(topics->offsets, &key);
+        if (commits != NULL) {
+            commit = sample_at(commits, UINT64_MAX);
+            matches++;
+        }
+    }
+    return watermarks != NULL && matches == 1
+               ? sample_at(watermarks, at_end ? UINT64_MAX : commit.clock).value - commit.value
+               : -1;
+}
+
+/* Consumers of different groups may share a host and a client ID, and each of them receives every record. */
+static int64_t find_refetched(const struct topics *topics, const struct row *row, const GList *groups)
+{
+    GHashTable *all = client_groups(topics, row);
+    bool has_one_group = all != NULL && g_hash_table_size(all) == 1;
+    bool is_ambiguous = row->is_concurrent || (groups != NULL ? groups->next != NULL : all != NULL) ||
+                        (!has_one_group && row->ports[1] != 0);
+
+    return is_ambiguous && row->totals.refetched != 0 ? -1 : row->totals.refetched;
+}
+
+static gboolean list_error(void *code, void *count, void *list)
+{
+    kafka_elements_add(list, NULL, "%s %zu", kafka_error_text((int16_t)GPOINTER_TO_INT(code)), GPOINTER_TO_SIZE(count));
+    return FALSE;
+}
+
+static struct kafka_cell count_if(bool applies, int64_t count)
+{
+    return kafka_cell_nonnegative(applies ? count : -1);
 }
 
 static void add_row(void *data, void *context)
 {
+    struct kafka_report *report = context;
     const struct row *row = data;
-    const struct kafka_flow *flow = &row->flow;
-    struct kafka_grid *grid = context;
+    const struct kafka_totals *totals = &row->totals;
+    bool is_produce = row->origin == KAFKA_SET_PRODUCE;
+    bool is_fetch = row->origin == KAFKA_SET_FETCH;
+    bool is_share = row->origin == KAFKA_SET_SHARE_FETCH;
+    GList *groups = find_groups(report->state, row);
+    struct kafka_elements group_names = {0};
+    struct kafka_elements codecs = {0};
+    struct kafka_elements errors = {0};
+    int64_t all_records = totals->without_acks;
 
-    kafka_grid_text(grid, row->topic);
-    kafka_grid_number(grid, row->partition);
-    kafka_grid_text(grid, row->api);
-    kafka_grid_text(grid, row->client->address);
-    kafka_grid_text(grid, row->client->id);
-    kafka_grid_text(grid, row->is_fetched ? row->client->groups : NULL);
-    kafka_grid_number(grid, (int64_t)flow->batches);
-    kafka_grid_known(grid, !flow->is_unclear, (int64_t)flow->records);
-    kafka_grid_known(grid, !flow->is_unclear && flow->batches > 0, (int64_t)(flow->records / MAX(flow->batches, 1)));
-    kafka_grid_number(grid, (int64_t)flow->bytes);
-    kafka_grid_known(grid, !flow->is_unclear && !flow->is_packed, (int64_t)flow->unpacked);
-    kafka_grid_take(grid, kafka_flow_codecs(flow));
-    add_offsets(grid, row);
-    kafka_grid_known(grid, row->has_lag, row->lag);
-    if (row->has_age) {
-        kafka_grid_seconds(grid, row->age * 1000000);
-    } else {
-        kafka_grid_text(grid, NULL);
+    for (const GList *group = groups; group != NULL; group = group->next) {
+        kafka_elements_add(&group_names, NULL, "%s", (const char *)group->data);
     }
-    kafka_grid_number(grid, (int64_t)flow->damaged);
-    kafka_grid_take(grid, kafka_flow_errors(flow));
-}
-
-static struct kafka_grid rows(void *context)
-{
-    const struct topics *topics = context;
-    struct kafka_grid grid = kafka_grid_new(columns, array_length(columns));
-
-    g_hash_table_foreach(topics->clients, end_listing, NULL);
-    kafka_grid_add_values(&grid, topics->rows, compare_rows, add_row);
-    return grid;
-}
-
-static void *begin(char *const *values, char **error)
-{
-    bool is_asked = values[0] != NULL && strcmp(values[0], "yes") == 0;
-
-    if (values[0] != NULL && !is_asked && strcmp(values[0], "no") != 0) {
-        *error = g_strdup_printf("unpack=yes or no, not %s", values[0]);
-        return NULL;
+    for (int codec = -1; (codec = g_bit_nth_lsf(totals->codecs, codec)) >= 0;) {
+        kafka_elements_add(&codecs, NULL, "%s", kafka_codec_name((enum kafka_codec)codec));
     }
-    struct topics *topics = g_new0(struct topics, 1);
-
-    topics->unpacks = is_asked;
-    topics->names = g_string_chunk_new(1024);
-    topics->clients = g_hash_table_new_full(wmem_str_hash, g_str_equal, g_free, free_client);
-    topics->rows = g_hash_table_new_full(hash_row, are_same_row, free_row, NULL);
-    topics->sent = g_hash_table_new_full(g_direct_hash, g_direct_equal, NULL, (GDestroyNotify)g_array_unref);
-    return topics;
+    if (totals->errors != NULL) {
+        g_tree_foreach(totals->errors, list_error, &errors);
+    }
+    for (size_t i = 0; i < KAFKA_STATUS_COUNT; i++) {
+        all_records += totals->records[i];
+    }
+    struct kafka_cell cells[COLUMN_COUNT] = {
+        [COLUMN_TOPIC] =
+            kafka_cell_topic(kafka_topic_resolve(row->topic_id) == row->key.topic ? row->topic_id : row->key.topic),
+        [COLUMN_PARTITION] = kafka_cell_nonnegative(row->key.partition),
+        [COLUMN_API] = kafka_cell_string(row->key.api),
+        [COLUMN_ADDRESS] = kafka_cell_string(row->key.address),
+        [COLUMN_CLIENT_ID] = kafka_cell_string(row->key.client_id),
+        [COLUMN_GROUP] = kafka_cell_if(groups != NULL, kafka_cell_strings(&group_names)),
+        [COLUMN_RECORDS] = count_if(totals->records[KAFKA_STATUS_UNKNOWN] == 0, kafka_totals_records(totals)),
+        [COLUMN_LAG] = count_if(is_fetch, find_lag(report->state, row, groups, false)),
+        [COLUMN_END_LAG] = count_if(is_fetch, find_lag(report->state, row, groups, true)),
+        [COLUMN_FETCH_LAG] = count_if(row->fetch_lag.clock != 0, row->fetch_lag.value),
+        [COLUMN_BYTES] = kafka_cell_integer(totals->bytes),
+        [COLUMN_ABORTED] = count_if(!is_produce && !is_share, totals->records[KAFKA_STATUS_ABORTED]),
+        [COLUMN_BEFORE_FETCH_OFFSET] = count_if(is_fetch, totals->records[KAFKA_STATUS_BEFORE_FETCH_OFFSET]),
+        [COLUMN_NOT_ACQUIRED] = count_if(is_share, totals->records[KAFKA_STATUS_NOT_ACQUIRED]),
+        [COLUMN_DUPLICATE] = count_if(is_produce, totals->records[KAFKA_STATUS_DUPLICATE]),
+        [COLUMN_FAILED] = count_if(is_produce, totals->records[KAFKA_STATUS_FAILED]),
+        [COLUMN_UNACKNOWLEDGED] = count_if(is_produce, totals->records[KAFKA_STATUS_UNACKNOWLEDGED]),
+        [COLUMN_ASSUMED] = count_if(is_fetch, totals->inferred),
+        [COLUMN_REFETCHED] = count_if(is_fetch || is_share, find_refetched(report->state, row, groups)),
+        [COLUMN_SKIPPED] = count_if(is_fetch && (row->skipped == 0 || !row->is_concurrent), row->skipped),
+        [COLUMN_BATCHES] = kafka_cell_integer(totals->batches),
+        [COLUMN_PER_BATCH] = count_if(totals->batches > 0, all_records / MAX(totals->batches, 1)),
+        [COLUMN_UNCOMPRESSED_BYTES] = kafka_cell_nonnegative(totals->uncompressed_bytes),
+        [COLUMN_CODEC] = kafka_cell_strings(&codecs),
+        [COLUMN_FIRST_OFFSET] = count_if(totals->last_offset >= 0, totals->first_offset),
+        [COLUMN_LAST_OFFSET] = kafka_cell_nonnegative(totals->last_offset),
+        [COLUMN_AGE] = kafka_cell_milliseconds(totals->max_age),
+        [COLUMN_CORRUPT_BATCHES] = kafka_cell_integer(totals->corrupt_batches),
+        [COLUMN_ERRORS] = kafka_cell_strings(&errors),
+    };
+    for (size_t i = COLUMN_RECORDS; is_commit(row) && i < COLUMN_COUNT; i++) {
+        cells[i] = kafka_cell_if(i == COLUMN_LAG || i == COLUMN_END_LAG, cells[i]);
+    }
+    if (is_selected(report, row, groups)) {
+        kafka_report_add_row(report, cells);
+    }
+    kafka_elements_clear(&group_names);
+    kafka_elements_clear(&codecs);
+    kafka_elements_clear(&errors);
+    g_list_free(groups);
 }
 
-static void end(void *context)
+static void finish(struct kafka_report *report)
 {
-    struct topics *topics = context;
+    struct topics *topics = report->state;
 
-    g_hash_table_destroy(topics->sent);
+    settle(report);
+    for_each(topics->offsets, resolve_offset, topics);
+    g_hash_table_foreach(topics->offsets, sort_samples, NULL);
+    for_each(topics->rows, mark_fetched, topics);
+    kafka_report_add_sorted(report, topics->rows, compare_rows, add_row);
+    kafka_topic_selection_warn(&topics->selection, &report->warnings, "row", "rows");
+    if (topics->without_group > 0) {
+        kafka_warn(&report->warnings,
+                   "group= skipped %" PRIu64
+                   " row%s of consumers whose group is unknown; omit it, or also capture the group's coordinator",
+                   topics->without_group, topics->without_group == 1 ? "" : "s");
+    }
+}
+
+static void init(struct kafka_report *report)
+{
+    struct topics *topics = report->state;
+
+    topics->strings = g_string_chunk_new(1024);
+    topics->rows = g_hash_table_new_full(hash_key, keys_equal, free_row, NULL);
+    topics->offsets = g_hash_table_new_full(hash_key, keys_equal, g_free, (GDestroyNotify)g_array_unref);
+    topics->groups = g_hash_table_new_full(hash_key, keys_equal, g_free, (GDestroyNotify)g_hash_table_destroy);
+    topics->fetched = g_hash_table_new(hash_key, keys_equal);
+    kafka_topic_selection_init(&topics->selection, report->options[OPTION_TOPIC].text);
+}
+
+static void clear(struct kafka_report *report)
+{
+    struct topics *topics = report->state;
+
     g_hash_table_destroy(topics->rows);
-    g_hash_table_destroy(topics->clients);
-    g_string_chunk_free(topics->names);
-    kafka_buffer_free(&topics->buffer);
-    g_free(topics);
+    g_hash_table_destroy(topics->offsets);
+    g_hash_table_destroy(topics->groups);
+    g_hash_table_destroy(topics->fetched);
+    kafka_topic_selection_clear(&topics->selection);
+    g_string_chunk_free(topics->strings);
 }
-
-/* A window cannot be asked for more. */
-static void *begin_window(char *const *values, char **error)
-{
-    struct topics *topics = begin(values, error);
-
-    if (topics != NULL) {
-        topics->unpacks = true;
-    }
-    return topics;
-}
-
-static const struct kafka_table window = {
-    .name = "kafka,topics",
-    .title = "Kafka Topics",
-    .begin = begin_window,
-    .take = take,
-    .rows = rows,
-    .end = end,
-};
 
 const struct kafka_table kafka_topics_table = {
     .name = "kafka,topics",
-    .options = {"unpack"},
-    .begin = begin,
-    .take = take,
-    .rows = rows,
-    .end = end,
-    .window = &window,
+    .title = "Topics",
+    .dialog_order = "topic partition api client_id group records bytes lag end_lag failed duplicate assumed errors",
+    .columns = columns,
+    .column_count = array_length(columns),
+    .options = options,
+    .option_count = array_length(options),
+    .dialog_arguments = ",decompress=yes",
+    .supports_log_files = true,
+    .state_size = sizeof(struct topics),
+    .init = init,
+    .on_message = on_message,
+    .on_reset = settle,
+    .finish = finish,
+    .clear = clear,
 };

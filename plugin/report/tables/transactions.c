@@ -1,226 +1,291 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "compat.h"
 
-#include "report/tables/transactions.h"
+#include "report/tables/tables.h"
 
-#include "history/list.h"
-#include "history/produce/producers.h"
+#include "history/group/offsets.h"
 #include "history/produce/transaction.h"
-#include "history/state.h"
-#include "report/grid.h"
-#include "report/names.h"
-#include "report/record_sets.h"
+#include "history/records/log_transactions.h"
+#include "report/totals.h"
 
-static const struct kafka_column columns[] = {
-    {"transactional_id", false}, {"producer_id", true}, {"epoch", true},   {"frame", true},    {"time", true},
-    {"end_frame", true},         {"outcome", false},    {"seconds", true}, {"requests", true}, {"records", true},
-    {"partitions", false},       {"offsets", false},
+enum {
+    COLUMN_TRANSACTIONAL_ID,
+    COLUMN_PRODUCER_ID,
+    COLUMN_EPOCH,
+    COLUMN_FRAME,
+    COLUMN_TIME,
+    COLUMN_END_FRAME,
+    COLUMN_OUTCOME,
+    COLUMN_PARTIAL,
+    COLUMN_DURATION,
+    COLUMN_REQUESTS,
+    COLUMN_RECORDS,
+    COLUMN_FAILED,
+    COLUMN_UNACKNOWLEDGED,
+    COLUMN_FIRST_OFFSET,
+    COLUMN_MARKER_OFFSET,
+    COLUMN_PARTITIONS,
+    COLUMN_OFFSETS,
+    COLUMN_COUNT
 };
 
-/* What the requests of a transaction say. */
-struct told {
-    const struct kafka_transaction *transaction;
-    uint64_t requests;
-    uint64_t records;
-    GHashTable *listed; /* of partitions */
-    struct kafka_listing partitions;
-    struct kafka_listing offsets; /* that are committed with it */
+static const struct kafka_column columns[COLUMN_COUNT] = {
+    [COLUMN_TRANSACTIONAL_ID] = {"transactional_id", KAFKA_CELL_STRING, "Transactional ID", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_PRODUCER_ID] = {"producer_id", KAFKA_CELL_INTEGER, "Producer ID", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_EPOCH] = {"epoch", KAFKA_CELL_INTEGER, "Producer epoch", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_FRAME] = {"frame", KAFKA_CELL_INTEGER, "Frame of the first request", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_TIME] = KAFKA_TIME_COLUMN,
+    [COLUMN_END_FRAME] = {"end_frame", KAFKA_CELL_INTEGER, "Frame of the request that ended the transaction",
+                          .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_OUTCOME] = {"outcome", KAFKA_CELL_STRING,
+                        "COMMIT or ABORT, with _REQUESTED or _REJECTED unless confirmed; OPEN in a log file",
+                        .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_PARTIAL] = {"partial", KAFKA_CELL_BOOLEAN, "May have begun before the capture; null in a log file",
+                        .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_DURATION] = {"duration", KAFKA_CELL_SECONDS, "Time until the response to the final request",
+                         .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_REQUESTS] = {"requests", KAFKA_CELL_INTEGER, "Number of requests", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_RECORDS] = {"records", KAFKA_CELL_INTEGER, "Records acknowledged or stored, counting retries once",
+                        .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_FAILED] = {"failed", KAFKA_CELL_INTEGER, "Records that got an error, counting each attempt",
+                       .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_UNACKNOWLEDGED] = {"unacknowledged", KAFKA_CELL_INTEGER, "Records whose response is not in the capture",
+                               .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_FIRST_OFFSET] = {"first_offset", KAFKA_CELL_INTEGER,
+                             "In a log file: offset of the transaction's first batch in that file",
+                             .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_MARKER_OFFSET] = {"marker_offset", KAFKA_CELL_INTEGER,
+                              "In a log file: offset of the commit or abort marker", .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_PARTITIONS] = {"partitions", KAFKA_CELL_STRINGS, "Partitions in the transaction",
+                           .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_OFFSETS] = {"offsets", KAFKA_CELL_STRINGS, "Consumer offsets committed in the transaction",
+                        .text = KAFKA_SHOW_NEVER},
+};
+
+/* One transaction, either from a capture or from a log file. */
+struct row {
+    const struct kafka_transaction *captured;
+    const struct kafka_log_transaction *logged;
+    nstime_t first_time; /* in a log file: time of the first batch */
+    int64_t requests;
+    struct kafka_totals totals;
+    struct kafka_elements partitions;
+    struct kafka_elements offsets;
 };
 
 struct transactions {
-    GPtrArray *all;      /* of struct told, in the order in which they began */
-    GHashTable *by_them; /* struct kafka_transaction → struct told */
-    nstime_t start;      /* of the capture */
-    /* The request at hand. */
-    packet_info *pinfo;
-    const struct kafka_tapped *message;
-    struct told *told;
+    const struct kafka_history *history;
+    GPtrArray *rows;   /* struct row, in order of first appearance */
+    GHashTable *index; /* transaction → struct row */
+    nstime_t start;    /* of the capture */
 };
 
-static void free_told(void *data)
+static void free_row(void *data)
 {
-    struct told *told = data;
+    struct row *row = data;
 
-    g_hash_table_destroy(told->listed);
-    g_free(kafka_listing_end(&told->partitions));
-    g_free(kafka_listing_end(&told->offsets));
-    g_free(told);
+    kafka_totals_clear(&row->totals);
+    kafka_elements_clear(&row->partitions);
+    kafka_elements_clear(&row->offsets);
+    g_free(row);
 }
 
-static struct told *find(const struct transactions *transactions, const struct kafka_transaction *transaction)
+static struct row *ensure_row(const struct transactions *transactions, const void *transaction)
 {
-    struct told *told = g_hash_table_lookup(transactions->by_them, transaction);
+    struct row *row = g_hash_table_lookup(transactions->index, transaction);
 
-    if (told == NULL) {
-        told = g_new0(struct told, 1);
-        told->transaction = transaction;
-        told->listed = g_hash_table_new_full(wmem_str_hash, g_str_equal, g_free, NULL);
-        g_ptr_array_add(transactions->all, told);
-        g_hash_table_insert(transactions->by_them, (void *)transaction, told);
+    if (row == NULL) {
+        row = g_new0(struct row, 1);
+        kafka_totals_init(&row->totals);
+        g_ptr_array_add(transactions->rows, row);
+        g_hash_table_insert(transactions->index, (void *)transaction, row);
     }
-    return told;
+    return row;
 }
 
-static void list_partition(struct told *told, const char *topic, int32_t partition)
+static void add_partition(struct row *row, const struct kafka_partition_ref *ref)
 {
-    char *name = g_strdup_printf("%s %d", topic != NULL ? topic : "?", partition);
+    const struct kafka_topic_handle *topic = kafka_topic_handle(&ref->topic);
 
-    if (!g_hash_table_contains(told->listed, name)) {
-        kafka_listing_add(&told->partitions, name);
-        g_hash_table_add(told->listed, name);
-    } else {
-        g_free(name);
+    if (topic != NULL) {
+        kafka_elements_add(&row->partitions, topic, " %d", ref->partition);
     }
 }
 
-static void take_entry(void *context, const struct kafka_tapped_entry *entry)
+static void on_partition_leaf(void *row, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)
 {
-    const struct transactions *transactions = context;
-    const struct kafka_state *state = transactions->message->pdu->exchange->state;
-    const struct kafka_batch *batch = &entry->entry.batch;
-    size_t begin = transactions->message->bytes.offset - KAFKA_LENGTH_SIZE;
-
-    if (entry->entry.kind != KAFKA_ENTRY_BATCH || !kafka_batch_has_header(batch)) {
-        return;
-    }
-    const struct kafka_batch_remark *remark = kafka_list_find(state->batches, batch->offset - begin, sizeof *remark);
-    bool is_repeated = remark != NULL && remark->report.finding == KAFKA_PRODUCER_REPEATED;
-    list_partition(transactions->told, entry->topic != NULL ? entry->topic : entry->topic_id, entry->partition);
-    transactions->told->records += is_repeated || batch->record_count < 0 ? 0 : (uint64_t)batch->record_count;
-}
-
-static void take_leaf(void *context, const struct kafka_partition_ref *place, const struct kafka_leaf *leaf)
-{
-    const struct transactions *transactions = context;
-    bool is_offset = leaf->field->meaning == KAFKA_MEANING_POSITION;
-
-    if (place->partition < 0 || (!is_offset && leaf->field->meaning != KAFKA_MEANING_PARTITION)) {
-        return;
-    }
-    const char *topic = kafka_topic_called(transactions->pinfo, transactions->message, &place->topic);
-    if (transactions->message->pdu->exchange->api_key == KAFKA_API_ADD_PARTITIONS_TO_TXN) {
-        list_partition(transactions->told, topic, place->partition);
-    } else if (is_offset) {
-        char *offset =
-            g_strdup_printf("%s %d at %" PRId64, topic != NULL ? topic : "?", place->partition, leaf->integer);
-        kafka_listing_add(&transactions->told->offsets, offset);
-        g_free(offset);
+    if (leaf->field->meaning == KAFKA_MEANING_PARTITION) {
+        add_partition(row, ref);
     }
 }
 
-/* Takes what a request that belongs to one transaction says of it. */
-static void take_content(struct transactions *transactions)
+static void add_contents(struct kafka_report *report, const struct kafka_tapped *message, struct row *row)
 {
-    int16_t api_key = transactions->message->pdu->exchange->api_key;
+    wmem_array_t *sets = kafka_scan_sets(message);
     struct kafka_body body;
 
-    if (api_key == KAFKA_API_PRODUCE) {
-        kafka_each_entry(transactions->message, transactions->pinfo->pool, take_entry, transactions);
-    } else if ((api_key == KAFKA_API_ADD_PARTITIONS_TO_TXN || api_key == KAFKA_API_TXN_OFFSET_COMMIT) &&
-               kafka_tapped_body(transactions->message, &body)) {
-        (void)kafka_walk_places(&body, take_leaf, transactions);
+    for (uint32_t i = 0; i < kafka_list_count(sets); i++) {
+        const struct kafka_record_set *set = wmem_array_index(sets, i);
+        add_partition(row, &set->ref);
+        kafka_totals_add(&row->totals, &report->scan, message, set, false);
+    }
+    if (kafka_tapped_api_key(message) == KAFKA_API_ADD_PARTITIONS_TO_TXN && kafka_tapped_body(message, &body)) {
+        (void)kafka_walk_partitions(&body, on_partition_leaf, row);
     }
 }
 
-static void take(void *context, packet_info *pinfo, const struct kafka_tapped *message)
+static void ignore_entry(void *context _U_, struct kafka_entries *entries _U_)
 {
-    struct transactions *transactions = context;
-    const struct kafka_exchange *exchange = message->pdu->exchange;
-    wmem_array_t *uses = exchange != NULL && exchange->state != NULL ? exchange->state->transactions.all : NULL;
+}
 
-    if (message->pdu->kind != KAFKA_PDU_REQUEST || uses == NULL) {
+static void on_chunk(struct kafka_report *report, const struct kafka_tapped *message)
+{
+    const struct kafka_log_transaction *logged = kafka_log_transactions_find(message->history, message->pinfo->num);
+
+    if (logged == NULL) {
+        /* A corrupt batch is worth a warning, since it may have been transactional. */
+        kafka_scan_entries(&report->scan, message, wmem_array_index(message->sets, 0), ignore_entry, NULL);
         return;
     }
-    transactions->pinfo = pinfo;
-    transactions->message = message;
-    nstime_delta(&transactions->start, &pinfo->abs_ts, &pinfo->rel_ts);
-    for (unsigned i = 0; i < wmem_array_get_count(uses); i++) {
-        transactions->told = find(transactions, *(struct kafka_transaction **)wmem_array_index(uses, i));
-        transactions->told->requests++;
+    struct row *row = ensure_row(report->state, logged);
+    if (row->logged == NULL) {
+        row->logged = logged;
+        row->first_time = message->pinfo->rel_ts;
     }
-    /* Brokers ask others about many at once. */
-    if (wmem_array_get_count(uses) == 1) {
-        take_content(transactions);
+    add_contents(report, message, row);
+}
+
+static void on_message(struct kafka_report *report, const struct kafka_tapped *message)
+{
+    struct transactions *transactions = report->state;
+    const struct kafka_exchange *exchange = message->pdu->kind == KAFKA_PDU_REQUEST ? message->pdu->exchange : NULL;
+    wmem_array_t *refs = exchange != NULL && exchange->state != NULL ? exchange->state->transactions.all : NULL;
+
+    transactions->history = message->history;
+    nstime_delta(&transactions->start, &message->pinfo->abs_ts, &message->pinfo->rel_ts);
+    if (message->stored != NULL) {
+        on_chunk(report, message);
+    }
+    for (uint32_t i = 0; i < kafka_list_count(refs); i++) {
+        const struct kafka_transaction *captured = *(struct kafka_transaction **)wmem_array_index(refs, i);
+        struct row *row = ensure_row(transactions, captured);
+        row->captured = captured;
+        row->requests++;
+        /* Only requests between brokers combine transactions, and they repeat what the producers sent. */
+        if (kafka_list_count(refs) == 1) {
+            add_contents(report, message, row);
+        }
     }
 }
 
 static const char *outcome_of(const struct kafka_transaction *transaction)
 {
+    bool commits = kafka_transaction_commits(transaction);
+
     if (!kafka_transaction_has_ended(transaction) || transaction->is_outcome_unknown) {
         return NULL;
     }
-    return kafka_transaction_commits(transaction) ? "COMMIT" : "ABORT";
+    if (kafka_transaction_is_complete(transaction)) {
+        return commits ? "COMMIT" : "ABORT";
+    }
+    if (transaction->is_rejected) {
+        return commits ? "COMMIT_REJECTED" : "ABORT_REJECTED";
+    }
+    return commits ? "COMMIT_REQUESTED" : "ABORT_REQUESTED";
 }
 
-static void add_row(struct kafka_grid *grid, struct told *told, const nstime_t *start)
+static void set_captured(struct kafka_cell *cells, struct row *row, const nstime_t *start)
 {
-    const struct kafka_transaction *transaction = told->transaction;
-    nstime_t time;
-    char *id = g_utf8_make_valid(transaction->history->id, -1);
+    const struct kafka_transaction *transaction = row->captured;
 
-    kafka_grid_text(grid, id);
-    g_free(id);
-    if (transaction->producer_id >= 0) {
-        kafka_grid_number(grid, transaction->producer_id);
-        kafka_grid_number(grid, transaction->epoch);
-    } else {
-        kafka_grid_text(grid, NULL);
-        kafka_grid_text(grid, NULL);
+    for (uint32_t i = 0; i < kafka_list_count(transaction->offsets); i++) {
+        const struct kafka_group_offset *offset = wmem_array_index(transaction->offsets, i);
+        kafka_elements_add(&row->offsets, kafka_topic_handle(&offset->topic_partition.topic->ref), " %d at %" PRId64,
+                           offset->topic_partition.partition, offset->offset);
     }
-    kafka_grid_known(grid, transaction->first_frame != 0, transaction->first_frame);
-    nstime_delta(&time, &transaction->first_time, start);
-    kafka_grid_time(grid, &time);
-    kafka_grid_known(grid, transaction->end_frame != 0, transaction->end_frame);
-    kafka_grid_text(grid, outcome_of(transaction));
-    if (kafka_transaction_is_complete(transaction) && !nstime_is_unset(&transaction->duration)) {
-        kafka_grid_time(grid, &transaction->duration);
-    } else {
-        kafka_grid_text(grid, NULL);
-    }
-    kafka_grid_number(grid, (int64_t)told->requests);
-    kafka_grid_number(grid, (int64_t)told->records);
-    kafka_grid_take(grid, kafka_listing_end(&told->partitions));
-    kafka_grid_take(grid, kafka_listing_end(&told->offsets));
+    cells[COLUMN_TRANSACTIONAL_ID] = kafka_cell_string(transaction->history->id);
+    cells[COLUMN_PRODUCER_ID] = kafka_cell_nonnegative(transaction->producer_id);
+    cells[COLUMN_EPOCH] = kafka_cell_nonnegative(transaction->epoch);
+    cells[COLUMN_FRAME] = kafka_cell_integer(transaction->first_frame);
+    cells[COLUMN_TIME] = kafka_cell_nanoseconds(kafka_time_between(start, &transaction->first_time));
+    cells[COLUMN_END_FRAME] = kafka_cell_if(transaction->end_frame != 0, kafka_cell_integer(transaction->end_frame));
+    cells[COLUMN_OUTCOME] = kafka_cell_string(outcome_of(transaction));
+    cells[COLUMN_PARTIAL] = kafka_cell_boolean(transaction->is_partial);
+    cells[COLUMN_DURATION] = kafka_cell_if(!transaction->is_partial, kafka_cell_seconds(&transaction->duration));
+    cells[COLUMN_REQUESTS] = kafka_cell_integer(row->requests);
+    cells[COLUMN_FAILED] = kafka_cell_integer(row->totals.records[KAFKA_STATUS_FAILED]);
+    cells[COLUMN_UNACKNOWLEDGED] = kafka_cell_integer(row->totals.records[KAFKA_STATUS_UNACKNOWLEDGED]);
+    cells[COLUMN_OFFSETS] = kafka_cell_strings(&row->offsets);
 }
 
-static struct kafka_grid rows(void *context)
+static void set_logged(struct kafka_cell *cells, const struct row *row)
 {
-    const struct transactions *transactions = context;
-    struct kafka_grid grid = kafka_grid_new(columns, array_length(columns));
+    static const char *const outcomes[] = {[KAFKA_LOG_OPEN] = "OPEN",
+                                           [KAFKA_LOG_COMMITTED] = "COMMIT",
+                                           [KAFKA_LOG_ABORTED] = "ABORT",
+                                           [KAFKA_LOG_UNKNOWN] = NULL};
+    const struct kafka_log_transaction *transaction = row->logged;
 
-    for (unsigned i = 0; i < transactions->all->len; i++) {
-        struct told *told = g_ptr_array_index(transactions->all, i);
-        /* InitProducerId begins a producer, and no transaction yet. */
-        if (told->transaction->first_frame != 0) {
-            add_row(&grid, told, &transactions->start);
+    cells[COLUMN_PRODUCER_ID] = kafka_cell_nonnegative(transaction->key.producer_id);
+    cells[COLUMN_EPOCH] = kafka_cell_nonnegative(transaction->epoch);
+    cells[COLUMN_FRAME] = kafka_cell_integer(transaction->first_frame);
+    cells[COLUMN_TIME] = kafka_cell_seconds(&row->first_time);
+    cells[COLUMN_END_FRAME] = kafka_cell_if(transaction->end_frame != 0, kafka_cell_integer(transaction->end_frame));
+    cells[COLUMN_OUTCOME] = kafka_cell_string(outcomes[transaction->outcome]);
+    cells[COLUMN_FIRST_OFFSET] = kafka_cell_nonnegative(transaction->first_offset);
+    cells[COLUMN_MARKER_OFFSET] = kafka_cell_nonnegative(transaction->marker_offset);
+}
+
+static void flush_transactions(struct kafka_report *report)
+{
+    const struct transactions *transactions = report->state;
+
+    for (unsigned i = 0; i < transactions->rows->len; i++) {
+        struct row *row = g_ptr_array_index(transactions->rows, i);
+        struct kafka_cell cells[COLUMN_COUNT] = {[COLUMN_PARTITIONS] = kafka_cell_strings(&row->partitions)};
+        kafka_totals_settle(&row->totals, transactions->history);
+        cells[COLUMN_RECORDS] =
+            kafka_cell_integer(kafka_totals_records(&row->totals) + row->totals.records[KAFKA_STATUS_ABORTED]);
+        if (row->logged != NULL) {
+            set_logged(cells, row);
+        } else if (row->captured->first_frame != 0) {
+            set_captured(cells, row, &transactions->start);
+        } else {
+            continue; /* InitProducerId alone starts no transaction */
         }
+        kafka_report_add_row(report, cells);
     }
-    return grid;
+    g_hash_table_remove_all(transactions->index);
+    g_ptr_array_set_size(transactions->rows, 0);
 }
 
-static void *begin(char *const *values _U_, char **error _U_)
+static void init(struct kafka_report *report)
 {
-    struct transactions *transactions = g_new0(struct transactions, 1);
+    struct transactions *transactions = report->state;
 
-    transactions->all = g_ptr_array_new_with_free_func(free_told);
-    transactions->by_them = g_hash_table_new(g_direct_hash, g_direct_equal);
-    return transactions;
+    transactions->rows = g_ptr_array_new_with_free_func(free_row);
+    transactions->index = g_hash_table_new(g_direct_hash, g_direct_equal);
 }
 
-static void end(void *context)
+static void clear(struct kafka_report *report)
 {
-    struct transactions *transactions = context;
+    struct transactions *transactions = report->state;
 
-    g_ptr_array_free(transactions->all, TRUE);
-    g_hash_table_destroy(transactions->by_them);
-    g_free(transactions);
+    g_ptr_array_unref(transactions->rows);
+    g_hash_table_destroy(transactions->index);
 }
 
 const struct kafka_table kafka_transactions_table = {
     .name = "kafka,transactions",
-    .title = "Kafka Transactions",
-    .begin = begin,
-    .take = take,
-    .rows = rows,
-    .end = end,
+    .title = "Transactions",
+    .dialog_order = "transactional_id frame time outcome partial duration records failed partitions",
+    .columns = columns,
+    .column_count = array_length(columns),
+    .supports_log_files = true,
+    .state_size = sizeof(struct transactions),
+    .init = init,
+    .on_message = on_message,
+    .on_reset = flush_transactions,
+    .finish = flush_transactions,
+    .clear = clear,
 };

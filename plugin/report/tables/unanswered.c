@@ -1,145 +1,170 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "compat.h"
 
-#include "report/tables/unanswered.h"
+#include "report/tables/tables.h"
 
-#include "report/grid.h"
-#include "report/names.h"
-#include "tcp/fate.h"
+#include "history/tcp/close.h"
 
-static const struct kafka_column columns[] = {
-    {"frame", true}, {"age", true}, {"api", false}, {"client_id", false}, {"broker", false}, {"why", false},
+enum {
+    COLUMN_FRAME,
+    COLUMN_AGE,
+    COLUMN_API,
+    COLUMN_CLIENT_ID,
+    COLUMN_BROKER,
+    COLUMN_REASON,
+    COLUMN_IDLE,
+    COLUMN_UNACKNOWLEDGED,
+    COLUMN_COUNT
+};
+
+static const struct kafka_column columns[COLUMN_COUNT] = {
+    [COLUMN_FRAME] = {"frame", KAFKA_CELL_INTEGER, "Frame of the request", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_AGE] = {"age", KAFKA_CELL_SECONDS, "Time until the connection or else the capture ended",
+                    .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_API] = {"api", KAFKA_CELL_STRING, "API name", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_CLIENT_ID] = {"client_id", KAFKA_CELL_STRING, "Client ID", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_BROKER] = {"broker", KAFKA_CELL_BROKER, "Broker ID", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_REASON] = {"reason", KAFKA_CELL_STRING, "Why there is no response", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_IDLE] = {"idle_before", KAFKA_CELL_SECONDS, "Time without data before the request, if a minute or more",
+                     .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_UNACKNOWLEDGED] = {"tcp_unacked", KAFKA_CELL_BOOLEAN,
+                               "TCP retransmitted the request and received no acknowledgment",
+                               .text = KAFKA_SHOW_IF_NOTABLE},
 };
 
 /* A request that may still get its response. */
-struct waiting {
+struct request {
     const struct kafka_exchange *exchange;
     char *client;
-    char *broker;
     const struct kafka_connection *connection;
-    struct kafka_tcp tcp;
 };
 
 struct unanswered {
     GArray *requests;
-    nstime_t last; /* when the last message came */
+    unsigned prune_at; /* length at which answered requests are dropped */
 };
 
-static void free_waiting(void *data)
+/* Drops the requests that have been answered in the meantime. */
+static void drop_answered(GArray *requests)
 {
-    struct waiting *waiting = data;
-
-    g_free(waiting->client);
-    g_free(waiting->broker);
-}
-
-/* Forgets those that were answered since, so that no more is kept than there is to tell, and some. */
-static void forget_answered(GArray *requests)
-{
-    unsigned kept = 0;
+    unsigned count = 0;
 
     for (unsigned i = 0; i < requests->len; i++) {
-        struct waiting *waiting = &g_array_index(requests, struct waiting, i);
-        if (waiting->exchange->response_frame != 0) {
-            free_waiting(waiting);
+        struct request *request = &g_array_index(requests, struct request, i);
+        if (request->exchange->response_frame != 0) {
+            g_free(request->client);
         } else {
-            g_array_index(requests, struct waiting, kept++) = *waiting;
+            g_array_index(requests, struct request, count++) = *request;
         }
     }
-    requests->len = kept;
+    requests->len = count;
 }
 
-static bool is_full(unsigned count)
+static void on_message(struct kafka_report *report, const struct kafka_tapped *message)
 {
-    return count >= 1024 && (count & (count - 1)) == 0;
-}
-
-static void take(void *context, packet_info *pinfo, const struct kafka_tapped *message)
-{
-    struct unanswered *unanswered = context;
+    struct unanswered *unanswered = report->state;
     const struct kafka_exchange *exchange = message->pdu->exchange;
 
-    unanswered->last = pinfo->abs_ts;
     if (message->pdu->kind != KAFKA_PDU_REQUEST || exchange == NULL || !exchange->expects_response ||
         exchange->response_frame != 0) {
         return;
     }
-    if (is_full(unanswered->requests->len)) {
-        forget_answered(unanswered->requests);
+    if (unanswered->requests->len >= unanswered->prune_at) {
+        drop_answered(unanswered->requests);
+        unanswered->prune_at = 2 * unanswered->requests->len + 1024;
     }
-    const struct waiting waiting = {exchange, g_strdup(kafka_who_name(pinfo, message, KAFKA_WHO_CLIENT_ID)),
-                                    g_strdup(kafka_broker_name(pinfo, message)), message->connection,
-                                    kafka_tcp_of(pinfo)};
-    g_array_append_val(unanswered->requests, waiting);
+    const struct request request = {exchange, g_strdup(kafka_identity_name(message, KAFKA_IDENTITY_CLIENT_ID)),
+                                    message->connection};
+    g_array_append_val(unanswered->requests, request);
 }
 
-/* Adds why there is no response, where that can be told: the connection may have gone on. */
-static void add_why(struct kafka_grid *grid, const struct waiting *waiting)
+/* Returns why there is no response, or NULL if the broker may still be processing the request. */
+static const char *find_reason(wmem_allocator_t *scope, const struct request *request)
 {
-    const struct kafka_ending ending = kafka_find_ending(&waiting->tcp);
+    const struct kafka_close_info closed = kafka_tcp_close_info(request->connection);
 
-    switch (kafka_find_fate(waiting->exchange, waiting->connection, &ending)) {
-    case KAFKA_FATE_ANSWERED_OTHERWISE:
-        kafka_grid_take(grid, g_strdup_printf("answered by %s", waiting->connection->foreign));
-        break;
-    case KAFKA_FATE_NOT_CAPTURED:
-        kafka_grid_text(grid, "response not captured");
-        break;
-    case KAFKA_FATE_REFUSED:
-    case KAFKA_FATE_LEFT:
-        kafka_grid_take(grid, g_strdup_printf("%s by the %s", ending.how, ending.by_client ? "client" : "broker"));
-        break;
-    case KAFKA_FATE_NOT_YET:
-        kafka_grid_text(grid, NULL);
+    switch (kafka_find_unanswered_reason(request->exchange, request->connection, &closed)) {
+    case KAFKA_UNANSWERED_OTHER_PROTOCOL:
+        return wmem_strdup_printf(scope, "answered by %s", request->connection->foreign);
+    case KAFKA_UNANSWERED_NOT_CAPTURED:
+        return "response not captured";
+    case KAFKA_UNANSWERED_NOT_DECRYPTED:
+        return "response not decrypted";
+    case KAFKA_UNANSWERED_CLOSED_BY_BROKER:
+    case KAFKA_UNANSWERED_CLOSED_BY_CLIENT:
+        return wmem_strdup_printf(scope, "%s by the %s", closed.description, kafka_close_side(&closed));
+    case KAFKA_UNANSWERED_PENDING:
         break;
     }
+    if (closed.is_one_way) {
+        return "no packets from the broker";
+    }
+    return request->exchange->awaits_followers ? "waiting for this broker or a follower (acks=all)" : NULL;
 }
 
-static struct kafka_grid rows(void *context)
+/* Turns all outstanding requests into rows. */
+static void flush_requests(struct kafka_report *report, const char *default_reason)
 {
-    struct unanswered *unanswered = context;
-    struct kafka_grid grid = kafka_grid_new(columns, array_length(columns));
+    struct unanswered *unanswered = report->state;
 
-    forget_answered(unanswered->requests);
+    drop_answered(unanswered->requests);
     for (unsigned i = 0; i < unanswered->requests->len; i++) {
-        const struct waiting *waiting = &g_array_index(unanswered->requests, struct waiting, i);
-        const struct kafka_api *api = kafka_api_find(waiting->exchange->api_key);
-        nstime_t age;
-        nstime_delta(&age, &unanswered->last, &waiting->exchange->request_time);
-        kafka_grid_number(&grid, waiting->exchange->request_frame);
-        kafka_grid_time(&grid, &age);
-        kafka_grid_text(&grid, api != NULL ? api->name : NULL);
-        kafka_grid_text(&grid, waiting->client);
-        kafka_grid_text(&grid, waiting->broker);
-        add_why(&grid, waiting);
+        struct request *request = &g_array_index(unanswered->requests, struct request, i);
+        const char *reason = find_reason(report->scope, request);
+        int64_t age = kafka_unanswered_age(request->exchange, request->connection);
+        const struct kafka_delivery delivery = kafka_unanswered_delivery(request->exchange, request->connection);
+        const struct kafka_cell row[COLUMN_COUNT] = {
+            [COLUMN_FRAME] = kafka_cell_integer(request->exchange->request_frame),
+            [COLUMN_AGE] = kafka_cell_if(age >= 0, kafka_cell_nanoseconds(age)),
+            [COLUMN_API] = kafka_cell_string(kafka_api_text(request->exchange->api_key)),
+            [COLUMN_CLIENT_ID] = kafka_cell_string(request->client),
+            [COLUMN_BROKER] = kafka_cell_broker(kafka_broker_handle(&request->connection->broker)),
+            [COLUMN_REASON] = kafka_cell_string(reason != NULL ? reason : default_reason),
+            [COLUMN_IDLE] = kafka_cell_if(delivery.idle > 0, kafka_cell_nanoseconds(delivery.idle)),
+            [COLUMN_UNACKNOWLEDGED] = kafka_cell_boolean(delivery.is_unacknowledged),
+        };
+        kafka_report_add_row(report, row);
+        g_free(request->client);
     }
-    return grid;
+    g_array_set_size(unanswered->requests, 0);
 }
 
-static void *begin(char *const *values _U_, char **error _U_)
+static void on_reset(struct kafka_report *report)
 {
-    struct unanswered *unanswered = g_new0(struct unanswered, 1);
-
-    unanswered->requests = g_array_new(FALSE, FALSE, sizeof(struct waiting));
-    return unanswered;
+    flush_requests(report, "in flight at a state reset (-M)");
 }
 
-static void end(void *context)
+static void finish(struct kafka_report *report)
 {
-    struct unanswered *unanswered = context;
+    flush_requests(report, NULL);
+}
+
+static void init(struct kafka_report *report)
+{
+    struct unanswered *unanswered = report->state;
+
+    unanswered->requests = g_array_new(FALSE, FALSE, sizeof(struct request));
+}
+
+static void clear(struct kafka_report *report)
+{
+    struct unanswered *unanswered = report->state;
 
     for (unsigned i = 0; i < unanswered->requests->len; i++) {
-        free_waiting(&g_array_index(unanswered->requests, struct waiting, i));
+        g_free(g_array_index(unanswered->requests, struct request, i).client);
     }
-    g_array_free(unanswered->requests, TRUE);
-    g_free(unanswered);
+    g_array_unref(unanswered->requests);
 }
 
 const struct kafka_table kafka_unanswered_table = {
     .name = "kafka,unanswered",
-    .title = "Kafka Unanswered Requests",
-    .begin = begin,
-    .take = take,
-    .rows = rows,
-    .end = end,
+    .title = "Unanswered Requests",
+    .columns = columns,
+    .column_count = array_length(columns),
+    .state_size = sizeof(struct unanswered),
+    .init = init,
+    .on_message = on_message,
+    .on_reset = on_reset,
+    .finish = finish,
+    .clear = clear,
 };

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * How the fields of the schema look in Wireshark: one row a filter name, made by tools/schema/compile.py from
- * schema/names.tsv and the message definitions.
- */
+/* The Wireshark fields generated from the schema by tools/schema/compile.py, one per filter name. */
 #ifndef KAFKA_VIEW_ITEM_DISPLAY_H
 #define KAFKA_VIEW_ITEM_DISPLAY_H
 
@@ -34,14 +31,16 @@ enum kafka_display_type {
 #define KAFKA_NO_ALIAS UINT16_MAX
 
 struct kafka_display {
-    const char *filter; /* "kafka.topic_name" */
-    const char *label;  /* "Topic Name" */
+    const char *filter;      /* "kafka.topic_name" */
+    const char *label;       /* "Topic Name" */
+    const char *description; /* from schema/descriptions.tsv or derived from the schema; never NULL */
     enum kafka_display_type type;
-    enum kafka_meaning meaning; /* gives value strings and units */
-    uint16_t alias;             /* row that is added, hidden, with the same value; or KAFKA_NO_ALIAS */
-    bool is_head;               /* of the items of structures (view/heads.h) */
+    enum kafka_meaning meaning; /* selects value strings and units */
+    uint16_t alias;             /* index of a hidden field that gets the same value, or KAFKA_NO_ALIAS */
+    bool is_heading;            /* the field is the heading of a structure (view/headings.h) */
 };
 
+/* Sorted by filter name. Indexed by the display and count_display members of struct kafka_field. */
 extern const struct kafka_display kafka_displays[];
 extern const size_t kafka_display_count;
 

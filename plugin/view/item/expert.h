@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The expert infos of messages: what is wrong or notable, and how much. */
+/* Expert infos for framing and message decoding, and a per-packet limit on how many are added. */
 #ifndef KAFKA_VIEW_ITEM_EXPERT_H
 #define KAFKA_VIEW_ITEM_EXPERT_H
 
 #include "compat.h"
 
-extern expert_field ei_kafka_cut;
+extern expert_field ei_kafka_truncated;
 extern expert_field ei_kafka_short;
-extern expert_field ei_kafka_leftover;
+extern expert_field ei_kafka_pdu_length_mismatch;
 extern expert_field ei_kafka_bad_varint;
 extern expert_field ei_kafka_bad_string_length;
 extern expert_field ei_kafka_bad_bytes_length;
@@ -32,14 +32,17 @@ extern expert_field ei_kafka_bad_length;
 extern expert_field ei_kafka_wrong_length;
 extern expert_field ei_kafka_other_protocol;
 extern expert_field ei_kafka_continuation;
-extern expert_field ei_kafka_items_left_out;
-extern expert_field ei_kafka_records_left_out;
-extern expert_field ei_kafka_experts_left_out;
+extern expert_field ei_kafka_items_omitted;
+extern expert_field ei_kafka_records_omitted;
+extern expert_field ei_kafka_experts_omitted;
 
-/* Registers them; once, under the protocol. */
+/* Registers the expert infos above. Call once. */
 void kafka_expert_register(int proto);
 
-/* As expert_add_info and expert_add_info_format, for as many as a packet may have. */
+/*
+ * Wrappers for expert_add_info() and expert_add_info_format() that drop expert infos beyond the per-packet limit.
+ * Formatted text is shortened to fit an item label.
+ */
 void kafka_expert_add(packet_info *pinfo, proto_item *item, expert_field *ei);
 void kafka_expert_add_format(packet_info *pinfo, proto_item *item, expert_field *ei, const char *format, ...)
     G_GNUC_PRINTF(4, 5);

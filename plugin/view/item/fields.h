@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The fields that have no row in the schema: framing, headers, and what the walker finds around fields. */
+/* Field registration, and the fields that are not in the schema: framing, headers, tags, lengths and raw bytes. */
 #ifndef KAFKA_VIEW_ITEM_FIELDS_H
 #define KAFKA_VIEW_ITEM_FIELDS_H
 
@@ -7,8 +7,8 @@
 
 #include "view/item/display.h"
 #include "view/item/subtrees.h"
-
-extern int proto_kafka;
+#include "host/registration.h"
+#include "wire/cursor.h"
 
 extern int hf_kafka_len;
 extern int hf_kafka_api_key;
@@ -46,45 +46,40 @@ extern int hf_kafka_sasl_token;
 
 extern int ett_kafka;
 extern int ett_kafka_leaf;
-extern int ett_kafka_null; /* has nothing that people see */
+extern int ett_kafka_null; /* contains only hidden items */
 extern struct kafka_subtrees ett_kafka_array;
 extern struct kafka_subtrees ett_kafka_struct;
 extern struct kafka_subtrees ett_kafka_records;
 extern struct kafka_subtrees ett_kafka_tags;
 extern struct kafka_subtrees ett_kafka_tag;
 
-/* The field of each row of kafka_displays[]. */
+/* Field IDs, indexed like kafka_displays[]. */
 extern int *hf_kafka_displays;
 
-/* And what Wireshark knows of it and of the field of its alias, NULL where it has none. */
+/* Wireshark's field info for each row of kafka_displays[]. `alias` is NULL if the row has no alias. */
 struct kafka_display_infos {
-    const header_field_info *own;
+    const header_field_info *primary;
     const header_field_info *alias;
 };
 extern struct kafka_display_infos *kafka_display_infos;
 
-/* The value of a field that tells null from every text (docs/display.md). */
+/* The value given to null strings, to distinguish them from empty ones (docs/display.md). */
 #define KAFKA_NULL_TEXT "[ Null ]"
 
-/* A field to register: where its id goes, and what it is. */
-struct kafka_field_row {
-    int *id;
-    header_field_info info;
-};
-
-/* Registers fields, or adopts those of Wireshark's own dissector that have the same name and type. */
-void kafka_register_rows(const struct kafka_field_row *rows, size_t count);
-
-/* Registers the protocol, where Wireshark does not have it yet, and every field and subtree; once. */
+/* Registers the schema fields, and the fields and subtree types above. Call once. */
 void kafka_fields_register(void);
 
 /*
- * Adds the bits of an authorized operations field (KIP-430) below parent, for the 4 bytes at offset. Nothing is added
- * where the broker was not asked for them.
+ * Expands the 4-byte authorized operations mask (KIP-430) at `offset` into flags under `parent`. INT32_MIN means that
+ * the client did not request the mask; `parent` is then only annotated.
  */
 void kafka_add_authorized_operations(proto_item *parent, tvbuff_t *tvb, int offset, int32_t value);
 
-/* Returns whether somebody has a use for one of them. */
+/* Returns whether any authorized operation flag is wanted. */
 bool kafka_wants_authorized_operations(proto_tree *tree);
+
+/* Adds the length prefix of `value`, which starts at `offset`, as "<label> Length". Null is shown as -1. */
+proto_item *kafka_add_bytes_length(proto_tree *tree, tvbuff_t *tvb, const char *label, size_t offset,
+                                   const struct kafka_span *value);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The texts of arrays, structures and tags in a tree: what each is, and a summary of what was found in it ("Topic:
- * orders, 2 Partitions"), put together while it is walked over.
+ * Labels for array, structure and tag subtrees. A label consists of a name and a summary of the contents ("Topic:
+ * orders, 2 Partitions") that is accumulated during the walk.
  */
 #ifndef KAFKA_VIEW_ITEM_NODE_H
 #define KAFKA_VIEW_ITEM_NODE_H
@@ -9,64 +9,64 @@
 #include "compat.h"
 
 #include "wire/walk.h"
-#include "view/item/text.h"
+#include "wire/text/builder.h"
 
-/* Room for the summary. */
+/* Size of a node's summary buffer in bytes. */
 #define KAFKA_NODE_TEXT_SIZE 160
 
-/* What the number in the text of a node is. */
-enum kafka_node_number {
+/* How to interpret kafka_node.number. */
+enum kafka_node_number_kind {
     KAFKA_NODE_NO_NUMBER,
-    KAFKA_NODE_COUNT, /* of an array's elements or a section's tags */
+    KAFKA_NODE_COUNT, /* number of array elements or tagged fields */
     KAFKA_NODE_TAG,
 };
 
-/* A subtree that is being filled. */
+/* A subtree under construction. */
 struct kafka_node {
     proto_tree *tree;
-    proto_item *item;  /* NULL where nothing is shown of it */
-    const char *label; /* that its text begins with */
-    int64_t number;    /* and goes on with */
-    enum kafka_node_number number_is;
+    proto_item *item;  /* NULL if the node has no item */
+    const char *label; /* name at the start of the label */
+    int64_t number;    /* shown in parentheses after the name */
+    enum kafka_node_number_kind number_kind;
     bool is_null;
-    const struct kafka_field *key; /* that is told already, or NULL */
-    bool has_text;                 /* something identifies the structure already */
-    unsigned place;                /* among others of its kind, for the types of subtrees */
-    int64_t port;                  /* of the host that is or will be named; 0 before it is known */
-    const char *error;             /* the name of an error other than NONE, or NULL */
+    const struct kafka_field *key; /* key field that is already in the summary, or NULL */
+    bool is_identified;            /* the summary already identifies the structure */
+    unsigned subtree_index;        /* derived from the node's position; selects the subtree type */
+    int64_t port;                  /* port waiting for its host; 0 if none, -1 once the host is appended */
+    const char *error;             /* name of an error other than NONE, or NULL */
     struct kafka_text text;
-    char room[KAFKA_NODE_TEXT_SIZE];
+    char buffer[KAFKA_NODE_TEXT_SIZE];
 };
 
-/* Begins a node with that label; item may be NULL. */
-void kafka_node_begin(struct kafka_node *node, proto_tree *tree, proto_item *item, const char *label);
+/* Initializes a node. `item` may be NULL. `label` must outlive the node. */
+void kafka_node_init(struct kafka_node *node, proto_tree *tree, proto_item *item, const char *label);
 
-/* Gives the item of a node its text. */
-void kafka_node_label(const struct kafka_node *node);
+/* Writes the final label to the node's item. */
+void kafka_node_set_label(const struct kafka_node *node);
 
-/* Begins a piece of the summary, and returns the text to put it into. */
-struct kafka_text *kafka_node_tell(struct kafka_node *node);
+/* Starts a new part of the summary, including its separator, and returns the builder to write it to. */
+struct kafka_text *kafka_node_append(struct kafka_node *node);
 
-/* Tells a name, or as much of it as there is room for. */
-void kafka_node_tell_part(struct kafka_node *node, const char *name);
+/* Appends a UTF-8 name to the summary, shortening it if it is long and making control characters visible. */
+void kafka_node_append_part(struct kafka_node *node, const char *name);
 
-/* Tells what identifies the structure, a number with its label. */
-void kafka_node_tell_key(struct kafka_node *node, const char *label, const char *text);
+/* Appends the value that identifies the structure. `label` is prepended unless it is NULL. */
+void kafka_node_append_key(struct kafka_node *node, const char *label, const char *text);
 
 /*
- * These tell a value, each of its meaning (meanings.c). text is what is shown of a string, which is not empty, or the
- * name of a number, or NULL.
+ * Appends a value to the node's summary; meanings.c selects the callback. `text` is the non-empty display text of a
+ * string, the symbolic name of a number, or NULL for a plain number.
  */
-typedef void kafka_node_value(struct kafka_node *node, const struct kafka_leaf *leaf, const char *text);
-kafka_node_value kafka_node_tell_broker;
-kafka_node_value kafka_node_tell_error;
-kafka_node_value kafka_node_tell_host;
-kafka_node_value kafka_node_tell_labelled; /* a number with the name of its field */
-kafka_node_value kafka_node_tell_name;     /* that identifies what has it */
-kafka_node_value kafka_node_tell_nothing;
-kafka_node_value kafka_node_tell_offset;
-kafka_node_value kafka_node_tell_other; /* a name where there is no better one, and numbers that have names */
-kafka_node_value kafka_node_tell_partition;
-kafka_node_value kafka_node_tell_port;
+typedef void kafka_node_value_cb(struct kafka_node *node, const struct kafka_leaf *leaf, const char *text);
+kafka_node_value_cb kafka_node_append_broker;
+kafka_node_value_cb kafka_node_append_error;
+kafka_node_value_cb kafka_node_append_host;
+kafka_node_value_cb kafka_node_append_labeled; /* field label and number */
+kafka_node_value_cb kafka_node_append_name;    /* name that identifies the structure */
+kafka_node_value_cb kafka_node_append_nothing;
+kafka_node_value_cb kafka_node_append_offset;
+kafka_node_value_cb kafka_node_append_default; /* default: enum names, and strings if still unnamed */
+kafka_node_value_cb kafka_node_append_partition;
+kafka_node_value_cb kafka_node_append_port;
 
 #endif

@@ -5,10 +5,10 @@
 
 #include <string.h>
 
-#include "wire/text_kind.h"
+#include "wire/text/kind.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
-#include "view/item/value_items.h"
+#include "host/value_items.h"
 
 const char *kafka_copy_text(wmem_allocator_t *scope, const void *bytes, size_t length)
 {
@@ -19,10 +19,11 @@ const char *kafka_copy_text(wmem_allocator_t *scope, const void *bytes, size_t l
     return copy;
 }
 
-/* Returns length bytes as text that Wireshark shows in full: NUL as U+2400, what is not UTF-8 as U+FFFD. */
-static const char *mend_text(wmem_allocator_t *scope, const char *bytes, size_t length, bool *has_nul, bool *is_utf8)
+/* Returns a copy of the bytes with NUL replaced by U+2400 and invalid UTF-8 by U+FFFD. */
+static const char *sanitize_text(wmem_allocator_t *scope, const char *bytes, size_t length, bool *has_nul,
+                                 bool *is_utf8)
 {
-    wmem_strbuf_t *mended = wmem_strbuf_new(scope, "");
+    wmem_strbuf_t *sanitized = wmem_strbuf_new(scope, "");
 
     *has_nul = false;
     *is_utf8 = true;
@@ -30,7 +31,7 @@ static const char *mend_text(wmem_allocator_t *scope, const char *bytes, size_t 
         const char *valid_end;
         g_utf8_validate(bytes, (gssize)length, &valid_end);
         size_t valid = (size_t)(valid_end - bytes);
-        wmem_strbuf_append_len(mended, bytes, valid);
+        wmem_strbuf_append_len(sanitized, bytes, valid);
         bytes += valid;
         length -= valid;
         if (length == 0) {
@@ -38,61 +39,61 @@ static const char *mend_text(wmem_allocator_t *scope, const char *bytes, size_t 
         }
         if (*bytes == '\0') {
             *has_nul = true;
-            wmem_strbuf_append(mended, "\xe2\x90\x80");
+            wmem_strbuf_append(sanitized, "\xe2\x90\x80");
         } else {
             *is_utf8 = false;
-            wmem_strbuf_append(mended, "\xef\xbf\xbd");
+            wmem_strbuf_append(sanitized, "\xef\xbf\xbd");
         }
         bytes++;
         length--;
     }
-    return wmem_strbuf_get_str(mended);
+    return wmem_strbuf_get_str(sanitized);
 }
 
-/* What there is to say of the text that is shown for a string. */
-struct text_facts {
-    bool is_printable; /* nothing but printable ASCII */
+/* Properties of a string before it was sanitized. */
+struct text_flags {
+    bool is_printable; /* printable ASCII only */
     bool has_nul;
     bool is_utf8;
 };
 
-/* Returns the text to show for a string; its faults get expert infos on the item that is made for it. */
-static const char *text_of(struct kafka_show *show, struct kafka_span value, struct text_facts *facts)
+/* Returns the display text of a string and fills in *flags so that the caller can add expert infos. */
+static const char *get_display_text(struct kafka_show *show, struct kafka_span value, struct text_flags *flags)
 {
     const char *bytes = (const char *)show->data + value.offset;
 
-    *facts = (struct text_facts){.is_printable = true, .is_utf8 = true};
+    *flags = (struct text_flags){.is_printable = true, .is_utf8 = true};
     if (value.is_null) {
         return KAFKA_NULL_TEXT;
     }
-    facts->is_printable = kafka_text_kind((const uint8_t *)bytes, value.length) == KAFKA_TEXT_PRINTABLE;
-    if (facts->is_printable || g_utf8_validate(bytes, (gssize)value.length, NULL)) {
+    flags->is_printable = kafka_text_kind((const uint8_t *)bytes, value.length) == KAFKA_TEXT_PRINTABLE;
+    if (flags->is_printable || g_utf8_validate(bytes, (gssize)value.length, NULL)) {
         return kafka_copy_text(show->pinfo->pool, bytes, value.length);
     }
-    return mend_text(show->pinfo->pool, bytes, value.length, &facts->has_nul, &facts->is_utf8);
+    return sanitize_text(show->pinfo->pool, bytes, value.length, &flags->has_nul, &flags->is_utf8);
 }
 
-const char *kafka_text_of(struct kafka_show *show, struct kafka_span value)
+const char *kafka_get_display_text(struct kafka_show *show, struct kafka_span value)
 {
-    struct text_facts facts;
+    struct text_flags flags;
 
-    return text_of(show, value, &facts);
+    return get_display_text(show, value, &flags);
 }
 
 proto_item *kafka_add_text(struct kafka_show *show, proto_tree *tree, int hf, size_t offset, size_t length,
                            struct kafka_span value, const char **text)
 {
-    struct text_facts facts;
+    struct text_flags flags;
 
-    *text = text_of(show, value, &facts);
+    *text = get_display_text(show, value, &flags);
     proto_item *item = proto_tree_add_string(tree, hf, show->tvb, (int)offset, (int)length, *text);
-    if (facts.is_printable) {
+    if (flags.is_printable) {
         kafka_label_string(item, *text, strlen(*text));
     }
-    if (facts.has_nul) {
+    if (flags.has_nul) {
         kafka_expert_add(show->pinfo, item, &ei_kafka_nul_in_string);
     }
-    if (!facts.is_utf8) {
+    if (!flags.is_utf8) {
         kafka_expert_add(show->pinfo, item, &ei_kafka_bad_utf8);
     }
     return item;
@@ -112,8 +113,8 @@ proto_item *kafka_add_string(struct kafka_show *show, proto_tree *tree, int hf, 
     return item;
 }
 
-bool kafka_is_bad_text(const struct kafka_show *show, struct kafka_span value)
+bool kafka_should_report_text(const struct kafka_show *show, struct kafka_span value)
 {
-    return show->checks_text && !value.is_null && kafka_show_has_room_to_explain(show) &&
+    return show->wants_text_errors && !value.is_null && kafka_show_can_annotate(show) &&
            !g_utf8_validate((const char *)show->data + value.offset, (gssize)value.length, NULL);
 }

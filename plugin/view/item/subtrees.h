@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Types of subtrees of which a packet may have thousands. Wireshark remembers by type which subtrees are open, and
- * opens all of that type whenever it comes back to a packet: with one type for all records, opening one would open
- * each. So they have many types, and neighbours have different ones.
+ * Pools of subtree types (ett values) for subtrees that can occur thousands of times in a packet. Wireshark remembers
+ * the expansion state per type, so if all records shared one type, expanding one record would expand them all the next
+ * time the packet is selected. A pool gives neighboring subtrees different types.
  */
 #ifndef KAFKA_VIEW_ITEM_SUBTREES_H
 #define KAFKA_VIEW_ITEM_SUBTREES_H
@@ -15,13 +15,13 @@ struct kafka_subtrees {
     int types[KAFKA_SUBTREE_TYPES];
 };
 
-/* Registers them; once. */
+/* Registers all types in the pool. Call once per pool. */
 void kafka_subtrees_register(struct kafka_subtrees *subtrees);
 
-/* Returns the type of the subtree with that number, which is the same in each pass. */
-static inline int kafka_subtree_type(const struct kafka_subtrees *subtrees, unsigned number)
+/* Returns the type for a subtree. `index` may be any value, but must be the same in every pass. */
+static inline int kafka_subtree_type(const struct kafka_subtrees *subtrees, unsigned index)
 {
-    return subtrees->types[number % KAFKA_SUBTREE_TYPES];
+    return subtrees->types[index % KAFKA_SUBTREE_TYPES];
 }
 
 #endif

@@ -7,19 +7,19 @@
 
 #include "view/packet.h"
 
-/* PDUs of a frame whose summaries go into the Info column; a frame may hold thousands. */
+/* Maximum number of PDUs listed in Info; a frame can contain thousands. */
 #define MAX_SUMMARIES 8
 
 void kafka_columns_add(packet_info *pinfo, const char *text)
 {
-    uint32_t before = kafka_frame_count_pdu(pinfo);
+    uint32_t index = kafka_frame_count_pdu(pinfo);
 
-    if (before == 0) {
+    if (index == 0) {
         col_set_str(pinfo->cinfo, COL_PROTOCOL, "Kafka");
         col_add_str(pinfo->cinfo, COL_INFO, text);
-    } else if (before < MAX_SUMMARIES) {
+    } else if (index < MAX_SUMMARIES) {
         col_append_sep_str(pinfo->cinfo, COL_INFO, " | ", text);
-    } else if (before == MAX_SUMMARIES) {
+    } else if (index == MAX_SUMMARIES) {
         col_append_str(pinfo->cinfo, COL_INFO, " | \xe2\x80\xa6");
     }
     col_set_fence(pinfo->cinfo, COL_INFO);

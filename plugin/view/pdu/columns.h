@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The columns of a frame that has messages. */
+/* Updates the Protocol and Info columns. */
 #ifndef KAFKA_VIEW_PDU_COLUMNS_H
 #define KAFKA_VIEW_PDU_COLUMNS_H
 
 #include "compat.h"
 
-/* Begins, or goes on with, the columns of this frame: ours is the protocol, and text joins what stands in Info. */
+/*
+ * Sets the Protocol column, appends one PDU's summary to Info and counts the PDU. `text` is copied. Only the first few
+ * PDUs of a frame are listed.
+ */
 void kafka_columns_add(packet_info *pinfo, const char *text);
 
 #endif

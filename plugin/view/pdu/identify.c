@@ -5,59 +5,52 @@
 
 #include "view/title.h"
 
-/* How many APIs the title of a response names that may be any of them. */
-#define MAX_NAMED 3
+/* The title of an unmatched response lists its candidate APIs only if there are at most this many. */
+#define MAX_TITLE_CANDIDATES 3
 
-/* The same of a response whose request is not in the capture. */
-static void identify_unasked(struct kafka_shown_pdu *shown)
+/* Builds the title of a response whose request was not captured and whose API could not be inferred. */
+static void identify_unmatched(struct kafka_pdu_view *view)
 {
-    packet_info *pinfo = shown->show.pinfo;
-    const struct kafka_assumption *assumption = shown->assumption;
+    packet_info *pinfo = view->show.pinfo;
+    const struct kafka_assumption *assumption = view->assumption;
 
-    if (assumption != NULL && assumption->count == 1) {
-        const struct kafka_guess *guess = &assumption->guesses[0];
-        shown->api = guess->api;
-        shown->show.api_key = guess->api->key;
-        shown->version = kafka_guess_last(guess);
-        kafka_text_string(&shown->title, kafka_guess_text(pinfo->pool, guess));
-        kafka_text_string(&shown->title, " Response (assumed)");
-        return;
-    }
-    kafka_text_string(&shown->title, "Response, its request is not in the capture");
-    kafka_text_begin(&shown->title);
-    if (assumption != NULL && assumption->count <= MAX_NAMED) {
-        kafka_text_string(&shown->title, ": ");
-        kafka_text_string(&shown->title, kafka_assumption_text(pinfo->pool, assumption, MAX_NAMED));
+    kafka_text_string(&view->title, "Response (request not captured)");
+    kafka_text_begin(&view->title);
+    if (assumption != NULL && assumption->count <= MAX_TITLE_CANDIDATES) {
+        kafka_text_string(&view->title, ": ");
+        kafka_text_string(&view->title, kafka_format_candidates(pinfo->pool, assumption, MAX_TITLE_CANDIDATES));
     }
 }
 
-void kafka_pdu_identify(struct kafka_shown_pdu *shown)
+void kafka_pdu_identify(struct kafka_pdu_view *view)
 {
-    packet_info *pinfo = shown->show.pinfo;
-    const struct kafka_exchange *exchange = shown->show.pdu->exchange;
+    packet_info *pinfo = view->show.pinfo;
+    const struct kafka_exchange *exchange = view->show.pdu->exchange;
 
-    shown->api = NULL;
-    enum kafka_pdu_kind kind = shown->show.pdu->kind;
+    view->api = NULL;
+    enum kafka_pdu_kind kind = view->show.pdu->kind;
     if (kind == KAFKA_PDU_SASL_TOKEN) {
-        kafka_text_string(&shown->title, "SASL token");
+        kafka_text_string(&view->title, "SASL token");
         return;
     }
     bool is_request = kind == KAFKA_PDU_REQUEST;
-    shown->begin = shown->cursor.offset;
-    shown->has_header = is_request && kafka_read_request_header(&shown->cursor, &shown->header) == KAFKA_OK;
-    if (shown->has_header) {
-        shown->show.api_key = shown->header.api_key;
-        shown->version = shown->header.api_version;
-    } else if (!is_request && exchange != NULL) {
-        shown->show.api_key = exchange->api_key;
-        shown->version = exchange->api_version;
+    view->header_offset = view->cursor.offset;
+    view->has_header = is_request && kafka_read_request_header(&view->cursor, &view->header) == KAFKA_OK;
+    if (view->has_header) {
+        view->show.api_key = view->header.api_key;
+        view->version = view->header.api_version;
     } else if (is_request) {
-        kafka_text_string(&shown->title, "Request, header cut");
+        kafka_text_string(&view->title, "Request, truncated header");
         return;
-    } else {
-        identify_unasked(shown);
+    } else if (!kafka_response_api(view->show.pdu, view->assumption, &view->show.api_key, &view->version)) {
+        identify_unmatched(view);
         return;
     }
-    shown->api = kafka_api_find(shown->show.api_key);
-    kafka_title_put(&shown->title, pinfo->pool, shown->show.api_key, shown->version, is_request);
+    view->api = kafka_api_find(view->show.api_key);
+    if (!is_request && exchange == NULL) {
+        kafka_text_string(&view->title, kafka_format_candidate(pinfo->pool, &view->assumption->guesses[0]));
+        kafka_text_string(&view->title, " Response (assumed)");
+        return;
+    }
+    kafka_title_append(&view->title, pinfo->pool, view->show.api_key, view->version, is_request);
 }

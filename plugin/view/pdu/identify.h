@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a PDU is: its title, from its request or its header. */
+/* Determines the API, version and title of a PDU. */
 #ifndef KAFKA_VIEW_PDU_IDENTIFY_H
 #define KAFKA_VIEW_PDU_IDENTIFY_H
 
-#include "view/pdu/shown.h"
+#include "view/pdu/context.h"
 
-/* Finds what the message is, and reads a request's header, without showing anything. */
-void kafka_pdu_identify(struct kafka_shown_pdu *shown);
+/*
+ * Sets the API, version and title of `view` without adding tree items. For a request, also parses the header and
+ * advances the cursor. view->title must be initialized.
+ */
+void kafka_pdu_identify(struct kafka_pdu_view *view);
 
 #endif

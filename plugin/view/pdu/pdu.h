@@ -1,20 +1,25 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Shows one PDU: columns, header, and by way of message.h its body. */
+/* Entry point for showing a PDU: columns, header and body. */
 #ifndef KAFKA_VIEW_PDU_PDU_H
 #define KAFKA_VIEW_PDU_PDU_H
 
 #include "history/connection.h"
+#include "history/inference.h"
 
 /*
- * Shows the PDU that tvb holds, from its length prefix on; its reported length is the PDU's own, and less of it may be
- * captured. pdu is what the first pass decided about it; NULL where the first pass never saw it.
+ * Shows the PDU in `tvb`, which starts at the length prefix. The reported length of `tvb` is the PDU's size; fewer
+ * bytes may be captured. `pdu` is the first-pass result, or NULL if the first pass did not see the PDU. `assumption`
+ * holds the candidate APIs of a response whose request was not captured, or is NULL.
  */
-void kafka_pdu_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, const struct kafka_pdu *pdu, bool to_broker);
+void kafka_pdu_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, const struct kafka_pdu *pdu,
+                    const struct kafka_assumption *assumption, bool to_broker);
 
-/* Returns whether anybody wants to see more of the packet's PDUs than that they are there. */
+/* Returns whether the Info column, any Kafka field or expert infos are wanted for this packet. */
 bool kafka_pdu_is_wanted(packet_info *pinfo, proto_tree *tree);
 
-/* Says that there is the PDU that tvb holds: for one that nobody wants to see more of. */
-void kafka_pdu_mention(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree);
+/*
+ * Only counts the PDU, sets the Protocol column and adds the protocol item. For use if kafka_pdu_is_wanted() is false.
+ */
+void kafka_pdu_show_minimal(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree);
 
 #endif

@@ -7,149 +7,151 @@
 #include "view/item/expert.h"
 #include "view/item/fields.h"
 #include "view/item/string_fields.h"
-#include "view/item/value_items.h"
-#include "view/item/values.h"
-#include "view/learned/unanswered.h"
-#include "view/learned/who.h"
+#include "host/value_items.h"
+#include "host/value_names.h"
+#include "view/analysis/unanswered.h"
+#include "view/analysis/identity.h"
 #include "view/message.h"
-#include "view/preferences.h"
+#include "host/preferences.h"
 #include "view/problems.h"
 
-/* Says, once a connection, that the client is left behind by a release that removed the version it uses (KIP-896). */
-static void check_removed(struct kafka_shown_pdu *shown, proto_item *item)
+/* Reports, once per connection, an API version that a later Kafka release removed (KIP-896). */
+static void check_removed_version(struct kafka_pdu_view *view, proto_item *item)
 {
-    const struct kafka_exchange *exchange = shown->show.pdu->exchange;
-    const char *release = exchange != NULL && exchange->begins_version && !shown->show.is_inner
+    const struct kafka_exchange *exchange = view->show.pdu->exchange;
+    const char *release = exchange != NULL && exchange->is_first_of_version && !view->show.is_inner
                               ? kafka_removed_in(exchange->api_key, exchange->api_version)
                               : NULL;
 
     if (release == NULL) {
         return;
     }
-    /* Before version 4 Fetch has no batches of magic 2, which brokers have stored since 0.11 (KIP-98). */
-    kafka_expert_add_format(
-        shown->show.pinfo, item, &ei_kafka_removed_version, "Kafka %s no longer has version %d of %s%s", release,
-        exchange->api_version, shown->api->name,
-        exchange->api_key == KAFKA_API_FETCH ? ", for which brokers from 0.11 on have to convert every batch" : "");
+    /* Fetch before v4 cannot carry magic 2 batches, which brokers have stored since 0.11 (KIP-98). */
+    kafka_expert_add_format(view->show.pinfo, item, &ei_kafka_removed_version, "Kafka %s removed version %d of %s%s",
+                            release, exchange->api_version, view->api->name,
+                            exchange->api_key == KAFKA_API_FETCH
+                                ? "; brokers since 0.11 must down-convert every batch for this version"
+                                : "");
 }
 
-/* Shows the client id, or what is wrong with it. */
-static void show_client_id(struct kafka_shown_pdu *shown)
+/* Shows the client ID, or an expert info if it could not be parsed. */
+static void show_client_id(struct kafka_pdu_view *view)
 {
-    const struct kafka_span *value = &shown->header.client_id;
-    size_t offset = shown->begin + KAFKA_REQUEST_FIXED_SIZE;
-    proto_item *item = shown->show.item;
+    const struct kafka_span *value = &view->header.client_id;
+    size_t offset = view->header_offset + KAFKA_REQUEST_FIXED_SIZE;
+    proto_item *item = view->show.item;
 
-    kafka_who_tell(&shown->show, KAFKA_WHO_CLIENT_ID);
-    if (shown->header.client_id_status == KAFKA_OK) {
-        if (kafka_shows_string_lengths() && kafka_is_wanted(&shown->show, hf_kafka_bytes_length)) {
-            kafka_add_bytes_length(shown->show.tree, shown->show.tvb, "Client ID", offset, value);
+    kafka_identity_mark_shown(&view->show, KAFKA_IDENTITY_CLIENT_ID);
+    if (view->header.client_id_status == KAFKA_OK) {
+        if (kafka_shows_string_lengths() && kafka_is_wanted(&view->show, hf_kafka_bytes_length)) {
+            kafka_add_bytes_length(view->show.tree, view->show.tvb, "Client ID", offset, value);
         }
-        if (kafka_is_wanted(&shown->show, hf_kafka_client_id) || kafka_is_wanted(&shown->show, hf_kafka_null) ||
-            kafka_is_bad_text(&shown->show, *value)) {
-            kafka_add_string(&shown->show, shown->show.tree, hf_kafka_client_id, offset, *value);
+        if (kafka_is_wanted(&view->show, hf_kafka_client_id) || kafka_is_wanted(&view->show, hf_kafka_null) ||
+            kafka_should_report_text(&view->show, *value)) {
+            kafka_add_string(&view->show, view->show.tree, hf_kafka_client_id, offset, *value);
         }
-    } else if (shown->api == NULL) {
+    } else if (view->api == NULL) {
         return;
-    } else if (shown->header.client_id_status == KAFKA_CUT) {
-        kafka_expert_add_format(shown->show.pinfo, item, &ei_kafka_cut, "%s the client id",
-                                kafka_cut_reason(shown->show.pinfo));
-    } else if (shown->header.client_id_status == KAFKA_SHORT) {
-        kafka_expert_add_format(shown->show.pinfo, item, &ei_kafka_short, "The message ends in its header");
+    } else if (view->header.client_id_status == KAFKA_TRUNCATED) {
+        kafka_expert_add_format(view->show.pinfo, item, &ei_kafka_truncated, "%s the client ID",
+                                kafka_truncated_reason(view->show.pinfo));
+    } else if (view->header.client_id_status == KAFKA_SHORT) {
+        kafka_expert_add_format(view->show.pinfo, item, &ei_kafka_short,
+                                "Message too short: it ends inside the header");
     } else {
-        item = proto_tree_add_item(shown->show.tree, hf_kafka_problem, shown->show.tvb, (int)offset, 2, ENC_NA);
-        kafka_expert_add_format(shown->show.pinfo, item, &ei_kafka_bad_string_length,
-                                "The client id cannot be %d bytes long: %zu are left",
-                                (int16_t)kafka_load16(shown->show.data + offset), kafka_remaining(&shown->cursor) - 2);
+        item = proto_tree_add_item(view->show.tree, hf_kafka_problem, view->show.tvb, (int)offset, 2, ENC_NA);
+        kafka_expert_add_format(view->show.pinfo, item, &ei_kafka_bad_string_length,
+                                "The client ID has invalid length %d: %zu bytes remain",
+                                (int16_t)kafka_load16(view->show.data + offset), kafka_remaining(&view->cursor) - 2);
     }
 }
 
-bool kafka_request_is_unanswered(const struct kafka_shown_pdu *shown)
+bool kafka_request_is_unanswered(const struct kafka_pdu_view *view)
 {
-    const struct kafka_exchange *exchange = shown->show.pdu->exchange;
+    const struct kafka_exchange *exchange = view->show.pdu->exchange;
 
-    return shown->show.pinfo->fd->visited && shown->show.is_request && exchange != NULL &&
+    return view->show.pinfo->fd->visited && view->show.is_request && exchange != NULL &&
            exchange->response_frame == 0 && exchange->expects_response;
 }
 
-static void show_request_links(struct kafka_shown_pdu *shown)
+static void show_request_links(struct kafka_pdu_view *view)
 {
-    const struct kafka_exchange *exchange = shown->show.pdu->exchange;
+    const struct kafka_exchange *exchange = view->show.pdu->exchange;
 
     if (exchange == NULL) {
         return;
     }
-    kafka_pdu_show_state(shown, exchange);
-    /* Which frame answers is known only once the whole capture was read. */
-    if (!shown->show.pinfo->fd->visited) {
+    kafka_pdu_show_state(view, exchange);
+    /* The response frame is known only after the first pass. */
+    if (!view->show.pinfo->fd->visited) {
         return;
     }
-    if (exchange->response_frame != 0 && kafka_pdu_wants(shown, hf_kafka_response_frame)) {
+    if (exchange->response_frame != 0 && kafka_pdu_wants(view, hf_kafka_response_frame)) {
         proto_item_set_generated(
-            kafka_add_uint(shown->show.tree, hf_kafka_response_frame, shown->show.tvb, 0, 0, exchange->response_frame));
+            kafka_add_uint(view->show.tree, hf_kafka_response_frame, view->show.tvb, 0, 0, exchange->response_frame));
     }
-    if (exchange->begun != NULL) {
-        kafka_unanswered_show_begun(&shown->show, exchange->begun);
-    } else if (kafka_request_is_unanswered(shown)) {
-        kafka_unanswered_show(&shown->show);
+    if (exchange->partial_response != NULL) {
+        kafka_unanswered_show_partial(&view->show, exchange->partial_response);
+    } else if (kafka_request_is_unanswered(view)) {
+        kafka_unanswered_show(&view->show);
     }
 }
 
-/* The items of what a request says that it is. */
+/* Header items that expert infos are attached to. */
 struct request_items {
     proto_item *key;
     proto_item *version;
 };
 
-/* Shows the eight bytes of a request that it has in every header version. */
-static struct request_items show_request_head(struct kafka_shown_pdu *shown)
+/* Shows the first 8 bytes of the request header, which are common to all header versions. */
+static struct request_items show_fixed_header(struct kafka_pdu_view *view)
 {
     struct request_items items;
-    size_t offset = shown->begin;
+    size_t offset = view->header_offset;
 
-    kafka_pdu_add_second(shown, hf_kafka_request_key, offset, 2, shown->show.api_key);
-    items.key = kafka_pdu_add_int(shown, hf_kafka_api_key, offset, 2, shown->show.api_key);
-    kafka_pdu_add_second(shown, hf_kafka_request_version, offset + 2, 2, shown->version);
-    items.version = kafka_pdu_add_int(shown, hf_kafka_api_version, offset + 2, 2, shown->version);
-    kafka_pdu_add_int(shown, hf_kafka_correlation_id, offset + 4, 4, shown->header.correlation_id);
+    kafka_pdu_add_alias(view, hf_kafka_request_key, offset, 2, view->show.api_key);
+    items.key = kafka_pdu_add_int(view, hf_kafka_api_key, offset, 2, view->show.api_key);
+    kafka_pdu_add_alias(view, hf_kafka_request_version, offset + 2, 2, view->version);
+    items.version = kafka_pdu_add_int(view, hf_kafka_api_version, offset + 2, 2, view->version);
+    kafka_pdu_add_int(view, hf_kafka_correlation_id, offset + 4, 4, view->header.correlation_id);
     return items;
 }
 
-void kafka_request_show(struct kafka_shown_pdu *shown)
+void kafka_request_show(struct kafka_pdu_view *view)
 {
-    const struct kafka_request_header *header = &shown->header;
+    const struct kafka_request_header *header = &view->header;
 
-    if (!shown->has_header) {
-        kafka_expert_add_format(shown->show.pinfo, shown->show.item,
-                                kafka_remaining(&shown->cursor) < KAFKA_REQUEST_FIXED_SIZE ? &ei_kafka_short
-                                                                                           : &ei_kafka_cut,
-                                "The request's header is not whole");
-        kafka_pdu_show_unknown(shown);
+    if (!view->has_header) {
+        kafka_expert_add_format(view->show.pinfo, view->show.item,
+                                kafka_remaining(&view->cursor) < KAFKA_REQUEST_FIXED_SIZE ? &ei_kafka_short
+                                                                                          : &ei_kafka_truncated,
+                                "Incomplete request header");
+        kafka_pdu_show_unknown(view);
         return;
     }
-    struct request_items items = show_request_head(shown);
+    struct request_items items = show_fixed_header(view);
     if (header->api == NULL) {
-        kafka_expert_add_format(shown->show.pinfo, items.key, &ei_kafka_unknown_api_key,
-                                "API key %d is of no known release", header->api_key);
-        show_request_links(shown);
-        show_client_id(shown);
-        kafka_pdu_show_unknown(shown);
+        kafka_expert_add_format(view->show.pinfo, items.key, &ei_kafka_unknown_api_key, "Unknown API key %d",
+                                header->api_key);
+        show_request_links(view);
+        show_client_id(view);
+        kafka_pdu_show_unknown(view);
         return;
     }
-    kafka_pdu_check_version(shown, items.version, header->api->request);
-    check_removed(shown, items.version);
+    kafka_pdu_check_version(view, items.version, header->api->request);
+    check_removed_version(view, items.version);
     if (header->version > 0) {
-        show_client_id(shown);
+        show_client_id(view);
     }
-    bool whole = header->client_id_status == KAFKA_OK;
-    if (whole && header->version == 2) {
-        whole = kafka_show_header_tags(&shown->show, &shown->cursor) == KAFKA_WALK_COMPLETE;
+    bool header_complete = header->client_id_status == KAFKA_OK;
+    if (header_complete && header->version == 2) {
+        header_complete = kafka_show_header_tags(&view->show, &view->cursor) == KAFKA_WALK_COMPLETE;
     }
-    kafka_pdu_show_header_version(shown, header->version);
-    show_request_links(shown);
-    if (whole) {
-        kafka_pdu_show_body(shown, header->api->request, header->known_version);
+    kafka_pdu_show_header_version(view, header->version);
+    show_request_links(view);
+    if (header_complete) {
+        kafka_pdu_show_body(view, header->api->request, header->known_version);
     } else {
-        kafka_pdu_show_unknown(shown);
+        kafka_pdu_show_unknown(view);
     }
 }

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The checksum of a batch or message, and whether it is right. */
 #include "compat.h"
 
 #include "view/item/expert.h"
-#include "view/item/label.h"
-#include "view/record/records.h"
-#include "view/item/text.h"
+#include "host/label.h"
+#include "view/record/context.h"
+#include "wire/text/builder.h"
+#include "host/tree.h"
+#include "view/record/checksum.h"
 
-static void put_hex(struct kafka_text *text, uint32_t number)
+static void append_hex(struct kafka_text *text, uint32_t number)
 {
     char digits[] = "0x00000000";
 
@@ -18,23 +19,23 @@ static void put_hex(struct kafka_text *text, uint32_t number)
     kafka_text_put(text, digits, sizeof digits - 1);
 }
 
-static void label(proto_item *item, const struct kafka_checksum *checksum)
+static void set_label(proto_item *item, const struct kafka_checksum *checksum)
 {
     struct kafka_text text;
 
     if (!kafka_label_begin(&text, item)) {
         return;
     }
-    kafka_text_string(&text, PITEM_FINFO(item)->hfinfo->name);
+    kafka_text_string(&text, kafka_item_name(item));
     kafka_text_string(&text, ": ");
-    put_hex(&text, checksum->stored);
+    append_hex(&text, checksum->stored);
     switch (checksum->status) {
     case PROTO_CHECKSUM_E_GOOD:
         kafka_text_string(&text, " [correct]");
         break;
     case PROTO_CHECKSUM_E_BAD:
         kafka_text_string(&text, " incorrect, should be ");
-        put_hex(&text, checksum->computed);
+        append_hex(&text, checksum->computed);
         break;
     default:
         kafka_text_string(&text, " [unverified]");
@@ -50,10 +51,10 @@ void kafka_add_checksum(const struct kafka_records_view *view, const struct kafk
         item = proto_tree_add_uint(view->tree, checksum->hf, view->tvb, (int)checksum->offset, KAFKA_CHECKSUM_SIZE,
                                    checksum->stored);
         if (view->wants.visible) {
-            label(item, checksum);
+            set_label(item, checksum);
         }
     }
-    /* It is for filters and scripts: the text of the checksum says the same. */
+    /* The status is hidden because the checksum label already includes it. */
     if (kafka_is_wanted(view->show, checksum->hf_status)) {
         proto_item *status = proto_tree_add_uint(view->tree, checksum->hf_status, view->tvb, (int)checksum->offset,
                                                  KAFKA_CHECKSUM_SIZE, checksum->status);

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Fields and expert infos of record batches, records and messages, and which of them somebody wants. */
+/* Fields and expert infos of the record formats, and which of them are wanted. */
 #ifndef KAFKA_VIEW_RECORD_FIELDS_H
 #define KAFKA_VIEW_RECORD_FIELDS_H
 
 #include "compat.h"
 
 #include "wire/schema/schema.h"
-#include "view/item/watched.h"
+#include "view/item/field_group.h"
 
-/* Of batches of magic 2; several are of messages too. */
+/* Batch fields (magic 2). Some are shared with legacy records. */
 extern int hf_kafka_offset;
 extern int hf_kafka_batch_last_offset;
 extern int hf_kafka_message_size;
@@ -37,7 +37,7 @@ extern int hf_kafka_compression_reduction;
 extern int hf_kafka_truncated_content;
 extern int hf_kafka_log_append_time;
 
-/* Of records. */
+/* Headings and record fields. */
 extern int hf_kafka_batch;
 extern int hf_kafka_sent_batch;
 extern int hf_kafka_sent_offset;
@@ -53,6 +53,9 @@ extern int hf_kafka_record_timestamp_delta;
 extern int hf_kafka_message_timestamp;
 extern int hf_kafka_record_age;
 extern int hf_kafka_record_offset_delta;
+extern int hf_kafka_record_status;
+extern int hf_kafka_record_status_inferred;
+extern int hf_kafka_record_delivery_count;
 extern int hf_kafka_record_sequence;
 extern int hf_kafka_message_key;
 extern int hf_kafka_message_key_text;
@@ -65,7 +68,7 @@ extern int hf_kafka_header_value_text;
 extern int hf_kafka_control_type;
 extern int hf_kafka_control_version;
 
-/* Of messages of magic 0 and 1. */
+/* Legacy record fields (magic 0 and 1). */
 extern int hf_kafka_message_crc;
 extern int hf_kafka_message_crc_status;
 extern int hf_kafka_message_attributes;
@@ -83,7 +86,7 @@ extern int ett_kafka_record_value;
 extern expert_field ei_kafka_bad_batch_crc;
 extern expert_field ei_kafka_bad_message_crc;
 extern expert_field ei_kafka_partial_batch;
-extern expert_field ei_kafka_cut_batch;
+extern expert_field ei_kafka_truncated_batch;
 extern expert_field ei_kafka_bad_batch;
 extern expert_field ei_kafka_bad_record;
 extern expert_field ei_kafka_unknown_magic;
@@ -95,18 +98,18 @@ extern expert_field ei_kafka_last_offset_delta;
 extern expert_field ei_kafka_compacted;
 extern expert_field ei_kafka_offsets_not_ascending;
 extern expert_field ei_kafka_max_timestamp;
-extern expert_field ei_kafka_records_left_over;
+extern expert_field ei_kafka_records_trailing_bytes;
 extern expert_field ei_kafka_batch_attributes;
 extern expert_field ei_kafka_producer;
 extern expert_field ei_kafka_control_batch;
-extern expert_field ei_kafka_unpack;
-extern expert_field ei_kafka_unpack_limit;
-extern expert_field ei_kafka_unpack_note;
+extern expert_field ei_kafka_decompress;
+extern expert_field ei_kafka_decompress_limit;
+extern expert_field ei_kafka_decompress_note;
 extern expert_field ei_kafka_wrapper;
 
 /*
- * The fields that each record of magic 2 may have: whether they are wanted is asked once for a record set, and not for
- * each record.
+ * Bit positions of the per-record fields in struct kafka_record_wants. Whether they are wanted is determined once per
+ * record set instead of for every record.
  */
 enum kafka_record_field {
     KAFKA_FIELD_RECORD,
@@ -118,6 +121,9 @@ enum kafka_record_field {
     KAFKA_FIELD_AGE,
     KAFKA_FIELD_OFFSET_DELTA,
     KAFKA_FIELD_OFFSET,
+    KAFKA_FIELD_STATUS,
+    KAFKA_FIELD_STATUS_INFERRED,
+    KAFKA_FIELD_DELIVERY_COUNT,
     KAFKA_FIELD_SEQUENCE,
     KAFKA_FIELD_KEY,
     KAFKA_FIELD_VALUE,
@@ -133,31 +139,34 @@ enum kafka_record_field {
     KAFKA_RECORD_FIELDS
 };
 
-/* What somebody wants of the record sets in a pass: what nobody wants is not computed. */
+/* The parts of a record set that a visible tree, filter, column or tap needs. Everything else is skipped. */
 struct kafka_record_wants {
-    uint32_t fields; /* a bit for each enum kafka_record_field */
-    uint32_t hidden; /* the same for items that are there for filters and scripts, and hidden */
-    bool visible;    /* somebody looks at the tree */
-    bool headers;    /* fields of batch headers */
-    bool checksums;  /* whether checksums are right */
-    bool records;    /* fields of records, or what is wrong with them */
-    bool control;    /* fields that values of control records have, where there may be such */
-    bool internal;   /* what records of Kafka's own topics say, where it is one */
+    uint32_t fields; /* wanted fields, one bit per enum kafka_record_field */
+    uint32_t hidden; /* bit mask of the fields that are wanted even as hidden items */
+    bool visible;    /* the tree is displayed or printed */
+    bool headers;    /* batch header fields */
+    bool checksums;  /* checksum verification */
+    bool records;    /* record fields or their expert infos */
+    bool control;    /* fields of control record values */
+    bool internal;   /* decoded keys and values of an internal topic */
 };
 
-/* Fields and expert infos for which the headers of batches and messages are read, whoever registers them. */
-extern struct kafka_watched kafka_header_fields;
+/* Fields and expert infos that require parsing entry headers. Other modules add theirs to this group. */
+extern struct kafka_field_group kafka_entry_header_fields;
 
-/* Registers fields, subtrees and expert infos; once, after kafka_fields_register. */
+/* Registers fields, subtrees and expert infos. Call once, after kafka_fields_register(). */
 void kafka_records_fields_register(int proto);
 
-/* Finds what is wanted of the tree, which may be NULL; but for control, which kafka_wants_control_values tells. */
+/*
+ * Determines what is wanted for `tree`, which may be NULL. The caller sets `internal`, and also sets `control` if
+ * kafka_wants_control_values() returns true.
+ */
 struct kafka_record_wants kafka_record_wants_find(const packet_info *pinfo, proto_tree *tree);
 
-/* Watches the fields that a structure has, and what is inside it. */
-void kafka_watch_struct(struct kafka_watched *watched, const struct kafka_struct *fields);
+/* Recursively adds all fields of a schema structure to `group`. */
+void kafka_field_group_add_struct(struct kafka_field_group *group, const struct kafka_struct *fields);
 
-/* Returns whether somebody references a field that values of control records have. */
+/* Returns whether a filter, column or tap references a field of a control record value. */
 bool kafka_wants_control_values(void);
 
 #endif

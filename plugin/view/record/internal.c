@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "compat.h"
 
-#include "view/record/records.h"
+#include "view/record/context.h"
 
 #include <string.h>
 
@@ -10,43 +10,46 @@
 #include "wire/record/internal.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
-#include "view/item/value_items.h"
+#include "host/value_items.h"
+#include "host/tree.h"
+#include "view/record/internal.h"
 
 static int hf_type = -1;
 static int hf_version = -1;
 static int hf_frame_version = -1;
 
 static expert_field ei_unknown = EI_INIT;
-static expert_field ei_broken = EI_INIT;
+static expert_field ei_malformed = EI_INIT;
 
-static struct kafka_watched own_fields;
+static struct kafka_field_group internal_fields;
 
 void kafka_internal_register(int proto)
 {
     const struct kafka_field_row rows[] = {
         {&hf_type,
-         {"Type", "kafka.record_type", FT_STRING, BASE_NONE, NULL, 0, "Type of a record in a topic of Kafka's own",
-          HFILL}},
+         {"Type", "kafka.record_type", FT_STRING, BASE_NONE, NULL, 0, "Type of a record in an internal topic", HFILL}},
         {&hf_version,
          {"Version", "kafka.record_version", FT_INT32, BASE_DEC, NULL, 0,
-          "Version in which the value of a record in a topic of Kafka's own is written", HFILL}},
+          "Schema version of a record value in an internal topic", HFILL}},
         {&hf_frame_version,
          {"Frame Version", "kafka.record_frame_version", FT_INT32, BASE_DEC, NULL, 0,
-          "Version of what stands before a record of metadata", HFILL}},
+          "Version of the framing that precedes a metadata record", HFILL}},
     };
     static ei_register_info infos[] = {
-        {&ei_unknown,
-         {"kafka.record_type.unknown", PI_UNDECODED, PI_NOTE, "Type of record that no known release has", EXPFILL}},
-        {&ei_broken,
-         {"kafka.record_type.bad", PI_MALFORMED, PI_WARN, "Key or value is none that its topic has", EXPFILL}},
+        {&ei_unknown, {"kafka.record_type.unknown", PI_UNDECODED, PI_NOTE, "Unknown record type", EXPFILL}},
+        {&ei_malformed,
+         {"kafka.record_type.bad", PI_MALFORMED, PI_WARN, "Malformed key or value for this internal topic", EXPFILL}},
     };
 
-    kafka_register_watched_rows(&own_fields, rows, array_length(rows));
-    kafka_register_watched_experts(&own_fields, proto, infos, array_length(infos));
+    kafka_register_group_rows(&internal_fields, rows, array_length(rows));
+    kafka_register_group_experts(&internal_fields, proto, infos, array_length(infos));
 }
 
-/* What messages have beside the fields of the schema, and what may be wrong with them. */
-static const char *const others[] = {
+/* Fields and expert infos outside the schema that any decoded message can produce. */
+static const char *const generic_filters[] = {
+    "kafka.topic",
+    "kafka.group",
+    "kafka.partition",
     "kafka.null",
     "kafka.timestamp",
     "kafka.bytes_length",
@@ -56,6 +59,7 @@ static const char *const others[] = {
     "kafka.tagged_field_size",
     "kafka.tagged_field_data",
     "kafka.topic_name_frame",
+    "kafka.topic_name_inferred",
     "kafka.nested_version",
     "kafka.nested_undecoded",
     "kafka.undecoded",
@@ -73,41 +77,41 @@ static const char *const others[] = {
 
 bool kafka_wants_internal_records(void)
 {
-    static struct kafka_watched fields;
+    static struct kafka_field_group fields;
 
     if (fields.infos == NULL) {
         for (size_t i = 0; i < kafka_record_topic_count; i++) {
             for (size_t k = 0; k < kafka_record_topics[i].count; k++) {
                 const struct kafka_record_type *type = &kafka_record_topics[i].types[k];
                 if (type->key != NULL) {
-                    kafka_watch_struct(&fields, type->key->body);
+                    kafka_field_group_add_struct(&fields, type->key->body);
                 }
                 for (const struct kafka_message *value = type->value; value != NULL; value = value->variant) {
-                    kafka_watch_struct(&fields, value->body);
+                    kafka_field_group_add_struct(&fields, value->body);
                 }
             }
         }
-        /* Members of groups have messages in their records. */
+        /* Group records embed messages, such as member subscriptions and assignments. */
         for (size_t i = 0; i < kafka_data_message_count; i++) {
-            kafka_watch_struct(&fields, kafka_data_messages[i].body);
+            kafka_field_group_add_struct(&fields, kafka_data_messages[i].body);
         }
-        for (size_t i = 0; i < array_length(others); i++) {
-            kafka_watch(&fields, proto_registrar_get_id_byname(others[i]));
+        for (size_t i = 0; i < array_length(generic_filters); i++) {
+            kafka_field_group_add(&fields, proto_registrar_get_id_byname(generic_filters[i]));
         }
     }
-    return kafka_any_referenced(&fields) || kafka_any_referenced(&own_fields);
+    return kafka_any_referenced(&fields) || kafka_any_referenced(&internal_fields);
 }
 
-/* A key or value that is being shown. */
+/* Display state for a record key or value. */
 struct part {
     struct kafka_show show;
     const struct kafka_span *bytes;
     const char *label;
-    proto_item *item; /* or NULL */
+    proto_item *item; /* may be NULL */
 };
 
-static struct part begin_part(const struct kafka_records_view *view, const struct kafka_span *bytes, const char *label,
-                              proto_item *item)
+static struct part make_part(const struct kafka_records_view *view, const struct kafka_span *bytes, const char *label,
+                             proto_item *item)
 {
     struct part part = {.show = *view->show, .bytes = bytes, .label = label, .item = item};
 
@@ -116,9 +120,9 @@ static struct part begin_part(const struct kafka_records_view *view, const struc
     part.show.tree = item != NULL ? proto_item_add_subtree(item, ett_kafka_record_value) : view->tree;
     part.show.item = item != NULL ? item : view->item;
     part.show.summary = NULL;
-    /* What was learned of the message is not about what its records say. */
+    /* The tracked state of the enclosing message does not apply to record contents. */
     part.show.state = NULL;
-    part.show.who = NULL;
+    part.show.identity = NULL;
     part.show.api_key = -1;
     part.show.is_inner = true;
     part.show.group = (struct kafka_group_protocol){.type = "consumer", .type_length = strlen("consumer")};
@@ -140,60 +144,62 @@ static void show_type(struct part *part, const struct kafka_record_topic *topic,
     proto_item *item = part->show.item;
 
     if (kafka_is_wanted(&part->show, hf_type)) {
-        const char *name = record->known != NULL ? record->known->name : wmem_strdup_printf(scope, "%d", type->value);
+        const char *name =
+            record->definition != NULL ? record->definition->name : wmem_strdup_printf(scope, "%d", type->value);
         item =
             proto_tree_add_string(part->show.tree, hf_type, part->show.tvb, (int)type->offset, (int)type->length, name);
     }
-    if (record->known == NULL) {
-        kafka_expert_add_format(part->show.pinfo, item, &ei_unknown, "%s has no records of type %d in known releases",
-                                topic->name, type->value);
+    if (record->definition == NULL) {
+        kafka_expert_add_format(part->show.pinfo, item, &ei_unknown, "Unknown %s record type %d", topic->name,
+                                type->value);
     }
 }
 
-/* Shows the message that begins there, up to the end of the key or value. */
-static void show_message(struct part *part, const struct kafka_message *message, int32_t version, size_t begin)
+/* Decodes `message` from the given offset to the end of the key or value. */
+static void show_message(struct part *part, const struct kafka_message *message, int32_t version, size_t start)
 {
     struct kafka_show *show = &part->show;
     size_t end = part->bytes->offset + part->bytes->length;
-    struct kafka_cursor cursor = {show->data, begin, end, end};
-    int16_t known = kafka_known_version(message, (int16_t)version);
+    struct kafka_cursor cursor = {show->data, start, end, end};
+    int16_t known = kafka_clamp_version(message, (int16_t)version);
 
     if (known != version) {
         kafka_expert_add_format(show->pinfo, show->item, &ei_kafka_unsupported_api_version,
-                                "%s version %d is not known (%d to %d are): decoded as version %d", message->name,
+                                "Unknown %s version %d (known: %d to %d); decoded as version %d", message->name,
                                 version, message->versions.first, message->versions.last, known);
     }
-    show->decoded = (struct kafka_decoded){
+    show->decoded = (struct kafka_decode_info){
         .message = kafka_fit_layout(&cursor, message, known),
         .version = known,
-        .said_version = (int16_t)version,
-        .begin = begin,
+        .declared_version = (int16_t)version,
+        .start = start,
     };
     (void)show->show_inner(show, &cursor);
 }
 
 static bool is_visible(const struct part *part)
 {
-    return part->item != NULL && PTREE_DATA(part->item)->visible;
+    return kafka_tree_is_visible(part->item);
 }
 
 static void show_key(struct part *part, const struct kafka_record_topic *topic,
                      const struct kafka_internal_record *record)
 {
     show_type(part, topic, record);
-    if (record->known == NULL) {
+    if (record->definition == NULL) {
         return;
     }
     if (is_visible(part)) {
-        proto_item_set_text(part->item, "%s: %s (%zu bytes)", part->label, record->known->name, part->bytes->length);
+        proto_item_set_text(part->item, "%s: %s (%zu bytes)", part->label, record->definition->name,
+                            part->bytes->length);
     }
-    show_message(part, record->known->key, record->known->key->versions.first, record->key_begin);
+    show_message(part, record->definition->key, record->definition->key->versions.first, record->key_start);
 }
 
 static void show_value(struct part *part, const struct kafka_record_topic *topic,
                        const struct kafka_internal_record *record)
 {
-    const struct kafka_record_type *type = record->known;
+    const struct kafka_record_type *type = record->definition;
 
     if (record->frame.length > 0) {
         show_number(part, hf_frame_version, &record->frame);
@@ -207,29 +213,29 @@ static void show_value(struct part *part, const struct kafka_record_topic *topic
         proto_item_set_text(part->item, "%s: %s v%d (%zu bytes)", part->label, type->name, record->version.value,
                             part->bytes->length);
     }
-    show_message(part, type->value, record->version.value, record->value_begin);
+    show_message(part, type->value, record->version.value, record->value_start);
 }
 
-void kafka_show_internal(const struct kafka_records_view *view, const struct kafka_keyed *keyed)
+void kafka_show_internal(const struct kafka_records_view *view, const struct kafka_key_value *key_value)
 {
     const struct kafka_record_topic *topic = view->internal;
     bool has_key = topic->types[0].key != NULL;
     struct kafka_internal_record record;
 
-    if (!has_key && keyed->value->is_null) {
+    if (!has_key && key_value->value->is_null) {
         return;
     }
-    struct part key = begin_part(view, keyed->key, "Key", keyed->key_item);
-    struct part value = begin_part(view, keyed->value, "Value", keyed->value_item);
-    if (kafka_internal_read(topic, view->data, keyed->key, keyed->value, &record) != KAFKA_OK) {
+    struct part key = make_part(view, key_value->key, "Key", key_value->key_item);
+    struct part value = make_part(view, key_value->value, "Value", key_value->value_item);
+    if (kafka_internal_read(topic, view->data, key_value->key, key_value->value, &record) != KAFKA_OK) {
         kafka_expert_add_format(view->show->pinfo, has_key && record.type.length == 0 ? key.show.item : value.show.item,
-                                &ei_broken, "The bytes are no record of %s", topic->name);
+                                &ei_malformed, "Malformed %s record", topic->name);
         return;
     }
     if (has_key) {
         show_key(&key, topic, &record);
     }
-    if (!keyed->value->is_null) {
+    if (!key_value->value->is_null) {
         show_value(&value, topic, &record);
     }
 }

@@ -9,24 +9,24 @@
 
 #include "wire/record/internal.h"
 #include "view/item/fields.h"
-#include "view/item/label.h"
+#include "host/label.h"
 #include "view/item/string_fields.h"
-#include "view/item/value_items.h"
-#include "view/preferences.h"
-#include "view/record/story.h"
+#include "host/value_items.h"
+#include "host/preferences.h"
+#include "view/record/summary.h"
+#include "wire/text/builder.h"
 
-/* How much of a key or value goes into the text of its own item, and into that of what has it. */
-#define TEXT_SHOWN      160
-#define BEGINNING_SHOWN 80
+/* Maximum bytes of a text payload in its own label. */
+#define MAX_LABEL_TEXT 160
 
-/* The same for bytes that are no text, of which each takes two digits. */
-#define BYTES_SHOWN 16
+/* Maximum bytes of a binary payload in the record label, at two hex digits each. */
+#define MAX_PREVIEW_BYTES 16
 
-/* Room for the text of a key or value, with its name and what marks a cut. */
-#define LABEL_SIZE (TEXT_SHOWN + 40)
+/* Buffer size for a payload label, including the field name and an ellipsis. */
+#define LABEL_SIZE (MAX_LABEL_TEXT + 40)
 
-/* A text of up to this size is copied on the stack: Wireshark makes a copy of its own. */
-#define SMALL_TEXT 1024
+/* Shorter strings are NUL-terminated on the stack, since Wireshark copies the value anyway. */
+#define STACK_TEXT_SIZE 1024
 
 const struct kafka_payload_field kafka_key_field = {
     &hf_kafka_message_key, &hf_kafka_message_key_text, "Key", KAFKA_FIELD_KEY, KAFKA_FIELD_KEY_TEXT,
@@ -41,17 +41,12 @@ const struct kafka_payload_field kafka_header_value_field = {
     KAFKA_FIELD_HEADER_VALUE, KAFKA_FIELD_HEADER_VALUE_TEXT,
 };
 
-void kafka_put_beginning(struct kafka_text *text, const uint8_t *bytes, size_t length, size_t limit)
+void kafka_append_text_preview(struct kafka_text *text, const uint8_t *bytes, size_t length, size_t limit)
 {
-    const char *begin = (const char *)bytes;
-    size_t shown = length;
+    const char *start = (const char *)bytes;
 
-    if (length > limit) {
-        const char *end = g_utf8_find_prev_char(begin, begin + limit + 1);
-        shown = end != NULL ? (size_t)(end - begin) : 0;
-    }
-    kafka_text_put(text, begin, shown);
-    kafka_text_string(text, length > limit ? "\xe2\x80\xa6" : "");
+    kafka_text_put(text, start, kafka_utf8_prefix(start, length, limit));
+    kafka_text_string(text, length > limit ? KAFKA_ELLIPSIS : "");
 }
 
 void kafka_set_payload_label(proto_item *item, const struct kafka_text *text, enum kafka_text_kind kind)
@@ -63,36 +58,36 @@ void kafka_set_payload_label(proto_item *item, const struct kafka_text *text, en
     }
 }
 
-struct kafka_payload kafka_payload_at(const struct kafka_records_view *view, const struct kafka_payload_field *field,
-                                      size_t offset, const struct kafka_span *value)
+struct kafka_raw_payload kafka_payload_at(const struct kafka_records_view *view,
+                                          const struct kafka_payload_field *field, size_t offset,
+                                          const struct kafka_span *value)
 {
     bool wants_text = (view->wants.fields >> field->text_field & 1) != 0;
     const uint8_t *bytes = view->data + value->offset;
 
-    return (struct kafka_payload){
+    return (struct kafka_raw_payload){
         .offset = offset,
         .value = value,
         .bytes = bytes,
-        .covered = value->length,
+        .item_length = value->length,
         .kind = wants_text && !value->is_null ? kafka_text_kind(bytes, value->length) : KAFKA_NOT_TEXT,
     };
 }
 
-struct kafka_payload kafka_value_payload_at(const struct kafka_records_view *view, size_t offset,
-                                            const struct kafka_span *key, const struct kafka_span *value)
+struct kafka_raw_payload kafka_value_payload_at(const struct kafka_records_view *view, size_t offset,
+                                                const struct kafka_span *key, const struct kafka_span *value)
 {
-    struct kafka_payload payload = kafka_payload_at(view, &kafka_value_field, offset, value);
-    const struct kafka_record_topic *topic = view->internal;
+    struct kafka_raw_payload payload = kafka_payload_at(view, &kafka_value_field, offset, value);
+    const struct kafka_options options = kafka_options();
+    const struct kafka_record_topic *topic =
+        kafka_reader_masking_topic(&options, view->internal, view->data, key, value);
 
-    if (view->place->topic.bytes == NULL) {
-        topic = kafka_internal_suspect(view->data, key, value);
-    }
-    if (topic != NULL && !kafka_shows_passwords() && kafka_internal_may_be_secret(topic, view->data, key, value)) {
+    if (topic != NULL) {
         uint8_t *copy = wmem_memdup(view->show->pinfo->pool, payload.bytes, value->length);
         kafka_internal_mask(topic, view->data, key, value, copy);
         if (memcmp(copy, payload.bytes, value->length) != 0) {
             payload.bytes = copy;
-            payload.covered = 0;
+            payload.item_length = 0;
             payload.kind = KAFKA_NOT_TEXT;
         }
     }
@@ -108,29 +103,29 @@ void kafka_add_payload_length(const struct kafka_records_view *view, const char 
 }
 
 static proto_item *add_text(const struct kafka_records_view *view, const struct kafka_payload_field *field,
-                            const struct kafka_payload *payload)
+                            const struct kafka_raw_payload *payload)
 {
     const struct kafka_span *value = payload->value;
     const uint8_t *bytes = payload->bytes;
-    char small[SMALL_TEXT];
-    const char *text = small;
+    char stack_copy[STACK_TEXT_SIZE];
+    const char *text = stack_copy;
 
-    /* The bytes are known to be UTF-8: Wireshark's own way would look at each character again. */
-    if (value->length < sizeof small) {
-        memcpy(small, bytes, value->length);
-        small[value->length] = '\0';
+    /* The bytes are known to be UTF-8; proto_tree_add_item() would validate them again. */
+    if (value->length < sizeof stack_copy) {
+        memcpy(stack_copy, bytes, value->length);
+        stack_copy[value->length] = '\0';
     } else {
         text = kafka_copy_text(view->show->pinfo->pool, bytes, value->length);
     }
     proto_item *item =
         proto_tree_add_string(view->tree, *field->hf_text, view->tvb, (int)value->offset, (int)value->length, text);
     if (view->wants.visible) {
-        char room[LABEL_SIZE];
+        char buffer[LABEL_SIZE];
         struct kafka_text label;
-        kafka_text_init(&label, room, sizeof room);
+        kafka_text_init(&label, buffer, sizeof buffer);
         kafka_text_string(&label, field->label);
         kafka_text_string(&label, value->length > 0 ? ": " : ": (empty)");
-        kafka_put_beginning(&label, bytes, value->length, TEXT_SHOWN);
+        kafka_append_text_preview(&label, bytes, value->length, MAX_LABEL_TEXT);
         kafka_set_payload_label(item, &label, payload->kind);
     }
     return item;
@@ -157,7 +152,7 @@ static proto_item *add_string(const struct kafka_records_view *view, const struc
 }
 
 proto_item *kafka_add_payload(const struct kafka_records_view *view, const struct kafka_payload_field *field,
-                              const struct kafka_payload *payload)
+                              const struct kafka_raw_payload *payload)
 {
     const struct kafka_span *value = payload->value;
     bool is_text = (value->is_null || payload->kind != KAFKA_NOT_TEXT) && kafka_view_wants(view, field->text_field);
@@ -166,17 +161,17 @@ proto_item *kafka_add_payload(const struct kafka_records_view *view, const struc
     kafka_add_payload_length(view, field->label, payload->offset, value);
     if (is_text ? kafka_view_wants_hidden(view, field->field) : kafka_view_wants(view, field->field)) {
         item = proto_tree_add_bytes_with_length(view->tree, *field->hf, view->tvb, (int)value->offset,
-                                                (int)payload->covered, payload->bytes, (int)value->length);
+                                                (int)payload->item_length, payload->bytes, (int)value->length);
     }
     if (is_text) {
-        /* People see the text and can copy it; filters and scripts find the bytes as well. */
+        /* Display the text, and leave the bytes as a hidden item for filters and scripts. */
         if (item != NULL) {
             proto_item_set_hidden(item);
         }
         item = value->is_null ? add_string(view, field, value, KAFKA_NULL_TEXT) : add_text(view, field, payload);
     } else if (kafka_view_wants_hidden(view, field->text_field)) {
-        /* Columns and lists of both fields have to line up. */
-        proto_item_set_hidden(add_string(view, field, value, ""));
+        /* Add a placeholder so that occurrences of the bytes and text fields line up in columns and -T fields. */
+        proto_item_set_hidden(add_string(view, field, value, payload->framed_text != NULL ? payload->framed_text : ""));
     }
     if (value->is_null) {
         add_null(view, field, item, value);
@@ -184,50 +179,64 @@ proto_item *kafka_add_payload(const struct kafka_records_view *view, const struc
     return item;
 }
 
-/* Puts how one payload begins; before is what stands before it. */
-static void tell(struct kafka_text *text, const char *before, const struct kafka_payload *payload)
+/* Appends `prefix` and the start of the payload, as text or hex. */
+static void append_preview(struct kafka_text *text, const char *prefix, const struct kafka_raw_payload *payload)
 {
     const uint8_t *bytes = payload->bytes;
     size_t length = payload->value->length;
 
-    kafka_text_string(text, before);
-    if (payload->kind != KAFKA_NOT_TEXT) {
-        kafka_put_beginning(text, bytes, length, BEGINNING_SHOWN);
+    kafka_text_string(text, prefix);
+    if (payload->preview != NULL) {
+        kafka_append_text_preview(text, (const uint8_t *)payload->preview, strlen(payload->preview),
+                                  KAFKA_MAX_PREVIEW_TEXT);
         return;
     }
-    char digits[2 * BYTES_SHOWN + 1];
-    *bytes_to_hexstr(digits, bytes, length < BYTES_SHOWN ? length : BYTES_SHOWN) = '\0';
+    if (payload->kind != KAFKA_NOT_TEXT) {
+        kafka_append_text_preview(text, bytes, length, KAFKA_MAX_PREVIEW_TEXT);
+        return;
+    }
+    char digits[2 * MAX_PREVIEW_BYTES + 1];
+    *bytes_to_hexstr(digits, bytes, length < MAX_PREVIEW_BYTES ? length : MAX_PREVIEW_BYTES) = '\0';
     kafka_text_string(text, digits);
-    kafka_text_string(text, length > BYTES_SHOWN ? "\xe2\x80\xa6" : "");
+    kafka_text_string(text, length > MAX_PREVIEW_BYTES ? KAFKA_ELLIPSIS : "");
 }
 
-enum kafka_text_kind kafka_tell_payloads(struct kafka_text *text, const struct kafka_payload *key,
-                                         const struct kafka_payload *value)
+static bool may_need_escaping(const struct kafka_raw_payload *payload)
+{
+    return payload != NULL && (payload->kind == KAFKA_TEXT || payload->preview != NULL);
+}
+
+enum kafka_text_kind kafka_append_payload_previews(struct kafka_text *text, const struct kafka_raw_payload *key,
+                                                   const struct kafka_raw_payload *value)
 {
     if (key != NULL && key->value->length > 0) {
-        tell(text, ", key ", key);
+        append_preview(text, ", key ", key);
     }
     if (value != NULL && value->value->is_null) {
         kafka_text_string(text, ", tombstone");
     } else if (value != NULL) {
-        tell(text, value->value->length > 0 ? ", value " : ", empty value", value);
+        append_preview(text, value->value->length > 0 || value->preview != NULL ? ", value " : ", empty value", value);
     }
-    bool has_others = (key != NULL && key->kind == KAFKA_TEXT) || (value != NULL && value->kind == KAFKA_TEXT);
-    return has_others ? KAFKA_TEXT : KAFKA_TEXT_PRINTABLE;
+    return may_need_escaping(key) || may_need_escaping(value) ? KAFKA_TEXT : KAFKA_TEXT_PRINTABLE;
 }
 
-bool kafka_tell_story(struct kafka_text *text, const struct kafka_records_view *view, int64_t offset,
-                      const struct kafka_span *key, const struct kafka_span *value)
+bool kafka_append_record_summary(struct kafka_text *text, const struct kafka_records_view *view, int64_t offset,
+                                 const struct kafka_span *key, const struct kafka_span *value)
 {
-    const struct kafka_logged_record record = {
-        view->internal, view->place->partition, kafka_is_of_log(view->show) ? offset : -1, view->data, key, value};
-    struct kafka_line story;
+    const struct kafka_logged_record record = {view->internal,
+                                               view->topic_partition->partition,
+                                               kafka_carries_log_offsets(view->show) ? offset : -1,
+                                               view->data,
+                                               key,
+                                               value};
+    char buffer[KAFKA_PAYLOADS_SIZE - sizeof ", " + KAFKA_TEXT_MIN_RESERVE];
+    struct kafka_text summary;
 
-    kafka_line_start(&story, sizeof story.text - KAFKA_PAYLOADS_SIZE + sizeof ", ");
-    if (view->internal == NULL || !kafka_story_tell(&story, &record)) {
+    kafka_text_init_list(&summary, buffer, sizeof buffer, KAFKA_TEXT_MIN_RESERVE);
+    if (view->internal == NULL || !kafka_record_summary_format(&summary, &record)) {
         return false;
     }
     kafka_text_string(text, ", ");
-    kafka_text_put(text, story.text, story.used);
+    kafka_text_put(text, summary.bytes, summary.used);
     return true;
 }

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Keys, values and values of headers: bytes that may be text, with their length before them. */
+/* Payloads: record keys, record values and header values. Each is a length-prefixed byte string that may be text. */
 #ifndef KAFKA_VIEW_RECORD_PAYLOAD_H
 #define KAFKA_VIEW_RECORD_PAYLOAD_H
 
 #include "compat.h"
 
-#include "wire/text_kind.h"
-#include "view/item/text.h"
-#include "view/record/records.h"
+#include "wire/text/kind.h"
+#include "wire/text/builder.h"
+#include "view/record/context.h"
 
-/* Its fields: one has the bytes, another one the text, where they are text. */
+/* The pair of fields that display one kind of payload, as bytes and as text. */
 struct kafka_payload_field {
     const int *hf;
     const int *hf_text;
@@ -21,52 +21,63 @@ extern const struct kafka_payload_field kafka_key_field;
 extern const struct kafka_payload_field kafka_value_field;
 extern const struct kafka_payload_field kafka_header_value_field;
 
-struct kafka_payload {
-    size_t offset; /* of the length */
+/* Maximum bytes of a text or decoded payload in the record label. */
+#define KAFKA_MAX_PREVIEW_TEXT 80
+
+struct kafka_raw_payload {
+    size_t offset; /* offset of the length prefix */
     const struct kafka_span *value;
-    const uint8_t *bytes;      /* of it, with asterisks where it has secrets; */
-    size_t covered;            /* how many its item covers: none then */
-    enum kafka_text_kind kind; /* KAFKA_NOT_TEXT also where nobody wants text */
+    const uint8_t *bytes;      /* contents, with secrets replaced by asterisks */
+    size_t item_length;        /* packet bytes that the item spans; 0 if masked */
+    enum kafka_text_kind kind; /* KAFKA_NOT_TEXT if binary or if the text field is not wanted */
+    const char *framed_text;   /* text after a schema ID, or NULL */
+    const char *preview;       /* start of the decoded form, or NULL */
 };
 
-/* Returns the payload whose length stands at offset. */
-struct kafka_payload kafka_payload_at(const struct kafka_records_view *view, const struct kafka_payload_field *field,
-                                      size_t offset, const struct kafka_span *value);
-
-/* The same of a record's value, which holds secrets where its topic, one of Kafka's own, has such. */
-struct kafka_payload kafka_value_payload_at(const struct kafka_records_view *view, size_t offset,
-                                            const struct kafka_span *key, const struct kafka_span *value);
+/* Returns the payload whose length prefix is at `offset`. The result borrows `value` and the view's data. */
+struct kafka_raw_payload kafka_payload_at(const struct kafka_records_view *view,
+                                          const struct kafka_payload_field *field, size_t offset,
+                                          const struct kafka_span *value);
 
 /*
- * Adds what is wanted of a payload to the view's tree: its length, its bytes, and where they are text that text, which
- * is then what people see. Returns the item that they see, or NULL.
+ * Returns the payload for a record value whose length prefix is at `offset`. Secrets in records of internal topics are
+ * masked in a packet-scoped copy, unless the show_passwords preference is set.
+ */
+struct kafka_raw_payload kafka_value_payload_at(const struct kafka_records_view *view, size_t offset,
+                                                const struct kafka_span *key, const struct kafka_span *value);
+
+/*
+ * Adds the wanted fields of a payload to the view's tree: length, bytes and text. If the payload is text, the bytes
+ * item is hidden. Returns the visible item, or NULL.
  */
 proto_item *kafka_add_payload(const struct kafka_records_view *view, const struct kafka_payload_field *field,
-                              const struct kafka_payload *payload);
+                              const struct kafka_raw_payload *payload);
 
-/* Adds the length that stands before a payload or the key of a header, if it is wanted. */
+/* Adds the length prefix at `offset` of a payload or header key, if wanted. `label` names the value. */
 void kafka_add_payload_length(const struct kafka_records_view *view, const char *label, size_t offset,
                               const struct kafka_span *value);
 
 /*
- * Tells how key and value begin in the text of what has them; NULL for one that was not read. Returns of what kind that
- * is. It takes KAFKA_PAYLOADS_SIZE bytes at most.
+ * Appends a preview of key and value, at most KAFKA_PAYLOADS_SIZE bytes, to a record label. Either may be NULL if it
+ * was not parsed. Returns the text kind to pass to kafka_set_payload_label().
  */
-enum kafka_text_kind kafka_tell_payloads(struct kafka_text *text, const struct kafka_payload *key,
-                                         const struct kafka_payload *value);
+enum kafka_text_kind kafka_append_payload_previews(struct kafka_text *text, const struct kafka_raw_payload *key,
+                                                   const struct kafka_raw_payload *value);
 #define KAFKA_PAYLOADS_SIZE 190
 
 /*
- * The same of a whole record of Kafka's own topics, in words (story.h); false, and nothing is put, where there are
- * none.
+ * Appends the summary (see summary.h) of the complete record at log offset `offset` to a record label, using at most
+ * KAFKA_PAYLOADS_SIZE bytes. Returns false and appends nothing if the topic is not internal or there is no summary.
  */
-bool kafka_tell_story(struct kafka_text *text, const struct kafka_records_view *view, int64_t offset,
-                      const struct kafka_span *key, const struct kafka_span *value);
+bool kafka_append_record_summary(struct kafka_text *text, const struct kafka_records_view *view, int64_t offset,
+                                 const struct kafka_span *key, const struct kafka_span *value);
 
-/* Puts the beginning of a text, of at most limit bytes, and a mark when that is not all. */
-void kafka_put_beginning(struct kafka_text *text, const uint8_t *bytes, size_t length, size_t limit);
+/* Appends at most `limit` bytes of UTF-8 text without splitting a character, plus an ellipsis if there is more. */
+void kafka_append_text_preview(struct kafka_text *text, const uint8_t *bytes, size_t length, size_t limit);
 
-/* Gives an item a text, which has others' text of that kind in it. */
+/*
+ * Sets a label that embeds packet text. Unless `kind` is KAFKA_TEXT_PRINTABLE, it goes through Wireshark's formatter.
+ */
 void kafka_set_payload_label(proto_item *item, const struct kafka_text *text, enum kafka_text_kind kind);
 
 #endif

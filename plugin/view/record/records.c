@@ -3,109 +3,51 @@
 
 #include "view/record/records.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-
 #include "wire/record/record_set.h"
-#include "history/assume.h"
 #include "history/list.h"
-#include "history/produce/placed.h"
 #include "view/capture.h"
 #include "view/packet.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
-#include "view/item/label.h"
-#include "view/preferences.h"
+#include "host/label.h"
+#include "host/preferences.h"
 #include "view/secrets.h"
 #include "view/summary/summary.h"
-#include "view/record/story.h"
-#include "view/learned/topic_ids.h"
-#include "view/item/text.h"
-#include "view/item/value_items.h"
+#include "view/record/summary.h"
+#include "view/analysis/topic_ids.h"
+#include "wire/text/builder.h"
+#include "host/value_items.h"
+#include "host/tree.h"
+#include "host/work_counts.h"
+#include "view/record/siblings.h"
+#include "view/record/batch.h"
+#include "view/record/legacy.h"
+#include "view/record/internal.h"
+#include "view/record/status.h"
 
-struct kafka_work kafka_work;
-
-static void write_work(void)
+/* Shows an entry that is neither a batch nor a legacy record. */
+static void show_unrecognized(const struct kafka_records_view *view, const struct kafka_record_set_entry *entry)
 {
-    const char *path = getenv("KAFKA_WORK_COUNTS");
-    FILE *file = path != NULL ? fopen(path, "w") : NULL;
-
-    if (file != NULL) {
-        fprintf(file, "checksums %" PRIu64 "\ninflations %" PRIu64 "\nrecord_walks %" PRIu64 "\nrecords %" PRIu64 "\n",
-                kafka_work.checksums, kafka_work.inflations, kafka_work.record_walks, kafka_work.records);
-        fprintf(file, "assumptions %" PRIu64 "\n", kafka_assumptions_made);
-        fclose(file);
-    }
-}
-
-void kafka_records_handoff(void)
-{
-    register_cleanup_routine(write_work);
-}
-
-void kafka_limit_view(struct kafka_records_view *view)
-{
-    if (view->tree != NULL && !kafka_show_has_room(view->show)) {
-        view->tree = NULL;
-        view->item = NULL;
-    }
-}
-
-bool kafka_may_read_record(const struct kafka_records_view *view)
-{
-    /* Of what is sent, a record takes more than a byte, packed or not. */
-    uint32_t size = tvb_captured_length(view->show->tvb);
-    uint32_t least = kafka_max_items();
-
-    return view->budget->read < (size > least ? size : least);
-}
-
-void kafka_count_read_record(const struct kafka_records_view *view)
-{
-    view->budget->read++;
-    kafka_work.records++;
-}
-
-bool kafka_take_record(const struct kafka_records_view *view)
-{
-    struct kafka_frame_budget *budget = view->budget;
-
-    /* Where nobody looks, a filter must find the last record as well as the first. */
-    if ((view->wants.visible && budget->records >= kafka_max_records()) ||
-        (view->show->tree != NULL && !kafka_show_has_room(view->show))) {
-        budget->left_out++;
-        return false;
-    }
-    budget->records++;
-    return true;
-}
-
-proto_item *kafka_add_raw_records(const struct kafka_records_view *view, int hf, size_t offset, size_t length)
-{
-    return kafka_add_raw_of_topic(view->show->pinfo, view->tree, hf, view->tvb, offset, length, view->internal);
-}
-
-/* Something that starts like a batch or message, and is neither. */
-static void show_other(const struct kafka_records_view *view, const struct kafka_record_set_entry *entry)
-{
-    size_t shown = entry->captured;
+    size_t length = entry->captured;
     proto_item *item = view->item;
 
     if (view->tree != NULL && kafka_is_wanted(view->show, hf_kafka_undecoded)) {
-        item = kafka_add_raw_records(view, hf_kafka_undecoded, entry->offset, shown);
+        item = kafka_add_raw_records(view, hf_kafka_undecoded, entry->offset, length);
     }
-    if (entry->status == KAFKA_ITEM_CUT) {
-        kafka_expert_add(view->show->pinfo, item, &ei_kafka_cut_batch);
-    } else if (entry->fault == KAFKA_FAULT_UNKNOWN_MAGIC) {
-        kafka_expert_add_format(view->show->pinfo, item, &ei_kafka_unknown_magic, "Magic %d is not known (0 to 2 are)",
+    if (entry->status == KAFKA_ITEM_TRUNCATED) {
+        kafka_expert_add(view->show->pinfo, item, &ei_kafka_truncated_batch);
+    } else if (entry->error == KAFKA_RECORD_ERROR_UNKNOWN_MAGIC) {
+        kafka_expert_add_format(view->show->pinfo, item, &ei_kafka_unknown_magic, "Unknown magic %d (known: 0 to 2)",
                                 entry->batch.magic);
     } else {
-        kafka_expert_add_format(view->show->pinfo, item, &ei_kafka_bad_batch, "No batch or message begins here: %s",
-                                kafka_fault_text(entry->fault));
+        kafka_expert_add_format(view->show->pinfo, item, &ei_kafka_bad_batch, "Not a valid batch or message: %s",
+                                kafka_record_error_text(entry->error));
     }
 }
 
-/* What a fetch limit left of the last entry is normal in a response, as is what a snapshot's part ends with. */
+/*
+ * Shows a partial last entry. Size limits make this normal in Fetch and FetchSnapshot responses, but not in requests.
+ */
 static void show_partial(const struct kafka_records_view *view, const struct kafka_record_set_entry *entry)
 {
     proto_item *item = view->item;
@@ -122,21 +64,20 @@ static void show_partial(const struct kafka_records_view *view, const struct kaf
     }
     if (view->show->is_request) {
         kafka_expert_add_format(view->show->pinfo, item, &ei_kafka_bad_batch,
-                                "The last batch goes beyond the end of the record set, which has %zu bytes of it",
+                                "Last batch extends past the end of the record set (%zu bytes present)",
                                 entry->present);
     } else if (entry->size > 0) {
         kafka_expert_add_format(view->show->pinfo, item, &ei_kafka_partial_batch,
-                                "Partial batch: %zu of %zu bytes, cut at the end of the record set", entry->present,
+                                "Partial batch: %zu of %zu bytes at the end of the record set", entry->present,
                                 entry->size);
     } else {
         kafka_expert_add_format(view->show->pinfo, item, &ei_kafka_partial_batch,
-                                "Partial batch: %zu bytes of its header, cut at the end of the record set",
-                                entry->present);
+                                "Partial batch: %zu bytes of its header at the end of the record set", entry->present);
     }
 }
 
-/* Of a part of a snapshot, what belongs to a batch that began in the part before. */
-static void show_end_of_batch(const struct kafka_records_view *view, size_t offset, size_t length)
+/* Shows the tail of a batch that started in an earlier FetchSnapshot response. */
+static void show_batch_tail(const struct kafka_records_view *view, size_t offset, size_t length)
 {
     proto_item *item = view->item;
 
@@ -150,64 +91,29 @@ static void show_end_of_batch(const struct kafka_records_view *view, size_t offs
                             "%zu bytes of a batch that began in an earlier part of the snapshot", length);
 }
 
-/* Finds a batch that begins before end; all searches in a frame share a budget. */
-static bool find_batch(const struct kafka_records_view *view, struct kafka_cursor *cursor, size_t end)
+/*
+ * FetchSnapshot splits a snapshot at arbitrary bytes. Advances the cursor to the first batch that starts in this part.
+ */
+static void skip_batch_tail(const struct kafka_records_view *view, struct kafka_cursor *cursor)
 {
-    struct kafka_frame_budget *budget = view->budget;
-    size_t left = KAFKA_FIND_MAX_BYTES - budget->searched;
-    bool is_found = kafka_record_set_find_batch(cursor, end, &left);
-
-    budget->searched = KAFKA_FIND_MAX_BYTES - left;
-    return is_found;
-}
-
-/* FetchSnapshot cuts a snapshot anywhere: moves the cursor to the first batch that begins in the part at hand. */
-static void skip_end_of_batch(const struct kafka_records_view *view, struct kafka_cursor *cursor)
-{
-    struct kafka_cursor at = *cursor;
+    struct kafka_cursor probe = *cursor;
     struct kafka_cursor next = *cursor;
     struct kafka_record_set_entry entry;
-    bool is_found = find_batch(view, &next, cursor->limit);
+    bool is_found = kafka_reader_find_batch(&view->budget->read, &next, cursor->limit);
     bool is_batch =
-        kafka_record_set_next(&at, &entry) == KAFKA_ITEM_END ||
-        (entry.kind == KAFKA_ENTRY_BATCH && (!is_found || next.offset <= entry.offset || next.offset == at.offset));
+        kafka_record_set_next(&probe, &entry) == KAFKA_ITEM_END ||
+        (entry.kind == KAFKA_ENTRY_BATCH && (!is_found || next.offset <= entry.offset || next.offset == probe.offset));
 
     if (!is_batch) {
         size_t end = cursor->limit < cursor->captured ? cursor->limit : cursor->captured;
-        size_t begin = cursor->offset;
+        size_t start = cursor->offset;
         cursor->offset = is_found ? next.offset : end;
-        show_end_of_batch(view, begin, cursor->offset - begin);
+        show_batch_tail(view, start, cursor->offset - start);
     }
 }
 
-/*
- * An entry whose length is wrong takes the rest of the set along. Where a good batch begins inside of it, the entry
- * ends there. Returns whether that is so.
- */
-static bool cut_to_next_batch(const struct kafka_records_view *view, struct kafka_cursor *cursor,
-                              struct kafka_record_set_entry *entry)
-{
-    bool may_be_wrong = entry->status == KAFKA_ITEM_PARTIAL || entry->kind == KAFKA_ENTRY_OTHER ||
-                        (entry->status == KAFKA_ITEM_MALFORMED && entry->size == 0);
-    struct kafka_cursor next = *cursor;
-
-    next.offset = entry->offset + 1;
-    if (!may_be_wrong || !find_batch(view, &next, cursor->offset)) {
-        return false;
-    }
-    cursor->offset = next.offset;
-    entry->present = next.offset - entry->offset;
-    entry->captured = entry->present;
-    if (entry->kind == KAFKA_ENTRY_OLD_MESSAGE) {
-        entry->old_message.present = entry->old_message.captured = entry->present;
-    } else {
-        entry->batch.present = entry->batch.captured = entry->present;
-    }
-    return true;
-}
-
-/* Bytes before a batch that make no entry of their own: their length says more than there is. */
-static void show_broken(const struct kafka_records_view *view, const struct kafka_record_set_entry *entry)
+/* Shows an entry whose declared length overlaps the next valid batch. */
+static void show_bad_length(const struct kafka_records_view *view, const struct kafka_record_set_entry *entry)
 {
     proto_item *item = view->item;
 
@@ -215,7 +121,8 @@ static void show_broken(const struct kafka_records_view *view, const struct kafk
         item = kafka_add_raw_records(view, hf_kafka_undecoded, entry->offset, entry->captured);
     }
     kafka_expert_add_format(view->show->pinfo, item, &ei_kafka_bad_batch,
-                            "A length of %zu bytes, but the next batch begins after %zu", entry->size, entry->captured);
+                            "Declared size is %zu bytes, but the next batch starts after %zu", entry->size,
+                            entry->captured);
 }
 
 static void show_entry(const struct kafka_records_view *view, const struct kafka_record_set_entry *entry)
@@ -228,118 +135,120 @@ static void show_entry(const struct kafka_records_view *view, const struct kafka
     case KAFKA_ENTRY_BATCH:
         kafka_show_batch(view, &entry->batch);
         break;
-    case KAFKA_ENTRY_OLD_MESSAGE:
-        kafka_show_old_message(view, &entry->old_message);
+    case KAFKA_ENTRY_LEGACY_RECORD:
+        kafka_show_legacy_record(view, &entry->legacy_record);
         break;
     case KAFKA_ENTRY_OTHER:
-        show_other(view, entry);
+        show_unrecognized(view, entry);
         break;
     }
 }
 
-/*
- * Shows an entry of what a producer sent, with the offset that it got in the log, if the response told that. The next
- * one begins behind it.
- */
-static void show_sent_entry(struct kafka_records_view *view, struct kafka_record_set_entry *entry)
+/* Shows a produced entry at its broker-assigned offset, then advances view->assigned_offset past it. */
+static void show_acked_entry(struct kafka_records_view *view, struct kafka_record_set_entry *entry)
 {
-    int64_t count = kafka_entry_offsets(entry);
+    int64_t count = kafka_entry_offset_count(entry);
 
     if (entry->kind == KAFKA_ENTRY_BATCH) {
-        entry->batch.base_offset = view->given_offset;
-    } else if (entry->kind == KAFKA_ENTRY_OLD_MESSAGE &&
-               kafka_attributes_codec(entry->old_message.attributes) == KAFKA_CODEC_NONE) {
-        entry->old_message.offset = view->given_offset;
+        entry->batch.base_offset = view->assigned_offset;
+    } else if (entry->kind == KAFKA_ENTRY_LEGACY_RECORD &&
+               kafka_attributes_codec(entry->legacy_record.attributes) == KAFKA_CODEC_NONE) {
+        entry->legacy_record.offset = view->assigned_offset;
     }
     show_entry(view, entry);
-    view->given_offset = count > 0 ? kafka_add64(view->given_offset, count) : -1;
+    view->assigned_offset = count > 0 ? kafka_add64(view->assigned_offset, count) : -1;
 }
 
-/* Says how many records and batches there was no room for, at least one of either. */
-static const char *left_out_text(wmem_allocator_t *scope, uint32_t records, uint32_t batches)
+/* Returns a phrase such as "3 records and 1 batch are". At least one count must be nonzero. */
+static const char *omitted_text(wmem_allocator_t *scope, uint32_t records, uint32_t batches)
 {
-    const char *are = records + batches == 1 ? "is" : "are";
-    const char *some_records = records == 1 ? "record" : "records";
-    const char *some_batches = batches == 1 ? "batch" : "batches";
+    const char *verb = records + batches == 1 ? "is" : "are";
+    const char *record_noun = records == 1 ? "record" : "records";
+    const char *batch_noun = batches == 1 ? "batch" : "batches";
 
     if (records == 0) {
-        return wmem_strdup_printf(scope, "%u %s %s", batches, some_batches, are);
+        return wmem_strdup_printf(scope, "%u %s %s", batches, batch_noun, verb);
     }
     if (batches == 0) {
-        return wmem_strdup_printf(scope, "%u %s %s", records, some_records, are);
+        return wmem_strdup_printf(scope, "%u %s %s", records, record_noun, verb);
     }
-    return wmem_strdup_printf(scope, "%u %s and %u %s %s", records, some_records, batches, some_batches, are);
+    return wmem_strdup_printf(scope, "%u %s and %u %s %s", records, record_noun, batches, batch_noun, verb);
 }
 
-/* What is told of a record set in the Info column, and whether there may be a control batch in it. */
-struct told {
-    struct kafka_records_summary sum;
+/* Totals of a record set for the Info column, and whether it may contain a control batch. */
+struct tally {
+    struct kafka_record_set_summary summary;
     bool may_have_control;
 };
 
-/* Takes note of what the header of one entry tells. Behind what is broken, and inside of it, others are looked for. */
-static void tell_entry(struct told *told, const struct kafka_cursor *cursor, const struct kafka_record_set_entry *entry)
+/* Adds an entry header to the tally. After an invalid entry, resynchronization may still find a control batch. */
+static void tally_entry(struct tally *tally, const struct kafka_cursor *cursor,
+                        const struct kafka_record_set_entry *entry)
 {
-    struct kafka_records_summary *sum = &told->sum;
+    struct kafka_record_set_summary *summary = &tally->summary;
 
-    if (entry->kind == KAFKA_ENTRY_BATCH && kafka_batch_has_header(&entry->batch)) {
-        if (sum->entries == 0) {
-            sum->first_offset = entry->batch.base_offset;
-            sum->codec = kafka_codec_name(kafka_attributes_codec(entry->batch.attributes));
+    if (entry->status == KAFKA_ITEM_PARTIAL) {
+        summary->has_partial = true;
+    } else if (entry->kind == KAFKA_ENTRY_BATCH && kafka_batch_has_header(&entry->batch)) {
+        if (summary->entries == 0) {
+            summary->first_offset = entry->batch.base_offset;
         }
-        sum->last_offset = kafka_batch_last_offset(&entry->batch);
+        summary->last_offset = kafka_batch_last_offset(&entry->batch);
         if ((entry->batch.attributes & KAFKA_ATTRIBUTE_CONTROL) != 0) {
-            sum->control = kafka_control_batch_type(cursor->data, &entry->batch);
-            sum->control_records += entry->batch.record_count > 0 ? (uint64_t)entry->batch.record_count : 0;
+            summary->control_type = kafka_control_batch_type(cursor->data, &entry->batch);
+            summary->control_records += entry->batch.record_count > 0 ? (uint64_t)entry->batch.record_count : 0;
         } else {
-            sum->records += entry->batch.record_count > 0 ? (uint64_t)entry->batch.record_count : 0;
+            summary->records += entry->batch.record_count > 0 ? (uint64_t)entry->batch.record_count : 0;
         }
-        sum->entries++;
-        sum->batches++;
-        told->may_have_control = told->may_have_control || (entry->batch.attributes & KAFKA_ATTRIBUTE_CONTROL) != 0;
-    } else if (entry->kind == KAFKA_ENTRY_OLD_MESSAGE && entry->old_message.parts > KAFKA_OLD_ATTRIBUTES) {
-        if (sum->entries == 0) {
-            sum->first_offset = entry->old_message.offset;
-            sum->codec = kafka_codec_name(kafka_attributes_codec(entry->old_message.attributes));
+        summary->entries++;
+        summary->batches++;
+        tally->may_have_control = tally->may_have_control || (entry->batch.attributes & KAFKA_ATTRIBUTE_CONTROL) != 0;
+    } else if (entry->kind == KAFKA_ENTRY_LEGACY_RECORD && entry->legacy_record.parts > KAFKA_LEGACY_ATTRIBUTES) {
+        if (summary->entries == 0) {
+            summary->first_offset = entry->legacy_record.offset;
         }
-        sum->last_offset = entry->old_message.offset;
-        sum->entries++;
-        if (kafka_attributes_codec(entry->old_message.attributes) == KAFKA_CODEC_NONE) {
-            sum->records++;
+        summary->last_offset = entry->legacy_record.offset;
+        summary->entries++;
+        if (kafka_attributes_codec(entry->legacy_record.attributes) == KAFKA_CODEC_NONE) {
+            summary->records++;
         } else {
-            sum->wrappers++;
+            summary->wrappers++;
         }
     }
-    told->may_have_control =
-        told->may_have_control || (entry->status != KAFKA_ITEM_COMPLETE && entry->status != KAFKA_ITEM_CUT);
+    if (entry->status != KAFKA_ITEM_PARTIAL && kafka_entry_has_header(entry) && !kafka_entry_is_control(entry)) {
+        const char *codec = kafka_codec_name(kafka_attributes_codec(kafka_entry_attributes(entry)));
+        summary->codec = summary->codec == NULL || summary->codec == codec ? codec : "mixed compression";
+    }
+    tally->may_have_control =
+        tally->may_have_control || (entry->status != KAFKA_ITEM_COMPLETE && entry->status != KAFKA_ITEM_TRUNCATED);
 }
 
-/* Does the same for all entries from the cursor on. */
-static void tell_rest(struct told *told, const struct kafka_cursor *cursor)
+/* Adds all entries from the cursor onward to the tally. */
+static void tally_remaining(struct tally *tally, const struct kafka_cursor *cursor)
 {
-    struct kafka_cursor at = *cursor;
+    struct kafka_cursor probe = *cursor;
     struct kafka_record_set_entry entry;
 
-    while (kafka_record_set_next(&at, &entry) != KAFKA_ITEM_END) {
-        tell_entry(told, &at, &entry);
+    while (kafka_record_set_next(&probe, &entry) != KAFKA_ITEM_END) {
+        tally_entry(tally, &probe, &entry);
     }
 }
 
-static void label_record_set(proto_item *item, unsigned entries, size_t size, bool goes_on)
+static void label_record_set(proto_item *item, unsigned entries, size_t size, bool may_have_more)
 {
     struct kafka_text text;
 
     if (!kafka_label_begin(&text, item)) {
         return;
     }
-    kafka_text_string(&text, PITEM_FINFO(item)->hfinfo->name);
+    kafka_text_string(&text, kafka_item_name(item));
     if (size == 0) {
         kafka_text_string(&text, " (empty)");
         return;
     }
     kafka_text_string(&text, " (");
-    if (entries > 0 || !goes_on) {
-        kafka_text_string(&text, goes_on ? "at least " : "");
+    if (entries > 0 || !may_have_more) {
+        kafka_text_string(&text, may_have_more ? "at least " : "");
         kafka_text_number(&text, entries);
         kafka_text_string(&text, entries == 1 ? " entry, " : " entries, ");
     }
@@ -347,109 +256,110 @@ static void label_record_set(proto_item *item, unsigned entries, size_t size, bo
     kafka_text_string(&text, " bytes)");
 }
 
-/* Says how many records and batches of the set are not shown. */
-static void tell_left_out(const struct kafka_records_view *view, uint32_t records, uint32_t batches)
+static void report_omitted(const struct kafka_records_view *view, uint32_t records, uint32_t batches)
 {
     packet_info *pinfo = view->show->pinfo;
 
-    kafka_expert_add_format(pinfo, view->item, &ei_kafka_records_left_out,
-                            "%s not shown: kafka.max_records (%u) and kafka.max_items (%u) limit a packet",
-                            left_out_text(pinfo->pool, records, batches), kafka_max_records(), kafka_max_items());
+    kafka_expert_add_format(pinfo, view->item, &ei_kafka_records_omitted,
+                            "%s omitted: per-packet limit kafka.max_records (%u) or kafka.max_items (%u) reached",
+                            omitted_text(pinfo->pool, records, batches), kafka_options().max_records,
+                            kafka_max_items());
 }
 
 static int64_t offset_of(const struct kafka_records_view *view, const struct kafka_record_set_entry *entry)
 {
-    int64_t said = entry->kind == KAFKA_ENTRY_BATCH ? entry->batch.base_offset : entry->old_message.offset;
+    int64_t declared = entry->kind == KAFKA_ENTRY_BATCH ? entry->batch.base_offset : entry->legacy_record.offset;
 
-    return view->given_offset >= 0 ? view->given_offset : said;
+    return view->assigned_offset >= 0 ? view->assigned_offset : declared;
 }
 
 /*
- * Shows the entries from the cursor on, and returns how many there are. Where told is not NULL, takes note of them on
- * the way: of all that are behind one that is not whole at once, for the way may go on otherwise than is told.
+ * Shows the entries from the cursor onward and returns their number. Also adds them to `tally` unless it is NULL. At
+ * the first incomplete entry the remainder is tallied at once, so that the totals do not depend on resynchronization.
  */
-static unsigned show_entries(struct kafka_records_view *view, struct kafka_cursor *cursor, struct told *told)
+static unsigned show_entries(struct kafka_records_view *view, struct kafka_cursor *cursor, struct tally *tally)
 {
     struct kafka_frame_budget *budget = view->budget;
-    struct kafka_records_view shown = *view;
+    struct kafka_records_view entry_view = *view;
     struct kafka_record_set_entry entry;
-    uint32_t left_out = budget->left_out;
+    uint32_t omitted = budget->records_omitted;
     struct kafka_siblings siblings = {NULL, NULL, 0};
     unsigned entries = 0;
-    uint32_t entries_left_out = 0;
+    uint32_t entries_omitted = 0;
 
     while (kafka_record_set_next(cursor, &entry) != KAFKA_ITEM_END) {
-        if (told != NULL) {
-            tell_entry(told, cursor, &entry);
+        if (tally != NULL) {
+            tally_entry(tally, cursor, &entry);
             if (entry.status != KAFKA_ITEM_COMPLETE) {
-                tell_rest(told, cursor);
+                tally_remaining(tally, cursor);
             }
-            if (told->may_have_control && view->tree != NULL && !view->wants.control) {
+            if (tally->may_have_control && view->tree != NULL && !view->wants.control) {
                 view->wants.control = kafka_wants_control_values();
             }
             if (entry.status != KAFKA_ITEM_COMPLETE) {
-                told = NULL;
+                tally = NULL;
             }
         }
-        /* A packet that has no room never has any again. */
-        kafka_limit_view(&shown);
-        shown.wants.control = view->wants.control;
-        proto_tree *whole = shown.tree;
-        shown.tree = kafka_siblings_next(&siblings, &shown, entry.offset, entry.offset + entry.captured,
-                                         offset_of(&shown, &entry));
-        if (entry.status != KAFKA_ITEM_COMPLETE && cut_to_next_batch(view, cursor, &entry) &&
+        /* The item limit holds for the rest of the packet, so the tree never needs restoring. */
+        kafka_view_apply_item_limit(&entry_view);
+        entry_view.wants.control = view->wants.control;
+        proto_tree *parent = entry_view.tree;
+        entry_view.tree = kafka_siblings_next(&siblings, &entry_view, entry.offset, entry.offset + entry.captured,
+                                              offset_of(&entry_view, &entry));
+        if (entry.status != KAFKA_ITEM_COMPLETE && kafka_reader_resynchronize(&view->budget->read, cursor, &entry) &&
             entry.status == KAFKA_ITEM_PARTIAL) {
-            show_broken(&shown, &entry);
-        } else if (shown.given_offset >= 0) {
-            show_sent_entry(&shown, &entry);
+            show_bad_length(&entry_view, &entry);
+        } else if (entry_view.assigned_offset >= 0) {
+            show_acked_entry(&entry_view, &entry);
         } else {
-            show_entry(&shown, &entry);
+            show_entry(&entry_view, &entry);
         }
-        shown.tree = whole;
+        entry_view.tree = parent;
         entries++;
-        entries_left_out += view->tree != NULL && shown.tree == NULL ? 1 : 0;
+        entries_omitted += view->tree != NULL && entry_view.tree == NULL ? 1 : 0;
     }
-    if (budget->left_out > left_out || entries_left_out > 0) {
-        tell_left_out(view, budget->left_out - left_out, entries_left_out);
+    if (budget->records_omitted > omitted || entries_omitted > 0) {
+        report_omitted(view, budget->records_omitted - omitted, entries_omitted);
     }
     return entries;
 }
 
-static bool shows_something(const struct kafka_record_wants *wants)
+static bool is_anything_wanted(const struct kafka_record_wants *wants)
 {
     return wants->headers || wants->checksums || wants->records || wants->control;
 }
 
-const char *kafka_entry_text(const struct kafka_records_view *view)
+/* Sets view->assigned_offset from the Produce response, if there is one, and adds the log append time. */
+static void apply_ack(struct kafka_records_view *view, const struct kafka_span *value)
 {
-    wmem_allocator_t *scope = view->show->pinfo->pool;
-    struct kafka_topic topic = {view->place->topic};
-    const char *name = topic.ref.bytes != NULL ? kafka_topic_text(scope, &topic) : "partition";
+    const struct kafka_record_set *set = view->set;
 
-    if (!kafka_view_has_offsets(view)) {
-        return wmem_strdup_printf(scope, "%s [%d]", name, view->place->partition);
-    }
-    return wmem_strdup_printf(scope, "%s [%d] at %" PRId64, name, view->place->partition, view->log_offset);
-}
-
-/* Finds what the response said of a record set that a producer sent, and shows the time that its records got. */
-static void find_in_log(struct kafka_records_view *view, const struct kafka_span *value)
-{
-    const struct kafka_exchange *exchange =
-        view->show->is_request && view->show->pdu != NULL ? view->show->pdu->exchange : NULL;
-    const struct kafka_placed *placed =
-        exchange != NULL ? kafka_placing_find(kafka_capture, exchange->placing, view->place) : NULL;
-
-    view->given_offset = placed != NULL ? placed->base_offset : -1;
-    if (placed != NULL && placed->append_time >= 0 && view->tree != NULL &&
+    view->assigned_offset = set != NULL ? set->assigned_offset : -1;
+    if (set != NULL && set->append_time >= 0 && view->tree != NULL &&
         kafka_is_wanted(view->show, hf_kafka_log_append_time)) {
         proto_item_set_generated(kafka_add_milliseconds(view->tree, hf_kafka_log_append_time, view->tvb, value->offset,
-                                                        0, placed->append_time));
+                                                        0, set->append_time));
     }
+}
+
+/* Determines what is wanted of the contents of the records, which depends on their topic. */
+static void find_topic_wants(struct kafka_records_view *view)
+{
+    const struct kafka_topic_ref *topic = &view->topic_partition->topic;
+    const struct kafka_record_topic *internal = kafka_internal_topic_find(kafka_capture->topic_ids, topic);
+
+    if (internal == NULL) {
+        view->payloads = kafka_payload_wants_find(view->show, topic);
+    } else if (view->show->tree != NULL) {
+        view->internal = internal;
+        view->wants.internal =
+            view->tree != NULL && (view->wants.visible || view->show->wants_expert || kafka_wants_internal_records());
+    }
+    view->wants.records = view->wants.records || view->wants.internal || view->payloads.any;
 }
 
 void kafka_show_record_set(struct kafka_show *show, proto_tree *tree, proto_item *item,
-                           const struct kafka_partition_ref *place, const struct kafka_span *value)
+                           const struct kafka_partition_ref *partition, const struct kafka_span *value)
 {
     struct kafka_records_view view = {
         .show = show,
@@ -459,52 +369,65 @@ void kafka_show_record_set(struct kafka_show *show, proto_tree *tree, proto_item
         .data = show->data,
         .tree = show->tree != NULL ? tree : NULL,
         .item = item != NULL ? item : show->item,
-        .place = place,
+        .topic_partition = partition,
     };
     struct kafka_cursor cursor = {show->data, value->offset, value->offset + value->length,
                                   tvb_captured_length(show->tvb)};
-    const struct kafka_cursor all = cursor;
-    bool goes_on = kafka_record_set_may_go_on(&cursor);
-    struct told told = {.sum = {.bytes = value->length, .has_offsets = !show->is_request, .goes_on = goes_on},
-                        .may_have_control = show->api_key == KAFKA_API_FETCH_SNAPSHOT || show->summary == NULL};
-    bool is_told = show->summary == NULL;
+    const struct kafka_cursor record_set = cursor;
+    bool may_have_more = kafka_record_set_may_have_more(&cursor);
+    struct tally tally = {
+        .summary = {.bytes = value->length, .has_offsets = !show->is_request, .is_truncated = may_have_more},
+        .may_have_control = show->api_key == KAFKA_API_FETCH_SNAPSHOT || show->summary == NULL};
+    bool is_tallied = show->summary == NULL;
 
-    view.internal = show->tree != NULL ? kafka_internal_topic_find(kafka_capture->topic_ids, &place->topic) : NULL;
-    view.wants.internal = view.internal != NULL && view.tree != NULL &&
-                          (view.wants.visible || show->wants_expert || kafka_wants_internal_records());
-    view.wants.records = view.wants.records || view.wants.internal;
-
-    /* A part of a snapshot is shown from its first batch on, but told of as a whole. */
-    if (!is_told && (show->api_key == KAFKA_API_FETCH_SNAPSHOT || !shows_something(&view.wants))) {
-        tell_rest(&told, &cursor);
-        is_told = true;
+    if (show->tree != NULL || show->wants_expert) {
+        find_topic_wants(&view);
     }
-    if (told.may_have_control && view.tree != NULL && !view.wants.control) {
+
+    /* Tally separately if show_entries() will not run or, for a snapshot, may not start at the first byte. */
+    if (!is_tallied && (show->api_key == KAFKA_API_FETCH_SNAPSHOT || !is_anything_wanted(&view.wants))) {
+        tally_remaining(&tally, &cursor);
+        is_tallied = true;
+    }
+    if (tally.may_have_control && view.tree != NULL && !view.wants.control) {
         view.wants.control = kafka_wants_control_values();
     }
-    if (shows_something(&view.wants)) {
+    /* The first pass knows nothing about produced records. */
+    if (value->length > 0 && (!show->is_request || show->pinfo->fd->visited) &&
+        (show->summary != NULL || is_anything_wanted(&view.wants))) {
+        view.set = kafka_status_find_set(show, value->offset);
+    }
+    if (is_anything_wanted(&view.wants)) {
         view.budget = kafka_frame_budget(show->pinfo);
-        find_in_log(&view, value);
+        apply_ack(&view, value);
         if (show->api_key == KAFKA_API_FETCH_SNAPSHOT) {
-            skip_end_of_batch(&view, &cursor);
+            skip_batch_tail(&view, &cursor);
         }
-        unsigned entries = show_entries(&view, &cursor, is_told ? NULL : &told);
+        unsigned entries = show_entries(&view, &cursor, is_tallied ? NULL : &tally);
         if (view.wants.visible) {
-            label_record_set(item, entries, value->length, goes_on);
+            label_record_set(item, entries, value->length, may_have_more);
         }
     }
     if (show->summary != NULL) {
-        struct kafka_line story;
+        char buffer[KAFKA_RECORD_SUMMARY_SIZE - sizeof ": " + KAFKA_TEXT_MIN_RESERVE];
+        struct kafka_text record_summary;
         const struct kafka_logged_record first = {
-            .topic = kafka_internal_topic_find(kafka_capture->topic_ids, &place->topic),
-            .partition = place->partition,
-            .offset = kafka_is_of_log(show) ? 0 : -1,
+            .topic = kafka_internal_topic_find(kafka_capture->topic_ids, &partition->topic),
+            .partition = partition->partition,
+            .offset = kafka_carries_log_offsets(show) ? 0 : -1,
         };
-        if (first.topic != NULL && !show->summary->has_story) {
-            kafka_line_start(&story, sizeof story.text - KAFKA_STORY_SIZE + sizeof ": ");
-            kafka_story_tell_set(&story, &first, &all);
-            told.sum.story = &story;
+        if (first.topic != NULL && !show->summary->has_record_summary) {
+            kafka_text_init_list(&record_summary, buffer, sizeof buffer, KAFKA_TEXT_MIN_RESERVE);
+            kafka_record_summary_format_set(&record_summary, &first, &record_set);
+            tally.summary.record_summary = &record_summary;
         }
-        kafka_summary_records(show->summary, &told.sum);
+        char statuses[KAFKA_LINE_SIZE];
+        struct kafka_text text;
+        kafka_text_init(&text, statuses, sizeof statuses);
+        if (view.set != NULL) {
+            kafka_status_summarize(&text, show->pinfo, view.set);
+        }
+        tally.summary.statuses = statuses;
+        kafka_summary_add_records(show->summary, &tally.summary);
     }
 }

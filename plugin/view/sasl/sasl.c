@@ -15,11 +15,12 @@
 #include "view/item/fields.h"
 #include "view/generated.h"
 #include "view/packet.h"
-#include "view/preferences.h"
+#include "host/preferences.h"
 #include "view/summary/summary.h"
 #include "view/sasl/messages.h"
 #include "view/item/string_fields.h"
-#include "view/item/values.h"
+#include "host/value_names.h"
+#include "host/value_items.h"
 
 static int hf_mechanism = -1;
 static int hf_previous = -1;
@@ -40,19 +41,20 @@ void kafka_sasl_register(int proto)
     static ei_register_info infos[] = {
         {&ei_kafka_sasl_failed, {"kafka.sasl_failed", PI_SECURITY, PI_WARN, "Authentication failed", EXPFILL}},
         {&ei_reauthentication, {"kafka.sasl_reauthentication", PI_SECURITY, PI_NOTE, "Re-authentication", EXPFILL}},
-        {&ei_kafka_sasl_malformed,
-         {"kafka.sasl_malformed", PI_MALFORMED, PI_WARN, "Bytes that are no message of the mechanism", EXPFILL}},
+        {&ei_kafka_sasl_malformed, {"kafka.sasl_malformed", PI_MALFORMED, PI_WARN, "Malformed SASL message", EXPFILL}},
         {&ei_kafka_sasl_wrong_nonce,
-         {"kafka.sasl_wrong_nonce", PI_SECURITY, PI_NOTE, "The client does not repeat the broker's nonce", EXPFILL}},
+         {"kafka.sasl_wrong_nonce", PI_SECURITY, PI_NOTE, "Client nonce does not match the broker's", EXPFILL}},
     };
     const struct kafka_field_row rows[] = {
-        {&hf_mechanism, {"SASL Mechanism", "kafka.sasl_mechanism", FT_STRING, BASE_NONE, NULL, 0, NULL, HFILL}},
+        {&hf_mechanism,
+         {"SASL Mechanism", "kafka.sasl_mechanism", FT_STRING, BASE_NONE, NULL, 0, "Name of the SASL mechanism",
+          HFILL}},
         {&hf_previous,
-         {"Authenticated Before in Frame", "kafka.sasl_previous_authentication", FT_FRAMENUM, BASE_NONE, NULL, 0,
-          "Where the broker accepted what this connection was authenticated with so far", HFILL}},
+         {"Previous Authentication in Frame", "kafka.sasl_previous_authentication", FT_FRAMENUM, BASE_NONE, NULL, 0,
+          "Frame in which the previous authentication on this connection succeeded", HFILL}},
         {&hf_session_end,
-         {"Session Ends", "kafka.session_end", FT_ABSOLUTE_TIME, ABSOLUTE_TIME_UTC, NULL, 0,
-          "When the client has to have authenticated again", HFILL}},
+         {"Session Expiry", "kafka.session_end", FT_ABSOLUTE_TIME, ABSOLUTE_TIME_UTC, NULL, 0,
+          "Time by which the client must re-authenticate", HFILL}},
     };
 
     kafka_register_rows(rows, array_length(rows));
@@ -66,28 +68,29 @@ void kafka_sasl_handoff(void)
     gssapi_handle = find_dissector_add_dependency("gssapi", proto_kafka);
 }
 
-bool kafka_sasl_is_for_others(packet_info *pinfo, const struct kafka_pdu *pdu)
+bool kafka_sasl_uses_subdissector(packet_info *pinfo, const struct kafka_pdu *pdu)
 {
     if (pdu == NULL || pdu->authentication == 0) {
         return false;
     }
-    const struct kafka_authentication *authentication = kafka_authentication_of(kafka_connection_get(pinfo), pdu);
+    const struct kafka_authentication *authentication = kafka_get_authentication(kafka_connection_get(pinfo), pdu);
 
     return authentication != NULL && authentication->family == KAFKA_SASL_GSSAPI;
 }
 
-/* GSSAPI belongs to Wireshark's own dissectors; the Info column stays ours. */
+/* Passes the token to Wireshark's GSSAPI dissector without letting it overwrite the columns. */
 static void show_gssapi(const struct kafka_sasl_token *token)
 {
     packet_info *pinfo = token->show->pinfo;
-    size_t there = kafka_sasl_captured_end(&token->bytes) - token->bytes.offset;
+    size_t captured = kafka_sasl_captured_end(&token->bytes) - token->bytes.offset;
     size_t length = token->bytes.limit - token->bytes.offset;
     bool was_writable = col_get_writable(pinfo->cinfo, -1);
 
-    if (gssapi_handle == NULL || there == 0) {
+    if (gssapi_handle == NULL || captured == 0) {
         return;
     }
-    tvbuff_t *tvb = tvb_new_subset_length_caplen(token->show->tvb, (int)token->bytes.offset, (int)there, (int)length);
+    tvbuff_t *tvb =
+        tvb_new_subset_length_caplen(token->show->tvb, (int)token->bytes.offset, (int)captured, (int)length);
     col_set_writable(pinfo->cinfo, -1, false);
     TRY
     {
@@ -104,11 +107,11 @@ static void show_gssapi(const struct kafka_sasl_token *token)
     ENDTRY;
 }
 
-/* Adds the bytes of the token. Where some are masked, the item ends before them: outputs have an item's bytes too. */
+/* Adds the token item. It ends before any masked bytes, because some output formats include an item's raw bytes. */
 static void add_bytes(struct kafka_sasl_token *token, proto_tree *tree)
 {
     struct kafka_show *show = token->show;
-    size_t begin = token->bytes.offset;
+    size_t start = token->bytes.offset;
     size_t end = kafka_sasl_captured_end(&token->bytes);
     uint8_t *value = NULL;
     size_t covered = end;
@@ -119,15 +122,15 @@ static void add_bytes(struct kafka_sasl_token *token, proto_tree *tree)
         return;
     }
     if (!token->mask.is_null) {
-        value = wmem_memdup(show->pinfo->pool, show->data + begin, end - begin);
-        memset(value + (token->mask.offset - begin), '*', token->mask.length);
+        value = wmem_memdup(show->pinfo->pool, show->data + start, end - start);
+        memset(value + (token->mask.offset - start), '*', token->mask.length);
         covered = token->mask.offset;
     }
     token->item =
-        proto_tree_add_bytes_with_length(tree, hf_kafka_sasl_token, show->tvb, (int)begin, (int)(covered - begin),
-                                         value != NULL ? value : show->data + begin, (int)(end - begin));
+        proto_tree_add_bytes_with_length(tree, hf_kafka_sasl_token, show->tvb, (int)start, (int)(covered - start),
+                                         value != NULL ? value : show->data + start, (int)(end - start));
     token->tree = proto_item_add_subtree(token->item, ett_sasl);
-    if (begin == token->bytes.limit) {
+    if (start == token->bytes.limit) {
         proto_item_set_text(token->item, "SASL Token: (empty)");
     } else if (value != NULL) {
         proto_item_append_text(token->item, " (%zu bytes masked)", token->mask.length);
@@ -145,7 +148,7 @@ static void add_mechanism(const struct kafka_sasl_token *token)
     kafka_generate_string(token->show, token->tree, hf_mechanism, 0, 0, token->mechanism);
 }
 
-/* Returns the mechanism that the handshake named as a text, which its bytes need not be; NULL where none did. */
+/* Returns the mechanism from the handshake as valid text, or NULL if unknown. */
 static const char *mechanism_of(const struct kafka_show *show, const struct kafka_authentication *authentication)
 {
     struct kafka_show handshake = *show;
@@ -154,13 +157,13 @@ static const char *mechanism_of(const struct kafka_show *show, const struct kafk
         return NULL;
     }
     handshake.data = (const uint8_t *)authentication->mechanism;
-    return kafka_text_of(&handshake, (struct kafka_span){.length = strlen(authentication->mechanism)});
+    return kafka_get_display_text(&handshake, (struct kafka_span){.length = strlen(authentication->mechanism)});
 }
 
 void kafka_sasl_show(struct kafka_show *show, proto_tree *tree, const struct kafka_span *value)
 {
     const struct kafka_authentication *authentication =
-        kafka_authentication_of(kafka_connection_get(show->pinfo), show->pdu);
+        kafka_get_authentication(kafka_connection_get(show->pinfo), show->pdu);
     struct kafka_sasl_token token = {
         .show = show,
         .family = authentication != NULL ? authentication->family : KAFKA_SASL_UNKNOWN,
@@ -186,8 +189,8 @@ void kafka_sasl_show(struct kafka_show *show, proto_tree *tree, const struct kaf
     }
 }
 
-/* Returns where fields about a value go, which has an item where somebody wants it. */
-static proto_tree *tree_below(const struct kafka_show *show, proto_item *item)
+/* Returns the subtree of `item`, or the message tree if `item` is NULL. */
+static proto_tree *subtree_of(const struct kafka_show *show, proto_item *item)
 {
     return item != NULL ? proto_item_add_subtree(item, ett_sasl) : show->tree;
 }
@@ -195,36 +198,36 @@ static proto_tree *tree_below(const struct kafka_show *show, proto_item *item)
 void kafka_sasl_explain_mechanism(struct kafka_show *show, proto_item *item)
 {
     const struct kafka_authentication *authentication =
-        kafka_authentication_of(kafka_connection_get(show->pinfo), show->pdu);
+        kafka_get_authentication(kafka_connection_get(show->pinfo), show->pdu);
 
-    if (!show->is_request || authentication == NULL || authentication->before == NULL) {
+    if (!show->is_request || authentication == NULL || authentication->previous == NULL) {
         return;
     }
-    uint32_t frame = authentication->before->done_frame;
-    kafka_generate_uint(show, tree_below(show, item), hf_previous, 0, 0, frame);
+    uint32_t frame = authentication->previous->accepted_frame;
+    kafka_generate_uint(show, subtree_of(show, item), hf_previous, 0, 0, frame);
     kafka_expert_add_format(show->pinfo, item != NULL ? item : show->item, &ei_reauthentication,
-                            "Re-authentication: the broker accepted this connection in frame %u before", frame);
+                            "Re-authentication: this connection was last authenticated in frame %u", frame);
 }
 
 /*
- * The credentials may be right: brokers refuse a client that does not repeat the nonce before they look at them. Those
- * before 3.7.2, 3.8.1 and 3.9.0 did not look at the nonce (CVE-2024-56128).
+ * Brokers reject a nonce mismatch before checking the credentials, so the password may be correct. Releases before
+ * 3.7.2, 3.8.1 and 3.9.0 did not verify the nonce (CVE-2024-56128).
  */
 static void explain_nonce(struct kafka_show *show, proto_item *item)
 {
     const struct kafka_authentication *authentication =
-        kafka_authentication_of(kafka_connection_get(show->pinfo), show->pdu);
+        kafka_get_authentication(kafka_connection_get(show->pinfo), show->pdu);
 
-    if (authentication == NULL || !authentication->is_refused || authentication->wrong_nonce_frame == 0 ||
+    if (authentication == NULL || !authentication->is_rejected || authentication->wrong_nonce_frame == 0 ||
         show->pinfo->num < authentication->wrong_nonce_frame) {
         return;
     }
-    kafka_expert_add_format(show->pinfo, item, &ei_kafka_sasl_wrong_nonce,
-                            "In frame %u the client did not repeat the broker's nonce, for which newer brokers refuse "
-                            "any password",
-                            authentication->wrong_nonce_frame);
+    kafka_expert_add_format(
+        show->pinfo, item, &ei_kafka_sasl_wrong_nonce,
+        "In frame %u the client did not echo the broker's nonce; newer brokers reject this regardless of the password",
+        authentication->wrong_nonce_frame);
     if (show->summary != NULL) {
-        kafka_summary_see(show->summary, authentication->wrong_nonce_frame);
+        kafka_summary_set_cause_frame(show->summary, authentication->wrong_nonce_frame);
     }
 }
 
@@ -235,7 +238,15 @@ void kafka_sasl_explain_error(struct kafka_show *show, proto_item *item, struct 
     }
     if (show->api_key == KAFKA_API_SASL_AUTHENTICATE && message.length > 0) {
         kafka_expert_add_format(show->pinfo, item != NULL ? item : show->item, &ei_kafka_sasl_failed,
-                                "The broker says: %s", kafka_text_of(show, message));
+                                "The broker reports: %s", kafka_get_display_text(show, message));
+    }
+}
+
+void kafka_sasl_explain_error_code(struct kafka_show *show, proto_item *item, int64_t code)
+{
+    if (code != 0 && show->api_key == KAFKA_API_SASL_HANDSHAKE) {
+        kafka_expert_add_format(show->pinfo, item != NULL ? item : show->item, &ei_kafka_sasl_failed,
+                                "The broker rejected the SASL handshake");
     }
 }
 
@@ -243,7 +254,7 @@ void kafka_sasl_explain_lifetime(struct kafka_show *show, proto_item *item, cons
 {
     if (leaf->integer <= 0) {
         if (item != NULL && leaf->integer == 0) {
-            proto_item_append_text(item, " (no end)");
+            proto_item_append_text(item, " (no expiry)");
         }
         return;
     }
@@ -253,5 +264,5 @@ void kafka_sasl_explain_lifetime(struct kafka_show *show, proto_item *item, cons
     if (item != NULL) {
         proto_item_append_text(item, " (%s)", rel_time_to_str(show->pinfo->pool, &lifetime));
     }
-    kafka_generate_time(show, tree_below(show, item), hf_session_end, leaf->offset, leaf->length, &end);
+    kafka_generate_time(show, subtree_of(show, item), hf_session_end, leaf->offset, leaf->length, &end);
 }

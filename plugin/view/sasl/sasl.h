@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Shows authentication: the tokens of SASL mechanisms, in SaslAuthenticate or bare, failures, and how long a session
- * lasts. Passwords, tokens' signatures and tokens that cannot be taken apart are masked unless a preference says
- * otherwise: neither value nor bytes of any item have them.
+ * Shows SASL authentication: tokens (bare or in SaslAuthenticate), failures and session lifetime. Unless the
+ * show_passwords preference is set, passwords, proofs, signatures and unparsable tokens are masked: they appear in
+ * neither the value nor the byte range of any item.
  */
 #ifndef KAFKA_VIEW_SASL_SASL_H
 #define KAFKA_VIEW_SASL_SASL_H
@@ -10,25 +10,30 @@
 #include "wire/walk.h"
 #include "view/show.h"
 
-/* Registers fields and expert infos; once, after kafka_fields_register. */
+/* Registers fields and expert infos. Call once, after kafka_fields_register(). */
 void kafka_sasl_register(int proto);
 
-/* Finds the dissectors that tokens are handed to; once, in the handoff. */
+/* Looks up the GSSAPI dissector. Call once, during handoff. */
 void kafka_sasl_handoff(void);
 
 /*
- * Returns whether the PDU is handed to another dissector, which may have fields that somebody wants where nobody wants
- * any of ours.
+ * Returns whether the PDU belongs to a GSSAPI authentication. The subdissector's fields may be wanted even if no Kafka
+ * field is. `pdu` may be NULL.
  */
-bool kafka_sasl_is_for_others(packet_info *pinfo, const struct kafka_pdu *pdu);
+bool kafka_sasl_uses_subdissector(packet_info *pinfo, const struct kafka_pdu *pdu);
 
-/* Shows a token, of whose bytes fewer may be captured. */
+/* Shows the token at `value` in the PDU, which may be truncated. */
 void kafka_sasl_show(struct kafka_show *show, proto_tree *tree, const struct kafka_span *value);
 
-/* What is to be said of a mechanism in a handshake, an error message, and the lifetime of a session; item may be NULL.
+/*
+ * These annotate a handshake's mechanism (re-authentication), an error message (authentication failure) and a session
+ * lifetime (expiry time). `item` is the field's item, or NULL.
  */
 void kafka_sasl_explain_mechanism(struct kafka_show *show, proto_item *item);
 void kafka_sasl_explain_error(struct kafka_show *show, proto_item *item, struct kafka_span message);
 void kafka_sasl_explain_lifetime(struct kafka_show *show, proto_item *item, const struct kafka_leaf *leaf);
+
+/* Reports an error code in a SaslHandshake response as an authentication failure. `item` may be NULL. */
+void kafka_sasl_explain_error_code(struct kafka_show *show, proto_item *item, int64_t code);
 
 #endif

@@ -5,11 +5,11 @@
 
 #include "wire/schema/schema.h"
 
-/* Up to so many brokers are told with their addresses, and of so many topics and partitions more than their names. */
-#define FEW 4
+/* Arrays up to this size are summarized in detail, for example with broker addresses or partition offsets. */
+#define MAX_DETAILED 4
 
-/* What an array is about: its elements' fields tell more than their number where they name topics or groups. */
-static bool elements_tell_themselves(const struct kafka_field *field)
+/* Returns whether the elements appear in the summary by name (topics, groups, etc.), making a count redundant. */
+static bool has_named_elements(const struct kafka_field *field)
 {
     if (field->members == NULL) {
         return field->meaning != KAFKA_MEANING_NONE;
@@ -46,8 +46,8 @@ static bool has_meaning(const struct kafka_field *field, enum kafka_meaning mean
     return false;
 }
 
-/* Members are told one by one where something is said of each: why it left, or that it could not. */
-static bool names_members(const struct kafka_field *field)
+/* Members are listed individually if each has its own leave reason or error code. */
+static bool should_list_members(const struct kafka_field *field)
 {
     return has_meaning(field, KAFKA_MEANING_MEMBER_ID) &&
            (has_meaning(field, KAFKA_MEANING_REASON) || has_meaning(field, KAFKA_MEANING_ERROR_CODE));
@@ -58,43 +58,55 @@ static bool has_brokers(const struct kafka_field *field)
     return has_meaning(field, KAFKA_MEANING_BROKER_ID) && has_meaning(field, KAFKA_MEANING_HOST);
 }
 
-/* An empty list asks for nothing; only in the first version of Metadata it asks for all topics, as null does later. */
-static bool asks_for_all(const struct kafka_field *field, int32_t count, int16_t version)
+/* A null array requests everything and an empty one nothing, except in Metadata v0, where empty means all topics. */
+static bool requests_all(const struct kafka_field *field, int32_t count, int16_t version)
 {
     return count < 0 || (version == 0 && field == &kafka_apis[KAFKA_API_METADATA].request->body->fields[0]);
 }
 
-void kafka_summary_array(struct kafka_summary *summary, const struct kafka_field *field, int32_t count, unsigned depth,
-                         int16_t version)
+/* Appends a Title Case label in lowercase, except for acronyms such as "API". */
+static void append_lowercase(struct kafka_text *line, const char *label)
 {
+    for (const char *at = label; *at != '\0'; at++) {
+        bool is_initial = (at == label || at[-1] == ' ') && g_ascii_islower(at[1]);
+        char letter = (char)(is_initial ? g_ascii_tolower(*at) : *at);
+        kafka_text_put(line, &letter, 1);
+    }
+}
+
+void kafka_summary_on_array(struct kafka_summary *summary, const struct kafka_field *field, int32_t count,
+                            unsigned depth, int16_t version)
+{
+    summary->array_count = count;
     if (depth != 0) {
-        summary->is_few = summary->is_few && count <= FEW;
+        summary->show_details = summary->show_details && count <= MAX_DETAILED;
         return;
     }
-    summary->is_few = count <= FEW;
-    summary->names_each = names_members(field) || (has_brokers(field) && count <= FEW);
+    summary->show_details = count <= MAX_DETAILED;
+    summary->list_elements = should_list_members(field) || (has_brokers(field) && count <= MAX_DETAILED);
     kafka_summary_flush_topic_id(summary);
     kafka_summary_close_partitions(summary);
     summary->has_topic = false;
-    summary->is_named = false;
+    summary->has_topic_name = false;
     summary->topic = (struct kafka_span){0};
     if (count <= 0 && field->meaning == KAFKA_MEANING_NULL_FOR_ALL) {
-        kafka_line_begin(&summary->line);
-        kafka_line_text(&summary->line, asks_for_all(field, count, version) ? ", all " : ", no ");
-        kafka_line_text(&summary->line, field->label);
+        kafka_text_begin(&summary->line);
+        kafka_text_string(&summary->line, requests_all(field, count, version) ? ", all " : ", no ");
+        append_lowercase(&summary->line, field->label);
     } else if (count < 0) {
-        /* In heartbeats null says that nothing changed. */
+        /* In heartbeats, null means unchanged. */
         return;
     } else if (count > 0 && (field->meaning == KAFKA_MEANING_REVOKED || field->meaning == KAFKA_MEANING_FORGOTTEN)) {
-        /* Their elements look like those of what is assigned, or asked for. */
-        kafka_line_begin(&summary->line);
-        kafka_line_text(&summary->line, field->meaning == KAFKA_MEANING_REVOKED ? ", revoked" : ", forgotten");
+        /* Without a prefix, these elements would look like assigned or requested ones. */
+        kafka_text_begin(&summary->line);
+        kafka_text_string(&summary->line, field->meaning == KAFKA_MEANING_REVOKED ? ", revoked" : ", stops fetching");
+        summary->verb_end = summary->line.used;
     } else if (count == 0 ? field->meaning == KAFKA_MEANING_BROKERS
-                          : !summary->names_each &&
-                                (field->meaning == KAFKA_MEANING_DEED || !elements_tell_themselves(field))) {
-        kafka_line_labelled(&summary->line, ", ", count);
-        kafka_line_text(&summary->line, " ");
-        kafka_line_text(&summary->line,
-                        count == 1 && field->element_label != NULL ? field->element_label : field->label);
+                          : !summary->list_elements &&
+                                (field->meaning == KAFKA_MEANING_ACTION || !has_named_elements(field))) {
+        kafka_text_labeled(&summary->line, ", ", count);
+        kafka_text_string(&summary->line, " ");
+        append_lowercase(&summary->line,
+                         count == 1 && field->element_label != NULL ? field->element_label : field->label);
     }
 }

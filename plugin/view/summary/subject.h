@@ -1,101 +1,123 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The text of a summary and where it stands: what the message is about, one after the other, and beside each what
- * belongs to it. The modules of this folder share it; others call summary.h.
+ * Summary state and helpers internal to this directory; other code uses summary.h.
+ *
+ * A summary is a list of subjects (topics, partitions, groups, members, etc.), each optionally followed by details in
+ * parentheses, such as an error or an offset. In the functions below, `depth` is the number of structures that enclose
+ * a field and `captured` is the offset at which the captured data ends.
  */
 #ifndef KAFKA_VIEW_SUMMARY_SUBJECT_H
 #define KAFKA_VIEW_SUMMARY_SUBJECT_H
 
 #include "wire/walk.h"
-#include "view/summary/line.h"
+#include "view/summary/quote.h"
+
+/* Bytes that the summary of internal topic records may add to Info. */
+#define KAFKA_RECORD_SUMMARY_SIZE 100
+
+#define KAFKA_LINE_SIZE (220 + KAFKA_RECORD_SUMMARY_SIZE)
 
 #define KAFKA_SUMMARY_ERRORS 3
 
-/* A name longer than this is cut in a summary; the tree has all of it. */
+/* Names are shortened to this many bytes in a summary. The tree shows them in full. */
 #define KAFKA_SUMMARY_NAME_MAX 60
 
 struct kafka_summary {
-    const uint8_t *data; /* that the leaves' offsets count in */
-    struct kafka_line line;
-    bool in_partitions;        /* a topic's bracket is open */
-    bool has_topic;            /* the topic at hand stands in the text */
-    bool is_named;             /* by its name, so that its id tells nothing more */
-    bool has_key;              /* a coordinator's: its host and port are the answer */
-    struct kafka_span topic;   /* the name of the topic at hand */
-    const uint8_t *pending_id; /* id of a topic whose name may still follow, or NULL */
-    unsigned pending_depth;    /* and the number of structures around it */
+    const uint8_t *data; /* base for leaf offsets */
+    struct kafka_text line;
+    char buffer[KAFKA_LINE_SIZE]; /* storage for `line` */
+    bool in_partitions;           /* a partition list is open and needs a closing bracket */
+    bool has_topic;               /* the current topic has been appended */
+    bool has_topic_name;          /* the current topic has a name, so its ID is redundant */
+    bool has_coordinator_key;     /* a coordinator key was seen, so show hosts and ports */
+    struct kafka_span topic;      /* name of the current topic */
+    const uint8_t *pending_id;    /* topic ID deferred in case a name follows, or NULL */
+    unsigned pending_id_depth;    /* depth of pending_id */
     bool is_request;
-    bool is_few;       /* topics and partitions: there is room for more about each */
-    bool names_each;   /* of the message's array at hand: its members or brokers are told one by one */
-    const char *label; /* of the list that the text ended with at label_end */
+    bool show_details;  /* the arrays are small enough to show per-element details */
+    bool list_elements; /* list the members or brokers of the current array */
+    const char *label;  /* label of the list that ends at label_end, or NULL */
     size_t label_end;
-    size_t broker_end;                /* where the id of a broker ended, whose address may follow */
-    double quota;                     /* that is to be set, unless it is removed */
-    int64_t resource_type;            /* of the resource whose name follows, */
-    enum kafka_meaning resource_kind; /* among these types */
-    /* Beside what was named last stands what belongs to it: an error, an offset. */
+    size_t broker_end;                /* position after the last broker ID, where its address goes */
+    size_t verb_end;                  /* end of a verb such as "stops fetching", which no comma follows, or 0 */
+    double quota;                     /* quota value, deferred until the removal flag is read */
+    int64_t resource_type;            /* type of the resource whose name follows */
+    enum kafka_meaning resource_kind; /* enumeration that resource_type belongs to */
+    int64_t offsets[2];               /* the last two offsets, such as the range of an acknowledgment */
+    int64_t producer_id;              /* the latest producer ID */
+    int32_t array_count;              /* size of the latest array */
+    /* Position in `line` after the last subject and its details. */
     size_t subject_end;
     unsigned subject_depth;
-    unsigned subjects;      /* that were named so far */
-    bool has_remark;        /* a bracket behind the last one */
-    uint32_t named;         /* bit n: the structure at that depth has named what it is about */
-    int16_t held_error;     /* whose structure has not, or 0 */
-    unsigned held_depth;    /* of that one */
-    int16_t last_error;     /* that stands beside something, */
-    unsigned last_error_at; /* and beside the how manieth */
+    unsigned subject_count;       /* number of subjects appended */
+    bool has_detail;              /* the last subject is followed by details in parentheses */
+    uint32_t subject_mask;        /* bit n: the structure at depth n has appended its subject */
+    int16_t pending_error;        /* error code waiting for its subject, or 0 */
+    unsigned pending_error_depth; /* depth of pending_error */
+    int16_t last_error;           /* last error code appended as a detail */
+    unsigned last_error_subject;  /* value of subject_count when last_error was appended */
     int16_t errors[KAFKA_SUMMARY_ERRORS];
     size_t error_count;
     bool more_errors;
-    bool has_story; /* of records */
-    uint32_t see;   /* the frame that explains an error, or 0 */
+    bool has_record_summary; /* a summary of record contents has been appended */
+    uint32_t cause_frame;    /* frame that caused an error, or 0 */
 };
 
-/* Ends the bracket with a topic's partitions, if one is open. */
+/* Closes the current topic's partition list, if one is open. */
 void kafka_summary_close_partitions(struct kafka_summary *summary);
 
 /*
- * Puts what belongs to what was named last into the bracket behind it; false where something else stands there already,
- * or there is no room.
+ * Appends a detail in parentheses after the last subject. Returns false if that subject is not at `depth`, other text
+ * already follows it, or the detail does not fit.
  */
-bool kafka_summary_put_beside(struct kafka_summary *summary, unsigned depth, const char *text);
+bool kafka_summary_append_detail(struct kafka_summary *summary, unsigned depth, const char *text);
 
-/* Returns whether the text ends with what the structure at that depth is about, and nothing beside it. */
-static inline bool kafka_summary_is_plain(const struct kafka_summary *summary, unsigned depth)
+/* Returns whether the line ends with a subject at `depth` that has no details. */
+static inline bool kafka_summary_ends_with_subject(const struct kafka_summary *summary, unsigned depth)
 {
-    return !summary->line.full && summary->subject_end == summary->line.used && summary->subject_depth == depth &&
-           !summary->has_remark;
+    return !summary->line.is_truncated && summary->subject_end == summary->line.used &&
+           summary->subject_depth == depth && !summary->has_detail;
 }
 
-/* Takes note of an error that stands at the end of the line. */
-void kafka_summary_list_error(struct kafka_summary *summary, int16_t code);
+/* Queues an error for the end of the line. Duplicates are ignored. */
+void kafka_summary_queue_error(struct kafka_summary *summary, int16_t code);
 
-/* The same of the one whose structure has not told yet what it is about. */
-void kafka_summary_list_held_error(struct kafka_summary *summary);
+/* Queues the pending error, if any, for the end of the line because no subject was found for it. */
+void kafka_summary_flush_pending_error(struct kafka_summary *summary);
 
-/* Puts an error beside what has it. Where many in a row have the same, its name is told once. */
-void kafka_summary_tell_error(struct kafka_summary *summary, int16_t code, unsigned depth);
+/*
+ * Appends an error as a detail of the last subject, or queues it if that fails. If the preceding subject had the same
+ * error, it is abbreviated to "same".
+ */
+void kafka_summary_append_error(struct kafka_summary *summary, int16_t code, unsigned depth);
 
-/* Takes note that the text ends with what the structure at that depth is about; an error may have come before. */
+/* Marks the text just appended as the subject of the structure at `depth`, and appends its pending error, if any. */
 void kafka_summary_end_subject(struct kafka_summary *summary, unsigned depth);
 
-/* Puts the leaf's text behind the separator, as a piece that stays whole; false for an empty one. */
-bool kafka_summary_put_leaf(struct kafka_summary *summary, const char *separator, const char *label,
-                            const struct kafka_leaf *leaf, size_t captured);
+/*
+ * Appends `separator`, `label` and a string leaf as one unit that is never split. Returns false, and appends nothing,
+ * if the leaf has no displayable text.
+ */
+bool kafka_summary_append_leaf(struct kafka_summary *summary, const char *separator, const char *label,
+                               const struct kafka_leaf *leaf, size_t captured);
 
-/* The same behind a comma, and of what the structure is about. */
+/*
+ * Close any partition list and append a string leaf after a comma. kafka_summary_add_text() returns false if the leaf
+ * has no displayable text; kafka_summary_add_subject() also marks the text as a subject.
+ */
 bool kafka_summary_add_text(struct kafka_summary *summary, const char *label, const struct kafka_leaf *leaf,
                             size_t captured);
 void kafka_summary_add_subject(struct kafka_summary *summary, const char *label, const struct kafka_leaf *leaf,
                                size_t captured, unsigned depth);
 
-/* Puts a topic for which no name came: by the name that is known from elsewhere, else by some of its id. */
-void kafka_summary_put_topic_id(struct kafka_summary *summary);
+/* Appends the topic for pending_id, which must be set: its tracked name if known, otherwise a prefix of the ID. */
+void kafka_summary_append_topic_id(struct kafka_summary *summary);
 
-/* The same where one waits for its name. */
+/* Appends the pending topic ID, if any. */
 static inline void kafka_summary_flush_topic_id(struct kafka_summary *summary)
 {
     if (summary->pending_id != NULL) {
-        kafka_summary_put_topic_id(summary);
+        kafka_summary_append_topic_id(summary);
     }
 }
 

@@ -5,84 +5,78 @@
 
 #include <stdio.h>
 
-#include "view/item/values.h"
+#include "host/value_names.h"
 
-/* Room that the parts which are put last always have: a closing bracket, an ellipsis, and errors in responses. */
-#define RESERVED            8
+/* Bytes reserved at the end of a response summary for a closing bracket, an ellipsis and error names. */
 #define RESERVED_FOR_ERRORS 90
 
 void kafka_summary_begin(struct kafka_summary *summary, const uint8_t *data, bool is_request)
 {
-    summary->data = data;
-    kafka_line_start(&summary->line, KAFKA_STORY_SIZE + (is_request ? RESERVED : RESERVED_FOR_ERRORS));
-    summary->line.size -= KAFKA_STORY_SIZE;
-    summary->in_partitions = false;
-    summary->has_topic = false;
-    summary->is_named = false;
-    summary->pending_id = NULL;
+    *summary = (struct kafka_summary){.data = data};
+    kafka_text_init_list(&summary->line, summary->buffer, sizeof summary->buffer - KAFKA_RECORD_SUMMARY_SIZE,
+                         is_request ? KAFKA_TEXT_MIN_RESERVE : RESERVED_FOR_ERRORS);
     summary->is_request = is_request;
-    summary->is_few = false;
-    summary->names_each = false;
-    summary->label = NULL;
     summary->subject_end = SIZE_MAX;
     summary->broker_end = SIZE_MAX;
     summary->resource_kind = KAFKA_MEANING_NONE;
-    summary->subjects = 0;
-    summary->named = 0;
-    summary->held_error = 0;
-    summary->last_error = 0;
-    summary->has_key = false;
-    summary->topic = (struct kafka_span){0};
-    summary->error_count = 0;
-    summary->more_errors = false;
-    summary->has_story = false;
-    summary->see = 0;
 }
 
-void kafka_summary_struct(struct kafka_summary *summary, unsigned depth)
+void kafka_summary_on_struct(struct kafka_summary *summary, unsigned depth)
 {
-    if (summary->pending_id != NULL && summary->pending_depth == depth) {
-        kafka_summary_put_topic_id(summary);
+    if (summary->pending_id != NULL && summary->pending_id_depth == depth) {
+        kafka_summary_append_topic_id(summary);
     }
-    if (summary->held_depth >= depth) {
-        kafka_summary_list_held_error(summary);
+    if (summary->pending_error_depth >= depth) {
+        kafka_summary_flush_pending_error(summary);
     }
-    summary->named &= (1U << (depth % 32)) - 1;
+    summary->subject_mask &= (1U << (depth % 32)) - 1;
 }
 
 void kafka_summary_add(struct kafka_summary *summary, const char *text)
 {
     kafka_summary_close_partitions(summary);
-    kafka_line_begin(&summary->line);
-    kafka_line_text(&summary->line, ", ");
-    kafka_line_text(&summary->line, text);
+    kafka_text_begin(&summary->line);
+    kafka_text_string(&summary->line, ", ");
+    kafka_text_string(&summary->line, text);
 }
 
-void kafka_summary_add_beside(struct kafka_summary *summary, const char *text)
+void kafka_summary_extend_details(struct kafka_summary *summary, const char *text)
 {
-    if (summary->has_remark) {
-        (void)kafka_summary_put_beside(summary, summary->subject_depth, text);
+    if (summary->has_detail) {
+        (void)kafka_summary_append_detail(summary, summary->subject_depth, text);
+    }
+}
+
+void kafka_summary_add_to_partition(struct kafka_summary *summary, const char *text)
+{
+    if (!summary->in_partitions || summary->line.is_truncated) {
+        return;
+    }
+    summary->subject_end = summary->line.used;
+    summary->has_detail = summary->line.bytes[summary->line.used - 1] == ')';
+    if (!kafka_summary_append_detail(summary, summary->subject_depth, text)) {
+        kafka_text_begin(&summary->line);
+        kafka_text_drop(&summary->line);
     }
 }
 
 void kafka_summary_add_name(struct kafka_summary *summary, const char *label, const char *name)
 {
-    size_t whole = strlen(name);
-    size_t length = whole < KAFKA_SUMMARY_NAME_MAX ? whole : KAFKA_SUMMARY_NAME_MAX;
+    size_t full_length = strlen(name);
+    size_t length = full_length < KAFKA_SUMMARY_NAME_MAX ? full_length : KAFKA_SUMMARY_NAME_MAX;
     const char *valid_end;
 
     if (!g_utf8_validate(name, (gssize)length, &valid_end)) {
         length = (size_t)(valid_end - name);
     }
     kafka_summary_close_partitions(summary);
-    kafka_line_begin(&summary->line);
-    kafka_line_text(&summary->line, ", ");
-    kafka_line_text(&summary->line, label);
-    kafka_line_name(&summary->line, name, length, length < whole);
+    kafka_text_begin(&summary->line);
+    kafka_text_string(&summary->line, ", ");
+    kafka_text_string(&summary->line, label);
+    kafka_text_name(&summary->line, name, length, length < full_length);
 }
 
-/* Behind all else, the errors by their names. */
-static void put_errors(struct kafka_summary *summary)
+static void append_queued_errors(struct kafka_summary *summary)
 {
     char text[KAFKA_LINE_SIZE];
 
@@ -93,35 +87,34 @@ static void put_errors(struct kafka_summary *summary)
         } else {
             (void)snprintf(text, sizeof text, ", error %d", summary->errors[i]);
         }
-        if (!kafka_line_last(&summary->line, text)) {
+        if (!kafka_text_suffix(&summary->line, text)) {
             summary->more_errors = true;
             break;
         }
     }
     if (summary->more_errors) {
-        (void)kafka_line_last(&summary->line, ", more errors");
+        (void)kafka_text_suffix(&summary->line, ", more errors");
     }
 }
 
-static void put_see(struct kafka_summary *summary)
+static void append_cause_frame(struct kafka_summary *summary)
 {
     char text[sizeof ", see frame " + 10];
 
-    (void)snprintf(text, sizeof text, ", see frame %" PRIu32, summary->see);
-    (void)kafka_line_last(&summary->line, text);
+    (void)snprintf(text, sizeof text, ", see frame %" PRIu32, summary->cause_frame);
+    (void)kafka_text_suffix(&summary->line, text);
 }
 
 const char *kafka_summary_end(struct kafka_summary *summary)
 {
     kafka_summary_flush_topic_id(summary);
-    kafka_summary_list_held_error(summary);
+    kafka_summary_flush_pending_error(summary);
     kafka_summary_close_partitions(summary);
     if (summary->error_count > 0) {
-        put_errors(summary);
+        append_queued_errors(summary);
     }
-    if (summary->see != 0) {
-        put_see(summary);
+    if (summary->cause_frame != 0) {
+        append_cause_frame(summary);
     }
-    summary->line.text[summary->line.used] = '\0';
-    return summary->line.text;
+    return summary->line.bytes;
 }

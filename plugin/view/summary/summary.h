@@ -1,56 +1,65 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What a message is about, in a line: the Info column. Fed with the fields of a message in their order, it keeps what
- * their meaning makes worth telling: topics with partitions, groups and members, coordinator keys, counts, errors.
+ * Builds the one-line summary of a message for the Info column. It receives the fields in wire order and selects by
+ * meaning: topics and partitions, groups and members, coordinator keys, counts and errors.
  */
 #ifndef KAFKA_VIEW_SUMMARY_SUMMARY_H
 #define KAFKA_VIEW_SUMMARY_SUMMARY_H
 
 #include "view/summary/subject.h"
 
-/* What the headers of a record set's batches tell. */
-struct kafka_records_summary {
-    unsigned entries; /* batches and messages whose header was there */
+/* Totals for a record set, collected from the entry headers. */
+struct kafka_record_set_summary {
+    unsigned entries; /* batches and legacy records whose header was captured */
     unsigned batches;
-    uint64_t records;         /* but for those of control batches */
-    uint64_t control_records; /* these */
-    int16_t control;          /* and the type of the last one, or −1 */
-    uint64_t wrappers;        /* compressed messages of magic 0 or 1, which hold others: how many they do not say */
-    bool has_offsets;         /* of the log: not in what a producer sends */
+    uint64_t records;         /* excludes control records */
+    uint64_t control_records; /* records in control batches */
+    int16_t control_type;     /* type of the last control record, or -1 */
+    uint64_t wrappers;        /* compressed legacy records; their inner record count is unknown */
+    bool has_offsets;         /* offsets are broker-assigned; false in Produce requests */
     int64_t first_offset;
     int64_t last_offset;
-    const char *codec; /* of the first one */
+    const char *codec;    /* codec of the data entries, or NULL if there are none */
+    const char *statuses; /* text from kafka_status_summarize() */
+    bool has_partial;     /* the set ends with a partial batch, which is not counted */
     size_t bytes;
-    bool goes_on;                   /* the capture cut the record set where there may be more */
-    const struct kafka_line *story; /* what the records say, or NULL */
+    bool is_truncated;                       /* truncated by the capture, so the counts are lower bounds */
+    const struct kafka_text *record_summary; /* summary of the record contents, or NULL */
 };
 
+/* Initializes or resets a summary. `data` is the base for leaf offsets and must outlive the summary. */
 void kafka_summary_begin(struct kafka_summary *summary, const uint8_t *data, bool is_request);
 
-/* Takes note that a structure begins, whose fields have that depth. */
-void kafka_summary_struct(struct kafka_summary *summary, unsigned depth);
+/* Call at the start of each structure. `depth` is the nesting depth of its fields. */
+void kafka_summary_on_struct(struct kafka_summary *summary, unsigned depth);
 
-/* Takes note of an array of count elements, in a message of that version. */
-void kafka_summary_array(struct kafka_summary *summary, const struct kafka_field *field, int32_t count, unsigned depth,
-                         int16_t version);
+/* Call at the start of each array. `count` is negative for null; `version` is the message version. */
+void kafka_summary_on_array(struct kafka_summary *summary, const struct kafka_field *field, int32_t count,
+                            unsigned depth, int16_t version);
 
-/* Takes note of a record set. */
-void kafka_summary_records(struct kafka_summary *summary, const struct kafka_records_summary *records);
+/* Appends the counts, offsets, codec and size of a record set. */
+void kafka_summary_add_records(struct kafka_summary *summary, const struct kafka_record_set_summary *records);
 
-/* Adds what else is to be told: text of the plugin's own, or a name, which is cut and quoted as it needs. */
+/* Append a comma and either trusted text, verbatim, or `label` and a name that is shortened and quoted as needed. */
 void kafka_summary_add(struct kafka_summary *summary, const char *text);
 void kafka_summary_add_name(struct kafka_summary *summary, const char *label, const char *name);
 
-/* Adds to what stands in brackets behind what was named last; nothing where nothing does. */
-void kafka_summary_add_beside(struct kafka_summary *summary, const char *text);
+/* Appends another detail to the last subject. Does nothing unless the subject already has one. */
+void kafka_summary_extend_details(struct kafka_summary *summary, const char *text);
 
-/* Takes note of the frame that explains an error. */
-static inline void kafka_summary_see(struct kafka_summary *summary, uint32_t frame)
+/* Appends trusted text to the details of the last partition, after the summary of its records if it has one. */
+void kafka_summary_add_to_partition(struct kafka_summary *summary, const char *text);
+
+/* Sets the frame that caused an error, shown as "see frame N". */
+static inline void kafka_summary_set_cause_frame(struct kafka_summary *summary, uint32_t frame)
 {
-    summary->see = frame;
+    summary->cause_frame = frame;
 }
 
-/* Ends the line; returns it, "" or ", orders [0,1], error NOT_LEADER_OR_FOLLOWER". */
+/*
+ * Finishes the summary and returns its text, which is stored in `summary`: either "" or a list with a leading comma,
+ * such as ", orders [0, 1 (NOT_LEADER_OR_FOLLOWER)]".
+ */
 const char *kafka_summary_end(struct kafka_summary *summary);
 
 #endif

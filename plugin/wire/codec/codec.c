@@ -10,15 +10,15 @@ const char *kafka_codec_name(enum kafka_codec codec)
     return (size_t)codec < KAFKA_CODEC_COUNT ? names[codec] : "unknown";
 }
 
-const char *kafka_unpack_fault_text(enum kafka_unpack_fault fault)
+const char *kafka_decompress_error_text(enum kafka_decompress_error error)
 {
     static const char *const texts[] = {
-#define KAFKA_UNPACK_FAULT_TEXT(name, text) text,
-        KAFKA_UNPACK_FAULTS(KAFKA_UNPACK_FAULT_TEXT)
-#undef KAFKA_UNPACK_FAULT_TEXT
+#define KAFKA_DECOMPRESS_ERROR_TEXT(name, text) text,
+        KAFKA_DECOMPRESS_ERRORS(KAFKA_DECOMPRESS_ERROR_TEXT)
+#undef KAFKA_DECOMPRESS_ERROR_TEXT
     };
 
-    return (size_t)fault < sizeof texts / sizeof texts[0] ? texts[fault] : "unknown fault";
+    return (size_t)error < sizeof texts / sizeof texts[0] ? texts[error] : "unknown error";
 }
 
 void kafka_buffer_free(struct kafka_buffer *buffer)

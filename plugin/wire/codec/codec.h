@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The codecs of batches and wrapper messages, and what there is to say of unpacking by them (unpack.h). */
+/* Compression codecs of batches and legacy wrappers, and the types used by decompress.h. */
 #ifndef KAFKA_WIRE_CODEC_CODEC_H
 #define KAFKA_WIRE_CODEC_CODEC_H
 
@@ -13,70 +13,71 @@ enum kafka_codec {
     KAFKA_CODEC_SNAPPY,
     KAFKA_CODEC_LZ4,
     KAFKA_CODEC_ZSTD,
+    KAFKA_CODEC_ZLIB = 256, /* for AWS Glue payloads; no batch can name it */
 };
 
-/* Codecs are three bits of the attributes; 5 to 7 have no name. */
+/* The codec field has three bits; values 5 to 7 are unassigned. */
 #define KAFKA_CODEC_COUNT 5
 
-/* Returns Kafka's name, "gzip", or "unknown". */
+/* Returns Kafka's name for the codec, such as "gzip", or "unknown". The string is static. */
 const char *kafka_codec_name(enum kafka_codec codec);
 
-/* Bytes that grow. data comes from malloc: a caller may keep it beyond the buffer, and free it. */
+/* A growable buffer; empty when zeroed. A caller may take ownership of `data` and release it with free(). */
 struct kafka_buffer {
     uint8_t *data;
     size_t size;
     size_t capacity;
 };
 
-/* Frees the bytes; the buffer is then empty and can be used again. */
+/* Frees the data, leaving the buffer empty and reusable. */
 void kafka_buffer_free(struct kafka_buffer *buffer);
 
-struct kafka_unpack_limits {
-    size_t output;            /* bytes; an output of just this size is within the limit */
-    unsigned zstd_window_log; /* the largest window of a zstd frame is 2 to this power; 10 to 31 */
+struct kafka_decompress_limits {
+    size_t output;            /* maximum output size in bytes, inclusive */
+    unsigned zstd_window_log; /* log2 of the maximum zstd window size; 10 to 31 */
 };
 
-#define KAFKA_UNPACK_DEFAULT_OUTPUT ((size_t)64 << 20)
-#define KAFKA_UNPACK_DEFAULT_ZSTD_WINDOW_LOG                                                                           \
-    27 /* what zstd's highest level uses, and what its reader takes unasked                                            \
-        */
+#define KAFKA_DECOMPRESS_DEFAULT_OUTPUT ((size_t)64 << 20)
+/* The window of zstd's highest compression level, and the default limit of its decoder. */
+#define KAFKA_DECOMPRESS_DEFAULT_ZSTD_WINDOW_LOG 27
 
-/* X(name, text for people) */
-#define KAFKA_UNPACK_FAULTS(X)                                                                                         \
-    X(NONE, "no fault")                                                                                                \
+/* X(name, description) */
+#define KAFKA_DECOMPRESS_ERRORS(X)                                                                                     \
+    X(NONE, "no error")                                                                                                \
     X(UNKNOWN_CODEC, "unknown codec")                                                                                  \
-    X(TRUNCATED, "the compressed data ends too early")                                                                 \
+    X(TRUNCATED, "the compressed data is truncated")                                                                   \
     X(CORRUPT, "the compressed data is corrupt")                                                                       \
-    X(CHECKSUM, "a checksum inside the compressed data is wrong")                                                      \
-    X(LIMIT, "the unpacked data exceeds the limit")                                                                    \
-    X(WINDOW, "the window of the zstd frame exceeds the limit")                                                        \
-    X(SNAPPY_FRAMING, "the data is in snappy's framing format, which Kafka does not read")                             \
-    X(MEMORY, "there is not enough memory")
+    X(CHECKSUM, "checksum mismatch")                                                                                   \
+    X(LIMIT, "the decompressed size exceeds the limit")                                                                \
+    X(WINDOW, "the zstd window size exceeds the limit")                                                                \
+    X(SNAPPY_FRAMING, "snappy framing format (not supported by Kafka)")                                                \
+    X(MEMORY, "out of memory")
 
-enum kafka_unpack_fault {
-#define KAFKA_UNPACK_FAULT_ENUM(name, text) KAFKA_UNPACK_##name,
-    KAFKA_UNPACK_FAULTS(KAFKA_UNPACK_FAULT_ENUM)
-#undef KAFKA_UNPACK_FAULT_ENUM
+enum kafka_decompress_error {
+#define KAFKA_DECOMPRESS_ERROR_ENUM(name, text) KAFKA_DECOMPRESS_##name,
+    KAFKA_DECOMPRESS_ERRORS(KAFKA_DECOMPRESS_ERROR_ENUM)
+#undef KAFKA_DECOMPRESS_ERROR_ENUM
 };
 
-/* Returns the fault in words, without a full stop; a static string. */
-const char *kafka_unpack_fault_text(enum kafka_unpack_fault fault);
+/* Returns a static description of the error, without a trailing period. */
+const char *kafka_decompress_error_text(enum kafka_decompress_error error);
 
-enum kafka_unpack_note {
-    KAFKA_UNPACK_NOTE_LZ4_OLD_CHECKSUM = 1 << 0, /* a frame header's checksum is computed as old clients do */
-    KAFKA_UNPACK_NOTE_XERIAL = 1 << 1,           /* snappy in blocks */
-    KAFKA_UNPACK_NOTE_XERIAL_SWAPPED = 1 << 2,   /* with version words in little-endian order */
-    KAFKA_UNPACK_NOTE_LEFT_OVER = 1 << 3,        /* bytes after the last frame that readers ignore */
+/* Non-fatal observations about the input. */
+enum kafka_decompress_note {
+    KAFKA_DECOMPRESS_NOTE_LZ4_OLD_CHECKSUM = 1 << 0, /* incorrect header checksum of pre-0.10 clients */
+    KAFKA_DECOMPRESS_NOTE_XERIAL = 1 << 1,           /* snappy-java (xerial) block format */
+    KAFKA_DECOMPRESS_NOTE_XERIAL_SWAPPED = 1 << 2,   /* little-endian version fields in the xerial header */
+    KAFKA_DECOMPRESS_NOTE_TRAILING_BYTES = 1 << 3,   /* bytes after the last frame, which decoders ignore */
 };
 
-struct kafka_unpack_result {
-    enum kafka_unpack_fault fault;
-    const char *detail;  /* what the codec's library says about the fault, or NULL; a static string */
-    size_t fault_offset; /* in the input: of the step or block that failed */
-    size_t consumed;     /* bytes of the input that were unpacked */
-    size_t made;         /* bytes of output, those that were given up included */
-    unsigned parts;      /* gzip members, snappy blocks, lz4 and zstd frames, the unfinished one not counted */
-    unsigned notes;      /* of enum kafka_unpack_note */
+struct kafka_decompress_result {
+    enum kafka_decompress_error error;
+    const char *detail;  /* static string with codec-specific error details, or NULL */
+    size_t error_offset; /* input offset of the step or block that failed */
+    size_t consumed;     /* input bytes consumed */
+    size_t produced;     /* output bytes produced, including discarded ones */
+    unsigned parts;      /* completed gzip members, snappy blocks, or lz4 or zstd frames */
+    unsigned notes;      /* bitmask of enum kafka_decompress_note */
 };
 
 #endif

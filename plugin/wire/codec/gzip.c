@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* gzip by ISA-L, which is about three times as fast as zlib: one or several members. */
-#include "wire/codec/unpacking.h"
+/* Decompresses one or more gzip members, or a zlib stream, with ISA-L, which is about three times as fast as zlib. */
+#include "wire/codec/decompressor.h"
 
 #include <isa-l/igzip_lib.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "wire/vector_state.h"
+#include "wire/codec/vector_state.h"
 
-static uint32_t clip(size_t size)
+static uint32_t clamp_to_uint32(size_t size)
 {
     return size < UINT32_MAX ? (uint32_t)size : UINT32_MAX;
 }
 
-/* Whether another member begins here. Java's reader ignores bytes that are not one, and so does Kafka. */
+/* Returns whether a gzip member starts here. Java's decoder, and therefore Kafka, ignores any other trailing bytes. */
 static bool is_member(const uint8_t *data, size_t size)
 {
     static const uint8_t magic[] = {0x1f, 0x8b};
@@ -21,7 +21,7 @@ static bool is_member(const uint8_t *data, size_t size)
     return size >= sizeof magic && memcmp(data, magic, sizeof magic) == 0;
 }
 
-static const char *fault_detail(int status)
+static const char *error_detail(int status)
 {
     switch (status) {
     case ISAL_INVALID_BLOCK:
@@ -41,63 +41,74 @@ static const char *fault_detail(int status)
     }
 }
 
-static bool inflate_all(struct kafka_unpacking *unpacking, struct inflate_state *state)
+static bool inflate_all(struct kafka_decompressor *decompressor, struct inflate_state *state)
 {
-    struct kafka_buffer *output = unpacking->output;
+    struct kafka_buffer *output = decompressor->output;
 
     for (;;) {
-        size_t room = kafka_unpacking_room(unpacking, 1);
-        if (room == 0) {
+        size_t available = kafka_decompressor_reserve(decompressor, 1);
+        if (available == 0) {
             return false;
         }
-        uint32_t in = clip(unpacking->size - unpacking->offset);
-        uint32_t out = clip(room);
-        state->next_in = (uint8_t *)unpacking->input + unpacking->offset;
+        uint32_t in = clamp_to_uint32(decompressor->size - decompressor->offset);
+        uint32_t out = clamp_to_uint32(available);
+        state->next_in = (uint8_t *)decompressor->input + decompressor->offset;
         state->avail_in = in;
         state->next_out = output->data + output->size;
         state->avail_out = out;
         int status = isal_inflate(state);
-        size_t made = out - state->avail_out;
-        /* After a fault that the end of the input brought, the library may speak of more than there was. */
-        size_t taken = state->avail_in <= in ? in - state->avail_in : in;
-        size_t start = unpacking->offset;
-        output->size += made;
-        unpacking->offset += taken;
+        size_t produced = out - state->avail_out;
+        /* After an error at the end of the input, ISA-L may report more remaining input than it was given. */
+        size_t consumed = state->avail_in <= in ? in - state->avail_in : in;
+        size_t start = decompressor->offset;
+        output->size += produced;
+        decompressor->offset += consumed;
         if (status < 0) {
-            return kafka_unpacking_fail(
-                unpacking, status == ISAL_INCORRECT_CHECKSUM ? KAFKA_UNPACK_CHECKSUM : KAFKA_UNPACK_CORRUPT,
-                unpacking->offset, fault_detail(status));
+            return kafka_decompressor_fail(
+                decompressor, status == ISAL_INCORRECT_CHECKSUM ? KAFKA_DECOMPRESS_CHECKSUM : KAFKA_DECOMPRESS_CORRUPT,
+                decompressor->offset, error_detail(status));
         }
         if (state->block_state == ISAL_BLOCK_FINISH) {
-            unpacking->result->parts++;
-            if (unpacking->offset == unpacking->size) {
+            decompressor->result->parts++;
+            if (decompressor->offset == decompressor->size) {
                 return true;
             }
-            if (!is_member(unpacking->input + unpacking->offset, unpacking->size - unpacking->offset)) {
-                unpacking->result->notes |= KAFKA_UNPACK_NOTE_LEFT_OVER;
+            if (state->crc_flag == ISAL_ZLIB ||
+                !is_member(decompressor->input + decompressor->offset, decompressor->size - decompressor->offset)) {
+                decompressor->result->notes |= KAFKA_DECOMPRESS_NOTE_TRAILING_BYTES;
                 return true;
             }
             isal_inflate_reset(state);
             state->crc_flag = ISAL_GZIP;
-        } else if (made == 0 && taken == 0) {
-            /* With room and input there is always progress, so without it the input has ended. */
-            return kafka_unpacking_fail(unpacking, KAFKA_UNPACK_TRUNCATED, start, NULL);
+        } else if (produced == 0 && consumed == 0) {
+            /* Output space was available, so a lack of progress means that the input is exhausted. */
+            return kafka_decompressor_fail(decompressor, KAFKA_DECOMPRESS_TRUNCATED, start, NULL);
         }
     }
 }
 
-bool kafka_unpack_gzip(struct kafka_unpacking *unpacking)
+static bool decompress(struct kafka_decompressor *decompressor, uint32_t wrapper)
 {
-    /* Zeros, as a stream with an incomplete code reads table entries that neither it nor isal_inflate_init wrote. */
+    /* Must be zeroed: with an incomplete Huffman code, ISA-L reads table entries that it never initialized. */
     struct inflate_state *state = calloc(1, sizeof *state);
 
     if (state == NULL) {
-        return kafka_unpacking_fail(unpacking, KAFKA_UNPACK_MEMORY, 0, NULL);
+        return kafka_decompressor_fail(decompressor, KAFKA_DECOMPRESS_MEMORY, 0, NULL);
     }
     isal_inflate_init(state);
-    state->crc_flag = ISAL_GZIP;
-    bool ok = inflate_all(unpacking, state);
-    kafka_vectors_done();
+    state->crc_flag = wrapper;
+    bool ok = inflate_all(decompressor, state);
+    kafka_reset_vector_state();
     free(state);
     return ok;
+}
+
+bool kafka_decompress_gzip(struct kafka_decompressor *decompressor)
+{
+    return decompress(decompressor, ISAL_GZIP);
+}
+
+bool kafka_decompress_zlib(struct kafka_decompressor *decompressor)
+{
+    return decompress(decompressor, ISAL_ZLIB);
 }

@@ -8,15 +8,15 @@ static size_t min_size(size_t a, size_t b)
     return a < b ? a : b;
 }
 
-/* Fills in the fields that lie wholly in the first `size` bytes at p. */
+/* Reads the fields that lie entirely within the first `size` bytes. */
 static void read_fields(const uint8_t *p, size_t size, struct kafka_batch *batch)
 {
-    /* The field that ends at `end` is there; fields follow each other, so one missing field ends the reading. */
-#define READ(member, begin, end, value)                                                                                \
+    /* Reads one field, or returns if it is incomplete, in which case all later fields are missing too. */
+#define READ(member, start, end, value)                                                                                \
     if (size < (end)) {                                                                                                \
         return;                                                                                                        \
     }                                                                                                                  \
-    batch->member = value(p + (begin))
+    batch->member = value(p + (start))
 #define LOAD8(at)  ((int8_t)(at)[0])
 #define LOAD16(at) ((int16_t)kafka_load16(at))
 #define LOAD32(at) ((int32_t)kafka_load32(at))
@@ -43,11 +43,11 @@ static void read_fields(const uint8_t *p, size_t size, struct kafka_batch *batch
 #undef READ
 }
 
-/* Ends the batch where its length says, of what is present and captured from its first byte on. */
-static enum kafka_item_status measure(struct kafka_batch *batch)
+/* Validates the length field, clamps `present` and `captured` to it, and sets the status. */
+static enum kafka_item_status apply_length(struct kafka_batch *batch)
 {
     if (batch->length < KAFKA_BATCH_RECORDS - KAFKA_BATCH_LEADER_EPOCH) {
-        batch->fault = KAFKA_FAULT_LENGTH_TOO_SMALL;
+        batch->error = KAFKA_RECORD_ERROR_LENGTH_TOO_SMALL;
         batch->status = KAFKA_ITEM_MALFORMED;
         return batch->status;
     }
@@ -57,23 +57,22 @@ static enum kafka_item_status measure(struct kafka_batch *batch)
     if (batch->present < batch->size) {
         batch->status = KAFKA_ITEM_PARTIAL;
     } else {
-        batch->status = batch->captured < batch->size ? KAFKA_ITEM_CUT : KAFKA_ITEM_COMPLETE;
+        batch->status = batch->captured < batch->size ? KAFKA_ITEM_TRUNCATED : KAFKA_ITEM_COMPLETE;
     }
     return batch->status;
 }
 
-/* Reads what is there of a header that is not whole. */
-static enum kafka_item_status read_short(const struct kafka_cursor *cursor, size_t present, size_t captured,
-                                         struct kafka_batch *batch)
+static enum kafka_item_status read_incomplete_header(const struct kafka_cursor *cursor, size_t present, size_t captured,
+                                                     struct kafka_batch *batch)
 {
     *batch = (struct kafka_batch){.offset = cursor->offset, .present = present, .captured = captured};
     if (captured > 0) {
         read_fields(cursor->data + cursor->offset, captured, batch);
     }
     if (captured >= KAFKA_BATCH_LEADER_EPOCH) {
-        return measure(batch);
+        return apply_length(batch);
     }
-    batch->status = captured < present ? KAFKA_ITEM_CUT : KAFKA_ITEM_PARTIAL;
+    batch->status = captured < present ? KAFKA_ITEM_TRUNCATED : KAFKA_ITEM_PARTIAL;
     return batch->status;
 }
 
@@ -84,16 +83,16 @@ enum kafka_item_status kafka_batch_read(const struct kafka_cursor *cursor, struc
 
     captured = min_size(captured, present);
     if (captured < KAFKA_BATCH_RECORDS) {
-        return read_short(cursor, present, captured, batch);
+        return read_incomplete_header(cursor, present, captured, batch);
     }
     const uint8_t *p = cursor->data + cursor->offset;
-    batch->fault = KAFKA_FAULT_NONE;
+    batch->error = KAFKA_RECORD_ERROR_NONE;
     batch->offset = cursor->offset;
     batch->size = 0;
     batch->present = present;
     batch->captured = captured;
     read_fields(p, KAFKA_BATCH_RECORDS, batch);
-    return measure(batch);
+    return apply_length(batch);
 }
 
 uint32_t kafka_batch_compute_crc(const struct kafka_batch *batch, const uint8_t *data)

@@ -28,7 +28,7 @@ enum kafka_status kafka_control_key_read(const uint8_t *data, const struct kafka
     if (status == KAFKA_OK) {
         (void)kafka_read_int16(&cursor, &key->version);
         (void)kafka_read_int16(&cursor, &key->type);
-        key->known = kafka_control_type_find(key->type);
+        key->definition = kafka_control_type_find(key->type);
     }
     return status;
 }
@@ -56,10 +56,10 @@ enum kafka_status kafka_control_value_read(const uint8_t *data, const struct kaf
     struct kafka_cursor cursor = kafka_open_span(data, span);
     enum kafka_status status;
 
-    *value = (struct kafka_control_value){.body_begin = span->offset, .end = cursor.limit};
+    *value = (struct kafka_control_value){.body_start = span->offset, .end = cursor.limit};
     status = kafka_read_int16(&cursor, &value->version);
     if (status == KAFKA_OK && !type->has_version_in_message) {
-        value->body_begin = cursor.offset;
+        value->body_start = cursor.offset;
     }
     return status;
 }

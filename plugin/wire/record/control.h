@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The keys of control records, and which message of Kafka's definitions their value holds. */
+/* Parses the keys of control records and identifies the schema of their values. */
 #ifndef KAFKA_WIRE_RECORD_CONTROL_H
 #define KAFKA_WIRE_RECORD_CONTROL_H
 
@@ -10,7 +10,7 @@
 #include "wire/cursor.h"
 #include "wire/record/batch.h"
 
-/* KIP-98, KIP-595, KIP-630, KIP-853. */
+/* Control record types (KIP-98, KIP-595, KIP-630, KIP-853). */
 enum kafka_control {
     KAFKA_CONTROL_ABORT,
     KAFKA_CONTROL_COMMIT,
@@ -19,51 +19,53 @@ enum kafka_control {
     KAFKA_CONTROL_SNAPSHOT_FOOTER,
     KAFKA_CONTROL_KRAFT_VERSION,
     KAFKA_CONTROL_KRAFT_VOTERS,
-    KAFKA_CONTROL_TYPES /* how many there are */
+    KAFKA_CONTROL_TYPES /* number of types */
 };
 
 struct kafka_control_type {
-    const char *name;    /* for people: "Abort" */
-    const char *message; /* in kafka_data_messages: "EndTxnMarker" */
+    const char *name;    /* display name, such as "Abort" */
+    const char *message; /* name in kafka_data_messages[], such as "EndTxnMarker" */
     int16_t type;
-    bool has_version_in_message; /* the value's first int16 is the message's own field, else it stands before the
-                                    message */
+    bool has_version_in_message; /* the value's leading int16 version is a message field rather than a prefix */
 };
 
-/* Where the two fields of a key begin, and its size. */
+/* Field offsets and size of a control record key. */
 enum kafka_control_key_layout {
     KAFKA_CONTROL_KEY_VERSION = 0,
     KAFKA_CONTROL_KEY_TYPE = 2,
-    KAFKA_CONTROL_KEY_SIZE = 4, /* a later version may add bytes after these */
+    KAFKA_CONTROL_KEY_SIZE = 4, /* future versions may append fields */
 };
 
 struct kafka_control_key {
     int16_t version;
     int16_t type;
-    const struct kafka_control_type *known; /* NULL for a type that has no name */
+    const struct kafka_control_type *definition; /* NULL for an unknown type */
 };
 
 struct kafka_control_value {
-    int16_t version;   /* of the message */
-    size_t body_begin; /* where the message begins: after the version unless the version is a field of it */
+    int16_t version;   /* message version */
+    size_t body_start; /* offset of the message, after any version prefix */
     size_t end;
 };
 
-/* Reads a key out of its span in data. KAFKA_SHORT when the span is null or too short. */
+/* Parses the key in a fully captured span of `data`. Returns KAFKA_SHORT if the span is null or too short. */
 enum kafka_status kafka_control_key_read(const uint8_t *data, const struct kafka_span *span,
                                          struct kafka_control_key *key);
 
 /*
- * Returns the type of a control batch's first record, or −1 where that cannot be told; data is that of the cursor the
- * batch was read from.
+ * Returns the type of the first record of a control batch, or -1 if it is compressed or unreadable. `data` is the
+ * buffer the batch was read from.
  */
 int16_t kafka_control_batch_type(const uint8_t *data, const struct kafka_batch *batch);
 
-/* Reads the version of a value of that type out of its span in data. KAFKA_SHORT as above. */
+/*
+ * Reads the version and locates the message in a fully captured value. Returns KAFKA_SHORT if the span is null or too
+ * short.
+ */
 enum kafka_status kafka_control_value_read(const uint8_t *data, const struct kafka_span *span,
                                            const struct kafka_control_type *type, struct kafka_control_value *value);
 
-/* Returns the type with that number, or NULL. */
+/* Looks up a control record type. Returns NULL if it is unknown. */
 const struct kafka_control_type *kafka_control_type_find(int16_t type);
 
 #endif

@@ -7,7 +7,7 @@
 #include "wire/secret.h"
 #include "wire/walk.h"
 
-/* The only version of the frame that there is. */
+/* The only frame version defined for metadata records. */
 #define FRAME_VERSION 1
 
 const struct kafka_record_topic *kafka_record_topic_find(const char *name, size_t length)
@@ -54,9 +54,9 @@ static enum kafka_status read_uvarint(struct kafka_cursor *cursor, struct kafka_
     return status;
 }
 
-/* The number of a type and the version stand in the key and the value. */
-static enum kafka_status read_coordinators(const uint8_t *data, const struct kafka_span *key,
-                                           const struct kafka_span *value, struct kafka_internal_record *record)
+/* The key starts with the record type, and the value with its version. */
+static enum kafka_status read_coordinator_prefixes(const uint8_t *data, const struct kafka_span *key,
+                                                   const struct kafka_span *value, struct kafka_internal_record *record)
 {
     struct kafka_cursor in_key = kafka_open_span(data, key);
     struct kafka_cursor in_value = kafka_open_span(data, value);
@@ -65,13 +65,13 @@ static enum kafka_status read_coordinators(const uint8_t *data, const struct kaf
     if (status == KAFKA_OK && !value->is_null) {
         status = read_int16(&in_value, &record->version);
     }
-    record->key_begin = in_key.offset;
-    record->value_begin = in_value.offset;
+    record->key_start = in_key.offset;
+    record->value_start = in_value.offset;
     return status;
 }
 
-static enum kafka_status read_metadata(const uint8_t *data, const struct kafka_span *value,
-                                       struct kafka_internal_record *record)
+static enum kafka_status read_metadata_prefixes(const uint8_t *data, const struct kafka_span *value,
+                                                struct kafka_internal_record *record)
 {
     struct kafka_cursor cursor = kafka_open_span(data, value);
     enum kafka_status status = read_uvarint(&cursor, &record->frame);
@@ -85,7 +85,7 @@ static enum kafka_status read_metadata(const uint8_t *data, const struct kafka_s
     if (status == KAFKA_OK) {
         status = read_uvarint(&cursor, &record->version);
     }
-    record->value_begin = cursor.offset;
+    record->value_start = cursor.offset;
     return status;
 }
 
@@ -95,18 +95,18 @@ enum kafka_status kafka_internal_read(const struct kafka_record_topic *topic, co
 {
     bool has_key = topic->types[0].key != NULL;
 
-    *record = (struct kafka_internal_record){.key_begin = key->offset, .value_begin = value->offset};
+    *record = (struct kafka_internal_record){.key_start = key->offset, .value_start = value->offset};
     enum kafka_status status =
-        has_key ? read_coordinators(data, key, value, record) : read_metadata(data, value, record);
-    record->known = status == KAFKA_OK ? find_type(topic, record->type.value) : NULL;
+        has_key ? read_coordinator_prefixes(data, key, value, record) : read_metadata_prefixes(data, value, record);
+    record->definition = status == KAFKA_OK ? find_type(topic, record->type.value) : NULL;
     return status;
 }
 
 static bool walk_part(const uint8_t *data, const struct kafka_message *message, int32_t version,
-                      const struct kafka_span *bytes, size_t begin, const struct kafka_visitor *visitor, void *context)
+                      const struct kafka_span *bytes, size_t start, const struct kafka_visitor *visitor, void *context)
 {
     size_t end = bytes->offset + bytes->length;
-    struct kafka_cursor cursor = {data, begin, end, end};
+    struct kafka_cursor cursor = {data, start, end, end};
 
     return kafka_versions_has(message->versions, version) &&
            kafka_walk(&cursor, kafka_fit_layout(&cursor, message, (int16_t)version), (int16_t)version, visitor,
@@ -118,14 +118,14 @@ bool kafka_internal_walk(const struct kafka_record_topic *topic, const uint8_t *
 {
     struct kafka_internal_record record;
 
-    if (kafka_internal_read(topic, data, key, value, &record) != KAFKA_OK || record.known == NULL) {
+    if (kafka_internal_read(topic, data, key, value, &record) != KAFKA_OK || record.definition == NULL) {
         return false;
     }
-    const struct kafka_message *in_key = record.known->key;
+    const struct kafka_message *in_key = record.definition->key;
     return (in_key == NULL ||
-            walk_part(data, in_key, in_key->versions.first, key, record.key_begin, visitor, context)) &&
-           (value->is_null ||
-            walk_part(data, record.known->value, record.version.value, value, record.value_begin, visitor, context));
+            walk_part(data, in_key, in_key->versions.first, key, record.key_start, visitor, context)) &&
+           (value->is_null || walk_part(data, record.definition->value, record.version.value, value, record.value_start,
+                                        visitor, context));
 }
 
 bool kafka_internal_has_secrets(const struct kafka_record_topic *topic)
@@ -138,15 +138,19 @@ bool kafka_internal_has_secrets(const struct kafka_record_topic *topic)
     return false;
 }
 
-const struct kafka_record_topic *kafka_internal_suspect(const uint8_t *data, const struct kafka_span *key,
-                                                        const struct kafka_span *value)
+const struct kafka_record_topic *kafka_internal_detect_sensitive(const uint8_t *data, const struct kafka_span *key,
+                                                                 const struct kafka_span *value)
 {
-    for (size_t i = 0; i < kafka_record_topic_count && !value->is_null; i++) {
+    /* Only metadata records contain secrets. They have no key and start with the frame version (KIP-631). */
+    if (key->length > 0 || value->length == 0 || data[value->offset] != FRAME_VERSION) {
+        return NULL;
+    }
+    for (size_t i = 0; i < kafka_record_topic_count; i++) {
         const struct kafka_record_topic *topic = &kafka_record_topics[i];
         struct kafka_internal_record record;
-        if (kafka_internal_has_secrets(topic) && kafka_internal_read(topic, data, key, value, &record) == KAFKA_OK &&
-            record.known != NULL && kafka_has_secrets(record.known->value->body) &&
-            kafka_internal_walk(topic, data, key, value, &kafka_visit_nothing, NULL)) {
+        if (kafka_internal_read(topic, data, key, value, &record) == KAFKA_OK && record.definition != NULL &&
+            kafka_has_secrets(record.definition->value->body) &&
+            kafka_internal_walk(topic, data, key, value, &kafka_noop_visitor, NULL)) {
             return topic;
         }
     }
@@ -162,7 +166,7 @@ bool kafka_internal_may_be_secret(const struct kafka_record_topic *topic, const 
         return false;
     }
     (void)kafka_internal_read(topic, data, key, value, &record);
-    return record.known == NULL || kafka_has_secrets(record.known->value->body);
+    return record.definition == NULL || kafka_has_secrets(record.definition->value->body);
 }
 
 struct masking {
@@ -173,12 +177,12 @@ struct masking {
     uint8_t *copy;
 };
 
-static void mask_from(const struct masking *masking, size_t offset, size_t length)
+static void mask_range(const struct masking *masking, size_t offset, size_t length)
 {
     memset(masking->copy + (offset - masking->value->offset), '*', length);
 }
 
-static void mask_leaf(void *context, const struct kafka_leaf *leaf)
+static void on_mask_leaf(void *context, const struct kafka_leaf *leaf)
 {
     struct masking *masking = context;
 
@@ -186,26 +190,26 @@ static void mask_leaf(void *context, const struct kafka_leaf *leaf)
         masking->config.name = leaf->value;
     } else if (kafka_may_be_secret(leaf->field) &&
                kafka_is_secret(&masking->config, masking->data, leaf, masking->captured)) {
-        mask_from(masking, leaf->value.offset, leaf->value.length);
+        mask_range(masking, leaf->value.offset, leaf->value.length);
     }
 }
 
 void kafka_internal_mask(const struct kafka_record_topic *topic, const uint8_t *data, const struct kafka_span *key,
                          const struct kafka_span *value, uint8_t *copy)
 {
-    struct kafka_visitor visitor = kafka_visit_nothing;
+    struct kafka_visitor visitor = kafka_noop_visitor;
     struct kafka_internal_record record;
     size_t end = value->offset + value->length;
     struct masking masking = {.data = data, .value = value, .captured = end, .copy = copy};
 
     (void)kafka_internal_read(topic, data, key, value, &record);
-    size_t known_until = record.value_begin;
-    if (record.known != NULL && kafka_versions_has(record.known->value->versions, record.version.value)) {
-        struct kafka_cursor cursor = {data, record.value_begin, end, end};
-        visitor.leaf = mask_leaf;
-        (void)kafka_walk(&cursor, record.known->value, (int16_t)record.version.value, &visitor, &masking);
-        known_until = cursor.offset;
+    size_t decoded_end = record.value_start;
+    if (record.definition != NULL && kafka_versions_has(record.definition->value->versions, record.version.value)) {
+        struct kafka_cursor cursor = {data, record.value_start, end, end};
+        visitor.leaf = on_mask_leaf;
+        (void)kafka_walk(&cursor, record.definition->value, (int16_t)record.version.value, &visitor, &masking);
+        decoded_end = cursor.offset;
     }
-    /* What nobody knows may be anything. */
-    mask_from(&masking, known_until, end - known_until);
+    /* Undecoded bytes could contain a secret. */
+    mask_range(&masking, decoded_end, end - decoded_end);
 }

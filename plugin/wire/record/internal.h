@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Records of Kafka's own topics: which message of the schema their keys and values hold. The coordinators' have the
- * type in the key and a version in the value; those of metadata have both in the value, behind the version of that
- * frame, and no key (KIP-631).
+ * Identifies the schema of records in internal topics. Coordinator records have their type in the key and their version
+ * in the value. Metadata records have no key; their value starts with a frame version, the type and the version
+ * (KIP-631).
+ *
+ * In all functions, `key` and `value` are fully captured spans of `data`.
  */
 #ifndef KAFKA_WIRE_RECORD_INTERNAL_H
 #define KAFKA_WIRE_RECORD_INTERNAL_H
@@ -11,58 +13,58 @@
 #include "wire/schema/schema.h"
 #include "wire/walk.h"
 
-/* Returns the internal topic of that name, or NULL for any other topic. */
+/* Looks up an internal topic by name, which need not be NUL-terminated. Returns NULL for other topics. */
 const struct kafka_record_topic *kafka_record_topic_find(const char *name, size_t length);
 
-/* A number that stands before a message, and where. */
+/* A type or version prefix and its location. */
 struct kafka_internal_number {
     int32_t value;
     size_t offset;
-    size_t length; /* 0 where it is not there */
+    size_t length; /* 0 if absent */
 };
 
 struct kafka_internal_record {
-    const struct kafka_record_type *known; /* NULL for a type that is not in the schema */
-    struct kafka_internal_number frame;    /* its version */
+    const struct kafka_record_type *definition; /* NULL for a type that is not in the schema */
+    struct kafka_internal_number frame;         /* frame version; metadata records only */
     struct kafka_internal_number type;
-    struct kafka_internal_number version; /* of the value */
-    size_t key_begin;                     /* of the messages in key and value */
-    size_t value_begin;
+    struct kafka_internal_number version; /* version of the value */
+    size_t key_start;                     /* offset of the key message, after its prefix */
+    size_t value_start;
 };
 
 /*
- * Reads what stands before the messages in key and value, which are spans in data. Returns KAFKA_OK when the type is
- * there and, unless the value is null, the version.
+ * Reads the prefixes of the key and value. Returns KAFKA_OK if the type and, unless the value is null, the version were
+ * read.
  */
 enum kafka_status kafka_internal_read(const struct kafka_record_topic *topic, const uint8_t *data,
                                       const struct kafka_span *key, const struct kafka_span *value,
                                       struct kafka_internal_record *record);
 
 /*
- * Walks over the messages in key and value. Returns false where there is none, or one is of a version that is not known
- * or not as it should be: what was told of it may be wrong.
+ * Walks the key and value messages. Returns false if the type or version is unknown or a message is malformed. Values
+ * already passed to the visitor are then unreliable.
  */
 bool kafka_internal_walk(const struct kafka_record_topic *topic, const uint8_t *data, const struct kafka_span *key,
                          const struct kafka_span *value, const struct kafka_visitor *visitor, void *context);
 
-/* Returns whether some records of that topic have secrets. */
+/* Returns whether any record type of the topic can contain secrets. */
 bool kafka_internal_has_secrets(const struct kafka_record_topic *topic);
 
 /*
- * Returns the topic with whose secrets a record can be read, where nobody knows of which topic it is; NULL for none. A
- * log may have lost its name, and keeps its secrets.
+ * Recognizes a cluster metadata record that may contain secrets by its content, because the directory of a copied log
+ * can have any name. Returns the internal topic whose schema fits, or NULL.
  */
-const struct kafka_record_topic *kafka_internal_suspect(const uint8_t *data, const struct kafka_span *key,
-                                                        const struct kafka_span *value);
+const struct kafka_record_topic *kafka_internal_detect_sensitive(const uint8_t *data, const struct kafka_span *key,
+                                                                 const struct kafka_span *value);
 
 /*
- * Returns whether the value of a record of that topic may have a secret in it, such as the key of a credential; so may
- * one that is of no known type.
+ * Returns whether a record's value may contain a secret, such as a credential key. In a topic that has secrets, this
+ * includes records of unknown type.
  */
 bool kafka_internal_may_be_secret(const struct kafka_record_topic *topic, const uint8_t *data,
                                   const struct kafka_span *key, const struct kafka_span *value);
 
-/* Puts asterisks in the place of secrets into a copy of the value's bytes. */
+/* Overwrites secrets and undecodable bytes with asterisks in `copy`, the caller's copy of the value. */
 void kafka_internal_mask(const struct kafka_record_topic *topic, const uint8_t *data, const struct kafka_span *key,
                          const struct kafka_span *value, uint8_t *copy);
 

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * The sequence numbers by which an idempotent producer counts its records for each partition (KIP-98): whether a batch
- * follows the one before it.
- */
+/* Checks the per-partition sequence numbers of an idempotent producer (KIP-98) for gaps, duplicates and reordering. */
 #ifndef KAFKA_WIRE_RECORD_PRODUCER_H
 #define KAFKA_WIRE_RECORD_PRODUCER_H
 
@@ -10,53 +7,56 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* A broker remembers five; clients that send a batch again long after the others are worth a link too. */
-#define KAFKA_PRODUCER_KEPT 1024
+/* Maximum number of cached batches. A broker caches only five, but much later retries are also worth linking. */
+#define KAFKA_PRODUCER_MAX_CACHED 1024
 
+/* The inclusive sequence range of a batch, and the frame that carried it. */
 struct kafka_producer_batch {
     int32_t first;
     int32_t last;
     uint32_t frame;
+    void *request; /* the caller's handle for the request; opaque here */
 };
 
-/* A producer and a partition. The ring of batches belongs to the caller, who makes it grow. */
+/* State of one producer on one partition. Must initially be zeroed. The caller allocates and grows `cache`. */
 struct kafka_producer {
-    bool is_known; /* a batch was seen */
+    bool is_known; /* at least one batch was seen */
     int16_t epoch;
-    uint32_t epoch_frame; /* the first batch of that epoch */
+    uint32_t epoch_frame; /* frame of the first batch in this epoch */
     struct kafka_producer_batch last;
-    struct kafka_producer_batch *kept; /* of this epoch; the oldest is replaced when all room is used */
-    uint32_t kept_count;
-    uint32_t room;
-    uint32_t next; /* to be replaced, once kept_count is room and nothing more is to be had */
+    struct kafka_producer_batch *cache; /* ring buffer of recent batches in this epoch */
+    uint32_t cache_count;
+    uint32_t cache_capacity;
+    uint32_t next; /* index to overwrite next once the cache is full */
 };
 
-enum kafka_producer_finding {
-    KAFKA_PRODUCER_FOLLOWS,   /* or is the first that was seen */
-    KAFKA_PRODUCER_WRAPPED,   /* follows, and the sequence began again at 0 behind INT32_MAX */
-    KAFKA_PRODUCER_REPEATED,  /* the same sequences in the same epoch */
-    KAFKA_PRODUCER_GAP,       /* sequences are missing before it */
-    KAFKA_PRODUCER_BACK,      /* below what was to come, and not a batch that was seen */
-    KAFKA_PRODUCER_NEW_EPOCH, /* the first of a higher epoch, which begins at sequence 0 */
+enum kafka_sequence_status {
+    KAFKA_PRODUCER_IN_ORDER,     /* the expected sequence, or the first batch seen */
+    KAFKA_PRODUCER_WRAPPED,      /* the expected sequence, wrapping from INT32_MAX to 0 */
+    KAFKA_PRODUCER_DUPLICATE,    /* same epoch and sequence range as an earlier batch */
+    KAFKA_PRODUCER_GAP,          /* above the expected sequence */
+    KAFKA_PRODUCER_OUT_OF_ORDER, /* below the expected sequence, but not a known duplicate */
+    KAFKA_PRODUCER_NEW_EPOCH,    /* first batch of a higher epoch, starting at sequence 0 */
     KAFKA_PRODUCER_NEW_EPOCH_NOT_AT_ZERO,
-    KAFKA_PRODUCER_OLD_EPOCH, /* of an epoch below another one's: fenced off */
+    KAFKA_PRODUCER_FENCED, /* lower epoch than an earlier batch */
 };
 
-struct kafka_producer_report {
-    enum kafka_producer_finding finding;
-    uint32_t frame;     /* of the batch that it is compared with */
-    int32_t expected;   /* sequence that was to come */
-    int16_t last_epoch; /* of the batch before */
+struct kafka_sequence_result {
+    enum kafka_sequence_status status;
+    uint32_t frame;     /* frame of the earlier batch used for comparison */
+    int32_t expected;   /* expected first sequence */
+    int16_t last_epoch; /* the producer's epoch before this batch */
+    void *original;     /* for a duplicate: `request` of the first attempt; otherwise NULL */
 };
 
-/* Takes note of a batch; fills in the report. */
-void kafka_producer_take(struct kafka_producer *producer, int16_t epoch, const struct kafka_producer_batch *batch,
-                         struct kafka_producer_report *report);
+/* Classifies a batch against the earlier ones and updates the producer state. */
+void kafka_producer_add_batch(struct kafka_producer *producer, int16_t epoch, const struct kafka_producer_batch *batch,
+                              struct kafka_sequence_result *result);
 
 /*
- * Returns how much room the ring of kept batches should have before the next batch is taken: more than it has, or as
- * much.
+ * Returns the capacity, in batches, that the cache should have before the next kafka_producer_add_batch(). It is never
+ * less than the current capacity.
  */
-uint32_t kafka_producer_wanted_room(const struct kafka_producer *producer);
+uint32_t kafka_producer_needed_capacity(const struct kafka_producer *producer);
 
 #endif

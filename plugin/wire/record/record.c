@@ -3,16 +3,16 @@
 
 #include <string.h>
 
-/* Further than any byte that is there, without an offset beyond it overflowing. */
+/* Larger than any real buffer, but small enough that adding a length cannot overflow. */
 #define NO_LIMIT (SIZE_MAX / 2)
 
 static void init(struct kafka_record_iterator *iterator, const struct kafka_batch *batch, struct kafka_cursor cursor)
 {
     *iterator = (struct kafka_record_iterator){.cursor = cursor, .batch = batch};
-    iterator->seen.last_offset_delta = -1;
-    iterator->seen.is_ascending = true;
-    iterator->seen.max_create_timestamp = INT64_MIN;
-    iterator->seen.status = KAFKA_ITEM_END;
+    iterator->stats.last_offset_delta = -1;
+    iterator->stats.is_ascending = true;
+    iterator->stats.max_create_timestamp = INT64_MIN;
+    iterator->stats.status = KAFKA_ITEM_END;
 }
 
 void kafka_records_init(struct kafka_record_iterator *iterator, const struct kafka_batch *batch,
@@ -28,49 +28,50 @@ void kafka_records_init(struct kafka_record_iterator *iterator, const struct kaf
     init(iterator, batch, records);
 }
 
-void kafka_records_init_unpacked(struct kafka_record_iterator *iterator, const struct kafka_batch *batch,
-                                 const uint8_t *data, size_t size, bool is_whole)
+void kafka_records_init_decompressed(struct kafka_record_iterator *iterator, const struct kafka_batch *batch,
+                                     const uint8_t *data, size_t size, bool is_complete)
 {
-    struct kafka_cursor records = {.data = data, .offset = 0, .limit = is_whole ? size : NO_LIMIT, .captured = size};
+    struct kafka_cursor records = {.data = data, .offset = 0, .limit = is_complete ? size : NO_LIMIT, .captured = size};
 
     init(iterator, batch, records);
 }
 
-static enum kafka_item_status fail(struct kafka_record *record, enum kafka_fault fault, size_t offset)
+static enum kafka_item_status fail(struct kafka_record *record, enum kafka_record_error error, size_t offset)
 {
-    record->fault = fault;
-    record->fault_offset = offset;
+    record->error = error;
+    record->error_offset = offset;
     record->status = KAFKA_ITEM_MALFORMED;
     return record->status;
 }
 
-/* Turns the status of a read at the cursor, which did not succeed, into that of the record. */
+/* Sets the record's status from a failed read at the cursor. */
 static enum kafka_item_status fail_read(struct kafka_record *record, const struct kafka_cursor *cursor,
                                         enum kafka_status status)
 {
-    if (status == KAFKA_CUT) {
-        record->fault_offset = cursor->offset;
-        record->status = KAFKA_ITEM_CUT;
+    if (status == KAFKA_TRUNCATED) {
+        record->error_offset = cursor->offset;
+        record->status = KAFKA_ITEM_TRUNCATED;
         return record->status;
     }
-    return fail(record, status == KAFKA_BAD_VARINT ? KAFKA_FAULT_VARINT : KAFKA_FAULT_RECORD_TOO_SHORT, cursor->offset);
+    return fail(record, status == KAFKA_BAD_VARINT ? KAFKA_RECORD_ERROR_VARINT : KAFKA_RECORD_ERROR_RECORD_TOO_SHORT,
+                cursor->offset);
 }
 
 static void end_part(struct kafka_record *record, const struct kafka_cursor *cursor)
 {
     record->parts++;
-    record->begin[record->parts] = cursor->offset;
+    record->bounds[record->parts] = cursor->offset;
 }
 
-/* Whether a key or value of that length fits below the limit; null does when it is allowed. */
-static bool length_fits(const struct kafka_cursor *cursor, int32_t length, int32_t smallest)
+/* Returns whether a key or value fits before the limit. `min_length` is -1 if null is allowed, otherwise 0. */
+static bool length_fits(const struct kafka_cursor *cursor, int32_t length, int32_t min_length)
 {
-    return length >= smallest && (length < 0 || (size_t)length <= kafka_remaining(cursor));
+    return length >= min_length && (length < 0 || (size_t)length <= kafka_remaining(cursor));
 }
 
-/* Reads a length and the bytes that it counts into span. On any status but KAFKA_ITEM_COMPLETE the record says why. */
+/* Reads a length-prefixed key or value. On failure, stores the details in `record`. */
 static enum kafka_item_status read_bytes(struct kafka_record *record, struct kafka_cursor *cursor,
-                                         enum kafka_fault fault, struct kafka_span *span)
+                                         enum kafka_record_error error, struct kafka_span *span)
 {
     size_t start = cursor->offset;
     int32_t length;
@@ -80,7 +81,7 @@ static enum kafka_item_status read_bytes(struct kafka_record *record, struct kaf
         return fail_read(record, cursor, status);
     }
     if (!length_fits(cursor, length, -1)) {
-        return fail(record, fault, start);
+        return fail(record, error, start);
     }
     end_part(record, cursor);
     span->is_null = length < 0;
@@ -88,42 +89,43 @@ static enum kafka_item_status read_bytes(struct kafka_record *record, struct kaf
     span->length = length < 0 ? 0 : (size_t)length;
     if (kafka_need(cursor, span->length) != KAFKA_OK) {
         span->length = cursor->captured - cursor->offset;
-        return fail_read(record, cursor, KAFKA_CUT);
+        return fail_read(record, cursor, KAFKA_TRUNCATED);
     }
     cursor->offset += span->length;
     end_part(record, cursor);
     return KAFKA_ITEM_COMPLETE;
 }
 
-/* One header at the cursor. KAFKA_ITEM_MALFORMED stores the fault and where; KAFKA_ITEM_CUT stores where. */
+/* Reads one header. Sets `*error_offset` on any failure, and `*error` on KAFKA_ITEM_MALFORMED. */
 static enum kafka_item_status read_header(struct kafka_cursor *cursor, struct kafka_record_header *header,
-                                          enum kafka_fault *fault, size_t *fault_offset)
+                                          enum kafka_record_error *error, size_t *error_offset)
 {
     struct kafka_span *spans[] = {&header->key, &header->value};
-    static const enum kafka_fault faults[] = {KAFKA_FAULT_HEADER_KEY_LENGTH, KAFKA_FAULT_HEADER_VALUE_LENGTH};
-    static const int32_t smallest[] = {0, -1};
+    static const enum kafka_record_error errors[] = {KAFKA_RECORD_ERROR_HEADER_KEY_LENGTH,
+                                                     KAFKA_RECORD_ERROR_HEADER_VALUE_LENGTH};
+    static const int32_t min_length[] = {0, -1};
 
     header->offset = cursor->offset;
     for (int i = 0; i < 2; i++) {
         int32_t length;
-        *fault_offset = cursor->offset;
+        *error_offset = cursor->offset;
         if (i == 1) {
             header->value_offset = cursor->offset;
         }
         enum kafka_status status = kafka_read_varint(cursor, &length);
-        if (status == KAFKA_OK && !length_fits(cursor, length, smallest[i])) {
-            *fault = faults[i];
+        if (status == KAFKA_OK && !length_fits(cursor, length, min_length[i])) {
+            *error = errors[i];
             return KAFKA_ITEM_MALFORMED;
         }
         if (status == KAFKA_OK) {
             *spans[i] = (struct kafka_span){cursor->offset, length < 0 ? 0 : (size_t)length, length < 0};
             status = kafka_need(cursor, spans[i]->length);
         }
-        if (status == KAFKA_CUT) {
-            return KAFKA_ITEM_CUT;
+        if (status == KAFKA_TRUNCATED) {
+            return KAFKA_ITEM_TRUNCATED;
         }
         if (status != KAFKA_OK) {
-            *fault = status == KAFKA_BAD_VARINT ? KAFKA_FAULT_VARINT : KAFKA_FAULT_RECORD_TOO_SHORT;
+            *error = status == KAFKA_BAD_VARINT ? KAFKA_RECORD_ERROR_VARINT : KAFKA_RECORD_ERROR_RECORD_TOO_SHORT;
             return KAFKA_ITEM_MALFORMED;
         }
         cursor->offset += spans[i]->length;
@@ -137,7 +139,7 @@ static enum kafka_item_status read_headers(struct kafka_record *record, struct k
     struct kafka_record_header header;
 
     for (int32_t i = 0; i < record->header_count; i++) {
-        record->status = read_header(cursor, &header, &record->fault, &record->fault_offset);
+        record->status = read_header(cursor, &header, &record->error, &record->error_offset);
         if (record->status != KAFKA_ITEM_COMPLETE) {
             return record->status;
         }
@@ -146,7 +148,7 @@ static enum kafka_item_status read_headers(struct kafka_record *record, struct k
     return KAFKA_ITEM_COMPLETE;
 }
 
-/* What follows the record's length; the cursor's limit is the end of the record. */
+/* Reads the fields after the record length. The cursor's limit is the end of the record. */
 static enum kafka_item_status read_body(struct kafka_record *record, struct kafka_cursor *cursor)
 {
     enum kafka_status status = kafka_read_int8(cursor, &record->attributes);
@@ -164,8 +166,8 @@ static enum kafka_item_status read_body(struct kafka_record *record, struct kafk
         return fail_read(record, cursor, status);
     }
     end_part(record, cursor);
-    if (read_bytes(record, cursor, KAFKA_FAULT_KEY_LENGTH, &record->key) != KAFKA_ITEM_COMPLETE ||
-        read_bytes(record, cursor, KAFKA_FAULT_VALUE_LENGTH, &record->value) != KAFKA_ITEM_COMPLETE) {
+    if (read_bytes(record, cursor, KAFKA_RECORD_ERROR_KEY_LENGTH, &record->key) != KAFKA_ITEM_COMPLETE ||
+        read_bytes(record, cursor, KAFKA_RECORD_ERROR_VALUE_LENGTH, &record->value) != KAFKA_ITEM_COMPLETE) {
         return record->status;
     }
     size_t start = cursor->offset;
@@ -174,31 +176,31 @@ static enum kafka_item_status read_body(struct kafka_record *record, struct kafk
         return fail_read(record, cursor, status);
     }
     end_part(record, cursor);
-    /* A header takes two bytes at least, so this bounds the loop by the bytes that are there. */
+    /* A header occupies at least two bytes, so this bounds the loop by the input size. */
     if (record->header_count < 0 || (size_t)record->header_count > kafka_remaining(cursor) / 2) {
-        return fail(record, KAFKA_FAULT_HEADER_COUNT, start);
+        return fail(record, KAFKA_RECORD_ERROR_HEADER_COUNT, start);
     }
     if (read_headers(record, cursor) != KAFKA_ITEM_COMPLETE) {
         return record->status;
     }
     if (kafka_remaining(cursor) > 0) {
-        return fail(record, KAFKA_FAULT_LEFT_OVER, cursor->offset);
+        return fail(record, KAFKA_RECORD_ERROR_TRAILING_BYTES, cursor->offset);
     }
     return KAFKA_ITEM_COMPLETE;
 }
 
-/* Empties a record. Where parts begin is set as they are read. */
-static void begin_record(struct kafka_record *record, size_t offset)
+/* Does not clear bounds[], which is filled in as the parts are read. */
+static void reset_record(struct kafka_record *record, size_t offset)
 {
-    memset(record, 0, offsetof(struct kafka_record, begin));
+    memset(record, 0, offsetof(struct kafka_record, bounds));
     record->status = KAFKA_ITEM_COMPLETE;
-    record->begin[0] = offset;
+    record->bounds[0] = offset;
 }
 
-/* Reads the record at the cursor and moves past it as far as its length can be trusted; stores whether it can. */
+/* Reads a record. Sets `*has_end` if its length is valid and it is fully captured, so that the next one can be read. */
 static enum kafka_item_status read_record(struct kafka_cursor *cursor, struct kafka_record *record, bool *has_end)
 {
-    begin_record(record, cursor->offset);
+    reset_record(record, cursor->offset);
     record->end = cursor->limit < cursor->captured ? cursor->limit : cursor->captured;
     *has_end = false;
 
@@ -209,7 +211,7 @@ static enum kafka_item_status read_record(struct kafka_cursor *cursor, struct ka
     }
     end_part(record, cursor);
     if (record->length < 0) {
-        return fail(record, KAFKA_FAULT_RECORD_LENGTH, start);
+        return fail(record, KAFKA_RECORD_ERROR_RECORD_LENGTH, start);
     }
     bool is_too_long = (size_t)record->length > kafka_remaining(cursor);
     struct kafka_cursor body = *cursor;
@@ -220,34 +222,31 @@ static enum kafka_item_status read_record(struct kafka_cursor *cursor, struct ka
     }
     enum kafka_item_status result = read_body(record, &body);
     if (is_too_long) {
-        result = fail(record, KAFKA_FAULT_RECORD_TOO_LONG, start);
+        result = fail(record, KAFKA_RECORD_ERROR_RECORD_TOO_LONG, start);
     }
     cursor->offset = *has_end ? record->end : body.offset;
     return result;
 }
 
-static void note_seen(struct kafka_record_iterator *iterator, const struct kafka_record *record)
+static void update_stats(struct kafka_record_iterator *iterator, const struct kafka_record *record)
 {
-    struct kafka_records_seen *seen = &iterator->seen;
+    struct kafka_record_stats *stats = &iterator->stats;
 
     if (record->parts > KAFKA_RECORD_OFFSET_DELTA) {
-        if (seen->count > 0 && record->offset_delta <= seen->last_offset_delta && seen->is_ascending) {
-            seen->is_ascending = false;
-            seen->not_ascending_offset = record->begin[0];
+        if (stats->count > 0 && record->offset_delta <= stats->last_offset_delta) {
+            stats->is_ascending = false;
         }
-        seen->last_offset_delta = record->offset_delta;
+        stats->last_offset_delta = record->offset_delta;
         int64_t timestamp = kafka_add64(iterator->batch->base_timestamp, record->timestamp_delta);
-        if (timestamp > seen->max_create_timestamp) {
-            seen->max_create_timestamp = timestamp;
-            seen->max_timestamp_offset = record->begin[0];
+        if (timestamp > stats->max_create_timestamp) {
+            stats->max_create_timestamp = timestamp;
         }
     }
-    seen->count++;
-    seen->malformed += record->status == KAFKA_ITEM_MALFORMED ? 1 : 0;
+    stats->count++;
+    stats->malformed += record->status == KAFKA_ITEM_MALFORMED ? 1 : 0;
 }
 
-/* Gives the record what its batch makes of it. */
-static void derive(struct kafka_record *record, const struct kafka_batch *batch)
+static void resolve_deltas(struct kafka_record *record, const struct kafka_batch *batch)
 {
     record->timestamp = (batch->attributes & KAFKA_ATTRIBUTE_LOG_APPEND_TIME) != 0
                             ? batch->max_timestamp
@@ -259,7 +258,7 @@ static void derive(struct kafka_record *record, const struct kafka_batch *batch)
 enum kafka_item_status kafka_records_next(struct kafka_record_iterator *iterator, struct kafka_record *record)
 {
     struct kafka_cursor *cursor = &iterator->cursor;
-    struct kafka_records_seen *seen = &iterator->seen;
+    struct kafka_record_stats *stats = &iterator->stats;
     struct kafka_cursor start = *cursor;
     bool has_end;
 
@@ -268,23 +267,23 @@ enum kafka_item_status kafka_records_next(struct kafka_record_iterator *iterator
         return KAFKA_ITEM_END;
     }
     if (cursor->offset >= cursor->captured) {
-        seen->status = KAFKA_ITEM_CUT;
+        stats->status = KAFKA_ITEM_TRUNCATED;
         iterator->is_done = true;
         return KAFKA_ITEM_END;
     }
     enum kafka_item_status status = read_record(cursor, record, &has_end);
-    if (status != KAFKA_ITEM_COMPLETE && seen->count >= iterator->batch->record_count) {
-        seen->left_over_offset = start.offset;
-        seen->left_over = (start.limit < start.captured ? start.limit : start.captured) - start.offset;
+    if (status != KAFKA_ITEM_COMPLETE && stats->count >= iterator->batch->record_count) {
+        stats->trailing_offset = start.offset;
+        stats->trailing_bytes = (start.limit < start.captured ? start.limit : start.captured) - start.offset;
         iterator->is_done = true;
         return KAFKA_ITEM_END;
     }
     if (!has_end) {
-        seen->status = status;
+        stats->status = status;
         iterator->is_done = true;
     }
-    derive(record, iterator->batch);
-    note_seen(iterator, record);
+    resolve_deltas(record, iterator->batch);
+    update_stats(iterator, record);
     return status;
 }
 
@@ -294,28 +293,28 @@ void kafka_record_headers_init(struct kafka_record_headers *headers, const struc
     bool has_headers = record->parts >= KAFKA_RECORD_HEADERS;
     size_t end = record->end;
 
-    /* Up to the fault, if there is one: what lies before it was read once and holds. */
+    /* Stop at the error; everything before it has already been validated. */
     if (record->status != KAFKA_ITEM_COMPLETE) {
-        end = record->fault_offset;
+        end = record->error_offset;
     }
-    *headers = (struct kafka_record_headers){.left = has_headers ? record->header_count : 0};
+    *headers = (struct kafka_record_headers){.remaining = has_headers ? record->header_count : 0};
     headers->cursor.data = data;
-    headers->cursor.offset = has_headers ? record->begin[KAFKA_RECORD_HEADERS] : end;
+    headers->cursor.offset = has_headers ? record->bounds[KAFKA_RECORD_HEADERS] : end;
     headers->cursor.limit = end > headers->cursor.offset ? end : headers->cursor.offset;
     headers->cursor.captured = headers->cursor.limit;
 }
 
 bool kafka_record_headers_next(struct kafka_record_headers *headers, struct kafka_record_header *header)
 {
-    enum kafka_fault fault;
-    size_t fault_offset;
+    enum kafka_record_error error;
+    size_t error_offset;
 
-    if (headers->left <= 0) {
+    if (headers->remaining <= 0) {
         return false;
     }
-    headers->left--;
-    if (read_header(&headers->cursor, header, &fault, &fault_offset) != KAFKA_ITEM_COMPLETE) {
-        headers->left = 0;
+    headers->remaining--;
+    if (read_header(&headers->cursor, header, &error, &error_offset) != KAFKA_ITEM_COMPLETE) {
+        headers->remaining = 0;
         return false;
     }
     return true;

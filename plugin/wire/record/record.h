@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The records of a batch of magic 2 and their headers, out of the batch itself or out of what was unpacked from it. */
+/*
+ * Iterators over the records of a batch (magic 2) and their headers. Byte offsets are relative to the iterated buffer,
+ * which holds either the batch itself or its decompressed payload.
+ */
 #ifndef KAFKA_WIRE_RECORD_RECORD_H
 #define KAFKA_WIRE_RECORD_RECORD_H
 
@@ -9,9 +12,9 @@
 
 #include "wire/record/batch.h"
 #include "wire/cursor.h"
-#include "wire/fault.h"
+#include "wire/record/error.h"
 
-/* The parts of a record in the order of the bytes. */
+/* The parts of a record in wire order. */
 enum kafka_record_part {
     KAFKA_RECORD_LENGTH,
     KAFKA_RECORD_ATTRIBUTES,
@@ -27,68 +30,68 @@ enum kafka_record_part {
 };
 
 struct kafka_record {
-    enum kafka_item_status status; /* complete, cut or malformed */
-    enum kafka_fault fault;
-    size_t fault_offset; /* of the part, or the header, that is wrong */
-    unsigned parts;      /* how many parts were read; all of them when complete */
-    size_t end;          /* where the record ends as its length says; where it was left when that is wrong */
+    enum kafka_item_status status; /* complete, truncated or malformed */
+    enum kafka_record_error error;
+    size_t error_offset; /* start of the offending part or header */
+    unsigned parts;      /* number of parts read */
+    size_t end;          /* declared end, or the end of the readable bytes if the length is invalid */
 
     int32_t length;
-    int8_t attributes; /* no bit has a meaning */
+    int8_t attributes; /* no bits are defined */
     int64_t timestamp_delta;
     int32_t offset_delta;
-    struct kafka_span key; /* what is there of it when the capture ends inside */
+    struct kafka_span key; /* only the captured part, if truncated */
     struct kafka_span value;
     int32_t header_count;
 
-    /* What the batch makes of them. */
+    /* Absolute values, derived from the deltas and the batch header. */
     int64_t timestamp;
     int64_t offset;
     int32_t sequence;
 
-    size_t begin[KAFKA_RECORD_PARTS + 1]; /* part p is begin[p] to begin[p + 1]; set up to begin[parts] */
+    size_t bounds[KAFKA_RECORD_PARTS + 1]; /* part p spans bounds[p] to bounds[p + 1]; valid through bounds[parts] */
 };
 
-/* What a walk over the records saw, for kafka_batch_check_records. Offsets are in the bytes that were walked. */
-struct kafka_records_seen {
-    int32_t count;                 /* records, malformed ones too */
-    int32_t malformed;             /* of these */
-    int32_t last_offset_delta;     /* of the last record whose offset delta was read, −1 before */
-    bool is_ascending;             /* each offset delta so far was above the one before */
-    size_t not_ascending_offset;   /* of the first record for which that was not so */
-    int64_t max_create_timestamp;  /* base timestamp plus the largest delta; INT64_MIN before the first */
-    size_t max_timestamp_offset;   /* of the record that has it */
-    size_t left_over_offset;       /* bytes after the last record that are not a record */
-    size_t left_over;              /* how many */
-    enum kafka_item_status status; /* END while nothing ended the walk early; else CUT or MALFORMED */
+/* Statistics collected during iteration, for kafka_batch_check_records(). */
+struct kafka_record_stats {
+    int32_t count;                 /* number of records, including malformed ones */
+    int32_t malformed;             /* number of malformed records */
+    int32_t last_offset_delta;     /* most recent offset delta; initially -1 */
+    bool is_ascending;             /* the offset deltas are strictly increasing */
+    int64_t max_create_timestamp;  /* base timestamp plus the largest delta; initially INT64_MIN */
+    size_t trailing_offset;        /* start of the trailing bytes after the last record */
+    size_t trailing_bytes;         /* number of trailing bytes */
+    enum kafka_item_status status; /* TRUNCATED or MALFORMED if iteration ended early, otherwise END */
 };
 
 struct kafka_record_iterator {
     struct kafka_cursor cursor;
-    const struct kafka_batch *batch; /* the caller keeps it while the iterator is used */
-    struct kafka_records_seen seen;
+    const struct kafka_batch *batch; /* must outlive the iterator */
+    struct kafka_record_stats stats;
     bool is_done;
 };
 
-/* Over the records of a batch that is not compressed; cursor is the one the batch was read from, its header was
- * complete. */
+/* Starts iterating over an uncompressed batch with a complete header. `cursor` is the one the batch was read from. */
 void kafka_records_init(struct kafka_record_iterator *iterator, const struct kafka_batch *batch,
                         const struct kafka_cursor *cursor);
 
-/* Over the records unpacked from a batch; is_whole is false when unpacking stopped at a fault. */
-void kafka_records_init_unpacked(struct kafka_record_iterator *iterator, const struct kafka_batch *batch,
-                                 const uint8_t *data, size_t size, bool is_whole);
+/*
+ * Starts iterating over a batch's decompressed payload, which must outlive the iterator. Pass false for `is_complete`
+ * if decompression stopped at an error.
+ */
+void kafka_records_init_decompressed(struct kafka_record_iterator *iterator, const struct kafka_batch *batch,
+                                     const uint8_t *data, size_t size, bool is_complete);
 
 /*
- * Reads the next record. A malformed record whose length makes sense does not end the walk. What remains after as many
- * records as the batch counts and is not a record counts as left over. KAFKA_ITEM_END: there is none, see
- * iterator->seen.
+ * Reads the next record. Iteration continues after a malformed record if its length is valid. Once the declared record
+ * count is reached, anything that does not parse as a record counts as trailing bytes. Returns KAFKA_ITEM_END when no
+ * records remain; iterator->stats is then final.
  */
 enum kafka_item_status kafka_records_next(struct kafka_record_iterator *iterator, struct kafka_record *record);
 
 struct kafka_record_header {
-    size_t offset;       /* where the key's length begins */
-    size_t value_offset; /* where the value's length begins */
+    size_t offset;       /* offset of the key length */
+    size_t value_offset; /* offset of the value length */
     size_t end;
     struct kafka_span key; /* never null */
     struct kafka_span value;
@@ -96,17 +99,17 @@ struct kafka_record_header {
 
 struct kafka_record_headers {
     struct kafka_cursor cursor;
-    int32_t left;
+    int32_t remaining;
 };
 
 /*
- * Over the headers of a record whose header count was read. Of a malformed or cut record, the headers before the fault.
- * data is that of the record's iterator.
+ * Starts iterating over a record's headers. A malformed or truncated record yields only the headers before the error.
+ * `data` is the buffer the record was read from.
  */
 void kafka_record_headers_init(struct kafka_record_headers *headers, const struct kafka_record *record,
                                const uint8_t *data);
 
-/* Returns false when there is no further header. */
+/* Reads the next header. Returns false when none remain. */
 bool kafka_record_headers_next(struct kafka_record_headers *headers, struct kafka_record_header *header);
 
 #endif

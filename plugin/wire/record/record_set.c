@@ -3,45 +3,45 @@
 
 #include <string.h>
 
-static void take_batch(struct kafka_record_set_entry *entry)
+static void fill_from_batch(struct kafka_record_set_entry *entry)
 {
     entry->status = entry->batch.status;
-    entry->fault = entry->batch.fault;
-    entry->fault_offset = entry->batch.offset + KAFKA_BATCH_LENGTH;
+    entry->error = entry->batch.error;
+    entry->error_offset = entry->batch.offset + KAFKA_BATCH_LENGTH;
     entry->size = entry->batch.size;
     entry->present = entry->batch.present;
     entry->captured = entry->batch.captured;
 }
 
-static void take_old_message(struct kafka_record_set_entry *entry)
+static void fill_from_legacy_record(struct kafka_record_set_entry *entry)
 {
-    entry->status = entry->old_message.status;
-    entry->fault = entry->old_message.fault;
-    entry->fault_offset = entry->old_message.fault_offset;
-    entry->size = entry->old_message.whole_size;
-    entry->present = entry->old_message.present;
-    entry->captured = entry->old_message.captured;
+    entry->status = entry->legacy_record.status;
+    entry->error = entry->legacy_record.error;
+    entry->error_offset = entry->legacy_record.error_offset;
+    entry->size = entry->legacy_record.total_size;
+    entry->present = entry->legacy_record.present;
+    entry->captured = entry->legacy_record.captured;
 }
 
-/* An entry whose layout nobody knows. Its length is where it always was, so what follows it can still be read. */
-static void take_other(struct kafka_record_set_entry *entry)
+/* Handles an unknown or missing magic. All formats have the length at the same offset, so the entry can be skipped. */
+static void fill_from_unknown(struct kafka_record_set_entry *entry)
 {
     struct kafka_batch *batch = &entry->batch;
 
-    if (batch->captured >= KAFKA_BATCH_LEADER_EPOCH && batch->length >= KAFKA_OLD_MIN_SIZE_V0) {
-        /* Too short for a batch of magic 2, perhaps, but not for every magic. */
+    if (batch->captured >= KAFKA_BATCH_LEADER_EPOCH && batch->length >= KAFKA_LEGACY_MIN_SIZE_V0) {
+        /* The length may be too small for magic 2 but valid for another format. */
         size_t size = (size_t)batch->length + KAFKA_BATCH_LEADER_EPOCH;
         batch->size = size;
         batch->present = batch->present < size ? batch->present : size;
         batch->captured = batch->captured < size ? batch->captured : size;
-        batch->fault = KAFKA_FAULT_NONE;
-        batch->status = batch->present < size ? KAFKA_ITEM_PARTIAL : KAFKA_ITEM_CUT;
+        batch->error = KAFKA_RECORD_ERROR_NONE;
+        batch->status = batch->present < size ? KAFKA_ITEM_PARTIAL : KAFKA_ITEM_TRUNCATED;
     }
-    take_batch(entry);
+    fill_from_batch(entry);
     if (batch->captured > KAFKA_BATCH_MAGIC) {
         entry->status = KAFKA_ITEM_MALFORMED;
-        entry->fault = KAFKA_FAULT_UNKNOWN_MAGIC;
-        entry->fault_offset = entry->offset + KAFKA_BATCH_MAGIC;
+        entry->error = KAFKA_RECORD_ERROR_UNKNOWN_MAGIC;
+        entry->error_offset = entry->offset + KAFKA_BATCH_MAGIC;
     }
 }
 
@@ -55,17 +55,17 @@ enum kafka_item_status kafka_record_set_next(struct kafka_cursor *cursor, struct
                     ? (int8_t)cursor->data[cursor->offset + KAFKA_BATCH_MAGIC]
                     : -1;
     if (magic == 0 || magic == 1) {
-        entry->kind = KAFKA_ENTRY_OLD_MESSAGE;
-        (void)kafka_old_message_read(cursor, &entry->old_message);
-        take_old_message(entry);
+        entry->kind = KAFKA_ENTRY_LEGACY_RECORD;
+        (void)kafka_legacy_record_read(cursor, &entry->legacy_record);
+        fill_from_legacy_record(entry);
     } else {
         (void)kafka_batch_read(cursor, &entry->batch);
         if (magic == 2) {
             entry->kind = KAFKA_ENTRY_BATCH;
-            take_batch(entry);
+            fill_from_batch(entry);
         } else {
             entry->kind = KAFKA_ENTRY_OTHER;
-            take_other(entry);
+            fill_from_unknown(entry);
         }
     }
     cursor->offset += entry->present;
@@ -77,64 +77,64 @@ bool kafka_is_create_time(uint16_t attributes, int64_t timestamp)
     return (attributes & (KAFKA_ATTRIBUTE_LOG_APPEND_TIME | KAFKA_ATTRIBUTE_CONTROL)) == 0 && timestamp >= 0;
 }
 
-static void take_created(struct kafka_created *created, int64_t first, int64_t last)
+static void extend_range(struct kafka_create_times *times, int64_t first, int64_t last)
 {
-    created->first = created->last < 0 || first < created->first ? first : created->first;
-    created->last = last > created->last ? last : created->last;
+    times->first = times->last < 0 || first < times->first ? first : times->first;
+    times->last = last > times->last ? last : times->last;
 }
 
-void kafka_created_take(struct kafka_created *created, const struct kafka_record_set_entry *entry)
+void kafka_create_times_add(struct kafka_create_times *times, const struct kafka_record_set_entry *entry)
 {
     const struct kafka_batch *batch = &entry->batch;
-    const struct kafka_old_message *message = &entry->old_message;
+    const struct kafka_legacy_record *record = &entry->legacy_record;
 
     if (entry->status == KAFKA_ITEM_PARTIAL || entry->status == KAFKA_ITEM_MALFORMED) {
         return;
     }
     if (entry->kind == KAFKA_ENTRY_BATCH && kafka_batch_has_header(batch) &&
         kafka_is_create_time(batch->attributes, batch->max_timestamp)) {
-        /* The first timestamp may be the time from which on the batch can be deleted, instead. */
+        /* With this attribute, the base timestamp holds the delete horizon instead of a create time. */
         bool has_first = (batch->attributes & KAFKA_ATTRIBUTE_DELETE_HORIZON) == 0 && batch->base_timestamp >= 0;
-        take_created(created, has_first ? batch->base_timestamp : batch->max_timestamp, batch->max_timestamp);
-    } else if (entry->kind == KAFKA_ENTRY_OLD_MESSAGE && message->parts > KAFKA_OLD_TIMESTAMP &&
-               kafka_is_create_time(message->attributes, message->timestamp)) {
-        take_created(created, message->timestamp, message->timestamp);
+        extend_range(times, has_first ? batch->base_timestamp : batch->max_timestamp, batch->max_timestamp);
+    } else if (entry->kind == KAFKA_ENTRY_LEGACY_RECORD && record->parts > KAFKA_LEGACY_TIMESTAMP &&
+               kafka_is_create_time(record->attributes, record->timestamp)) {
+        extend_range(times, record->timestamp, record->timestamp);
     }
 }
 
-bool kafka_record_set_check(const struct kafka_record_set_entry *entry, const uint8_t *data, bool *is_right)
+bool kafka_entry_verify_crc(const struct kafka_record_set_entry *entry, const uint8_t *data, bool *is_valid)
 {
     const struct kafka_batch *batch = &entry->batch;
-    const struct kafka_old_message *message = &entry->old_message;
+    const struct kafka_legacy_record *record = &entry->legacy_record;
 
-    *is_right = false;
+    *is_valid = false;
     if (entry->kind == KAFKA_ENTRY_BATCH && entry->status == KAFKA_ITEM_COMPLETE) {
-        *is_right = kafka_batch_compute_crc(batch, data) == batch->crc;
+        *is_valid = kafka_batch_compute_crc(batch, data) == batch->crc;
         return true;
     }
-    if (entry->kind == KAFKA_ENTRY_OLD_MESSAGE && kafka_old_message_has_crc(message)) {
-        *is_right = kafka_old_message_compute_crc(message, data) == message->crc;
+    if (entry->kind == KAFKA_ENTRY_LEGACY_RECORD && kafka_legacy_record_can_verify_crc(record)) {
+        *is_valid = kafka_legacy_record_compute_crc(record, data) == record->crc;
         return true;
     }
     return false;
 }
 
-bool kafka_record_set_may_go_on(const struct kafka_cursor *cursor)
+bool kafka_record_set_may_have_more(const struct kafka_cursor *cursor)
 {
-    struct kafka_cursor at = *cursor;
+    struct kafka_cursor copy = *cursor;
     struct kafka_record_set_entry entry;
-    size_t end = at.offset;
+    size_t end = copy.offset;
 
-    if (at.captured >= at.limit) {
+    if (copy.captured >= copy.limit) {
         return false;
     }
-    while (kafka_record_set_next(&at, &entry) != KAFKA_ITEM_END) {
+    while (kafka_record_set_next(&copy, &entry) != KAFKA_ITEM_END) {
         end = entry.offset + entry.size;
     }
-    return end != at.limit;
+    return end != copy.limit;
 }
 
-/* Takes what was done from the budget; false when it does not suffice, and then nothing is left of it. */
+/* Deducts `bytes` from the budget. If it is insufficient, zeroes it and returns false. */
 static bool charge(size_t *budget, size_t bytes)
 {
     bool suffices = bytes <= *budget;
@@ -145,37 +145,37 @@ static bool charge(size_t *budget, size_t bytes)
 
 bool kafka_record_set_find_batch(struct kafka_cursor *cursor, size_t end, size_t *budget)
 {
-    struct kafka_cursor at = *cursor;
+    struct kafka_cursor copy = *cursor;
     size_t captured = cursor->limit < cursor->captured ? cursor->limit : cursor->captured;
     struct kafka_batch batch;
 
-    while (at.offset < end && at.offset < captured && captured - at.offset >= KAFKA_BATCH_RECORDS) {
+    while (copy.offset < end && copy.offset < captured && captured - copy.offset >= KAFKA_BATCH_RECORDS) {
         size_t last = captured - KAFKA_BATCH_RECORDS;
-        const uint8_t *magic = at.data + at.offset + KAFKA_BATCH_MAGIC;
-        const uint8_t *found = memchr(magic, 2, (last < end - 1 ? last : end - 1) - at.offset + 1);
-        size_t passed = found != NULL ? (size_t)(found - magic) : last - at.offset;
-        if (!charge(budget, passed) || found == NULL) {
+        const uint8_t *magic = copy.data + copy.offset + KAFKA_BATCH_MAGIC;
+        const uint8_t *found = memchr(magic, 2, (last < end - 1 ? last : end - 1) - copy.offset + 1);
+        size_t skipped = found != NULL ? (size_t)(found - magic) : last - copy.offset;
+        if (!charge(budget, skipped) || found == NULL) {
             return false;
         }
-        at.offset += passed;
+        copy.offset += skipped;
         if (!charge(budget, KAFKA_BATCH_RECORDS)) {
             return false;
         }
-        if (kafka_batch_read(&at, &batch) == KAFKA_ITEM_COMPLETE) {
+        if (kafka_batch_read(&copy, &batch) == KAFKA_ITEM_COMPLETE) {
             if (!charge(budget, batch.size)) {
                 return false;
             }
-            if (kafka_batch_compute_crc(&batch, at.data) == batch.crc) {
-                cursor->offset = at.offset;
+            if (kafka_batch_compute_crc(&batch, copy.data) == batch.crc) {
+                cursor->offset = copy.offset;
                 return true;
             }
         }
-        at.offset++;
+        copy.offset++;
     }
     return false;
 }
 
-int64_t kafka_entry_offsets(const struct kafka_record_set_entry *entry)
+int64_t kafka_entry_offset_count(const struct kafka_record_set_entry *entry)
 {
     if (entry->status != KAFKA_ITEM_COMPLETE) {
         return -1;
@@ -183,8 +183,8 @@ int64_t kafka_entry_offsets(const struct kafka_record_set_entry *entry)
     if (entry->kind == KAFKA_ENTRY_BATCH) {
         return entry->batch.last_offset_delta >= 0 ? (int64_t)entry->batch.last_offset_delta + 1 : -1;
     }
-    /* How many there are in a compressed message of magic 0 or 1 its header does not say. */
-    bool is_single = entry->kind == KAFKA_ENTRY_OLD_MESSAGE &&
-                     kafka_attributes_codec(entry->old_message.attributes) == KAFKA_CODEC_NONE;
+    /* A wrapper's header does not contain the number of inner records. */
+    bool is_single = entry->kind == KAFKA_ENTRY_LEGACY_RECORD &&
+                     kafka_attributes_codec(entry->legacy_record.attributes) == KAFKA_CODEC_NONE;
     return is_single ? 1 : -1;
 }

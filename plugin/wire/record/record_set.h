@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A run of record batches and messages, of any magic each, as records fields and segment files hold it, and as a
- * wrapper's value is when it is unpacked.
+ * Iterates over a record set: a sequence of entries (batches and legacy records, possibly mixed) in a records field, a
+ * log segment or a decompressed wrapper.
  */
 #ifndef KAFKA_WIRE_RECORD_RECORD_SET_H
 #define KAFKA_WIRE_RECORD_RECORD_SET_H
@@ -12,70 +12,91 @@
 
 #include "wire/record/batch.h"
 #include "wire/cursor.h"
-#include "wire/fault.h"
-#include "wire/record/message_set.h"
+#include "wire/record/error.h"
+#include "wire/record/legacy.h"
 
 enum kafka_entry_kind {
-    KAFKA_ENTRY_BATCH,       /* magic 2 */
-    KAFKA_ENTRY_OLD_MESSAGE, /* magic 0 or 1 */
-    KAFKA_ENTRY_OTHER,       /* the magic is another one, or was not there to read */
+    KAFKA_ENTRY_BATCH,         /* magic 2 */
+    KAFKA_ENTRY_LEGACY_RECORD, /* magic 0 or 1 */
+    KAFKA_ENTRY_OTHER,         /* unknown or missing magic */
 };
 
 struct kafka_record_set_entry {
     enum kafka_entry_kind kind;
     enum kafka_item_status status;
-    enum kafka_fault fault;
-    size_t fault_offset;
-    size_t offset;   /* of the first byte */
-    size_t size;     /* of the whole entry, as its length says; 0 when that is wrong or not there */
-    size_t present;  /* bytes of it in the record set */
-    size_t captured; /* bytes of it that are there to read */
+    enum kafka_record_error error;
+    size_t error_offset;
+    size_t offset;   /* start of the entry in the cursor's data */
+    size_t size;     /* declared total size in bytes; 0 if the length is missing or invalid */
+    size_t present;  /* bytes within the record set */
+    size_t captured; /* readable bytes */
     union {
-        struct kafka_batch batch; /* also of KAFKA_ENTRY_OTHER: its first three fields are in all magics alike */
-        struct kafka_old_message old_message; /* of KAFKA_ENTRY_OLD_MESSAGE */
+        struct kafka_batch batch; /* also for KAFKA_ENTRY_OTHER: all formats share offset, length and magic */
+        struct kafka_legacy_record legacy_record; /* for KAFKA_ENTRY_LEGACY_RECORD */
     };
 };
 
 /*
- * Reads the entry at the cursor and moves past it: to the end of what the record set has of it. The cursor's limit is
- * the end of the record set. After an entry whose length makes no sense, the cursor stands at the limit.
- * KAFKA_ITEM_END: nothing is left, or nothing that was captured (cursor->offset is then below the limit).
+ * Reads the next entry and advances past it. The cursor's limit must be the end of the record set. After a partial
+ * entry or an invalid length, the cursor is at the limit. Returns KAFKA_ITEM_END at the end of the set or of the
+ * captured bytes; in the latter case cursor->offset is below the limit.
  */
 enum kafka_item_status kafka_record_set_next(struct kafka_cursor *cursor, struct kafka_record_set_entry *entry);
 
-/* Returns how many offsets the records of an entry take, or −1 where its header does not say. */
-int64_t kafka_entry_offsets(const struct kafka_record_set_entry *entry);
+/* Returns whether the entry has a known format and was captured at least through its attributes. */
+static inline bool kafka_entry_has_header(const struct kafka_record_set_entry *entry)
+{
+    return entry->kind == KAFKA_ENTRY_BATCH
+               ? kafka_batch_has_header(&entry->batch)
+               : entry->kind == KAFKA_ENTRY_LEGACY_RECORD && entry->legacy_record.parts > KAFKA_LEGACY_ATTRIBUTES;
+}
+
+/* Returns the attributes (enum kafka_attributes) of an entry with a header. */
+static inline uint16_t kafka_entry_attributes(const struct kafka_record_set_entry *entry)
+{
+    return entry->kind == KAFKA_ENTRY_BATCH ? entry->batch.attributes : entry->legacy_record.attributes;
+}
+
+static inline bool kafka_entry_is_control(const struct kafka_record_set_entry *entry)
+{
+    return entry->kind == KAFKA_ENTRY_BATCH && (entry->batch.attributes & KAFKA_ATTRIBUTE_CONTROL) != 0;
+}
+
+/* Returns the number of log offsets that a complete entry spans, or -1 if its header does not determine that. */
+int64_t kafka_entry_offset_count(const struct kafka_record_set_entry *entry);
 
 /*
- * Returns whether all is there that an entry's checksum covers; *is_right tells whether that is so, too. data is that
- * of the cursor the entry was read from.
+ * Verifies an entry's checksum and stores the outcome in `*is_valid`. Returns false if it cannot be verified because
+ * bytes are missing or the magic is unknown. `data` is the buffer the entry was read from.
  */
-bool kafka_record_set_check(const struct kafka_record_set_entry *entry, const uint8_t *data, bool *is_right);
+bool kafka_entry_verify_crc(const struct kafka_record_set_entry *entry, const uint8_t *data, bool *is_valid);
 
-/* Returns whether the capture cut the record set at the cursor where it may have more entries than those to be read. */
-bool kafka_record_set_may_go_on(const struct kafka_cursor *cursor);
+/* Returns whether the record set is truncated and the missing part may contain further entries. */
+bool kafka_record_set_may_have_more(const struct kafka_cursor *cursor);
 
-/* When producers made some records, in milliseconds since 1970; last is −1 while that is not known of any. */
-struct kafka_created {
+/* Range of CreateTime timestamps, in milliseconds since the Unix epoch. `last` is -1 while the range is empty. */
+struct kafka_create_times {
     int64_t first;
     int64_t last;
 };
 
-/* Returns whether a timestamp beside these attributes tells when a producer made a record: others are the broker's. */
+/* Returns whether a timestamp with these attributes is valid and was set by the producer rather than the broker. */
 bool kafka_is_create_time(uint16_t attributes, int64_t timestamp);
 
-/* Takes note of what the header of a whole entry tells of that. */
-void kafka_created_take(struct kafka_created *created, const struct kafka_record_set_entry *entry);
+/* Extends the range with the timestamps in an entry's header. Ignores partial and malformed entries. */
+void kafka_create_times_add(struct kafka_create_times *times, const struct kafka_record_set_entry *entry);
 
 /*
- * Where a record set starts anywhere (a part of a snapshot), or went on past a broken length: finds the next batch of
- * magic 2 that begins at or after the cursor and before end, is there whole, and whose checksum is right. Returns false
- * when there is none; else moves the cursor there. What is read and checksummed on the way is taken from *budget, in
- * bytes, and the search ends where that does: bytes made for it cannot make this slow.
+ * Resynchronizes in a record set that is unaligned (part of a snapshot) or has a corrupt length. Moves the cursor to
+ * the next complete magic 2 batch that starts before offset `end` and has a valid checksum. Returns false, without
+ * moving the cursor, if there is none.
+ *
+ * Scanned and checksummed bytes are deducted from `*budget`. The search fails when the budget runs out, which bounds
+ * the work on crafted input.
  */
 bool kafka_record_set_find_batch(struct kafka_cursor *cursor, size_t end, size_t *budget);
 
-/* A budget for all searches in a packet. */
+/* Search budget per packet, in bytes. */
 #define KAFKA_FIND_MAX_BYTES ((size_t)64 << 20)
 
 #endif

@@ -31,7 +31,7 @@ enum kafka_severity kafka_error_severity(const struct kafka_error *error, int16_
     return error->severity;
 }
 
-bool kafka_error_may_have(const struct kafka_error *error, enum kafka_severity severity)
+bool kafka_error_can_have_severity(const struct kafka_error *error, enum kafka_severity severity)
 {
     bool may_have = error->severity == severity;
 

@@ -1,27 +1,27 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What a field means, whichever message it stands in. schema/meanings.tsv gives meanings to fields by these names in
- * lower case.
+ * The semantic role of a field, independent of the message that contains it. schema/meanings.tsv assigns meanings to
+ * fields, using these names in lowercase.
  */
 #ifndef KAFKA_WIRE_SCHEMA_MEANING_H
 #define KAFKA_WIRE_SCHEMA_MEANING_H
 
 #define KAFKA_MEANINGS(X)                                                                                              \
     X(NONE)                                                                                                            \
-    /* what names something */                                                                                         \
+    /* Names and identifiers */                                                                                        \
     X(TOPIC_NAME)                                                                                                      \
     X(TOPIC_ID)                                                                                                        \
     X(PARTITION)                                                                                                       \
-    X(BROKER_ID)       /* broker, node, replica, leader, voter: −1 and −2 are special */                           \
-    X(SUBJECT_BROKER)  /* BROKER_ID of the one that the whole message is about */                                      \
-    X(IN_SYNC_REPLICA) /* BROKER_ID of a replica that has all that the leader committed */                             \
+    X(BROKER_ID)       /* broker, node, replica, leader or voter; -1 and -2 are special */                             \
+    X(SUBJECT_BROKER)  /* BROKER_ID that the message as a whole refers to */                                           \
+    X(IN_SYNC_REPLICA) /* BROKER_ID of an ISR member */                                                                \
     X(HOST)                                                                                                            \
     X(PORT)                                                                                                            \
     X(RACK)                                                                                                            \
     X(GROUP_ID)                                                                                                        \
     X(GROUP_INSTANCE_ID)                                                                                               \
     X(MEMBER_ID)                                                                                                       \
-    X(GROUP_LEADER) /* MEMBER_ID of the one that leads the group, whoever the message is about */                      \
+    X(GROUP_LEADER) /* MEMBER_ID of the group leader, not necessarily the message's subject */                         \
     X(TRANSACTIONAL_ID)                                                                                                \
     X(PRODUCER_ID)                                                                                                     \
     X(PRODUCER_EPOCH)                                                                                                  \
@@ -29,49 +29,49 @@
     X(RESOURCE_NAME)                                                                                                   \
     X(CONFIG_NAME)                                                                                                     \
     X(PRINCIPAL)                                                                                                       \
-    X(DIRECTORY_ID) /* uuid with reserved values of its own (KIP-858) */                                               \
+    X(DIRECTORY_ID) /* log directory UUID; some values are reserved (KIP-858) */                                       \
     X(SOFTWARE_NAME)                                                                                                   \
     X(SOFTWARE_VERSION)                                                                                                \
     X(SASL_MECHANISM)                                                                                                  \
-    X(PROTOCOL_TYPE) /* of a group: "consumer", "connect" */                                                           \
-    X(PROTOCOL_NAME) /* of a group: what its members agreed on, such as the name of an assignor */                     \
+    X(PROTOCOL_TYPE) /* group protocol type: "consumer", "connect" */                                                  \
+    X(PROTOCOL_NAME) /* negotiated group protocol, such as an assignor name */                                         \
     X(REASON)        /* why a member joins or leaves a group */                                                        \
     X(FEATURE_NAME)                                                                                                    \
-    X(UPDATED_FEATURE)   /* FEATURE_NAME whose level is to be another one */                                           \
-    X(SUBJECT_NAME)      /* what people know a structure by, of which there is no other meaning */                     \
+    X(UPDATED_FEATURE)   /* FEATURE_NAME whose level is being changed */                                               \
+    X(SUBJECT_NAME)      /* name that identifies a struct and has no more specific meaning */                          \
     X(QUOTA_ENTITY_TYPE) /* "user", "client-id", "ip" */                                                               \
-    X(QUOTA_ENTITY_NAME) /* of that type; null for all that have no quota of their own */                              \
-    X(SUBTOPOLOGY)       /* of Kafka Streams: with a partition it names a task */                                      \
-    X(REVOKED)           /* an array: what a member has no longer */                                                   \
-    X(FORGOTTEN)         /* an array: what a Fetch session is to have no longer */                                     \
-    X(DEED)              /* an array: its name tells what is done to its elements */                                   \
-    X(NULL_FOR_ALL)      /* an array: null stands for all that there are */                                            \
-    X(BROKERS)           /* an array: the brokers of the cluster, which always has some */                             \
-    X(VALIDATE_ONLY)     /* the broker shall say whether it would do it, and not do it */                              \
-    /* numbers */                                                                                                      \
+    X(QUOTA_ENTITY_NAME) /* null for the default entity of its type */                                                 \
+    X(SUBTOPOLOGY)       /* Kafka Streams; identifies a task together with a partition */                              \
+    X(REVOKED)           /* array of assignments revoked from a member */                                              \
+    X(FORGOTTEN)         /* array of partitions to remove from a fetch session */                                      \
+    X(ACTION)            /* array whose name is the operation on its elements, such as Deletions */                    \
+    X(NULL_FOR_ALL)      /* array for which null means "all" */                                                        \
+    X(BROKERS)           /* array of the cluster's brokers; never expected to be empty */                              \
+    X(VALIDATE_ONLY)     /* dry run: validate the request without applying it */                                       \
+    /* Numbers */                                                                                                      \
     X(ERROR_CODE)                                                                                                      \
     X(ERROR_MESSAGE)                                                                                                   \
     X(API_KEY)                                                                                                         \
     X(API_VERSION)                                                                                                     \
     X(OFFSET)                                                                                                          \
-    X(POSITION)        /* OFFSET that a message is about: where its partition is read, written or committed */         \
-    X(EPOCH)           /* leader, controller, group, session … */                                                    \
-    X(MEMBER_EPOCH)    /* of a member of a group in newer protocols; below 0 when it leaves (KIP-848) */               \
-    X(PARTITION_COUNT) /* that a topic is to have */                                                                   \
+    X(POSITION)        /* OFFSET at which a partition is read, written or committed */                                 \
+    X(EPOCH)           /* leader, controller, group, session or other epoch */                                         \
+    X(MEMBER_EPOCH)    /* negative when the member leaves its group (KIP-848) */                                       \
+    X(PARTITION_COUNT) /* requested number of partitions */                                                            \
     X(REPLICATION_FACTOR)                                                                                              \
     X(FEATURE_LEVEL)                                                                                                   \
     X(QUOTA_VALUE)                                                                                                     \
-    X(QUOTA_REMOVAL) /* the quota before it is to be removed */                                                        \
+    X(QUOTA_REMOVAL) /* flag that removes the preceding quota */                                                       \
     X(GENERATION)                                                                                                      \
-    X(TIMESTAMP)              /* point in time, milliseconds since 1970, shown as FT_ABSOLUTE_TIME */                  \
-    X(TIMESTAMP_MS)           /* the same where the built-in's field is an integer: shown as both */                   \
+    X(TIMESTAMP)              /* milliseconds since the Unix epoch, shown as FT_ABSOLUTE_TIME */                       \
+    X(TIMESTAMP_MS)           /* TIMESTAMP that is an integer in the built-in dissector; shown both ways */            \
     X(LIST_OFFSETS_TIMESTAMP) /* TIMESTAMP_MS with special negative values */                                          \
     X(DURATION_MS)                                                                                                     \
-    X(SESSION_LIFETIME) /* DURATION_MS until which a client has to authenticate again (KIP-368) */                     \
-    X(THROTTLE_TIME)    /* DURATION_MS for which a broker makes a client wait (KIP-219) */                             \
+    X(SESSION_LIFETIME) /* DURATION_MS within which the client must reauthenticate (KIP-368) */                        \
+    X(THROTTLE_TIME)    /* DURATION_MS for which the client is throttled (KIP-219) */                                  \
     X(SIZE_BYTES)                                                                                                      \
-    X(AUTHORIZED_OPERATIONS) /* bit field over acl_operation; INT32_MIN: not asked for */                              \
-    /* enumerations */                                                                                                 \
+    X(AUTHORIZED_OPERATIONS) /* bitmask of ACL_OPERATION values; INT32_MIN if not requested */                         \
+    /* Enumerations */                                                                                                 \
     X(ACKS)                                                                                                            \
     X(ISOLATION_LEVEL)                                                                                                 \
     X(RESOURCE_TYPE)                                                                                                   \
@@ -97,36 +97,36 @@
     X(TRANSACTION_RESULT)                                                                                              \
     X(LEADER_AND_ISR_TYPE)                                                                                             \
     X(MEMBER_TYPE)                                                                                                     \
-    X(COMPRESSION_TYPE) /* of telemetry */                                                                             \
+    X(COMPRESSION_TYPE) /* telemetry payload codec */                                                                  \
     X(TOPOLOGY_NODE_TYPE)                                                                                              \
     X(TOPOLOGY_DESCRIPTION_STATUS)                                                                                     \
     X(CONTROL_RECORD_TYPE)                                                                                             \
-    X(STREAMS_ERROR)     /* of Kafka Streams' assignor */                                                              \
-    X(CONNECT_ERROR)     /* of Kafka Connect's assignor */                                                             \
-    X(TRANSACTION_STATE) /* in the log of transactions */                                                              \
-    X(MEMBER_STATE)      /* of a member of a consumer or share group, in its log */                                    \
+    X(STREAMS_ERROR)     /* Kafka Streams assignor error */                                                            \
+    X(CONNECT_ERROR)     /* Kafka Connect assignor error */                                                            \
+    X(TRANSACTION_STATE) /* state in the transaction log */                                                            \
+    X(MEMBER_STATE)      /* consumer or share group member state in the coordinator's log */                           \
     X(STREAMS_MEMBER_STATE)                                                                                            \
     X(REMOTE_SEGMENT_STATE)                                                                                            \
     X(REMOTE_PARTITION_STATE)                                                                                          \
     X(FENCING_CHANGE)                                                                                                  \
     X(SHUTDOWN_CHANGE)                                                                                                 \
     X(ZK_MIGRATION_STATE)                                                                                              \
-    /* what carries something else */                                                                                  \
+    /* Embedded payloads */                                                                                            \
     X(RECORDS)                                                                                                         \
-    X(CONSUMER_METADATA)   /* JoinGroup: what one member subscribes to, by protocol type */                            \
-    X(CONSUMER_ASSIGNMENT) /* SyncGroup: what one member is assigned */                                                \
-    X(CONSUMER_USER_DATA)  /* what an assignor adds to either, by protocol name */                                     \
-    X(CONNECT_ALLOCATION)  /* what a worker had when it joined: an assignment (KIP-415) */                             \
-    X(TEXT_BYTES)          /* text that Kafka writes as bytes */                                                       \
+    X(CONSUMER_METADATA)   /* JoinGroup member subscription; format depends on the protocol type */                    \
+    X(CONSUMER_ASSIGNMENT) /* SyncGroup member assignment */                                                           \
+    X(CONSUMER_USER_DATA)  /* assignor-specific data; format depends on the protocol name */                           \
+    X(CONNECT_ALLOCATION)  /* a worker's assignment at the time it joined (KIP-415) */                                 \
+    X(TEXT_BYTES)          /* text encoded as a bytes field */                                                         \
     X(SASL_BYTES)                                                                                                      \
     X(ENVELOPE_REQUEST)                                                                                                \
     X(ENVELOPE_RESPONSE)                                                                                               \
-    X(ENVELOPE_PRINCIPAL) /* the default form: DefaultPrincipalData behind its int16 version */                        \
-    X(CLIENT_ADDRESS)     /* 4 or 16 bytes of an IP address */                                                         \
-    /* what is masked unless somebody wants to see it, and never in Info */                                            \
+    X(ENVELOPE_PRINCIPAL) /* by default, an int16 version followed by DefaultPrincipalData */                          \
+    X(CLIENT_ADDRESS)     /* IPv4 or IPv6 address (4 or 16 bytes) */                                                   \
+    /* Secrets: masked by default, and never shown in the Info column */                                               \
     X(SECRET)                                                                                                          \
-    X(CONFIG_VALUE)           /* secret by the name that stands before it */                                           \
-    X(DESCRIBED_CONFIG_VALUE) /* or by the boolean IsSensitive, which stands two bytes behind it */
+    X(CONFIG_VALUE)           /* secret depending on the preceding CONFIG_NAME */                                      \
+    X(DESCRIBED_CONFIG_VALUE) /* CONFIG_VALUE that is also secret if IsSensitive, two bytes later, is set */
 
 enum kafka_meaning {
 #define KAFKA_MEANING_ENUM(name) KAFKA_MEANING_##name,

@@ -3,26 +3,26 @@
 
 #include <string.h>
 
-static bool ends_with(const char *name, size_t length, const char *end)
+static bool ends_with(const char *name, size_t length, const char *suffix)
 {
-    size_t end_length = strlen(end);
+    size_t suffix_length = strlen(suffix);
 
-    return end_length <= length && memcmp(name + length - end_length, end, end_length) == 0;
+    return suffix_length <= length && memcmp(name + length - suffix_length, suffix, suffix_length) == 0;
 }
 
 bool kafka_is_password_config(const char *name, size_t length)
 {
-    static const char *const telling[] = {"password", "passphrase", "secret"};
+    static const char *const suffixes[] = {"password", "passphrase", "secret"};
 
-    for (size_t i = 0; i < sizeof telling / sizeof telling[0]; i++) {
-        if (ends_with(name, length, telling[i])) {
+    for (size_t i = 0; i < sizeof suffixes / sizeof suffixes[0]; i++) {
+        if (ends_with(name, length, suffixes[i])) {
             return true;
         }
     }
     for (size_t i = 0; i < kafka_password_config_count; i++) {
-        size_t known = strlen(kafka_password_configs[i]);
+        size_t known_length = strlen(kafka_password_configs[i]);
         if (ends_with(name, length, kafka_password_configs[i]) &&
-            (known == length || name[length - known - 1] == '.')) {
+            (known_length == length || name[length - known_length - 1] == '.')) {
             return true;
         }
     }

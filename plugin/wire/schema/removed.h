@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Versions of requests that a release of Kafka has removed (KIP-896): whoever uses them is left behind by it. */
+/* Request versions that Kafka has removed (KIP-896). Clients that rely on them fail after a broker upgrade. */
 #ifndef KAFKA_WIRE_SCHEMA_REMOVED_H
 #define KAFKA_WIRE_SCHEMA_REMOVED_H
 
@@ -14,7 +14,7 @@ struct kafka_removal {
 extern const struct kafka_removal kafka_removals[];
 extern const size_t kafka_removal_count;
 
-/* Returns the first release that no longer speaks that version of the API's request; NULL when all later ones do. */
+/* Returns the release that removed this API version, as a static string, or NULL if it has not been removed. */
 const char *kafka_removed_in(int16_t api_key, int16_t version);
 
 #endif

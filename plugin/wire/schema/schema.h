@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The tables that the schema compiler (tools/schema/compile.py) makes from schema/: which fields each message has in
- * which version, and what they mean. Facts only; how a field looks in Wireshark is view/item/display.h.
+ * Tables that tools/schema/compile.py generates from schema/: the fields of each message version and their meanings.
+ * They describe only the protocol; see view/item/display.h for presentation.
  */
 #ifndef KAFKA_WIRE_SCHEMA_SCHEMA_H
 #define KAFKA_WIRE_SCHEMA_SCHEMA_H
@@ -14,7 +14,7 @@
 
 #include "wire/schema/meaning.h"
 
-/* Types of Kafka's message definitions. */
+/* Field types in Kafka's message definitions. */
 enum kafka_type {
     KAFKA_TYPE_BOOL,
     KAFKA_TYPE_INT8,
@@ -39,40 +39,39 @@ struct kafka_versions {
 
 struct kafka_struct;
 
-/* One field of a message or structure, as in the message definitions of Kafka (KIP-482 for tags and flexible versions).
- */
+/* A field in Kafka's message definitions. See KIP-482 for tagged fields and flexible versions. */
 struct kafka_field {
     const char *name;     /* Kafka's name, "ErrorCode" */
-    enum kafka_type type; /* of the field, or of each element of an array */
+    enum kafka_type type; /* for an array, the element type */
     bool is_array;
-    struct kafka_versions versions;     /* that have the field */
-    struct kafka_versions nullable;     /* in which it may be null */
-    struct kafka_versions tagged;       /* in which it is a tagged field */
-    int32_t tag;                        /* −1 when it is never tagged */
-    enum kafka_meaning meaning;         /* of the field or of each element */
-    uint16_t display;                   /* row of kafka_displays[]: the field, or each element of an array */
-    uint16_t count_display;             /* row of kafka_displays[]: an array's count */
-    const char *label;                  /* for people: "Topics" */
-    const char *element_label;          /* of one element of an array of structures: "Topic"; else NULL */
-    const struct kafka_struct *members; /* of KAFKA_TYPE_STRUCT, else NULL */
+    struct kafka_versions versions;     /* versions that have the field */
+    struct kafka_versions nullable;     /* versions in which the field is nullable */
+    struct kafka_versions tagged;       /* versions in which the field is tagged */
+    int32_t tag;                        /* -1 if never tagged */
+    enum kafka_meaning meaning;         /* for an array, applies to each element */
+    uint16_t display;                   /* kafka_displays[] index for the value or for each array element */
+    uint16_t count_display;             /* kafka_displays[] index for an array's count */
+    const char *label;                  /* display name, such as "Topics" */
+    const char *element_label;          /* element display name ("Topic") in an array of structs; otherwise NULL */
+    const struct kafka_struct *members; /* NULL unless the type is KAFKA_TYPE_STRUCT */
 };
 
 struct kafka_struct {
     const char *name; /* Kafka's name, "MetadataResponseTopic" */
     const struct kafka_field *fields;
     size_t count;
-    const uint8_t *keys; /* what people know it by: numbers of its fields, the best first */
+    const uint8_t *keys; /* indexes of the fields that identify an instance, in order of preference */
     size_t key_count;
 };
 
-/* One direction of one API. */
+/* The schema of a request, response or data message. */
 struct kafka_message {
     const char *name;               /* "MetadataResponse" */
-    struct kafka_versions versions; /* every version that a release ever spoke */
-    struct kafka_versions flexible; /* in which lengths are compact and structures end with a tag section */
-    uint32_t changes;               /* bit n: version n is not read as the one before it (only the first 32) */
+    struct kafka_versions versions; /* all versions that any release has supported */
+    struct kafka_versions flexible; /* versions with compact lengths and tag sections */
+    uint32_t changes;               /* bit n is set if version n (below 32) decodes differently from n - 1 */
     const struct kafka_struct *body;
-    const struct kafka_message *variant; /* another layout that a release gave to some of the same versions, or NULL */
+    const struct kafka_message *variant; /* alternative layout that a release used for some versions, or NULL */
 };
 
 struct kafka_api {
@@ -85,16 +84,16 @@ struct kafka_api {
 extern const struct kafka_api kafka_apis[]; /* indexed by API key; kafka_apis[k].key == k, no gaps */
 extern const size_t kafka_api_count;
 
-/* Messages that are not requests or responses: what the value of control records and the consumer protocol hold. */
+/* Messages other than requests and responses, such as control record values and consumer protocol payloads. */
 extern const struct kafka_message kafka_data_messages[];
 extern const size_t kafka_data_message_count;
 
-/* One type of records of an internal topic. */
+/* A record type of an internal topic. */
 struct kafka_record_type {
     int16_t type;
     const char *name;                  /* "OffsetCommit" */
-    const struct kafka_message *key;   /* NULL where the key says nothing */
-    const struct kafka_message *value; /* its versions are those that a value may have */
+    const struct kafka_message *key;   /* NULL if the key has no schema */
+    const struct kafka_message *value; /* also defines the valid value versions */
 };
 
 struct kafka_record_topic {
@@ -106,20 +105,20 @@ struct kafka_record_topic {
 extern const struct kafka_record_topic kafka_record_topics[];
 extern const size_t kafka_record_topic_count;
 
-/* Returns whether version lies in range. */
+/* Returns whether the inclusive range contains `version`. */
 static inline bool kafka_versions_has(struct kafka_versions range, int version)
 {
     return version >= range.first && version <= range.last;
 }
 
-/* Returns whether a structure of that version has the field itself, and not in its tag section. */
+/* Returns whether the field exists in this version as a regular, untagged field. */
 static inline bool kafka_is_untagged(const struct kafka_field *field, int version)
 {
     return kafka_versions_has(field->versions, version) &&
            (field->tag < 0 || !kafka_versions_has(field->tagged, version));
 }
 
-/* Returns the API with that key, or NULL when no release has it. */
+/* Looks up an API by key. Returns NULL if it is unknown. */
 static inline const struct kafka_api *kafka_api_find(int key)
 {
     return key >= 0 && (size_t)key < kafka_api_count ? &kafka_apis[key] : NULL;

@@ -7,10 +7,11 @@
 #include "wire/record/control.h"
 #include "wire/record/record_set.h"
 
-/* Set in the first byte of what is told of an index entry. */
-#define WRONG   0x80
-#define MISSING 0x40
-#define FLAGS   (WRONG | MISSING)
+/* An encoded entry is one byte with the index kind and these flags, followed by the raw index entry. */
+#define FLAG_INVALID   0x80
+#define FLAG_MISSING   0x40
+#define FLAG_REFERENCE 0x20
+#define FLAGS          (FLAG_INVALID | FLAG_MISSING | FLAG_REFERENCE)
 
 static int compare_positions(const void *a, const void *b)
 {
@@ -27,7 +28,26 @@ static int compare_markers(const void *a, const void *b)
     return memcmp((const uint8_t *)a + 18, (const uint8_t *)b + 18, 8);
 }
 
-/* How the entries of each kind of index are written, and put in the order of the log. */
+static int compare_producers(const void *a, const void *b)
+{
+    return memcmp((const uint8_t *)a + 2, (const uint8_t *)b + 2, 16);
+}
+
+/* Compares a batch with a transaction index entry, in the order of compare_producers(). */
+static int compare_batch(const void *key, const void *entry)
+{
+    const struct kafka_batch *batch = key;
+    const uint8_t *bytes = entry;
+    uint64_t producer_id = kafka_load64(bytes + 2);
+    uint64_t offset = (uint64_t)batch->base_offset;
+
+    if ((uint64_t)batch->producer_id != producer_id) {
+        return (uint64_t)batch->producer_id < producer_id ? -1 : 1;
+    }
+    return offset < kafka_load64(bytes + 10) ? -1 : offset > kafka_load64(bytes + 18);
+}
+
+/* File format and sort order of each kind of index. */
 static const struct {
     const char *suffix;
     size_t size;
@@ -35,7 +55,7 @@ static const struct {
 } layouts[KAFKA_INDEX_KINDS] = {
     {"index", 8, compare_positions},   /* i32 relative offset, i32 position */
     {"timeindex", 12, compare_times},  /* i64 timestamp, i32 relative offset */
-    {"txnindex", 34, compare_markers}, /* i16 version, i64 producer id, first, last and last stable offset */
+    {"txnindex", 34, compare_markers}, /* i16 version, i64 producer ID, first, last and last stable offset */
 };
 
 const char *kafka_index_suffix(enum kafka_index_kind kind)
@@ -43,9 +63,9 @@ const char *kafka_index_suffix(enum kafka_index_kind kind)
     return layouts[kind].suffix;
 }
 
-void kafka_indexes_begin(struct kafka_indexes *indexes, int64_t base_offset)
+void kafka_indexes_init(struct kafka_indexes *indexes, int64_t base_offset)
 {
-    *indexes = (struct kafka_indexes){.base_offset = base_offset, .last_offset = base_offset - 1, .stretch = 1};
+    *indexes = (struct kafka_indexes){.base_offset = base_offset, .last_offset = base_offset - 1, .run = 1};
 }
 
 static bool is_zero(const uint8_t *bytes, size_t size)
@@ -53,23 +73,36 @@ static bool is_zero(const uint8_t *bytes, size_t size)
     return bytes[0] == 0 && memcmp(bytes, bytes + 1, size - 1) == 0;
 }
 
-void kafka_indexes_take(struct kafka_indexes *indexes, enum kafka_index_kind kind, uint8_t *data, size_t size)
+/* Entries must be in log order. Brokers also search the offset and time indexes by the first field, which must rise. */
+static bool is_ordered(enum kafka_index_kind kind, const uint8_t *previous, const uint8_t *next)
+{
+    return layouts[kind].compare(previous, next) <= 0 &&
+           (kind == KAFKA_INDEX_TRANSACTIONS || memcmp(previous, next, kind == KAFKA_INDEX_OFFSETS ? 4 : 8) < 0);
+}
+
+void kafka_indexes_load(struct kafka_indexes *indexes, enum kafka_index_kind kind, uint8_t *data, size_t size)
 {
     struct kafka_index *index = &indexes->indexes[kind];
     size_t entry = layouts[kind].size;
-    bool is_sorted = true;
 
     index->data = data;
     index->count = size / entry;
-    /* A broker reserves room for the entries of a segment that it still writes to. */
+    index->excess_size = size % entry;
+    /* Drop the zeroed entries that a broker preallocates for the active segment. */
     while (index->count > 0 && is_zero(data + (index->count - 1) * entry, entry)) {
         index->count--;
     }
-    for (size_t i = 1; i < index->count && is_sorted; i++) {
-        is_sorted = layouts[kind].compare(data + (i - 1) * entry, data + i * entry) <= 0;
+    for (size_t i = 1; i < index->count && index->first_unordered == 0; i++) {
+        index->first_unordered = is_ordered(kind, data + (i - 1) * entry, data + i * entry) ? 0 : i + 1;
     }
-    if (!is_sorted) {
+    if (index->first_unordered > 0) {
         qsort(data, index->count, entry, layouts[kind].compare);
+    }
+    if (kind == KAFKA_INDEX_TRANSACTIONS && index->count > 0) {
+        indexes->by_producer = malloc(size);
+        if (indexes->by_producer != NULL) {
+            qsort(memcpy(indexes->by_producer, data, size), index->count, entry, compare_producers);
+        }
     }
 }
 
@@ -79,6 +112,8 @@ void kafka_indexes_free(struct kafka_indexes *indexes)
         free(indexes->indexes[i].data);
         indexes->indexes[i] = (struct kafka_index){0};
     }
+    free(indexes->by_producer);
+    indexes->by_producer = NULL;
 }
 
 static void read_entry(const uint8_t *bytes, enum kafka_index_kind kind, int64_t base_offset,
@@ -103,67 +138,68 @@ static void read_entry(const uint8_t *bytes, enum kafka_index_kind kind, int64_t
     }
 }
 
-/* What a piece shows of what indexes say. */
+/* The properties of a chunk that index entries are checked against. */
 struct content {
-    const struct kafka_piece *piece;
+    const struct kafka_chunk *chunk;
     struct kafka_record_set_entry entry;
-    bool is_known; /* the piece is an entry, whose header is there */
-    int64_t first; /* offset; that of a compressed message's first record is not known, but it is not below */
+    bool has_header; /* the chunk is an entry with a complete header */
+    int64_t first;   /* first offset; only a lower bound for a wrapper */
     int64_t last;
-    int64_t timestamp; /* −1 for none */
+    int64_t timestamp; /* -1 for none */
 };
 
-static struct content look_at(const struct kafka_indexes *indexes, const struct kafka_piece *piece)
+static struct content inspect_chunk(const struct kafka_indexes *indexes, const struct kafka_chunk *chunk)
 {
-    struct content content = {.piece = piece, .timestamp = -1};
-    struct kafka_cursor cursor = {.data = piece->data, .limit = (size_t)piece->size, .captured = (size_t)piece->size};
+    struct content content = {.chunk = chunk, .timestamp = -1};
+    struct kafka_cursor cursor = {.data = chunk->data, .limit = (size_t)chunk->size, .captured = (size_t)chunk->size};
     struct kafka_record_set_entry *entry = &content.entry;
 
-    if (piece->kind != KAFKA_PIECE_ENTRY || kafka_record_set_next(&cursor, entry) == KAFKA_ITEM_END) {
+    if (chunk->kind != KAFKA_CHUNK_ENTRY || kafka_record_set_next(&cursor, entry) == KAFKA_ITEM_END) {
         return content;
     }
     if (entry->kind == KAFKA_ENTRY_BATCH && kafka_batch_has_header(&entry->batch)) {
-        content.is_known = true;
+        content.has_header = true;
         content.first = entry->batch.base_offset;
         content.last = kafka_batch_last_offset(&entry->batch);
         content.timestamp = entry->batch.max_timestamp;
-    } else if (entry->kind == KAFKA_ENTRY_OLD_MESSAGE && entry->old_message.parts > KAFKA_OLD_TIMESTAMP) {
-        bool is_packed = kafka_attributes_codec(entry->old_message.attributes) != KAFKA_CODEC_NONE;
-        content.is_known = true;
-        content.last = entry->old_message.offset;
-        content.first = is_packed && indexes->last_offset < content.last ? indexes->last_offset + 1 : content.last;
-        content.timestamp = entry->old_message.timestamp;
+    } else if (entry->kind == KAFKA_ENTRY_LEGACY_RECORD && entry->legacy_record.parts > KAFKA_LEGACY_TIMESTAMP) {
+        bool is_compressed = kafka_attributes_codec(entry->legacy_record.attributes) != KAFKA_CODEC_NONE;
+        content.has_header = true;
+        content.last = entry->legacy_record.offset;
+        content.first = is_compressed && indexes->last_offset < content.last ? indexes->last_offset + 1 : content.last;
+        content.timestamp = entry->legacy_record.timestamp;
     }
     return content;
 }
 
 /*
- * Whoever looks for an offset begins to read where the last index entry up to it says: no batch may begin earlier that
- * has it. The offset may be that of a later batch, where several were written at a time, but not beyond the next entry.
+ * A lookup starts reading at the last index entry at or below the target offset, so the indexed offset must not lie in
+ * an earlier batch. It may lie in a later batch if several were appended together, but must then be below the next
+ * index entry.
  */
-static bool is_right_offset(const struct content *content, const struct kafka_index_entry *entry, int64_t next_offset)
+static bool is_valid_offset(const struct content *content, const struct kafka_index_entry *entry, int64_t next_offset)
 {
-    return entry->position == content->piece->position && entry->offset >= content->first &&
+    return entry->position == content->chunk->position && entry->offset >= content->first &&
            (entry->offset <= content->last || entry->offset < next_offset);
 }
 
-static bool is_right_marker(const struct content *content, const struct kafka_index_entry *entry)
+static bool is_valid_marker(const struct content *content, const struct kafka_index_entry *entry)
 {
     const struct kafka_batch *batch = &content->entry.batch;
 
     return content->entry.kind == KAFKA_ENTRY_BATCH && (batch->attributes & KAFKA_ATTRIBUTE_CONTROL) != 0 &&
-           kafka_control_batch_type(content->piece->data, batch) == KAFKA_CONTROL_ABORT &&
+           kafka_control_batch_type(content->chunk->data, batch) == KAFKA_CONTROL_ABORT &&
            batch->producer_id == entry->producer_id && entry->first_offset >= 0 && entry->first_offset <= entry->offset;
 }
 
-/* Returns whether the piece contradicts the index entry, which belongs to it. */
-static bool is_wrong(const struct kafka_indexes *indexes, const struct content *content,
-                     const struct kafka_index_entry *entry)
+/* Checks an index entry against the chunk it is attached to. */
+static bool contradicts_chunk(const struct kafka_indexes *indexes, const struct content *content,
+                              const struct kafka_index_entry *entry)
 {
     const struct kafka_index *index = &indexes->indexes[entry->kind];
     struct kafka_index_entry next = {.offset = INT64_MAX};
 
-    if (!content->is_known) {
+    if (!content->has_header) {
         return false;
     }
     if (entry->kind == KAFKA_INDEX_OFFSETS) {
@@ -171,20 +207,20 @@ static bool is_wrong(const struct kafka_indexes *indexes, const struct content *
             read_entry(index->data + (index->next + 1) * layouts[entry->kind].size, entry->kind, indexes->base_offset,
                        &next);
         }
-        return !is_right_offset(content, entry, next.offset);
+        return !is_valid_offset(content, entry, next.offset);
     }
-    /* Compaction leaves gaps, of which the other indexes may speak. */
+    /* The time and transaction indexes may refer to offsets that compaction has removed. */
     if (entry->offset < content->first) {
         return entry->offset <= indexes->last_offset;
     }
-    return entry->kind == KAFKA_INDEX_TIMES ? entry->timestamp != content->timestamp : !is_right_marker(content, entry);
+    return entry->kind == KAFKA_INDEX_TIMES ? entry->timestamp != content->timestamp : !is_valid_marker(content, entry);
 }
 
-/* Returns whether an index entry belongs to the piece, and not to a later one. */
-static bool belongs(const struct content *content, const struct kafka_index_entry *entry)
+/* Returns false if the index entry refers to a later chunk. */
+static bool belongs_to_chunk(const struct content *content, const struct kafka_index_entry *entry)
 {
-    return entry->kind == KAFKA_INDEX_OFFSETS ? entry->position < content->piece->position + content->piece->size
-                                              : content->is_known && entry->offset <= content->last;
+    return entry->kind == KAFKA_INDEX_OFFSETS ? entry->position < content->chunk->position + content->chunk->size
+                                              : content->has_header && entry->offset <= content->last;
 }
 
 static bool has_more(const struct kafka_indexes *indexes)
@@ -198,61 +234,81 @@ static bool has_more(const struct kafka_indexes *indexes)
 }
 
 /*
- * Takes note of the transaction that the piece belongs to. Returns from which offset on it has records where the piece
- * aborts it, else −1. Across a gap nobody can say that: compaction removes markers, and what they end.
+ * Updates the open transactions. If the chunk aborts one, returns its first offset; otherwise returns -1. Transactions
+ * are not tracked across offset gaps, because compaction removes markers and their records.
  */
-static int64_t find_aborted(struct kafka_indexes *indexes, const struct content *content)
+static int64_t track_transaction(struct kafka_indexes *indexes, const struct content *content)
 {
     const struct kafka_batch *batch = &content->entry.batch;
-    bool is_batch = content->is_known && content->entry.kind == KAFKA_ENTRY_BATCH;
-    bool is_right;
+    bool is_batch = content->has_header && content->entry.kind == KAFKA_ENTRY_BATCH;
+    bool is_valid;
 
     if (!is_batch || content->first != kafka_add64(indexes->last_offset, 1) ||
-        batch->last_offset_delta != batch->record_count - 1) {
-        indexes->stretch++;
+        batch->last_offset_delta != (int64_t)batch->record_count - 1) {
+        indexes->run++;
     }
     if (!is_batch || (batch->attributes & KAFKA_ATTRIBUTE_TRANSACTIONAL) == 0 || batch->producer_id < 0 ||
         batch->record_count <= 0) {
         return -1;
     }
     struct kafka_open_transaction *open = &indexes->open[batch->producer_id % KAFKA_OPEN_TRANSACTIONS];
-    bool is_open = open->producer_id == batch->producer_id && open->stretch == indexes->stretch;
+    bool is_open = open->producer_id == batch->producer_id && open->run == indexes->run;
     if ((batch->attributes & KAFKA_ATTRIBUTE_CONTROL) == 0) {
         if (!is_open) {
-            *open = (struct kafka_open_transaction){batch->producer_id, batch->base_offset, indexes->stretch};
+            *open = (struct kafka_open_transaction){batch->producer_id, batch->base_offset, indexes->run};
         }
         return -1;
     }
     if (!is_open) {
         return -1;
     }
-    open->stretch = 0;
-    return kafka_control_batch_type(content->piece->data, batch) == KAFKA_CONTROL_ABORT &&
-                   kafka_record_set_check(&content->entry, content->piece->data, &is_right) && is_right
+    open->run = 0;
+    return kafka_control_batch_type(content->chunk->data, batch) == KAFKA_CONTROL_ABORT &&
+                   kafka_entry_verify_crc(&content->entry, content->chunk->data, &is_valid) && is_valid
                ? open->first_offset
                : -1;
 }
 
-/* Writes an entry that the transaction index should have. */
-static void put_missing(uint8_t *to, const struct content *content, int64_t first_offset)
+/* Synthesizes an entry that is missing from the transaction index. */
+static void write_missing_entry(uint8_t *out, const struct content *content, int64_t first_offset)
 {
-    kafka_store(to, 0, 2);
-    kafka_store(to + 2, (uint64_t)content->entry.batch.producer_id, 8);
-    kafka_store(to + 10, (uint64_t)first_offset, 8);
-    kafka_store(to + 18, (uint64_t)content->last, 8);
-    kafka_store(to + 26, UINT64_MAX, 8); /* the last stable offset, which is not known */
+    kafka_store(out, 0, 2);
+    kafka_store(out + 2, (uint64_t)content->entry.batch.producer_id, 8);
+    kafka_store(out + 10, (uint64_t)first_offset, 8);
+    kafka_store(out + 18, (uint64_t)content->last, 8);
+    kafka_store(out + 26, UINT64_MAX, 8); /* last stable offset: unknown */
 }
 
-size_t kafka_indexes_tell(struct kafka_indexes *indexes, const struct kafka_piece *piece, bool is_last, uint8_t *to)
+/* If the chunk is a data batch of an aborted transaction, encodes its index entry. Returns the bytes written. */
+static size_t write_reference(const struct kafka_indexes *indexes, const struct content *content, uint8_t *out)
 {
-    bool checks_aborts = piece->position < indexes->has_aborts_until;
-    size_t told = 0;
+    const struct kafka_record_set_entry *entry = &content->entry;
+    size_t size = layouts[KAFKA_INDEX_TRANSACTIONS].size;
+
+    if (indexes->by_producer == NULL || !content->has_header || entry->kind != KAFKA_ENTRY_BATCH ||
+        kafka_entry_is_control(entry)) {
+        return 0;
+    }
+    const uint8_t *found = bsearch(&entry->batch, indexes->by_producer,
+                                   indexes->indexes[KAFKA_INDEX_TRANSACTIONS].count, size, compare_batch);
+    if (found == NULL) {
+        return 0;
+    }
+    out[0] = KAFKA_INDEX_TRANSACTIONS | FLAG_REFERENCE;
+    memcpy(out + 1, found, size);
+    return 1 + size;
+}
+
+size_t kafka_indexes_encode(struct kafka_indexes *indexes, const struct kafka_chunk *chunk, bool is_last, uint8_t *out)
+{
+    bool checks_aborts = chunk->position < indexes->aborts_indexed_until;
 
     if (!has_more(indexes) && !checks_aborts) {
         return 0;
     }
-    const struct content content = look_at(indexes, piece);
-    int64_t aborted_since = checks_aborts ? find_aborted(indexes, &content) : -1;
+    const struct content content = inspect_chunk(indexes, chunk);
+    size_t written = write_reference(indexes, &content, out);
+    int64_t aborted_since = checks_aborts ? track_transaction(indexes, &content) : -1;
 
     for (unsigned kind = 0; kind < KAFKA_INDEX_KINDS; kind++) {
         struct kafka_index *index = &indexes->indexes[kind];
@@ -261,36 +317,40 @@ size_t kafka_indexes_tell(struct kafka_indexes *indexes, const struct kafka_piec
             const uint8_t *bytes = index->data + index->next * size;
             struct kafka_index_entry entry;
             read_entry(bytes, (enum kafka_index_kind)kind, indexes->base_offset, &entry);
-            bool is_here = belongs(&content, &entry);
-            if (!is_here && !is_last) {
+            bool is_in_chunk = belongs_to_chunk(&content, &entry);
+            if (!is_in_chunk && !is_last) {
                 break;
             }
             if (kind == KAFKA_INDEX_TRANSACTIONS && entry.offset == content.last) {
                 aborted_since = -1;
             }
-            if (told + 1 + size <= KAFKA_INDEX_MAX_TOLD) {
-                bool has_fault = !is_here || is_wrong(indexes, &content, &entry);
-                to[told] = (uint8_t)(kind | (has_fault ? WRONG : 0));
-                memcpy(to + told + 1, bytes, size);
-                told += 1 + size;
+            if (written + 1 + size <= KAFKA_INDEX_MAX_ENCODED_SIZE) {
+                bool has_error = !is_in_chunk || contradicts_chunk(indexes, &content, &entry);
+                if (!has_error && content.has_header && entry.offset > content.last &&
+                    entry.offset > indexes->offset_ahead) {
+                    indexes->offset_ahead = entry.offset;
+                }
+                out[written] = (uint8_t)(kind | (has_error ? FLAG_INVALID : 0));
+                memcpy(out + written + 1, bytes, size);
+                written += 1 + size;
             }
         }
     }
-    if (aborted_since >= 0 && told + 1 + layouts[KAFKA_INDEX_TRANSACTIONS].size <= KAFKA_INDEX_MAX_TOLD) {
-        to[told] = KAFKA_INDEX_TRANSACTIONS | FLAGS;
-        put_missing(to + told + 1, &content, aborted_since);
-        told += 1 + layouts[KAFKA_INDEX_TRANSACTIONS].size;
+    if (aborted_since >= 0 && written + 1 + layouts[KAFKA_INDEX_TRANSACTIONS].size <= KAFKA_INDEX_MAX_ENCODED_SIZE) {
+        out[written] = KAFKA_INDEX_TRANSACTIONS | FLAG_INVALID | FLAG_MISSING;
+        write_missing_entry(out + written + 1, &content, aborted_since);
+        written += 1 + layouts[KAFKA_INDEX_TRANSACTIONS].size;
     }
-    if (content.is_known) {
+    if (content.has_header) {
         indexes->last_offset = content.last;
     }
-    return told;
+    return written;
 }
 
-bool kafka_index_entry_next(const uint8_t **at, const uint8_t *end, int64_t base_offset,
+bool kafka_index_entry_next(const uint8_t **pos, const uint8_t *end, int64_t base_offset,
                             struct kafka_index_entry *entry)
 {
-    const uint8_t *bytes = *at;
+    const uint8_t *bytes = *pos;
 
     if (bytes >= end || (bytes[0] & ~FLAGS) >= KAFKA_INDEX_KINDS) {
         return false;
@@ -300,8 +360,9 @@ bool kafka_index_entry_next(const uint8_t **at, const uint8_t *end, int64_t base
         return false;
     }
     read_entry(bytes + 1, kind, base_offset, entry);
-    entry->is_wrong = (bytes[0] & WRONG) != 0;
-    entry->is_missing = (bytes[0] & MISSING) != 0;
-    *at = bytes + 1 + layouts[kind].size;
+    entry->is_invalid = (bytes[0] & FLAG_INVALID) != 0;
+    entry->is_missing = (bytes[0] & FLAG_MISSING) != 0;
+    entry->is_reference = (bytes[0] & FLAG_REFERENCE) != 0;
+    *pos = bytes + 1 + layouts[kind].size;
     return true;
 }

@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "history/errors.h"
+
+#include "history/forwarded.h"
+#include "history/state.h"
+
+/* The walker nests at most 32 structs. */
+#define MAX_DEPTH 34
+
+/* No struct in the schema has more error codes. */
+#define MAX_CODES 2
+
+/* Resource types of configs (KIP-133, KIP-848) and ACLs (KIP-140). */
+enum { RESOURCE_TOPIC = 2, RESOURCE_ACL_GROUP = 3, RESOURCE_ACL_TRANSACTIONAL_ID = 5, RESOURCE_CONFIG_GROUP = 32 };
+
+/* An open struct. Its subject may precede or follow its codes. */
+struct level {
+    struct kafka_response_error subject;
+    const struct kafka_field *fields[MAX_CODES];
+    int16_t codes[MAX_CODES];
+    unsigned code_count;
+    uint32_t items_before;
+    bool has_failed; /* this struct or an enclosing one */
+};
+
+struct walk {
+    const struct kafka_state *state; /* may be NULL */
+    const struct kafka_cursor *bytes;
+    kafka_error_cb *callback;
+    void *context;
+    struct kafka_error_totals totals;
+    enum kafka_meaning resource_meaning; /* what the next resource name is */
+    struct level *level;                 /* top of the stack */
+};
+
+static void on_struct_begin(void *context, const struct kafka_field *field _U_, int32_t index _U_, size_t offset _U_,
+                            bool is_null _U_)
+{
+    struct walk *walk = context;
+
+    walk->level[1] = walk->level[0];
+    walk->level++;
+    walk->level->code_count = 0;
+    walk->level->items_before = walk->totals.succeeded + walk->totals.failed;
+}
+
+static void end_level(struct walk *walk)
+{
+    struct level *level = walk->level;
+
+    for (unsigned i = 0; i < level->code_count; i++) {
+        if (level->codes[i] != 0) {
+            level->subject.code = level->codes[i];
+            level->subject.field = level->fields[i];
+            walk->callback(walk->context, &level->subject);
+        }
+    }
+    if (level->code_count > 0) {
+        walk->totals.succeeded +=
+            !level->has_failed && level->items_before == walk->totals.succeeded + walk->totals.failed;
+        walk->totals.failed += level->codes[0] != 0;
+    }
+}
+
+static void on_struct_end(void *context, size_t end _U_)
+{
+    struct walk *walk = context;
+
+    end_level(walk);
+    walk->level--;
+}
+
+static enum kafka_meaning resource_meaning(const struct kafka_leaf *type)
+{
+    bool is_acl = type->field->meaning == KAFKA_MEANING_RESOURCE_TYPE;
+
+    if (type->integer == RESOURCE_TOPIC) {
+        return KAFKA_MEANING_TOPIC_NAME;
+    }
+    if (type->integer == (is_acl ? RESOURCE_ACL_GROUP : RESOURCE_CONFIG_GROUP)) {
+        return KAFKA_MEANING_GROUP_ID;
+    }
+    return is_acl && type->integer == RESOURCE_ACL_TRANSACTIONAL_ID ? KAFKA_MEANING_TRANSACTIONAL_ID
+                                                                    : KAFKA_MEANING_SUBJECT_NAME;
+}
+
+/* Resolves the meanings that depend on a type field. */
+static enum kafka_meaning specific_meaning(const struct walk *walk, enum kafka_meaning meaning)
+{
+    if (meaning == KAFKA_MEANING_COORDINATOR_KEY && walk->state != NULL) {
+        return walk->state->coordinator_type == KAFKA_COORDINATOR_GROUP         ? KAFKA_MEANING_GROUP_ID
+               : walk->state->coordinator_type == KAFKA_COORDINATOR_TRANSACTION ? KAFKA_MEANING_TRANSACTIONAL_ID
+                                                                                : meaning;
+    }
+    return meaning == KAFKA_MEANING_RESOURCE_NAME ? walk->resource_meaning : meaning;
+}
+
+static void on_name(struct walk *walk, const struct kafka_leaf *leaf)
+{
+    struct kafka_response_error *subject = &walk->level->subject;
+    const struct kafka_name name = {walk->bytes->data + leaf->value.offset, leaf->value.length};
+
+    switch (specific_meaning(walk, leaf->field->meaning)) {
+    case KAFKA_MEANING_TOPIC_NAME:
+        kafka_partition_ref_set_topic(&subject->ref.topic, walk->bytes->data, leaf, false);
+        break;
+    case KAFKA_MEANING_TOPIC_ID:
+        if (subject->ref.topic.bytes == NULL) {
+            kafka_partition_ref_set_topic(&subject->ref.topic, walk->bytes->data, leaf, true);
+        }
+        break;
+    case KAFKA_MEANING_GROUP_ID:
+        subject->group = name;
+        break;
+    case KAFKA_MEANING_MEMBER_ID:
+        subject->member = name;
+        break;
+    case KAFKA_MEANING_GROUP_INSTANCE_ID:
+        subject->instance = name;
+        break;
+    case KAFKA_MEANING_TRANSACTIONAL_ID:
+        subject->transactional_id = name;
+        break;
+    case KAFKA_MEANING_COORDINATOR_KEY:
+    case KAFKA_MEANING_SUBJECT_NAME:
+    case KAFKA_MEANING_UPDATED_FEATURE:
+        subject->resource = name;
+        break;
+    case KAFKA_MEANING_QUOTA_ENTITY_NAME: /* always nested in the entry that it identifies */
+        walk->level[-1].subject.resource = name;
+        break;
+    default:
+        break;
+    }
+}
+
+static void on_leaf(void *context, const struct kafka_leaf *leaf)
+{
+    struct walk *walk = context;
+    struct level *level = walk->level;
+    enum kafka_meaning meaning = leaf->field->meaning;
+
+    if (leaf->index >= 0) {
+        return;
+    }
+    if (meaning == KAFKA_MEANING_ERROR_CODE && level->code_count < MAX_CODES) {
+        level->fields[level->code_count] = leaf->field;
+        level->codes[level->code_count++] = (int16_t)leaf->integer;
+        level->has_failed = level->has_failed || level->codes[0] != 0;
+    } else if (meaning == KAFKA_MEANING_PARTITION) {
+        level->subject.ref.partition = (int32_t)leaf->integer;
+    } else if (meaning == KAFKA_MEANING_RESOURCE_TYPE || meaning == KAFKA_MEANING_CONFIG_RESOURCE_TYPE) {
+        walk->resource_meaning = resource_meaning(leaf);
+    } else if (leaf->value.length > 0 && leaf->value.offset + leaf->value.length <= walk->bytes->captured) {
+        on_name(walk, leaf);
+    }
+}
+
+/* Returns whether the body is complete. */
+static bool walk_body(struct walk *walk, const struct kafka_body *body, const struct kafka_response_error *subject)
+{
+    struct kafka_visitor visitor = kafka_noop_visitor;
+    struct kafka_cursor cursor = body->cursor;
+
+    visitor.leaf = on_leaf;
+    visitor.struct_begin = on_struct_begin;
+    visitor.struct_end = on_struct_end;
+    walk->bytes = &body->cursor;
+    *walk->level = (struct level){.subject = *subject};
+    enum kafka_walk_result result = kafka_walk(&cursor, body->message, body->version, &visitor, walk);
+    end_level(walk);
+    return result == KAFKA_WALK_COMPLETE;
+}
+
+struct kafka_error_totals kafka_each_error(const struct kafka_exchange *exchange, int16_t api_key,
+                                           const struct kafka_body *body, kafka_error_cb *callback, void *context)
+{
+    const struct kafka_state *state = exchange != NULL ? exchange->state : NULL;
+    const struct kafka_forwarded *forwarded = state != NULL ? state->forwarded : NULL;
+    const struct kafka_identity *sender = forwarded != NULL  ? forwarded->identity
+                                          : exchange != NULL ? exchange->identity
+                                                             : NULL;
+    struct level levels[MAX_DEPTH];
+    struct walk walk = {.state = state, .callback = callback, .context = context, .level = levels};
+    struct kafka_response_error subject = {.is_forwarded = forwarded != NULL, .ref.partition = -1};
+    struct kafka_body inner;
+    bool lacks_inner = api_key == KAFKA_API_ENVELOPE;
+
+    if (sender != NULL) {
+        subject.client_id = sender->names[KAFKA_IDENTITY_CLIENT_ID];
+        subject.group = sender->names[KAFKA_IDENTITY_GROUP_ID];
+        subject.member = sender->names[KAFKA_IDENTITY_MEMBER_ID];
+        subject.transactional_id = sender->names[KAFKA_IDENTITY_TRANSACTIONAL_ID];
+    }
+    if (forwarded != NULL && kafka_forwarded_find_response(forwarded, body, &inner)) {
+        subject.api_key = forwarded->api_key;
+        lacks_inner = !walk_body(&walk, &inner, &subject);
+    }
+    subject.api_key = api_key;
+    /* A rejected Envelope has no embedded response. */
+    walk.totals.is_complete = walk_body(&walk, body, &subject) && (!lacks_inner || levels[0].has_failed);
+    return walk.totals;
+}

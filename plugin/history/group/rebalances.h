@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tracks the current generation and assignment of each group member, and how long rebalances take. */
+#ifndef KAFKA_HISTORY_GROUP_REBALANCES_H
+#define KAFKA_HISTORY_GROUP_REBALANCES_H
+
+#include "history/group/membership.h"
+#include "history/state.h"
+
+/* A member's state after a response that changed it. */
+struct kafka_member_change {
+    struct kafka_membership membership; /* completed with what earlier messages said */
+    int64_t duration; /* nanoseconds since the join or leave request that started the rebalance; negative if unknown */
+};
+
+/*
+ * Tracks a JoinGroup, SyncGroup, LeaveGroup or heartbeat message, after members.h and groups.h have. Sets
+ * kafka_state.member_change and kafka_member_event.is_removal. First pass only.
+ */
+void kafka_rebalances_track(const struct kafka_tracking *tracking);
+
+#endif

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The identity of a request's sender: the IDs in the request plus the connection's authenticated user. A response has
+ * the identity of its request. A connection has few distinct identities, so its requests share them.
+ */
+#ifndef KAFKA_HISTORY_IDENTITY_H
+#define KAFKA_HISTORY_IDENTITY_H
+
+#include <wsutil/wmem/wmem.h>
+
+#include "wire/header.h"
+
+/* A byte string that is not NUL-terminated and may not be valid text. Length 0 means absent. */
+struct kafka_name {
+    const uint8_t *bytes;
+    size_t length;
+};
+
+/* Coordinator types (KIP-98). Share coordinators are ignored: their keys are not plain group IDs (KIP-932). */
+enum { KAFKA_COORDINATOR_GROUP, KAFKA_COORDINATOR_TRANSACTION };
+
+enum kafka_identity_kind {
+    KAFKA_IDENTITY_CLIENT_ID,
+    KAFKA_IDENTITY_GROUP_ID,
+    KAFKA_IDENTITY_MEMBER_ID,
+    KAFKA_IDENTITY_TRANSACTIONAL_ID,
+    KAFKA_IDENTITY_USER, /* SASL user */
+    KAFKA_IDENTITY_KINDS,
+};
+
+struct kafka_identity {
+    struct kafka_name names[KAFKA_IDENTITY_KINDS];
+    const struct kafka_identity *previous; /* next older identity of the connection, or NULL */
+};
+
+/* Compares two names byte by byte. An absent name equals an empty one. */
+bool kafka_names_equal(const struct kafka_name *one, const struct kafka_name *other);
+
+/*
+ * Returns the identity of a request, reusing a recent one from the connection's list *known (initially NULL) or
+ * prepending a new one allocated in `scope`. `cursor` is positioned after `header`. `user` is the authenticated user or
+ * NULL.
+ */
+const struct kafka_identity *kafka_identity_track(const struct kafka_identity **known, wmem_allocator_t *scope,
+                                                  const struct kafka_request_header *header,
+                                                  const struct kafka_cursor *cursor, const struct kafka_name *user);
+
+#endif

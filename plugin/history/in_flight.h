@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The in-flight requests of a connection, indexed by correlation ID. */
+#ifndef KAFKA_HISTORY_IN_FLIGHT_H
+#define KAFKA_HISTORY_IN_FLIGHT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include <wsutil/nstime.h>
+#include <wsutil/wmem/wmem.h>
+
+/* A response of which only the start was received. */
+struct kafka_partial_response {
+    uint32_t length; /* value of the length prefix */
+    nstime_t time;   /* arrival time of the first byte */
+};
+
+/* A request and its response. */
+struct kafka_exchange {
+    int16_t api_key;
+    int16_t api_version;
+    int32_t correlation_id;
+    bool expects_response;     /* false for Produce with acks=0 */
+    bool awaits_followers;     /* Produce with acks=all */
+    bool allows_auto_create;   /* Metadata request that allows automatic topic creation */
+    bool is_first_of_version;  /* first request with this API and version on the connection */
+    bool is_suspect;           /* may be misframed, so its correlation ID is not used to resynchronize */
+    bool is_consecutive;       /* the response to the preceding request was seen, as far as is known */
+    bool follows_unseen;       /* the preceding request may predate the capture */
+    uint32_t request_sequence; /* kafka_pdu.sequence of the request */
+    uint32_t request_size;     /* in bytes, including the length prefix */
+    uint32_t request_frame;
+    uint32_t response_frame;          /* 0 until a response is seen */
+    uint32_t number;                  /* 1-based position among the requests that expect a response */
+    uint32_t in_flight_after_request; /* number of requests in flight after this one was sent */
+    uint32_t in_flight_after_response;
+    nstime_t request_time;
+    /* Queue of requests with the same correlation ID, oldest first. The head's `previous` points to the tail. */
+    struct kafka_exchange *next;
+    struct kafka_exchange *previous;
+    const struct kafka_identity *identity; /* sender of the request, or NULL if unknown */
+    struct kafka_state *state;             /* API-specific state (state.h), or NULL */
+    const struct kafka_sent_sets *sent;    /* offset counts of a Produce request (produce/request.h), or NULL */
+    struct kafka_acks *acks;               /* stored Produce response (produce/acks.h), or NULL */
+    const struct kafka_partial_response *partial_response; /* NULL unless the response is incomplete */
+    /*
+     * Response time breakdown; read it with kafka_times_get(). Most responses are at most queued behind another one, so
+     * that case is stored inline and `times` is NULL.
+     */
+    struct kafka_times *times;
+    int64_t queued;
+    uint32_t queued_frame;
+    int16_t queued_api;
+};
+
+/* Enough for most clients: max.in.flight.requests.per.connection defaults to 5. */
+#define KAFKA_IN_FLIGHT_SLOTS 8
+
+/* The head of the request queue of each correlation ID. Must be zero-initialized. */
+struct kafka_in_flight {
+    uint32_t count; /* slots used in `ids` and `heads` */
+    int32_t ids[KAFKA_IN_FLIGHT_SLOTS];
+    struct kafka_exchange *heads[KAFKA_IN_FLIGHT_SLOTS];
+    wmem_map_t *overflow; /* correlation ID → head; NULL until the arrays overflow */
+};
+
+/* Appends a request to the queue of its correlation ID. The exchange is not copied. */
+void kafka_in_flight_add(struct kafka_in_flight *in_flight, wmem_allocator_t *scope, struct kafka_exchange *exchange);
+
+/* Returns the oldest request with the correlation ID without removing it, or NULL. */
+struct kafka_exchange *kafka_in_flight_peek(const struct kafka_in_flight *in_flight, int32_t correlation_id);
+
+/* Removes a request from any position in its queue. The request must be in flight. */
+void kafka_in_flight_remove(struct kafka_in_flight *in_flight, struct kafka_exchange *exchange);
+
+/* Returns whether no request is awaiting a response. */
+bool kafka_in_flight_is_empty(const struct kafka_in_flight *in_flight);
+
+#endif

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The input to the trackers in history/: a message seen in the first pass and its arrival time. */
+#ifndef KAFKA_HISTORY_MESSAGE_INFO_H
+#define KAFKA_HISTORY_MESSAGE_INFO_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <wsutil/nstime.h>
+
+#include "wire/body.h"
+
+/* A frame number and its timestamp. */
+struct kafka_frame_time {
+    uint32_t frame;
+    nstime_t time;
+};
+
+#define KAFKA_MILLISECOND INT64_C(1000000) /* in nanoseconds */
+
+/* Returns to - from in nanoseconds. The result may be negative and saturates at about 30 years. */
+int64_t kafka_time_between(const nstime_t *from, const nstime_t *to);
+
+/* Arrival of the first and last bytes of a message. */
+struct kafka_arrival {
+    nstime_t first;
+    struct kafka_frame_time last;
+    int64_t zero_window; /* nanoseconds for which the receiver's TCP window was zero during the transfer */
+};
+
+struct kafka_message_info {
+    struct kafka_frame_time at;
+    int16_t api_key;
+    bool is_request;
+    size_t start; /* offset of the PDU's length prefix in body.cursor.data */
+    struct kafka_body body;
+};
+
+#endif

@@ -1,0 +1,214 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Resolves the references of stored schemas and parses them on demand. */
+#include <string.h>
+
+#include "history/payload/store/store.h"
+#include "wire/payload/avro/schema.h"
+#include "wire/payload/protobuf/schema.h"
+
+/* Counts the parsers' input as well as their output, so that it also bounds the time spent on invalid schemas. */
+#define MAX_COMPILED_BYTES ((size_t)256 << 20)
+
+/* A definition followed by those it refers to, each once. */
+struct closure {
+    struct kafka_schemas *schemas;
+    struct kafka_definition *definitions[KAFKA_MAX_SCHEMA_REFERENCES + 1];
+    unsigned count;
+    const char *missing; /* key of a reference that is unknown, or NULL */
+    char error[KAFKA_VALUE_ERROR_SIZE];
+};
+
+static struct kafka_definition *definition_of(const struct kafka_payload_schema *schema)
+{
+    return ((const struct kafka_stored_schema *)schema)->definition;
+}
+
+static void include(struct closure *closure, struct kafka_definition *definition)
+{
+    if (definition->visit != closure->schemas->visits && closure->count < G_N_ELEMENTS(closure->definitions)) {
+        definition->visit = closure->schemas->visits;
+        closure->definitions[closure->count++] = definition;
+    }
+}
+
+static bool is_descriptor(const struct kafka_definition *definition)
+{
+    return definition->format == KAFKA_SCHEMA_PROTOBUF && memchr(definition->text, ' ', definition->size) == NULL;
+}
+
+/* A registry serves a Protobuf schema as text or as a descriptor in base64, whichever the client asks for. */
+static bool is_ambiguous(const struct kafka_stored_schema *stored)
+{
+    const struct kafka_stored_schema *other = stored->next;
+
+    return other != NULL && (other->next != NULL || other->schema.id != stored->schema.id ||
+                             is_descriptor(other->definition) == is_descriptor(stored->definition));
+}
+
+static bool include_references(struct closure *closure)
+{
+    unsigned total = 0;
+
+    for (unsigned i = 0; i < closure->count; i++) {
+        const struct kafka_definition *definition = closure->definitions[i];
+        total += definition->reference_count;
+        if (total > KAFKA_MAX_SCHEMA_REFERENCES) {
+            g_strlcpy(closure->error, "too many references", sizeof closure->error);
+            return false;
+        }
+        for (unsigned j = 0; j < definition->reference_count; j++) {
+            const char *key = definition->references[j];
+            const struct kafka_stored_schema *stored = wmem_map_lookup(closure->schemas->by_key, key);
+            if (stored == NULL) {
+                closure->missing = key;
+            } else if (is_ambiguous(stored)) {
+                g_snprintf(closure->error, sizeof closure->error, "conflicting definitions of %s", key);
+                return false;
+            } else {
+                include(closure, stored->definition);
+            }
+        }
+    }
+    return true;
+}
+
+static bool include_file(struct closure *closure, const char *directory, const char *name)
+{
+    char *path = g_canonicalize_filename(name, directory);
+    const struct kafka_payload_schema *file = kafka_schemas_find_file(closure->schemas, path, KAFKA_SCHEMA_PROTOBUF);
+
+    g_free(path);
+    if (file == NULL || definition_of(file)->text == NULL) {
+        return false;
+    }
+    include(closure, definition_of(file));
+    return true;
+}
+
+/*
+ * Import paths start at an unknown root, so this tries the file's directory and its parents. Schemas from the capture
+ * have no directory and never cause a file to be read. Returns whether it found new files.
+ */
+static bool include_imports(struct closure *closure, const struct kafka_protobuf_schema *schema)
+{
+    const char *start = closure->definitions[0]->directory;
+    unsigned count = closure->count;
+    const char *name;
+
+    for (size_t i = 0;
+         start != NULL && i < KAFKA_MAX_SCHEMA_REFERENCES && (name = kafka_protobuf_schema_import(schema, i)) != NULL;
+         i++) {
+        char *directory = g_strdup(start);
+        bool may_exist = g_str_has_suffix(name, ".proto");
+        while (may_exist && !include_file(closure, directory, name)) {
+            char *parent = g_path_get_dirname(directory);
+            may_exist = strlen(parent) < strlen(directory);
+            g_free(directory);
+            directory = parent;
+        }
+        g_free(directory);
+    }
+    return closure->count > count;
+}
+
+static bool charge_input(struct closure *closure)
+{
+    size_t total = closure->schemas->compiled_bytes;
+
+    for (unsigned i = 0; i < closure->count; i++) {
+        total += closure->definitions[i]->size;
+    }
+    if (total > MAX_COMPILED_BYTES) {
+        g_strlcpy(closure->error, "the memory limit for parsed schemas was reached", sizeof closure->error);
+        return false;
+    }
+    closure->schemas->compiled_bytes = total + sizeof closure->error;
+    return true;
+}
+
+static struct kafka_avro_schema *parse_avro(struct closure *closure)
+{
+    struct kafka_avro_source sources[G_N_ELEMENTS(closure->definitions)] = {0};
+
+    for (unsigned i = 0; i < closure->count; i++) {
+        sources[i] = (struct kafka_avro_source){closure->definitions[i]->text, closure->definitions[i]->size};
+    }
+    struct kafka_avro_schema *schema =
+        charge_input(closure) ? kafka_avro_schema_parse(sources, closure->count, closure->error) : NULL;
+    if (schema != NULL) {
+        closure->schemas->compiled_bytes += kafka_avro_schema_size(schema);
+        g_ptr_array_add(closure->schemas->avro, schema);
+    }
+    return schema;
+}
+
+static struct kafka_protobuf_schema *parse_protobuf(struct closure *closure)
+{
+    struct kafka_protobuf_source sources[G_N_ELEMENTS(closure->definitions)] = {0};
+    struct kafka_protobuf_schema *schema = NULL;
+
+    do {
+        kafka_protobuf_schema_free(schema);
+        for (unsigned i = 0; i < closure->count; i++) {
+            sources[i] = (struct kafka_protobuf_source){closure->definitions[i]->text, closure->definitions[i]->size};
+        }
+        schema = charge_input(closure) ? kafka_protobuf_schema_new(sources, closure->count, closure->error) : NULL;
+    } while (schema != NULL && include_imports(closure, schema));
+    if (schema != NULL) {
+        closure->schemas->compiled_bytes += kafka_protobuf_schema_size(schema);
+        g_ptr_array_add(closure->schemas->protobuf, schema);
+    }
+    return schema;
+}
+
+static const char *describe_failure(struct closure *closure)
+{
+    if (closure->missing != NULL) {
+        g_strlcat(closure->error, "; missing reference: ", sizeof closure->error);
+        g_strlcat(closure->error, closure->missing, sizeof closure->error);
+    }
+    char *valid = g_utf8_make_valid(closure->error, -1);
+    const char *text = wmem_strdup(closure->schemas->scope, valid);
+    g_free(valid);
+    return text;
+}
+
+/* Earlier results stay allocated, because callers may still point into them. */
+static void update(struct kafka_schemas *schemas, struct kafka_definition *definition)
+{
+    struct closure closure = {.schemas = schemas};
+    struct kafka_compiled_schema compiled = {0};
+
+    schemas->visits++;
+    include(&closure, definition);
+    bool is_resolved = include_references(&closure);
+    unsigned source_count = is_resolved ? closure.count : G_MAXUINT;
+    if (source_count == definition->source_count) {
+        return;
+    }
+    if (is_resolved && definition->format == KAFKA_SCHEMA_AVRO) {
+        compiled.avro = parse_avro(&closure);
+    } else if (is_resolved) {
+        compiled.protobuf = parse_protobuf(&closure);
+    }
+    if (compiled.avro == NULL && compiled.protobuf == NULL) {
+        compiled.error = describe_failure(&closure);
+    }
+    definition->source_count = source_count;
+    definition->compiled = compiled;
+}
+
+struct kafka_compiled_schema kafka_schemas_compile(struct kafka_schemas *schemas,
+                                                   const struct kafka_payload_schema *schema)
+{
+    struct kafka_definition *definition = definition_of(schema);
+
+    if (definition->text == NULL) {
+        return (struct kafka_compiled_schema){.error = "the file is missing, unreadable or too large"};
+    }
+    if (definition->format != KAFKA_SCHEMA_JSON && definition->generation != schemas->generation) {
+        update(schemas, definition);
+        definition->generation = schemas->generation;
+    }
+    return definition->compiled;
+}

@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "history/payload/store/store.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "history/topics.h"
+#include "wire/payload/avro/schema.h"
+#include "wire/payload/protobuf/schema.h"
+#include "wire/text/uuid.h"
+#include "wire/topic_names.h"
+
+#define MAX_TEXT_BYTES          ((size_t)256 << 20)
+#define MAX_DEFINITIONS_PER_KEY 8
+
+/* Approximate bytes of bookkeeping for a definition or a key. */
+#define OVERHEAD 256
+
+static void free_avro(void *schema)
+{
+    kafka_avro_schema_free(schema);
+}
+
+static void free_protobuf(void *schema)
+{
+    kafka_protobuf_schema_free(schema);
+}
+
+struct kafka_schemas *kafka_store_new(const char *folder)
+{
+    wmem_allocator_t *scope = wmem_allocator_new(WMEM_ALLOCATOR_SIMPLE);
+    struct kafka_schemas *schemas = wmem_new(scope, struct kafka_schemas);
+
+    *schemas = (struct kafka_schemas){
+        .scope = scope,
+        .folder = wmem_strdup(scope, folder),
+        .by_key = wmem_map_new(scope, wmem_str_hash, g_str_equal),
+        .by_id = wmem_map_new(scope, kafka_int64_hash, g_int64_equal),
+        .definitions = wmem_map_new(scope, wmem_str_hash, g_str_equal),
+        .with_frame = g_ptr_array_new(),
+        .avro = g_ptr_array_new_with_free_func(free_avro),
+        .protobuf = g_ptr_array_new_with_free_func(free_protobuf),
+    };
+    return schemas;
+}
+
+void kafka_store_free(struct kafka_schemas *schemas)
+{
+    if (schemas != NULL) {
+        g_ptr_array_unref(schemas->with_frame);
+        g_ptr_array_unref(schemas->avro);
+        g_ptr_array_unref(schemas->protobuf);
+        wmem_destroy_allocator(schemas->scope);
+    }
+}
+
+void kafka_store_forget_frames(struct kafka_schemas *schemas)
+{
+    for (unsigned i = 0; i < schemas->with_frame->len; i++) {
+        struct kafka_stored_schema *stored = schemas->with_frame->pdata[i];
+        stored->schema.source.frame = 0;
+    }
+    g_ptr_array_set_size(schemas->with_frame, 0);
+}
+
+void kafka_store_set_problem(struct kafka_schemas *schemas, const char *source, const char *problem)
+{
+    if (schemas->problem == NULL) {
+        schemas->problem = wmem_strdup_printf(schemas->scope, "%s: %s", source, problem);
+    }
+}
+
+const char *kafka_schemas_problem(const struct kafka_schemas *schemas)
+{
+    return schemas != NULL ? schemas->problem : NULL;
+}
+
+static bool reserve(struct kafka_schemas *schemas, size_t size)
+{
+    if (size > KAFKA_MAX_SCHEMA_SIZE || schemas->text_bytes > MAX_TEXT_BYTES) {
+        kafka_store_set_problem(schemas, "schemas were skipped", "the limit is 8 MiB each and 256 MiB in total");
+        return false;
+    }
+    schemas->text_bytes += size + OVERHEAD;
+    return true;
+}
+
+static struct kafka_definition *copy_definition(wmem_allocator_t *scope, const struct kafka_definition *draft)
+{
+    struct kafka_definition *copy = wmem_memdup(scope, draft, sizeof *draft);
+
+    if (draft->text != NULL) {
+        copy->text = draft->size > 0 ? wmem_memdup(scope, draft->text, draft->size) : "";
+    }
+    copy->directory = draft->directory != NULL ? wmem_strdup(scope, draft->directory) : NULL;
+    copy->references = (const char **)wmem_alloc(scope, draft->reference_count * sizeof(char *));
+    for (unsigned i = 0; i < draft->reference_count; i++) {
+        copy->references[i] = wmem_strdup(scope, draft->references[i]);
+    }
+    return copy;
+}
+
+struct kafka_definition *kafka_store_define(struct kafka_schemas *schemas, const struct kafka_definition *draft)
+{
+    GString *identity = g_string_new(NULL);
+
+    g_string_printf(identity, "%d %d %zu %s\n", (int)draft->format, draft->text != NULL, draft->size,
+                    draft->directory != NULL ? draft->directory : "");
+    g_string_append_len(identity, draft->text != NULL ? draft->text : "", (gssize)draft->size);
+    for (unsigned i = 0; i < draft->reference_count; i++) {
+        g_string_append_len(identity, draft->references[i], (gssize)strlen(draft->references[i]) + 1);
+    }
+    char *digest = g_compute_checksum_for_data(G_CHECKSUM_SHA256, (const uint8_t *)identity->str, identity->len);
+    struct kafka_definition *definition = wmem_map_lookup(schemas->definitions, digest);
+    if (definition == NULL && reserve(schemas, identity->len)) {
+        definition = copy_definition(schemas->scope, draft);
+        wmem_map_insert(schemas->definitions, wmem_strdup(schemas->scope, digest), definition);
+    }
+    g_free(digest);
+    g_string_free(identity, TRUE);
+    return definition;
+}
+
+void kafka_store_add(struct kafka_schemas *schemas, const char *key, const struct kafka_payload_schema *schema,
+                     struct kafka_definition *definition)
+{
+    struct kafka_stored_schema *last = NULL;
+    unsigned count = 0;
+
+    for (struct kafka_stored_schema *old = wmem_map_lookup(schemas->by_key, key); old != NULL; old = old->next) {
+        if (old->definition == definition) {
+            /* An ID that has this definition in both sequences is unambiguous. */
+            if (old->schema.source.id_kind != schema->source.id_kind) {
+                old->schema.source.id_kind = KAFKA_ID_ANY;
+            }
+            return;
+        }
+        if (++count == MAX_DEFINITIONS_PER_KEY) {
+            old->schema.has_dropped_conflict = true;
+            return;
+        }
+        last = old;
+    }
+    if (definition == NULL ||
+        !reserve(schemas, strlen(key) + (schema->subject != NULL ? strlen(schema->subject) : 0))) {
+        return;
+    }
+    struct kafka_stored_schema *stored = wmem_new(schemas->scope, struct kafka_stored_schema);
+    *stored = (struct kafka_stored_schema){.schema = *schema, .definition = definition};
+    stored->schema.format = definition->format;
+    stored->schema.subject = schema->subject != NULL ? wmem_strdup(schemas->scope, schema->subject) : NULL;
+    stored->schema.source.name = wmem_strdup(schemas->scope, schema->source.name);
+    if (schema->source.frame != 0) {
+        g_ptr_array_add(schemas->with_frame, stored);
+    }
+    if (last != NULL) {
+        last->next = stored;
+        last->schema.conflict = &stored->schema;
+    } else {
+        wmem_map_insert(schemas->by_key, wmem_strdup(schemas->scope, key), stored);
+    }
+    schemas->generation++;
+}
+
+void kafka_store_add_ids(struct kafka_schemas *schemas, const char *guid, const struct kafka_payload_schema *schema,
+                         struct kafka_definition *definition)
+{
+    char key[32];
+    uint8_t bytes[KAFKA_UUID_SIZE];
+
+    if (schema->id >= 0) {
+        g_snprintf(key, sizeof key, "ID %" PRId64, schema->id);
+        kafka_store_add(schemas, key, schema, definition);
+        struct kafka_stored_schema *first = wmem_map_lookup(schemas->by_key, key);
+        if (first != NULL) {
+            wmem_map_insert(schemas->by_id, &first->schema.id, first);
+        }
+    }
+    if (guid != NULL && kafka_uuid_parse(guid, bytes)) {
+        kafka_uuid_to_text(bytes, key);
+        kafka_store_add(schemas, key, schema, definition);
+    }
+}
+
+int64_t kafka_store_parse_id(const char *text)
+{
+    gint64 id;
+
+    return g_ascii_string_to_signed(text, 10, 0, INT64_MAX, &id, NULL) ? id : -1;
+}
+
+const struct kafka_payload_schema *kafka_schemas_find_id(struct kafka_schemas *schemas, int64_t id)
+{
+    return schemas != NULL ? wmem_map_lookup(schemas->by_id, &id) : NULL;
+}
+
+const struct kafka_payload_schema *kafka_schemas_find_guid(struct kafka_schemas *schemas, const uint8_t guid[16])
+{
+    char key[KAFKA_UUID_TEXT_SIZE];
+
+    kafka_uuid_to_text(guid, key);
+    return schemas != NULL ? wmem_map_lookup(schemas->by_key, key) : NULL;
+}

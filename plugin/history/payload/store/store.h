@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Creates and fills the schema store. See history/payload/schemas.h for lookups. */
+#ifndef KAFKA_HISTORY_PAYLOAD_STORE_STORE_H
+#define KAFKA_HISTORY_PAYLOAD_STORE_STORE_H
+
+#include <wsutil/wmem/wmem.h>
+
+#include "history/payload/schemas.h"
+
+/* Limit for the text of one schema, in bytes. Registries default to about 1 MB. */
+#define KAFKA_MAX_SCHEMA_SIZE ((size_t)8 << 20)
+
+/* Limit for the references of one schema, including indirect ones. */
+#define KAFKA_MAX_SCHEMA_REFERENCES 1024
+
+/* The text of a schema, shared by all keys that it is stored under. */
+struct kafka_definition {
+    enum kafka_schema_format format;
+    const char *text; /* NULL for an unreadable file */
+    size_t size;
+    const char *directory;   /* of its file, or NULL */
+    const char **references; /* keys */
+    unsigned reference_count;
+    /* Private to compile.c. */
+    struct kafka_compiled_schema compiled;
+    uint64_t generation;   /* of the store when the references were last looked up */
+    uint64_t visit;        /* the last traversal that reached this definition */
+    unsigned source_count; /* definitions that went into `compiled`, excluding imported files */
+};
+
+struct kafka_stored_schema {
+    struct kafka_payload_schema schema; /* must be first */
+    struct kafka_definition *definition;
+    struct kafka_stored_schema *next; /* same as schema.conflict */
+};
+
+struct kafka_schemas {
+    wmem_allocator_t *scope;
+    const char *folder;      /* empty if there is none */
+    wmem_map_t *by_key;      /* → struct kafka_stored_schema */
+    wmem_map_t *by_id;       /* int64_t → struct kafka_stored_schema; a faster index of by_key */
+    wmem_map_t *definitions; /* digest → struct kafka_definition */
+    GPtrArray *with_frame;   /* struct kafka_stored_schema whose source has a frame */
+    GPtrArray *avro;         /* owns the compiled schemas */
+    GPtrArray *protobuf;
+    size_t text_bytes;
+    size_t compiled_bytes;
+    uint64_t generation; /* changes with every addition */
+    uint64_t visits;
+    const char *problem;
+};
+
+/* Returns an empty store, to be freed with kafka_store_free(), which accepts NULL. Does not read `folder`. */
+struct kafka_schemas *kafka_store_new(const char *folder);
+void kafka_store_free(struct kafka_schemas *schemas);
+
+/* Call when frame numbers start over. */
+void kafka_store_forget_frames(struct kafka_schemas *schemas);
+
+/* Sets the text of kafka_schemas_problem(), unless there is one. */
+void kafka_store_set_problem(struct kafka_schemas *schemas, const char *source, const char *problem);
+
+/* Returns the store's copy of `draft`, or NULL if a limit is reached. */
+struct kafka_definition *kafka_store_define(struct kafka_schemas *schemas, const struct kafka_definition *draft);
+
+/*
+ * Stores a copy of `schema` under `key`, a phrase for error messages such as "type shop.Order". A different definition
+ * for an existing key becomes a conflict. Does nothing if `definition` is NULL.
+ */
+void kafka_store_add(struct kafka_schemas *schemas, const char *key, const struct kafka_payload_schema *schema,
+                     struct kafka_definition *definition);
+
+/* Like kafka_store_add(), under the schema's ID and under `guid`, as far as they are valid. `guid` may be NULL. */
+void kafka_store_add_ids(struct kafka_schemas *schemas, const char *guid, const struct kafka_payload_schema *schema,
+                         struct kafka_definition *definition);
+
+/* Returns the decimal schema ID in `text`, or -1. */
+int64_t kafka_store_parse_id(const char *text);
+
+#endif

@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "history/produce/outcome.h"
+
+#include "history/list.h"
+#include "wire/schema/errors.h"
+
+/* One transmission of a batch that was sent more than once. */
+struct attempt {
+    const struct kafka_exchange *exchange;
+    struct kafka_topic_partition at;
+    struct attempt *first;
+    const struct kafka_exchange *acknowledged; /* in the first attempt: the exchange that succeeded first, or NULL */
+};
+
+static unsigned hash_attempt(const void *key)
+{
+    const struct attempt *attempt = key;
+
+    return g_direct_hash(attempt->exchange) ^ kafka_topic_partition_hash(&attempt->at);
+}
+
+static gboolean is_same_attempt(const void *a, const void *b)
+{
+    const struct attempt *one = a;
+    const struct attempt *other = b;
+
+    return one->exchange == other->exchange && kafka_topic_partitions_equal(&one->at, &other->at);
+}
+
+static struct attempt *find_attempt(const struct kafka_history *history, const struct kafka_exchange *exchange,
+                                    const struct kafka_partition_ref *ref)
+{
+    if (exchange->state == NULL || exchange->state->retries == NULL) {
+        return NULL;
+    }
+    const struct attempt key = {exchange, .at = {kafka_topic_find(history->topics, &ref->topic), ref->partition}};
+    return wmem_map_lookup(history->attempts, &key);
+}
+
+static void apply_response(const struct kafka_history *history, const struct attempt *attempt)
+{
+    const struct kafka_partition_ref ref = {attempt->at.topic->ref, attempt->at.partition};
+    const struct kafka_ack *ack = kafka_acks_find(history, attempt->exchange->acks, &ref);
+
+    if (ack != NULL && ack->error == 0 && attempt->first->acknowledged == NULL) {
+        attempt->first->acknowledged = attempt->exchange;
+    }
+}
+
+static struct attempt *ensure_attempt(struct kafka_history *history, struct kafka_exchange *exchange,
+                                      const struct kafka_partition_ref *ref, struct attempt *first)
+{
+    struct attempt *attempt = find_attempt(history, exchange, ref);
+
+    if (attempt == NULL) {
+        attempt = wmem_new(history->scope, struct attempt);
+        *attempt = (struct attempt){
+            .exchange = exchange,
+            .at = {kafka_topic_intern(history->topics, &ref->topic), ref->partition},
+            .first = first != NULL ? first : attempt,
+        };
+        wmem_map_insert(history->attempts, attempt, attempt);
+        kafka_list_add(&kafka_state_ensure(history, exchange)->retries, history->scope, &attempt,
+                       sizeof(struct attempt *));
+        apply_response(history, attempt);
+    }
+    return attempt;
+}
+
+void kafka_outcome_track_retry(struct kafka_history *history, struct kafka_exchange *original,
+                               struct kafka_exchange *retry, const struct kafka_partition_ref *ref)
+{
+    if (history->attempts == NULL) {
+        history->attempts = wmem_map_new(history->scope, hash_attempt, is_same_attempt);
+    }
+    (void)ensure_attempt(history, retry, ref, ensure_attempt(history, original, ref, NULL));
+}
+
+void kafka_outcome_track_response(const struct kafka_history *history, const struct kafka_exchange *exchange)
+{
+    wmem_array_t *retries = exchange->state != NULL ? exchange->state->retries : NULL;
+
+    for (uint32_t i = 0; i < kafka_list_count(retries); i++) {
+        apply_response(history, *(struct attempt **)wmem_array_index(retries, i));
+    }
+}
+
+struct kafka_produce_outcome kafka_outcome_find(const struct kafka_history *history,
+                                                const struct kafka_exchange *exchange,
+                                                const struct kafka_partition_ref *ref)
+{
+    const struct kafka_ack *ack = kafka_acks_find(history, exchange->acks, ref);
+    const struct attempt *attempt = find_attempt(history, exchange, ref);
+    const struct kafka_exchange *acknowledged = attempt != NULL ? attempt->first->acknowledged : NULL;
+
+    if (ack == NULL) {
+        bool was_acknowledged = acknowledged != NULL && acknowledged->request_frame < exchange->request_frame;
+        return (struct kafka_produce_outcome){was_acknowledged ? KAFKA_STATUS_DUPLICATE : KAFKA_STATUS_UNACKNOWLEDGED,
+                                              0, -1, -1};
+    }
+    enum kafka_record_status status = ack->error == 0 ? KAFKA_STATUS_ACKNOWLEDGED : KAFKA_STATUS_FAILED;
+    if (ack->error == KAFKA_ERROR_DUPLICATE_SEQUENCE_NUMBER ||
+        (ack->error == 0 && acknowledged != NULL && acknowledged != exchange)) {
+        status = KAFKA_STATUS_DUPLICATE;
+    }
+    return (struct kafka_produce_outcome){status, ack->error, ack->base_offset, ack->append_time};
+}

@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "history/records/entries.h"
+
+void kafka_entries_init(struct kafka_entries *entries, const struct kafka_record_set *set, struct kafka_reader *reader)
+{
+    entries->set = set;
+    entries->reader = reader;
+    entries->cursor = set->records;
+    entries->next_offset = set->assigned_offset;
+}
+
+bool kafka_entries_next(struct kafka_entries *entries)
+{
+    struct kafka_record_set_entry *entry = &entries->entry;
+    enum kafka_set_origin origin = entries->set->origin;
+
+    if (kafka_record_set_next(&entries->cursor, entry) == KAFKA_ITEM_END) {
+        return false;
+    }
+    bool has_bad_length = entry->status != KAFKA_ITEM_COMPLETE &&
+                          kafka_reader_resynchronize(&entries->reader->budget, &entries->cursor, entry);
+    entries->result = has_bad_length ? KAFKA_READ_CORRUPT
+                                     : kafka_reader_check(&entries->reader->options, entry, entries->cursor.data);
+    if (entries->result == KAFKA_READ_PARTIAL) {
+        if (origin == KAFKA_SET_FETCH || origin == KAFKA_SET_SHARE_FETCH) {
+            return false;
+        }
+        entries->result = KAFKA_READ_CORRUPT;
+    }
+    /* FetchSnapshot splits a snapshot at arbitrary bytes (KIP-630). */
+    if (origin == KAFKA_SET_SNAPSHOT && entry->status != KAFKA_ITEM_COMPLETE) {
+        entry->kind = KAFKA_ENTRY_OTHER;
+        entries->result = KAFKA_READ_TRUNCATED;
+    }
+    int64_t count = kafka_entry_offset_count(entry);
+    entries->assigned_offset = entries->next_offset;
+    entries->next_offset = entries->next_offset >= 0 && count > 0 ? kafka_add64(entries->next_offset, count) : -1;
+    return true;
+}
+
+void kafka_entries_set_unreadable(struct kafka_entries *entries)
+{
+    entries->entry = (struct kafka_record_set_entry){.kind = KAFKA_ENTRY_OTHER, .present = entries->set->records.limit};
+    entries->result = KAFKA_READ_CORRUPT;
+    entries->assigned_offset = -1;
+}
+
+void kafka_entries_read(struct kafka_entries *entries, const struct kafka_record_topic *topic,
+                        kafka_data_record_cb *callback, void *context)
+{
+    if (entries->result == KAFKA_READ_OK || entries->result == KAFKA_READ_TRUNCATED) {
+        entries->result =
+            kafka_reader_read(entries->reader, &entries->entry, entries->cursor.data, topic, callback, context);
+    }
+}
+
+int64_t kafka_entries_offset(const struct kafka_entries *entries, const struct kafka_data_record *record)
+{
+    if (entries->set->origin != KAFKA_SET_PRODUCE) {
+        return MAX(record->offset, -1);
+    }
+    int64_t delta = record->v2 != NULL ? record->v2->offset_delta : record->index;
+    return entries->assigned_offset >= 0 ? MAX(kafka_add64(entries->assigned_offset, delta), -1) : -1;
+}
+
+struct counter {
+    const struct kafka_record_set *set;
+    kafka_range_cb *callback;
+    void *context;
+};
+
+static void count_record(void *context, const struct kafka_data_record *record)
+{
+    const struct counter *counter = context;
+    struct kafka_status_range range = kafka_record_status(counter->set, record->offset);
+
+    range.last = range.first;
+    counter->callback(counter->context, &range, 1);
+}
+
+/* Returns whether the entry is a batch with a record at each of its offsets. */
+static bool is_dense(const struct kafka_record_set_entry *entry)
+{
+    const struct kafka_batch *batch = &entry->batch;
+
+    return entry->kind == KAFKA_ENTRY_BATCH && batch->record_count == (int64_t)batch->last_offset_delta + 1 &&
+           batch->base_offset >= 0 && batch->base_offset < INT64_MAX - INT32_MAX;
+}
+
+void kafka_entries_count(struct kafka_entries *entries, bool always_read, kafka_range_cb *callback, void *context)
+{
+    const struct kafka_record_set_entry *entry = &entries->entry;
+    struct kafka_reader *reader = entries->reader;
+
+    if (entries->result == KAFKA_READ_CORRUPT || !kafka_entry_has_header(entry) || kafka_entry_is_control(entry)) {
+        return;
+    }
+    if (always_read || !is_dense(entry)) {
+        kafka_entries_read(entries, NULL, count_record, &(struct counter){entries->set, callback, context});
+        return;
+    }
+    int64_t last = kafka_batch_last_offset(&entry->batch);
+    for (int64_t offset = entry->batch.base_offset; offset <= last; reader->budget.records++) {
+        /* Crafted batches could each overlap all ranges. */
+        if (reader->budget.records >= reader->max_records) {
+            entries->result = KAFKA_READ_OVERSIZED;
+            return;
+        }
+        struct kafka_status_range range = kafka_record_status(entries->set, offset);
+        range.last = MIN(range.last, last);
+        callback(context, &range, (uint32_t)(range.last - offset + 1));
+        offset = range.last + 1;
+    }
+}

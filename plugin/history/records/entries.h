@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Iterates over the entries of a record set and counts their records by status. */
+#ifndef KAFKA_HISTORY_RECORDS_ENTRIES_H
+#define KAFKA_HISTORY_RECORDS_ENTRIES_H
+
+#include "history/records/sets.h"
+#include "wire/record/reader.h"
+
+struct kafka_entries {
+    const struct kafka_record_set *set;
+    struct kafka_reader *reader;
+    struct kafka_cursor cursor;
+    int64_t next_offset; /* `assigned_offset` of the next entry */
+    /* The current entry. */
+    struct kafka_record_set_entry entry;
+    enum kafka_read_result result; /* never KAFKA_READ_PARTIAL; reading or counting the records updates it */
+    int64_t assigned_offset;       /* Produce: offset that the broker gave its first record, or -1 */
+};
+
+/* Starts an iteration. `set` and `reader` must outlive it. */
+void kafka_entries_init(struct kafka_entries *entries, const struct kafka_record_set *set, struct kafka_reader *reader);
+
+/*
+ * Advances to the next entry, valid or not, and returns false at the end. Skips the partial last batch of a Fetch
+ * response, which the client discards and fetches again.
+ */
+bool kafka_entries_next(struct kafka_entries *entries);
+
+/* Makes the whole set the current, corrupt entry. For the unreadable bytes of a log file. */
+void kafka_entries_set_unreadable(struct kafka_entries *entries);
+
+/* Invokes `callback` for the data records of the current entry unless it is corrupt. See kafka_reader_read(). */
+void kafka_entries_read(struct kafka_entries *entries, const struct kafka_record_topic *topic,
+                        kafka_data_record_cb *callback, void *context);
+
+/* Returns the log offset of a record of the current entry, or -1 if it is unknown. */
+int64_t kafka_entries_offset(const struct kafka_entries *entries, const struct kafka_data_record *record);
+
+/* Receives one data record for each offset in `range`. In a Produce request, the offsets are those on the wire. */
+typedef void kafka_range_cb(void *context, const struct kafka_status_range *range, uint32_t records);
+
+/*
+ * Reports the data records of the current entry, unless it is corrupt. The header suffices, even if the entry is
+ * truncated, except for legacy wrappers and compacted batches: their records are read, as are all with `always_read`.
+ */
+void kafka_entries_count(struct kafka_entries *entries, bool always_read, kafka_range_cb *callback, void *context);
+
+#endif

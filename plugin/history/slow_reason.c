@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "history/slow_reason.h"
+
+#include <inttypes.h>
+
+#include "wire/schema/schema.h"
+
+#define NANOSECONDS_PER_SECOND INT64_C(1000000000)
+
+enum part {
+    PART_QUEUED,
+    PART_THROTTLED,
+    PART_UNKNOWN,
+    PART_PROCESSING,
+    PART_FOLLOWERS,
+    PART_NETWORK,
+    PART_TRANSFER,
+    PART_COUNT
+};
+
+/* Unlike other waits, waiting for a follower counts as slow: followers should replicate promptly. */
+static int64_t followers_part(const struct kafka_times *times)
+{
+    return times->replication.kind != KAFKA_CAUSE_NONE ? times->waiting : 0;
+}
+
+/* Excludes time that may have been an ordinary wait for data. */
+static int64_t unknown_part(const struct kafka_times *times)
+{
+    return times->unknown - times->maybe_waiting;
+}
+
+int64_t kafka_times_busy(const struct kafka_times *times, const nstime_t *elapsed)
+{
+    return times->queued + times->throttled + unknown_part(times) + kafka_times_processing(times, elapsed) +
+           followers_part(times) + times->network + times->transfer;
+}
+
+/* Formats as "250 ms " or "1.2 s ". */
+static void append_duration(wmem_strbuf_t *text, int64_t nanoseconds)
+{
+    int64_t tenths = (nanoseconds + NANOSECONDS_PER_SECOND / 20) / (NANOSECONDS_PER_SECOND / 10);
+
+    if (tenths < 10) {
+        wmem_strbuf_append_printf(text, "%d ms ", (int)(nanoseconds / (NANOSECONDS_PER_SECOND / 1000)));
+    } else {
+        wmem_strbuf_append_printf(text, "%" PRId64 ".%d s ", tenths / 10, (int)(tenths % 10));
+    }
+}
+
+const char *kafka_cause_text(wmem_allocator_t *scope, const struct kafka_cause *cause)
+{
+    switch (cause->kind) {
+    case KAFKA_CAUSE_THROTTLING:
+        return wmem_strdup_printf(scope, "throttled (frame %u)", cause->frame);
+    case KAFKA_CAUSE_NETWORK:
+        return wmem_strdup_printf(scope, "network (TCP retransmission, frame %u)", cause->frame);
+    case KAFKA_CAUSE_FOLLOWER:
+        return wmem_strdup_printf(scope, "waiting for follower %d (frame %u)", cause->follower, cause->frame);
+    case KAFKA_CAUSE_STALLED_FOLLOWER:
+        return wmem_strdup_printf(scope, "waiting for follower %d (stalled after frame %u)", cause->follower,
+                                  cause->frame);
+    default:
+        return "";
+    }
+}
+
+static void append_queued(wmem_allocator_t *scope, wmem_strbuf_t *text, const struct kafka_times *times)
+{
+    const struct kafka_api *api = kafka_api_find(times->queued_api);
+
+    if (times->queued_cause.kind != KAFKA_CAUSE_NONE) {
+        wmem_strbuf_append_printf(text, "queued: %s", kafka_cause_text(scope, &times->queued_cause));
+        return;
+    }
+    wmem_strbuf_append_printf(text, "queued behind %s (frame %u)", api != NULL ? api->name : "unknown request",
+                              times->queued_frame);
+}
+
+static void append_throttled(wmem_strbuf_t *text, const struct kafka_times *times, uint32_t frame)
+{
+    wmem_strbuf_append(text, "throttled");
+    if (times->throttled_frame != frame) {
+        wmem_strbuf_append_printf(text, " since frame %u", times->throttled_frame);
+    }
+}
+
+const char *kafka_times_reason(wmem_allocator_t *scope, const struct kafka_times *times, const nstime_t *elapsed,
+                               uint32_t frame)
+{
+    const int64_t parts[PART_COUNT] = {
+        [PART_QUEUED] = times->queued,
+        [PART_THROTTLED] = times->throttled,
+        [PART_UNKNOWN] = unknown_part(times),
+        [PART_PROCESSING] = kafka_times_processing(times, elapsed),
+        [PART_FOLLOWERS] = followers_part(times),
+        [PART_NETWORK] = times->network,
+        [PART_TRANSFER] = times->transfer,
+    };
+    const struct kafka_cause network = {.kind = KAFKA_CAUSE_NETWORK, .frame = times->network_frame};
+    enum part largest = PART_QUEUED;
+    wmem_strbuf_t *text = wmem_strbuf_new(scope, NULL);
+
+    for (enum part part = PART_QUEUED; part < PART_COUNT; part++) {
+        largest = parts[part] > parts[largest] ? part : largest;
+    }
+    append_duration(text, parts[largest]);
+    switch (largest) {
+    case PART_QUEUED:
+        append_queued(scope, text, times);
+        break;
+    case PART_THROTTLED:
+        append_throttled(text, times, frame);
+        break;
+    case PART_UNKNOWN:
+        wmem_strbuf_append(text, "unexplained");
+        break;
+    case PART_PROCESSING:
+        wmem_strbuf_append(text,
+                           times->includes_replication ? "processing or replication (acks=all)" : "broker processing");
+        break;
+    case PART_FOLLOWERS:
+        wmem_strbuf_append(text, kafka_cause_text(scope, &times->replication));
+        break;
+    case PART_NETWORK:
+        wmem_strbuf_append(text, kafka_cause_text(scope, &network));
+        break;
+    default:
+        wmem_strbuf_append(text,
+                           times->zero_window > times->transfer / 2 ? "transfer (client zero window)" : "transfer");
+        break;
+    }
+    return wmem_strbuf_get_str(text);
+}

@@ -1,0 +1,267 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "history/tcp/connections.h"
+
+#include <string.h>
+
+#include "wire/tls.h"
+
+/* The rest of one message can alternate with the peer's pipelined messages, of which there are five by default. */
+#define MAX_HEAD_TURNS 12
+
+/* Data this far before the start of a flow exceeds common windows, so it is not a retransmission. */
+#define MAX_RETRANSMISSION_DISTANCE (INT64_C(64) * 1024 * 1024)
+
+/* TLS 1.3 disguises alerts and key updates as data records. With Java's padding, they have up to this length. */
+#define MAX_TLS_CONTROL_LENGTH 38
+
+/* A quicker repetition may be due to reordering, duplicate capture or a delayed ACK (40 ms on Linux). */
+#define MIN_LOSS_TIME (50 * KAFKA_MILLISECOND)
+
+static bool is_same_endpoint(const struct kafka_endpoint *a, const struct kafka_endpoint *b)
+{
+    return a->port == b->port && a->length == b->length && memcmp(a->address, b->address, sizeof a->address) == 0;
+}
+
+static uint32_t hash_endpoint(const struct kafka_endpoint *endpoint)
+{
+    uint32_t hash = endpoint->port;
+
+    for (size_t i = 0; i < endpoint->length; i += sizeof hash) {
+        hash = (hash * 2654435761U ^ kafka_load32(endpoint->address + i)) * 2654435761U;
+        hash ^= hash >> 15;
+    }
+    return hash;
+}
+
+/* A key is an array of two endpoints, in either order. */
+static unsigned hash_key(const void *key)
+{
+    const struct kafka_endpoint *ends = key;
+
+    return hash_endpoint(&ends[0]) + hash_endpoint(&ends[1]);
+}
+
+static gboolean is_same_key(const void *first, const void *second)
+{
+    const struct kafka_endpoint *a = first;
+    const struct kafka_endpoint *b = second;
+
+    return (is_same_endpoint(&a[0], &b[0]) && is_same_endpoint(&a[1], &b[1])) ||
+           (is_same_endpoint(&a[0], &b[1]) && is_same_endpoint(&a[1], &b[0]));
+}
+
+struct kafka_tcp_connections *kafka_tcp_connections_new(wmem_allocator_t *scope)
+{
+    struct kafka_tcp_connections *all = wmem_new0(scope, struct kafka_tcp_connections);
+
+    all->scope = scope;
+    all->by_endpoints = wmem_map_new(scope, hash_key, is_same_key);
+    all->tls_failures = wmem_map_new(scope, g_direct_hash, g_direct_equal);
+    return all;
+}
+
+/* Converts a sequence number to the offset nearest to the end of the flow. The first one becomes offset 0. */
+static int64_t offset_of(struct kafka_tcp_flow *flow, uint32_t sequence)
+{
+    if (!flow->has_origin) {
+        flow->has_origin = true;
+        flow->origin = sequence;
+    }
+    return flow->sent.end + (int32_t)(sequence - flow->origin - (uint32_t)flow->sent.end);
+}
+
+/* Returns whether the segment belongs to a new connection between the same endpoints. */
+static bool reuses_ports(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
+{
+    if ((segment->flags & KAFKA_TCP_SYN) != 0) {
+        return offset_of(flow, segment->sequence + 1) != 0 || flow->fin.frame != 0;
+    }
+    return segment->length > 0 && (segment->flags & KAFKA_TCP_RST) == 0 &&
+           offset_of(flow, segment->sequence) < -MAX_RETRANSMISSION_DISTANCE;
+}
+
+static struct kafka_tcp_flow *find_flow(struct kafka_tcp_connections *all, const struct kafka_tcp_segment *segment)
+{
+    const struct kafka_endpoint key[2] = {segment->source, segment->destination};
+    struct kafka_tcp *tcp = wmem_map_lookup(all->by_endpoints, key);
+
+    if (tcp != NULL) {
+        struct kafka_tcp_flow *flow = &tcp->flows[is_same_endpoint(&tcp->flows[0].sender, &key[0]) ? 0 : 1];
+        if (!reuses_ports(flow, segment)) {
+            return flow;
+        }
+    }
+    tcp = wmem_new(all->scope, struct kafka_tcp);
+    *tcp = (struct kafka_tcp){
+        .all = all,
+        .previous = all->newest,
+        .flows = {{.tcp = tcp, .sender = key[0]}, {.tcp = tcp, .sender = key[1]}},
+    };
+    all->newest = tcp;
+    wmem_map_insert(all->by_endpoints, wmem_memdup(all->scope, key, sizeof key), tcp);
+    return &tcp->flows[0];
+}
+
+static void set_once(struct kafka_frame_time *event, const struct kafka_tcp_segment *segment)
+{
+    if (event->frame == 0) {
+        *event = segment->at;
+    }
+}
+
+/* Records that the bytes before `end` were sent. Nothing follows a FIN, although it consumes a sequence number. */
+static void extend(struct kafka_tcp_flow *flow, int64_t end)
+{
+    if (flow->fin.frame == 0) {
+        flow->sent.end = MAX(flow->sent.end, end);
+    }
+}
+
+/* Looks for a TLS record at the start of a segment, where every write by the application puts one. */
+static void track_tls(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment, int64_t start)
+{
+    struct kafka_tcp *tcp = flow->tcp;
+
+    if (!kafka_is_tls_record(segment->payload, segment->captured)) {
+        return;
+    }
+    uint16_t length = kafka_tls_record_length(segment->payload);
+    if (segment->payload[0] == KAFKA_TLS_HANDSHAKE && !tcp->has_tls_data) {
+        tcp->has_tls_handshake = true;
+        tcp->client = tcp->client != NULL ? tcp->client : flow;
+    } else if (segment->payload[0] == KAFKA_TLS_DATA && length > MAX_TLS_CONTROL_LENGTH) {
+        tcp->has_tls_data = true;
+        tcp->tls_turns += (flow == tcp->client) == (tcp->tls_turns % 2 == 0);
+        if (flow->tls_record.end == 0) {
+            flow->tls_record = (struct kafka_tcp_span){start, start + KAFKA_TLS_HEADER_SIZE + length};
+        }
+    }
+}
+
+/* Records the time lost if a retransmission carries the byte that the receiver is waiting for. */
+static void track_loss(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment, struct kafka_tcp_span span)
+{
+    const struct kafka_period loss = {flow->progress.time, segment->at.time};
+
+    if (flow->progress.frame != 0 && span.start <= flow->acknowledged && flow->acknowledged < span.end &&
+        kafka_tcp_peer(flow)->zero_window_since.frame == 0 && kafka_period_length(loss) >= MIN_LOSS_TIME) {
+        kafka_periods_add(&flow->losses, flow->tcp->all->scope, loss);
+        flow->loss_frame = segment->at.frame;
+    }
+}
+
+static void track_payload(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment,
+                          struct kafka_tcp_span span)
+{
+    struct kafka_tcp *tcp = flow->tcp;
+    wmem_allocator_t *scope = tcp->all->scope;
+
+    if (span.start < flow->sent.end) {
+        /* A keep-alive may repeat the last byte (RFC 9293, section 3.8.4). */
+        if (segment->length > 1 || span.end != flow->sent.end) {
+            flow->last_retransmission = segment->at;
+            track_loss(flow, segment, span);
+        }
+        if (kafka_ranges_next_gap(&flow->captured, MAX(span.start, flow->sent.start)) >= span.end) {
+            return;
+        }
+        kafka_ranges_add(&flow->late, scope, span);
+    }
+    kafka_ranges_add(&flow->captured, scope, span);
+    flow->sent.end = MAX(flow->sent.end, span.end);
+    if (segment->captured < segment->length) {
+        flow->truncated_packets++;
+        kafka_ranges_add(&flow->truncated, scope, span);
+    }
+    /* The first message is far below 16 MiB, so its length starts with a zero byte. */
+    if (flow->syn.frame != 0 && span.start == 0 && segment->captured > 0) {
+        flow->has_preamble = segment->payload[0] != 0;
+    }
+    if (flow->acknowledged >= span.start || flow->burst.frame == 0) {
+        int64_t idle = tcp->talker != NULL ? kafka_time_between(&tcp->last_data, &segment->at.time) : 0;
+        flow->burst = (struct kafka_tcp_burst){segment->at.frame, span.start, idle};
+    }
+    tcp->last_data = segment->at.time;
+    if (tcp->talker == NULL) {
+        tcp->first_payload_frame = segment->at.frame;
+    }
+    tcp->turns += tcp->talker != flow;
+    tcp->talker = flow;
+    if (!flow->is_framed && (flow->syn.frame == 0 || flow->has_preamble) && tcp->turns <= MAX_HEAD_TURNS) {
+        flow->head_end = flow->sent.end;
+    }
+    track_tls(flow, segment, span.start);
+}
+
+static void track_sequence(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
+{
+    bool is_syn = (segment->flags & KAFKA_TCP_SYN) != 0;
+    int64_t start = offset_of(flow, segment->sequence + is_syn);
+
+    if (is_syn) {
+        set_once(&flow->syn, segment);
+        flow->syn_count++;
+        flow->tcp->client = (segment->flags & KAFKA_TCP_ACK) != 0 ? kafka_tcp_peer(flow) : flow;
+    }
+    /* Without a handshake, what the peer has acknowledged so far may have been sent before the capture started. */
+    if (flow->last.frame == 0 && kafka_tcp_peer(flow)->syn.frame == 0) {
+        flow->sent.start = MAX(start, flow->acknowledged);
+    }
+    if (flow->acknowledged >= flow->sent.end && flow->fin.frame == 0) {
+        flow->progress = segment->at;
+    }
+    flow->segment_end = start + segment->length;
+    if (segment->length > 0) {
+        track_payload(flow, segment, (struct kafka_tcp_span){start, flow->segment_end});
+    }
+    extend(flow, flow->segment_end);
+    if ((segment->flags & KAFKA_TCP_FIN) != 0) {
+        if (flow->fin.frame != 0) {
+            track_loss(flow, segment, (struct kafka_tcp_span){flow->segment_end, flow->segment_end + 1});
+        }
+        set_once(&flow->fin, segment);
+    }
+}
+
+uint64_t kafka_tcp_zero_window(const struct kafka_tcp_flow *flow, const nstime_t *now)
+{
+    int64_t current = flow->zero_window_since.frame != 0 ? kafka_time_between(&flow->zero_window_since.time, now) : 0;
+
+    return flow->zero_window_total + (uint64_t)MAX(current, 0);
+}
+
+static void track_acknowledgment(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
+{
+    struct kafka_tcp_flow *peer = kafka_tcp_peer(flow);
+    int64_t acknowledged = offset_of(peer, segment->acknowledgment);
+
+    if (acknowledged > peer->acknowledged || flow->zero_window_since.frame != 0) {
+        peer->progress = segment->at;
+    }
+    peer->acknowledged = MAX(peer->acknowledged, acknowledged);
+    extend(peer, acknowledged);
+    if (segment->window == 0) {
+        set_once(&flow->zero_window_since, segment);
+    } else {
+        flow->zero_window_total = kafka_tcp_zero_window(flow, &segment->at.time);
+        flow->zero_window_since.frame = 0;
+    }
+}
+
+struct kafka_tcp_flow *kafka_tcp_track(struct kafka_tcp_connections *all, const struct kafka_tcp_segment *segment)
+{
+    struct kafka_tcp_flow *flow = find_flow(all, segment);
+
+    all->last_time = segment->at.time;
+    /* The numbers in an RST are unreliable, because its sender may not know the connection. */
+    if ((segment->flags & KAFKA_TCP_RST) != 0) {
+        set_once(&flow->rst, segment);
+        return flow;
+    }
+    track_sequence(flow, segment);
+    if ((segment->flags & KAFKA_TCP_ACK) != 0) {
+        track_acknowledgment(flow, segment);
+    }
+    flow->last = segment->at;
+    return flow;
+}

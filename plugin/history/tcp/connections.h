@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A record of every TCP connection in the capture, including refused attempts and other protocols. It is built from
+ * the TCP headers in the first pass and does not depend on the TCP dissector's preferences.
+ *
+ * Positions are stream offsets: sequence numbers that are relative to the first one seen and do not wrap. An event
+ * that was not captured has frame 0.
+ */
+#ifndef KAFKA_HISTORY_TCP_CONNECTIONS_H
+#define KAFKA_HISTORY_TCP_CONNECTIONS_H
+
+#include "history/brokers.h"
+#include "history/tcp/periods.h"
+#include "history/tcp/ranges.h"
+#include "history/tcp/tls_state.h"
+
+/* Control bits (RFC 9293, section 3.1). */
+enum { KAFKA_TCP_FIN = 1, KAFKA_TCP_SYN = 2, KAFKA_TCP_RST = 4, KAFKA_TCP_ACK = 16 };
+
+struct kafka_tcp_segment {
+    struct kafka_frame_time at;
+    struct kafka_endpoint source;
+    struct kafka_endpoint destination;
+    uint32_t sequence;
+    uint32_t acknowledgment;
+    uint8_t flags;
+    uint16_t window;
+    uint32_t length;   /* payload bytes on the wire */
+    uint32_t captured; /* bytes at `payload` */
+    const uint8_t *payload;
+};
+
+/* The data that one side has sent since the last time that all of its data was acknowledged. */
+struct kafka_tcp_burst {
+    uint32_t frame;
+    int64_t start; /* stream offset */
+    int64_t idle;  /* nanoseconds for which neither side had sent data; 0 if unknown */
+};
+
+/* What one side of a connection sent. */
+struct kafka_tcp_flow {
+    struct kafka_tcp *tcp;
+    struct kafka_endpoint sender;
+    struct kafka_frame_time syn;  /* first SYN; the server's means that it accepted the connection */
+    struct kafka_frame_time fin;  /* first FIN */
+    struct kafka_frame_time rst;  /* first RST */
+    struct kafka_frame_time last; /* latest packet other than an RST */
+    struct kafka_frame_time last_retransmission;
+    struct kafka_frame_time zero_window_since; /* set while the sender's receive window is zero */
+    uint64_t zero_window_total;                /* finished zero-window periods, in nanoseconds */
+    uint32_t syn_count;
+    uint32_t truncated_packets;
+    struct kafka_tcp_burst burst;
+    struct kafka_tls_flow tls;
+
+    struct kafka_frame_time progress; /* since when the first unacknowledged byte has been outstanding */
+    struct kafka_periods losses;      /* from `progress` to a retransmission of that byte */
+    uint32_t loss_frame;              /* the latest such retransmission */
+
+    bool has_origin;
+    bool has_preamble;          /* the first byte after the SYN is not Kafka's, e.g. a proxy handshake */
+    uint32_t origin;            /* sequence number of offset 0 */
+    struct kafka_tcp_span sent; /* sent during the capture, according to sequence and acknowledgment numbers */
+    int64_t acknowledged;       /* highest offset that the receiver acknowledged */
+    int64_t segment_end;        /* end of the latest segment */
+    int64_t head_end;           /* earlier bytes may be a preamble or belong to exchanges cut by the capture's start */
+    struct kafka_ranges captured;     /* payload of the segments in the capture */
+    struct kafka_ranges late;         /* the segments among them that filled a gap or overlapped an earlier one */
+    struct kafka_ranges truncated;    /* the segments among them that the snapshot length shortened */
+    struct kafka_tcp_span tls_record; /* first TLS data record since the last decrypted one; empty if none */
+
+    /* What the dissector made of the bytes (coverage.h). */
+    struct kafka_ranges decoded;   /* complete messages, or all bytes up to the last decrypted ones */
+    struct kafka_tcp_span awaited; /* from the start of the latest incomplete message to the last byte it needs */
+    int64_t overlap_end;           /* earlier bytes were also in the previous chunk of the capture */
+    bool is_framed;                /* `head_end` is final */
+    bool lacks_reassembly;         /* the latest incomplete message could not be reassembled */
+};
+
+struct kafka_tcp {
+    struct kafka_tcp_connections *all;
+    struct kafka_tcp *previous;            /* the connection that started before this one, or NULL */
+    struct kafka_tcp_flow flows[2];        /* [0] sent the first captured packet */
+    const struct kafka_tcp_flow *client;   /* according to the handshake or Kafka's messages; NULL if unknown */
+    const struct kafka_tcp_flow *talker;   /* sent the latest payload, or NULL */
+    uint32_t turns;                        /* number of times that `talker` changed */
+    uint32_t tls_turns;                    /* the same for TLS data records, starting with the client's first */
+    nstime_t last_data;                    /* time of the latest new payload; valid if there is a `talker` */
+    struct kafka_tls_failure *tls_failure; /* NULL unless the handshake failed */
+    uint32_t first_payload_frame;          /* 0 if there was no payload */
+    bool is_tls_established;
+    bool has_tls_handshake;
+    bool has_tls_data;
+    bool is_decrypted; /* the dissector received Kafka data from TLS */
+    uint64_t messages; /* Kafka messages, including partial ones */
+};
+
+struct kafka_tcp_connections {
+    wmem_allocator_t *scope;
+    wmem_map_t *by_endpoints;                   /* the latest connection between two endpoints */
+    struct kafka_tcp *newest;                   /* list of all connections, or NULL */
+    nstime_t last_time;                         /* of the latest segment */
+    wmem_map_t *tls_failures;                   /* frame → struct kafka_tls_failure */
+    uint8_t broker_ports[(UINT16_MAX + 1) / 8]; /* bit set of the server ports with Kafka messages */
+    bool (*is_kafka_port)(uint16_t port);       /* whether a port is configured for Kafka; may be NULL */
+};
+
+/* Allocates an empty set that lives as long as `scope`. */
+struct kafka_tcp_connections *kafka_tcp_connections_new(wmem_allocator_t *scope);
+
+/* Tracks a segment and returns its sender's flow. First pass only. */
+struct kafka_tcp_flow *kafka_tcp_track(struct kafka_tcp_connections *all, const struct kafka_tcp_segment *segment);
+
+/* Returns the opposite direction. */
+static inline struct kafka_tcp_flow *kafka_tcp_peer(const struct kafka_tcp_flow *flow)
+{
+    return &flow->tcp->flows[flow == &flow->tcp->flows[0] ? 1 : 0];
+}
+
+/* Returns for how many nanoseconds, modulo 2^64, the sender's receive window has been zero up to `now`. */
+uint64_t kafka_tcp_zero_window(const struct kafka_tcp_flow *flow, const nstime_t *now);
+
+#endif

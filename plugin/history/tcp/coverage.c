@@ -1,0 +1,302 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "history/tcp/coverage.h"
+
+#include "wire/tls.h"
+
+/* The port of the TLS listener in Kafka's documentation. */
+#define CONVENTIONAL_TLS_PORT 9093
+
+/* More undecrypted bytes than this cannot be just a handshake or an unfinished record. */
+#define MAX_TLS_OVERHEAD (INT64_C(2) * KAFKA_TLS_MAX_LENGTH)
+
+static bool is_known(const struct kafka_exchange *exchange)
+{
+    const struct kafka_api *api = kafka_api_find(exchange->api_key);
+
+    return api != NULL && kafka_versions_has(api->request->versions, exchange->api_version);
+}
+
+static void track_message(struct kafka_coverage *coverage, const struct kafka_framed *framed)
+{
+    const struct kafka_pdu *pdu = framed->pdu;
+    struct kafka_tcp_flow *flow = framed->flow;
+    bool is_paired = pdu->kind == KAFKA_PDU_RESPONSE && pdu->exchange != NULL;
+
+    coverage->messages++;
+    coverage->omitted[KAFKA_OMITTED_UNKNOWN].count += pdu->exchange != NULL && !is_known(pdu->exchange);
+    if (framed->connection->paired_frame == 0 && (is_paired || (flow != NULL && flow->syn.frame != 0))) {
+        framed->connection->paired_frame = pdu->frame + is_paired;
+    }
+    if (flow == NULL) {
+        return;
+    }
+    uint16_t port = kafka_tcp_peer(flow->tcp->client)->sender.port;
+    flow->tcp->all->broker_ports[port / 8] |= (uint8_t)(1U << port % 8);
+    flow->tcp->messages++;
+    /* The response to an earlier captured request is missing, and it cannot have preceded the capture. */
+    if (is_paired && pdu->exchange->number > 1 && flow->decoded.count == 0) {
+        flow->sent.start = MIN(flow->sent.start, 0);
+    }
+}
+
+/* Offsets in decrypted data are unrelated to those of TCP, but TLS cannot decrypt a record without all earlier ones. */
+static void track_decrypted(const struct kafka_framed *framed)
+{
+    struct kafka_tcp_flow *flow = framed->flow;
+    int64_t end = kafka_ranges_next_gap(&flow->captured, flow->segment_end);
+
+    kafka_ranges_add(&flow->decoded, flow->tcp->all->scope, (struct kafka_tcp_span){flow->sent.start, end});
+    flow->awaited = framed->pdu == NULL ? framed->span : (struct kafka_tcp_span){0};
+    flow->tls_record = (struct kafka_tcp_span){0};
+    flow->tcp->is_decrypted = true;
+}
+
+static void track_plaintext(const struct kafka_framed *framed, bool is_message)
+{
+    struct kafka_tcp_flow *flow = framed->flow;
+    bool has_request = is_message && framed->pdu->exchange != NULL;
+
+    if (!flow->is_framed && (has_request || (flow->syn.frame != 0 && flow == flow->tcp->client))) {
+        flow->is_framed = true;
+        flow->head_end = MIN(flow->head_end, framed->span.start);
+    }
+    if (is_message && framed->is_complete) {
+        kafka_ranges_add(&flow->decoded, flow->tcp->all->scope, framed->span);
+    } else if (is_message || framed->pdu == NULL) {
+        flow->awaited = framed->span;
+        flow->lacks_reassembly = !framed->can_reassemble;
+    }
+}
+
+void kafka_coverage_track(struct kafka_coverage *coverage, const struct kafka_framed *framed)
+{
+    const struct kafka_pdu *pdu = framed->pdu;
+    struct kafka_omitted *omitted = coverage->omitted;
+    bool is_message = pdu != NULL && (pdu->kind == KAFKA_PDU_REQUEST || pdu->kind == KAFKA_PDU_RESPONSE ||
+                                      pdu->kind == KAFKA_PDU_SASL_TOKEN);
+
+    if (is_message) {
+        track_message(coverage, framed);
+    }
+    if (framed->has_offsets) {
+        track_plaintext(framed, is_message);
+        return;
+    }
+    omitted[KAFKA_OMITTED_NO_REASSEMBLY].count += is_message && !framed->is_complete;
+    omitted[KAFKA_OMITTED_SKIPPED].count += pdu != NULL && !is_message ? pdu->size : 0;
+    if (framed->flow != NULL) {
+        track_decrypted(framed);
+    }
+}
+
+void kafka_coverage_end_overlap(struct kafka_coverage *coverage, struct kafka_tcp_connections *all)
+{
+    if (coverage->follows_overlap) {
+        return;
+    }
+    *coverage = (struct kafka_coverage){.messages = coverage->messages, .follows_overlap = true};
+    for (struct kafka_tcp *tcp = all->newest; tcp != NULL; tcp = tcp->previous) {
+        for (struct kafka_tcp_flow *flow = tcp->flows; flow < tcp->flows + 2; flow++) {
+            flow->overlap_end = flow->sent.end;
+            flow->truncated_packets = 0;
+        }
+    }
+}
+
+struct counter {
+    const struct kafka_coverage_settings *settings;
+    struct kafka_coverage *total;
+    const struct kafka_tcp_connections *all;
+    bool follows_overlap;
+    uint16_t port; /* server port of the current connection */
+};
+
+static void add(const struct counter *counter, enum kafka_omitted_kind kind, int64_t count)
+{
+    struct kafka_omitted *omitted = &counter->total->omitted[kind];
+
+    if (count > 0) {
+        omitted->count += (uint64_t)count;
+        omitted->has_other_ports |= omitted->port != 0 && omitted->port != counter->port;
+        omitted->port = omitted->port != 0 ? MIN(omitted->port, counter->port) : counter->port;
+    }
+}
+
+/* Returns the first uncaptured offset in `span`, or its end. Keep-alives and FINs make the edges inexact by 1. */
+static int64_t first_loss(const struct kafka_tcp_flow *flow, struct kafka_tcp_span span)
+{
+    int64_t gap = kafka_ranges_next_gap(&flow->captured, MAX(span.start, flow->sent.start + 1));
+
+    return gap < MIN(span.end, flow->sent.end - 1) ? gap : span.end;
+}
+
+/* Counts an undecoded stretch if its packets explain it. Returns false if they are all intact and in order. */
+static bool count_damage(const struct counter *counter, const struct kafka_tcp_flow *flow, struct kafka_tcp_span span)
+{
+    bool out_of_order = counter->settings->reassembles_out_of_order;
+    const struct kafka_tcp_span behind = {first_loss(flow, span), span.end};
+    bool is_lost = behind.start < span.end;
+    bool is_truncated = kafka_ranges_overlap(&flow->truncated, span) > 0;
+    bool is_late = !out_of_order && kafka_ranges_overlap(&flow->late, span) > 0;
+
+    add(counter, KAFKA_OMITTED_LOST, is_lost);
+    add(counter, KAFKA_OMITTED_REORDERED, is_late && !is_lost && !is_truncated);
+    if (out_of_order && span.end == flow->sent.end && !flow->tcp->is_decrypted) {
+        add(counter, KAFKA_OMITTED_STALLED, kafka_ranges_overlap(&flow->captured, behind));
+    }
+    return is_lost || is_truncated || is_late;
+}
+
+static void count_undecoded(const struct counter *counter, const struct kafka_tcp_flow *flow,
+                            struct kafka_tcp_span span)
+{
+    if (span.end <= span.start || (counter->follows_overlap && span.end <= flow->overlap_end) ||
+        count_damage(counter, flow, span)) {
+        return;
+    }
+    /* A single byte may be a keep-alive. */
+    if (counter->follows_overlap && flow->syn.frame == 0 && span.start < flow->head_end && span.end - span.start > 1) {
+        add(counter, KAFKA_OMITTED_BEFORE_OVERLAP, 1);
+    }
+    int64_t bytes =
+        kafka_ranges_overlap(&flow->captured, (struct kafka_tcp_span){MAX(span.start, flow->head_end), span.end});
+    if (flow->lacks_reassembly) {
+        add(counter, KAFKA_OMITTED_NO_REASSEMBLY, bytes > 0);
+    } else {
+        add(counter, KAFKA_OMITTED_SKIPPED, bytes);
+    }
+}
+
+static void count_plaintext(const struct counter *counter, const struct kafka_tcp_flow *flow)
+{
+    struct kafka_tcp_span rest = flow->sent;
+
+    for (uint32_t i = 0; i < flow->decoded.count; i++) {
+        count_undecoded(counter, flow, (struct kafka_tcp_span){rest.start, flow->decoded.spans[i].start});
+        rest.start = MAX(rest.start, flow->decoded.spans[i].end);
+    }
+    if (flow->awaited.start >= rest.start && flow->awaited.end > rest.end) {
+        /* The capture or the connection ended inside this message. */
+        rest.end = flow->awaited.start;
+    }
+    /* TCP does not deliver the single byte of a window probe. */
+    if (rest.end - rest.start > 1) {
+        count_undecoded(counter, flow, rest);
+    }
+}
+
+/* Returns the bytes of a TLS flow after the last decrypted ones. */
+static struct kafka_tcp_span undecrypted(const struct kafka_tcp_flow *flow)
+{
+    return (struct kafka_tcp_span){kafka_ranges_next_gap(&flow->decoded, flow->sent.start), flow->sent.end};
+}
+
+/*
+ * Returns whether a flow ends with undecrypted application data. In TLS 1.3, the first turn of each side looks like
+ * data but may consist of the client's Finished message and the server's session tickets, which can arrive late.
+ */
+static bool has_undecrypted_data(const struct kafka_tcp_flow *flow)
+{
+    const struct kafka_tcp_span rest = undecrypted(flow);
+    bool is_established = flow->decoded.count > 0 || flow->tcp->tls_turns >= (flow == flow->tcp->client ? 3U : 5U);
+    /* TLS collects the rest of a message without calling the dissector. Small records can double its size. */
+    int64_t awaited = flow->awaited.end - flow->awaited.start;
+
+    return rest.end - rest.start > MAX_TLS_OVERHEAD + 2 * awaited ||
+           (awaited == 0 && is_established && flow->tls_record.end != 0 && flow->tls_record.end <= rest.end);
+}
+
+/* Counts the damage to a flow of a decrypted connection. Returns whether decryption stopped early. */
+static bool count_decrypted(const struct counter *counter, const struct kafka_tcp_flow *flow)
+{
+    bool has_loss = first_loss(flow, flow->sent) < flow->sent.end;
+
+    return count_damage(counter, flow, has_loss ? flow->sent : undecrypted(flow)) || has_undecrypted_data(flow);
+}
+
+static void count_kafka(const struct counter *counter, const struct kafka_tcp *tcp)
+{
+    bool is_partly_decrypted = false;
+
+    for (const struct kafka_tcp_flow *flow = tcp->flows; flow < tcp->flows + 2; flow++) {
+        add(counter, KAFKA_OMITTED_TRUNCATED, flow->truncated_packets);
+        if (flow->last.frame == 0) {
+            /* The first few packets of a capture may acknowledge data that preceded it. */
+            add(counter, KAFKA_OMITTED_ONE_WAY,
+                flow->sent.end > 1 && (tcp->messages > 1 || kafka_tcp_peer(flow)->syn.frame != 0));
+        } else if (tcp->is_decrypted) {
+            is_partly_decrypted |= count_decrypted(counter, flow);
+        } else {
+            count_plaintext(counter, flow);
+        }
+    }
+    add(counter, KAFKA_OMITTED_TLS_PARTIAL, is_partly_decrypted);
+}
+
+static bool is_broker_port(const struct counter *counter, uint16_t port)
+{
+    return (counter->all->broker_ports[port / 8] & 1U << port % 8) != 0 ||
+           (counter->settings->is_kafka_port != NULL && counter->settings->is_kafka_port(port));
+}
+
+bool kafka_is_related_port(const struct kafka_tcp_connections *all, const struct kafka_coverage_settings *settings,
+                           uint16_t port)
+{
+    return port == CONVENTIONAL_TLS_PORT || is_broker_port(&(struct counter){.settings = settings, .all = all}, port);
+}
+
+/* If the roles are unknown, prefers a broker's port and then the lower one. */
+static uint16_t server_port(const struct counter *counter, const struct kafka_tcp *tcp)
+{
+    if (tcp->client != NULL) {
+        return kafka_tcp_peer(tcp->client)->sender.port;
+    }
+    uint16_t low = MIN(tcp->flows[0].sender.port, tcp->flows[1].sender.port);
+    uint16_t high = MAX(tcp->flows[0].sender.port, tcp->flows[1].sender.port);
+    return is_broker_port(counter, high) ? high : low;
+}
+
+static enum kafka_omitted_kind classify_encrypted(const struct counter *counter, const struct kafka_tcp *tcp)
+{
+    if (!kafka_is_related_port(counter->all, counter->settings, counter->port)) {
+        return KAFKA_OMITTED_TLS_OTHER;
+    }
+    if (!tcp->has_tls_handshake) {
+        return KAFKA_OMITTED_TLS_NO_HANDSHAKE;
+    }
+    return has_undecrypted_data(&tcp->flows[0]) || has_undecrypted_data(&tcp->flows[1]) ? KAFKA_OMITTED_TLS_NO_KEYS
+                                                                                        : KAFKA_OMITTED_TLS_OTHER;
+}
+
+/* Returns whether a connection without Kafka messages should have had some, if it had any data. */
+static bool may_be_kafka(const struct counter *counter, const struct kafka_tcp *tcp)
+{
+    const struct kafka_tcp_flow *client = tcp->client;
+    bool is_foreign = client != NULL && client->has_preamble && !client->is_framed;
+    bool is_attempt = client != NULL && tcp->turns == 0 && kafka_tcp_peer(client)->syn.frame == 0;
+
+    return !is_foreign && !is_attempt && is_broker_port(counter, counter->port);
+}
+
+void kafka_coverage_count(const struct kafka_coverage *tracked, const struct kafka_tcp_connections *all,
+                          const struct kafka_coverage_settings *settings, struct kafka_coverage *total)
+{
+    struct counter counter = {
+        .settings = settings, .total = total, .all = all, .follows_overlap = tracked->follows_overlap};
+
+    total->messages += tracked->messages;
+    for (size_t i = 0; i < KAFKA_OMISSION_KINDS; i++) {
+        total->omitted[i].count += tracked->omitted[i].count;
+    }
+    for (const struct kafka_tcp *tcp = all->newest; tcp != NULL; tcp = tcp->previous) {
+        bool is_readable = tcp->messages > 0 || tcp->is_decrypted;
+        counter.port = server_port(&counter, tcp);
+        if (!is_readable && tcp->tls_failure != NULL && kafka_is_related_port(all, settings, counter.port)) {
+            add(&counter, KAFKA_OMITTED_TLS_FAILED, 1);
+        } else if (!is_readable && (tcp->has_tls_handshake || tcp->has_tls_data)) {
+            add(&counter, classify_encrypted(&counter, tcp), 1);
+        } else if (is_readable || may_be_kafka(&counter, tcp)) {
+            count_kafka(&counter, tcp);
+        }
+    }
+}

@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Counts the traffic that never reached the tables. The dissector records which bytes it decoded. Every other stretch
+ * of a Kafka connection held at least one message, and the connection's record shows why it was not decoded.
+ */
+#ifndef KAFKA_HISTORY_TCP_COVERAGE_H
+#define KAFKA_HISTORY_TCP_COVERAGE_H
+
+#include "history/connection.h"
+#include "history/tcp/connections.h"
+
+enum kafka_omitted_kind {
+    /* Messages. These four are lower bounds, because adjacent ones count as one. */
+    KAFKA_OMITTED_LOST,           /* a segment was never captured */
+    KAFKA_OMITTED_REORDERED,      /* all segments were captured, but not in order */
+    KAFKA_OMITTED_NO_REASSEMBLY,  /* reassembly was off */
+    KAFKA_OMITTED_BEFORE_OVERLAP, /* began before a chunk's overlap and ended after it */
+    /* Messages. */
+    KAFKA_OMITTED_UNKNOWN,      /* unknown API or version */
+    KAFKA_OMITTED_UNIDENTIFIED, /* responses whose request is missing and whose API could not be inferred */
+    /* Packets. */
+    KAFKA_OMITTED_TRUNCATED,
+    /* Bytes. */
+    KAFKA_OMITTED_STALLED, /* held back behind a gap by out-of-order reassembly */
+    KAFKA_OMITTED_SKIPPED, /* captured, but not recognized as messages */
+    /* Connections. The TLS kinds must come last. */
+    KAFKA_OMITTED_ONE_WAY,
+    KAFKA_OMITTED_TLS_NO_KEYS,
+    KAFKA_OMITTED_TLS_NO_HANDSHAKE,
+    KAFKA_OMITTED_TLS_PARTIAL,
+    KAFKA_OMITTED_TLS_FAILED, /* in the handshake; relevant only if there are no messages */
+    KAFKA_OMITTED_TLS_OTHER,  /* on unrelated ports or without data; relevant only if there are no messages */
+    KAFKA_OMISSION_KINDS,
+};
+
+struct kafka_omitted {
+    uint64_t count;
+    uint16_t port; /* lowest server port affected; 0 if unknown */
+    bool has_other_ports;
+};
+
+/* Contains no pointers, so it can outlive the history. Must be zero-initialized. */
+struct kafka_coverage {
+    uint64_t messages; /* messages and log file chunks that were read */
+    struct kafka_omitted omitted[KAFKA_OMISSION_KINDS];
+    bool follows_overlap;
+};
+
+/* A stretch of a stream as framed by the dissector. */
+struct kafka_framed {
+    struct kafka_connection *connection;
+    struct kafka_tcp_flow *flow; /* NULL if the packet has no TCP header */
+    const struct kafka_pdu *pdu; /* NULL if the dissector waits for the rest of `span` */
+    struct kafka_tcp_span span;
+    bool has_offsets; /* false for decrypted data and without `flow`: only the size of `span` is valid */
+    bool is_complete; /* all of `span` was available */
+    bool can_reassemble;
+};
+
+/* Records a framing decision in its flow and in `coverage`. First pass only. */
+void kafka_coverage_track(struct kafka_coverage *coverage, const struct kafka_framed *framed);
+
+/* Declares that the previous chunk of the capture has accounted for the packets so far. Only the first call counts. */
+void kafka_coverage_end_overlap(struct kafka_coverage *coverage, struct kafka_tcp_connections *all);
+
+struct kafka_coverage_settings {
+    bool reassembles_out_of_order;
+    bool (*is_kafka_port)(uint16_t port); /* whether the port is configured for Kafka */
+};
+
+/* Returns whether TLS on a server port is presumably Kafka: it is configured, has carried Kafka so far, or is 9093. */
+bool kafka_is_related_port(const struct kafka_tcp_connections *all, const struct kafka_coverage_settings *settings,
+                           uint16_t port);
+
+/* Adds `tracked` and the omissions in `all` to `total`. Takes time linear in the connections and their gaps. */
+void kafka_coverage_count(const struct kafka_coverage *tracked, const struct kafka_tcp_connections *all,
+                          const struct kafka_coverage_settings *settings, struct kafka_coverage *total);
+
+#endif

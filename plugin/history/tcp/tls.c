@@ -1,0 +1,216 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "history/tcp/tls.h"
+
+#include "history/tcp/close.h"
+
+enum { CLIENT_HELLO = 1, SERVER_HELLO = 2 };
+enum { LEVEL_WARNING = 1, LEVEL_FATAL = 2 };
+enum { CLOSE_NOTIFY = 0, USER_CANCELED = 90 };
+
+/* TLS 1.3 sends an alert as data: 2 bytes, the real type and a 16-byte tag. Java adds 16 bytes of padding. */
+enum { ALERT_LENGTH = 19, PADDED_ALERT_LENGTH = 35 };
+
+/* A server that closes later than this after the client's last handshake message may just have found it idle. */
+#define MAX_REJECTION_DELAY (5000 * KAFKA_MILLISECOND)
+
+static bool is_error(int code)
+{
+    return code > CLOSE_NOTIFY && code != USER_CANCELED;
+}
+
+/* Reads the level and code of the current alert, and forgets it unless it ends the connection. */
+static void read_alert(struct kafka_tls_flow *tls, const uint8_t *alert)
+{
+    if (alert != NULL && (alert[0] == LEVEL_FATAL || (alert[0] == LEVEL_WARNING && !is_error(alert[1])))) {
+        tls->alert_code = alert[1];
+        tls->is_alert_inferred = false;
+    } else {
+        tls->alert.frame = 0;
+    }
+}
+
+static void track_alert(struct kafka_tls_flow *tls, const struct kafka_frame_time *now)
+{
+    if (tls->alert.frame != 0) {
+        return;
+    }
+    tls->alert = *now;
+    tls->alert_code = -1;
+    tls->is_alert_inferred = tls->head[0] == KAFKA_TLS_DATA;
+    if (kafka_tls_record_length(tls->head) == KAFKA_TLS_ALERT_SIZE) {
+        read_alert(tls, tls->head + KAFKA_TLS_HEADER_SIZE);
+    }
+}
+
+static void track_encrypted(struct kafka_tcp_flow *flow, const struct kafka_frame_time *now)
+{
+    struct kafka_tls_flow *tls = &flow->tls;
+    const struct kafka_tls_flow *peer = &kafka_tcp_peer(flow)->tls;
+
+    tls->is_in_data = tls->head[0] == KAFKA_TLS_DATA;
+    if (tls->finished.frame == 0) {
+        tls->finished = *now;
+        tls->has_legacy_finished = !tls->is_in_data;
+    }
+    /* A TLS 1.3 server finishes first, and only its next record shows that it accepted the client's certificate. */
+    flow->tcp->is_tls_established |=
+        peer->finished.frame != 0 && (flow != flow->tcp->client || tls->has_legacy_finished);
+}
+
+static void track_record(struct kafka_tcp_flow *flow, const struct kafka_frame_time *now)
+{
+    struct kafka_tls_flow *tls = &flow->tls;
+    const uint8_t *body = tls->head + KAFKA_TLS_HEADER_SIZE;
+    uint8_t type = tls->head[0];
+    uint32_t length = kafka_tls_record_length(tls->head);
+
+    if (type == KAFKA_TLS_ALERT || (type == KAFKA_TLS_DATA && !tls->has_legacy_finished &&
+                                    (length == ALERT_LENGTH || length == PADDED_ALERT_LENGTH))) {
+        track_alert(tls, now);
+        return;
+    }
+    tls->alert.frame = 0;
+    /* After a Hello Retry Request, a second hello follows Change Cipher Spec. Its length identifies it. */
+    if (type == KAFKA_TLS_HANDSHAKE && length >= 4 &&
+        body[0] == (flow == flow->tcp->client ? CLIENT_HELLO : SERVER_HELLO) &&
+        (!tls->has_changed_cipher || (kafka_load32(body) & 0xffffff) == length - 4)) {
+        tls->has_hello = true;
+        flow->tcp->has_tls_handshake = true;
+    } else if (type == KAFKA_TLS_DATA || (type == KAFKA_TLS_HANDSHAKE && tls->has_changed_cipher)) {
+        track_encrypted(flow, now);
+    }
+    tls->has_changed_cipher |= type == KAFKA_TLS_CHANGE_CIPHER;
+}
+
+static bool has_head(const struct kafka_tls_flow *tls)
+{
+    return tls->head_size == sizeof tls->head ||
+           tls->head_size == KAFKA_TLS_HEADER_SIZE + kafka_tls_record_length(tls->head);
+}
+
+void kafka_tls_track(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
+{
+    struct kafka_tls_flow *tls = &flow->tls;
+    int64_t start = flow->segment_end - segment->length;
+
+    if (segment->length == 0 || (segment->flags & KAFKA_TCP_RST) != 0) {
+        return;
+    }
+    /* Plaintext Kafka can contain anything, but a TLS listener rejects it with its first bytes. */
+    if (flow->tcp->messages > 0 && !flow->tcp->is_decrypted && (start > 0 || flow->syn.frame == 0)) {
+        return;
+    }
+    /* After a loss, try the start of each segment, where every write by the application puts a record. */
+    if (tls->next + tls->head_size < start) {
+        tls->next = start;
+        tls->head_size = 0;
+    }
+    while (tls->next <= flow->segment_end) {
+        int64_t position = tls->next + tls->head_size - start;
+        if (tls->is_in_data) {
+            tls->is_in_data = false;
+            tls->data_frame = segment->at.frame;
+        }
+        if (position >= segment->captured) {
+            return;
+        }
+        tls->head[tls->head_size++] = segment->payload[position];
+        if (!kafka_may_begin_tls_record(tls->head, tls->head_size)) {
+            tls->head_size = 0;
+            return;
+        }
+        if (has_head(tls)) {
+            track_record(flow, &segment->at);
+            tls->next += KAFKA_TLS_HEADER_SIZE + kafka_tls_record_length(tls->head);
+            tls->head_size = 0;
+        }
+    }
+}
+
+/* Returns whether all records of a flow were seen, so that the absence of one is evidence. */
+static bool is_intact(const struct kafka_tcp_flow *flow)
+{
+    return flow->late.count == 0 && flow->truncated.count == 0 &&
+           kafka_ranges_next_gap(&flow->captured, flow->sent.start) >= flow->sent.end;
+}
+
+/* Completes `failure` for a connection that closed before it was known to be established. False if it did not fail. */
+static bool classify_close(struct kafka_tls_failure *failure)
+{
+    const struct kafka_tcp_flow *client = failure->client;
+    const struct kafka_tcp_flow *server = kafka_tcp_peer(client);
+    const struct kafka_close_info closed = kafka_tcp_find_close(client->tcp);
+    const struct kafka_tls_flow *closer = closed.by_client ? &client->tls : &server->tls;
+    bool may_be_complete = client->tls.finished.frame != 0 && server->tls.finished.frame != 0;
+    bool has_alert = closer->alert.frame != 0;
+
+    if (!client->tls.has_hello || closed.is_one_way || !is_intact(client) || !is_intact(server)) {
+        return false;
+    }
+    if (may_be_complete && (closed.by_client || (has_alert && closer->alert_code >= 0) ||
+                            kafka_time_between(&client->tls.finished.time, &closed.time) > MAX_REJECTION_DELAY)) {
+        return false;
+    }
+    failure->by_client = closed.by_client;
+    failure->is_inferred = may_be_complete || (has_alert && closer->is_alert_inferred);
+    if (has_alert && closer->alert_code < 0) {
+        failure->kind = KAFKA_TLS_FAILED_ALERT;
+    } else if (server->tls.has_hello || server->tls.alert.frame != 0) {
+        failure->kind = KAFKA_TLS_FAILED_CLOSED;
+    } else {
+        failure->kind = KAFKA_TLS_FAILED_NO_SERVER_HELLO;
+    }
+    return true;
+}
+
+static void find_failure(const struct kafka_tcp_flow *flow, const struct kafka_frame_time *now)
+{
+    struct kafka_tcp *tcp = flow->tcp;
+    const struct kafka_tcp_flow *client = tcp->client;
+    struct kafka_tls_failure failure = {.at = *now, .client = client, .by_client = flow == client, .alert_code = -1};
+
+    if (flow->tls.alert.frame == now->frame && is_error(flow->tls.alert_code)) {
+        bool is_plaintext = tcp->messages > 0 && !client->tls.has_hello;
+        failure.kind = is_plaintext ? KAFKA_TLS_FAILED_PLAINTEXT : KAFKA_TLS_FAILED_ALERT;
+        failure.alert_code = flow->tls.alert_code;
+    } else if ((flow->fin.frame != now->frame && flow->rst.frame != now->frame) || !classify_close(&failure)) {
+        return;
+    }
+    tcp->tls_failure = wmem_memdup(tcp->all->scope, &failure, sizeof failure);
+    wmem_map_insert(tcp->all->tls_failures, GUINT_TO_POINTER(now->frame), tcp->tls_failure);
+}
+
+void kafka_tls_end_segment(struct kafka_tcp_flow *flow, const struct kafka_frame_time *now, bool is_decrypted,
+                           const uint8_t *alert)
+{
+    struct kafka_tls_flow *tls = &flow->tls;
+    const struct kafka_tcp *tcp = flow->tcp;
+
+    if (is_decrypted) {
+        tls->undecrypted_frame = 0;
+        if (tls->alert.frame == now->frame && tls->alert_code < 0) {
+            read_alert(tls, alert);
+        }
+    } else if (tls->data_frame == now->frame) {
+        tls->undecrypted_frame = now->frame;
+    }
+    if (tcp->client != NULL && !tcp->is_tls_established && tcp->tls_failure == NULL) {
+        find_failure(flow, now);
+    }
+}
+
+const char *kafka_tls_failure_name(wmem_allocator_t *scope, const struct kafka_tls_failure *failure)
+{
+    static const char *const names[] = {
+        [KAFKA_TLS_FAILED_ALERT] = "TLS_ENCRYPTED_ALERT",
+        [KAFKA_TLS_FAILED_NO_SERVER_HELLO] = "TLS_NO_SERVER_HELLO",
+        [KAFKA_TLS_FAILED_CLOSED] = "TLS_HANDSHAKE_CLOSED",
+        [KAFKA_TLS_FAILED_PLAINTEXT] = "TLS_REQUIRED",
+    };
+
+    if (failure->kind != KAFKA_TLS_FAILED_ALERT || failure->alert_code < 0) {
+        return names[failure->kind];
+    }
+    const char *name = kafka_tls_alert_name((uint8_t)failure->alert_code);
+    return name != NULL ? name : wmem_strdup_printf(scope, "TLS_ALERT_%d", failure->alert_code);
+}

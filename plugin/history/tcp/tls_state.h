@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What the TLS records of a TCP connection show. Maintained by tls.h. */
+#ifndef KAFKA_HISTORY_TCP_TLS_STATE_H
+#define KAFKA_HISTORY_TCP_TLS_STATE_H
+
+#include "history/message_info.h"
+#include "wire/tls.h"
+
+struct kafka_tcp_flow;
+
+/* The records that one side sent. An event that was not captured has frame 0. */
+struct kafka_tls_flow {
+    struct kafka_frame_time finished; /* first encrypted record other than an alert */
+    struct kafka_frame_time alert;    /* first closing alert that no other kind of record followed */
+    int alert_code;                   /* of `alert`; -1 if it was not decrypted */
+    bool is_alert_inferred;           /* `alert` was recognized only by its length */
+    bool has_hello;
+    bool has_changed_cipher;
+    bool has_legacy_finished;   /* `finished` is a handshake record, as before TLS 1.3 */
+    uint32_t data_frame;        /* latest frame that completed a data record */
+    uint32_t undecrypted_frame; /* the same, or 0 if anything was decrypted in or after that frame */
+
+    int64_t next;                            /* stream offset of the next record */
+    uint8_t head[KAFKA_TLS_HEADER_SIZE + 4]; /* its header and that of a handshake message */
+    uint8_t head_size;
+    bool is_in_data; /* the record before `next` is an incomplete data record */
+};
+
+enum kafka_tls_failure_kind {
+    KAFKA_TLS_FAILED_ALERT,
+    KAFKA_TLS_FAILED_NO_SERVER_HELLO, /* closed after the Client Hello, as a plaintext listener does */
+    KAFKA_TLS_FAILED_CLOSED,          /* closed later in the handshake */
+    KAFKA_TLS_FAILED_PLAINTEXT,       /* the server answered plaintext with an alert */
+};
+
+/* A failed handshake, on any port; see kafka_is_related_port(). Lives as long as its connection. */
+struct kafka_tls_failure {
+    enum kafka_tls_failure_kind kind;
+    struct kafka_frame_time at;          /* the alert if it is readable, otherwise the first FIN or RST */
+    const struct kafka_tcp_flow *client; /* never NULL */
+    bool by_client;                      /* which side ended the handshake */
+    bool is_inferred;                    /* from the lengths and times of encrypted records */
+    int alert_code;                      /* -1 if there is no readable alert */
+};
+
+#endif

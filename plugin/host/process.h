@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Asks the operating system about the program that loaded the plugin; libwireshark does not report it. */
+#ifndef KAFKA_HOST_PROCESS_H
+#define KAFKA_HOST_PROCESS_H
+
+#include <stdbool.h>
+#include <stdio.h>
+
+/* Returns true in the Wireshark GUI, false in tshark and other command-line programs. */
+bool kafka_has_gui(void);
+
+/* Returns the program and its arguments, or NULL if they are unavailable. Release the result with g_strfreev(). */
+char **kafka_command_line(void);
+
+/* Returns whether `file`, which is stdout or stderr, is a terminal or a Windows console. */
+bool kafka_is_terminal(FILE *file);
+
+/* Stops Windows from translating line feeds, which would corrupt CSV and the values in it. Does nothing elsewhere. */
+void kafka_set_binary_mode(FILE *file);
+
+#endif

@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "host/subdissectors.h"
+
+#include <epan/decode_as.h>
+#include <epan/exceptions.h>
+#include <epan/proto_data.h>
+#include <epan/show_exception.h>
+
+#include "host/registration.h"
+#include "host/tree.h"
+
+#define TABLE_NAME "kafka.topic"
+
+/* Value of STRING_CASE_SENSITIVE, which Wireshark 4.0 lacks. */
+#define CASE_SENSITIVE 0
+
+/* Key of the offered topic in the packet-scoped data, which the built-in dissector does not use. */
+#define TOPIC_KEY 0
+
+static dissector_table_t topics;
+static dissector_handle_t json;
+
+static void *offered_topic(packet_info *pinfo)
+{
+    return p_get_proto_data(pinfo->pool, pinfo, proto_kafka, TOPIC_KEY);
+}
+
+void kafka_offer_decode_as(packet_info *pinfo, const char *topic)
+{
+    if (offered_topic(pinfo) == NULL) {
+        p_add_proto_data(pinfo->pool, pinfo, proto_kafka, TOPIC_KEY, wmem_strdup(pinfo->pool, topic));
+    }
+}
+
+static void write_prompt(packet_info *pinfo _U_, char *prompt)
+{
+    (void)g_strlcpy(prompt, "Record values of the topic as", MAX_DECODE_AS_PROMPT_LEN);
+}
+
+void kafka_subdissectors_register(void)
+{
+    static build_valid_func builders[] = {offered_topic};
+    static decode_as_value_t value = {write_prompt, 1, builders};
+    static decode_as_t decode_as = {
+        .name = "kafka",
+        .table_name = TABLE_NAME,
+        .num_items = 1,
+        .values = &value,
+        .populate_list = decode_as_default_populate_list,
+        .reset_value = decode_as_default_reset,
+        .change_value = decode_as_default_change,
+    };
+
+    topics = register_dissector_table(TABLE_NAME, "Kafka topic", proto_kafka, FT_STRING, CASE_SENSITIVE);
+    register_decode_as(&decode_as);
+}
+
+void kafka_subdissectors_handoff(void)
+{
+    static const char *const offered[] = {"json", "xml", "cbor", "msgpack", "protobuf", "data-text-lines"};
+
+    json = find_dissector("json");
+    for (size_t i = 0; i < array_length(offered); i++) {
+        dissector_handle_t handle = find_dissector(offered[i]);
+        if (handle != NULL) {
+            dissector_add_for_decode_as(TABLE_NAME, handle);
+        }
+    }
+}
+
+dissector_handle_t kafka_json_dissector(proto_tree *tree)
+{
+    if (json == NULL || tree == NULL) {
+        return NULL;
+    }
+    /* proto_field_is_referenced() is true for every protocol while the protocol hierarchy is computed. */
+    const header_field_info *protocol = proto_registrar_get_nth((unsigned)dissector_handle_get_protocol_index(json));
+    return kafka_tree_is_visible(tree) || kafka_field_is_referenced(protocol) ? json : NULL;
+}
+
+static void note_entry(const char *table _U_, ftenum_t type _U_, void *key _U_, void *entry _U_, void *found)
+{
+    *(bool *)found = true;
+}
+
+bool kafka_has_topic_dissectors(void)
+{
+    bool found = false;
+
+    dissector_table_foreach(TABLE_NAME, note_entry, &found);
+    return found;
+}
+
+dissector_handle_t kafka_topic_dissector(const char *topic)
+{
+    return dissector_get_string_handle(topics, topic);
+}
+
+/*
+ * Removes the traces of a call. Wireshark allows only 500 layers per packet, and searches the packet's data linearly,
+ * which would take quadratic time with an entry per record.
+ */
+static void restore_packet(packet_info *pinfo, const packet_info *saved, unsigned layers)
+{
+    while (wmem_list_count(pinfo->layers) > layers) {
+        wmem_list_remove_frame(pinfo->layers, wmem_list_tail(pinfo->layers));
+    }
+    g_slist_free(pinfo->proto_data);
+    pinfo->proto_data = saved->proto_data;
+    pinfo->curr_layer_num = saved->curr_layer_num;
+    pinfo->curr_proto_layer_num = saved->curr_proto_layer_num;
+    pinfo->current_proto = saved->current_proto;
+    pinfo->match_string = saved->match_string;
+    pinfo->can_desegment = saved->can_desegment;
+    pinfo->saved_can_desegment = saved->saved_can_desegment;
+    pinfo->desegment_offset = saved->desegment_offset;
+    pinfo->desegment_len = saved->desegment_len;
+}
+
+bool kafka_call_subdissector(dissector_handle_t handle, const char *topic, tvbuff_t *tvb, packet_info *pinfo,
+                             proto_tree *tree)
+{
+    const packet_info saved = *pinfo;
+    const unsigned layers = wmem_list_count(pinfo->layers);
+    const bool was_writable = col_get_writable(pinfo->cinfo, -1);
+    volatile bool is_accepted = true;
+
+    col_set_writable(pinfo->cinfo, -1, false);
+    pinfo->proto_data = NULL;
+    pinfo->match_string = topic;
+    pinfo->can_desegment = 0;
+    TRY
+    {
+        is_accepted = call_dissector_only(handle, tvb, pinfo, tree, NULL) != 0;
+    }
+    CATCH_BOUNDS_AND_DISSECTOR_ERRORS
+    {
+        show_exception(tvb, pinfo, tree, EXCEPT_CODE, GET_MESSAGE);
+    }
+    FINALLY
+    {
+        restore_packet(pinfo, &saved, layers);
+        col_set_writable(pinfo->cinfo, -1, was_writable);
+    }
+    ENDTRY;
+    return is_accepted;
+}

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "compat.h"
+
+#include "host/tcp.h"
+
+#include <epan/conversation.h>
+#include <epan/dissectors/packet-tcp.h>
+#include "host/preferences.h"
+
+/* Bits of tcp_analysis.conversation_completeness, which Wireshark's headers do not define. SYN includes SYN-ACK. */
+#define TCP_SEEN_SYN 0x03
+
+struct conversation *kafka_conversation_get(packet_info *pinfo)
+{
+    bool saved_override = pinfo->use_conv_addr_port_endpoints;
+
+    pinfo->use_conv_addr_port_endpoints = false;
+    conversation_t *conversation = find_or_create_conversation(pinfo);
+    pinfo->use_conv_addr_port_endpoints = saved_override;
+    return conversation;
+}
+
+/*
+ * Returns NULL inside an HTTP tunnel, whose conversation TCP does not know. There, get_tcp_conversation_data() would
+ * create the state and use up a tcp.stream number.
+ */
+static const struct tcp_analysis *find_analysis(packet_info *pinfo)
+{
+    return conversation_get_proto_data(kafka_conversation_get(pinfo), proto_get_id_by_filter_name("tcp"));
+}
+
+static const struct tcp_analysis *analysis_of(struct kafka_connection *connection, packet_info *pinfo)
+{
+    if (connection->tcp_analysis == NULL) {
+        connection->tcp_analysis = find_analysis(pinfo);
+    }
+    return connection->tcp_analysis;
+}
+
+static bool has_handshake(const struct tcp_analysis *tcp)
+{
+    return tcp != NULL && tcp->fwd != NULL && (tcp->conversation_completeness & TCP_SEEN_SYN) != 0;
+}
+
+bool kafka_tcp_missed_handshake(packet_info *pinfo)
+{
+    return pinfo->ptype == PT_TCP && !has_handshake(find_analysis(pinfo));
+}
+
+uint16_t kafka_tcp_server_port(struct kafka_connection *connection, packet_info *pinfo)
+{
+    const struct tcp_analysis *tcp = pinfo->ptype == PT_TCP ? analysis_of(connection, pinfo) : NULL;
+
+    return has_handshake(tcp) ? tcp->server_port : 0;
+}
+
+bool kafka_tcp_is_first_byte(struct kafka_connection *connection, packet_info *pinfo, uint32_t sequence)
+{
+    const struct tcp_analysis *tcp = analysis_of(connection, pinfo);
+
+    return has_handshake(tcp) && sequence == tcp->fwd->base_seq + 1;
+}
+
+uint32_t kafka_tcp_absolute_sequence(struct kafka_connection *connection, packet_info *pinfo, uint32_t sequence)
+{
+    const struct tcp_analysis *tcp = analysis_of(connection, pinfo);
+
+    return tcp != NULL && kafka_tcp_uses_relative_sequence() ? sequence + tcp->fwd->base_seq : sequence;
+}

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Access to the TCP dissector's connection state: handshake and sequence numbers. */
+#ifndef KAFKA_HOST_TCP_H
+#define KAFKA_HOST_TCP_H
+
+#include "compat.h"
+
+#include "history/connection.h"
+
+/* Returns whether the packet belongs to a TCP connection whose handshake was not captured. */
+bool kafka_tcp_missed_handshake(packet_info *pinfo);
+
+/*
+ * Finds or creates the conversation for the packet's actual endpoints. Since 4.4, the built-in PROXY dissector
+ * substitutes the proxied endpoints, but dissectors are still looked up by the actual ones.
+ */
+struct conversation *kafka_conversation_get(packet_info *pinfo);
+
+/* Returns the port that accepted the packet's connection, or 0 if the handshake was not captured. */
+uint16_t kafka_tcp_server_port(struct kafka_connection *connection, packet_info *pinfo);
+
+/* Returns whether the absolute `sequence` directly follows the sender's SYN. False without a captured handshake. */
+bool kafka_tcp_is_first_byte(struct kafka_connection *connection, packet_info *pinfo, uint32_t sequence);
+
+/* Converts a sequence number from struct tcpinfo, which may be relative, to its value on the wire. */
+uint32_t kafka_tcp_absolute_sequence(struct kafka_connection *connection, packet_info *pinfo, uint32_t sequence);
+
+#endif

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Passes every TCP segment to history/tcp/ in the first pass, by wrapping the TCP dissector in the "ip.proto" table.
+ * Subdissectors do not see empty or retransmitted segments, postdissectors need a tree to see the header, and taps do
+ * not run in the first of two passes.
+ */
+#ifndef KAFKA_HOST_TCP_HOOK_H
+#define KAFKA_HOST_TCP_HOOK_H
+
+#include "compat.h"
+
+#include "history/history.h"
+#include "history/tcp/coverage.h"
+
+typedef void kafka_tls_failure_cb(packet_info *pinfo, const struct kafka_tls_failure *failure);
+
+/* Call once, during handoff. The callback runs in every pass, for each packet in which a TLS handshake failed. */
+void kafka_tcp_hook_handoff(kafka_tls_failure_cb *on_tls_failure);
+
+/* Receives the sender's flow. The ports in `pinfo` are set, so the connection's conversation can be looked up. */
+typedef void kafka_first_payload_cb(packet_info *pinfo, const struct kafka_tcp_flow *flow);
+
+/* Sets the function to call in the first pass before TCP dissects a connection's first payload, unless in a SYN. */
+void kafka_tcp_hook_on_first_payload(kafka_first_payload_cb *callback);
+
+/* Sets the function to call in the first pass after TCP and its subdissectors have seen a segment. */
+void kafka_tcp_hook_on_dissected(void (*callback)(packet_info *pinfo));
+
+typedef void kafka_segment_cb(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree);
+
+/* Sets the function that may add to the tree of any segment, even an empty one. It is called last, in every pass. */
+void kafka_tcp_hook_on_annotate(kafka_segment_cb *callback);
+
+/* Tracks segments in `history` until the capture is closed or reset. */
+void kafka_tcp_hook_begin(struct kafka_history *history);
+
+/* Returns the flow of the segment being dissected. NULL in later passes and for packets without a TCP header. */
+struct kafka_tcp_flow *kafka_tcp_hook_flow(const packet_info *pinfo);
+
+/* Returns the counts for the open capture, including those from before tshark's session resets (-M). */
+struct kafka_coverage kafka_tcp_hook_coverage(void);
+
+/* Converts an address and port. The length of the result is 0 unless the address is IPv4 or IPv6. */
+struct kafka_endpoint kafka_endpoint_of(const address *addr, uint32_t port);
+
+#endif

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Read access to the parts of Wireshark's protocol tree for which it has no accessor functions. */
+#ifndef KAFKA_HOST_TREE_H
+#define KAFKA_HOST_TREE_H
+
+#include "compat.h"
+
+/* Returns whether the tree is displayed or printed, rather than built only for filters. False for NULL. */
+static inline bool kafka_tree_is_visible(const proto_tree *tree)
+{
+    return tree != NULL && PTREE_DATA(tree)->visible;
+}
+
+/* Returns the number of items added to the packet so far. `tree` must not be NULL. */
+static inline unsigned kafka_tree_item_count(const proto_tree *tree)
+{
+    return PTREE_DATA(tree)->count;
+}
+
+/* Returns the last child of `tree`, or NULL if it has none or is NULL. */
+static inline proto_item *kafka_tree_last_item(const proto_tree *tree)
+{
+    return tree != NULL ? tree->last_child : NULL;
+}
+
+/* Returns the registered label of the field of an item in a visible tree. */
+static inline const char *kafka_item_name(const proto_item *item)
+{
+    return PITEM_FINFO(item)->hfinfo->name;
+}
+
+/* Returns whether a filter, column or tap references the field or, for a protocol, any of its fields. */
+static inline bool kafka_field_is_referenced(const header_field_info *field)
+{
+    return field->ref_type != HF_REF_TYPE_NONE;
+}
+
+/* Returns whether a column, filter or tap needs all expert infos in this pass. `tree` may be NULL. */
+bool kafka_experts_are_referenced(const packet_info *pinfo, proto_tree *tree);
+
+/* Call once, during handoff. */
+void kafka_tree_handoff(void);
+
+#endif

@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "compat.h"
+
+#include "report/frontends.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include <epan/stat_tap_ui.h>
+#include <epan/tap.h>
+
+#include "host/process.h"
+#include "report/help.h"
+#include "report/progress.h"
+#include "wire/platform.h"
+
+/* The statuses that tshark uses for an invalid option and for an error while reading or printing packets. */
+enum { STATUS_USAGE = 1, STATUS_FAILED = 2 };
+
+static GSList *reports;
+
+/* A tap listener has no other way to stop tshark or to set its exit status. */
+static void exit_on_error(const struct kafka_report *report, int status)
+{
+    int write_error = report->writer != NULL ? report->writer->error : 0;
+
+    if (report->error == NULL && write_error == 0) {
+        return;
+    }
+    kafka_progress_end();
+    if (report->error != NULL) {
+        fprintf(stderr, "tshark: -z %s: %s\n", report->table->name, report->error);
+    } else if (write_error != EPIPE) { /* "| head" is not worth a message */
+        fprintf(stderr, "tshark: -z %s: cannot write %s: %s\n", report->table->name,
+                report->output != NULL ? report->output : "the output", g_strerror(write_error));
+    }
+    if (status == STATUS_USAGE) {
+        kafka_print_usage(report, stderr);
+    }
+    exit(status);
+}
+
+/* An existing file is never replaced: it may be the capture or the output of another table. */
+static void open_output(struct kafka_report *report)
+{
+    report->writer->file = kafka_file_open(report->output, "wbx");
+    if (report->writer->file == NULL) {
+        kafka_report_fail(report, "cannot create %s: %s", report->output, g_strerror(errno));
+    }
+}
+
+/* Network file systems may report a write error only when the file is closed. */
+static void close_output(const struct kafka_report *report)
+{
+    struct kafka_writer *writer = report->writer;
+
+    if (report->output != NULL && writer->file != NULL && fclose(g_steal_pointer(&writer->file)) != 0) {
+        writer->error = errno;
+    }
+}
+
+static tap_packet_status on_message(void *report, packet_info *pinfo _U_, epan_dissect_t *edt _U_, const void *message,
+                                    tap_flags_t flags _U_)
+{
+    kafka_report_feed(report, message);
+    exit_on_error(report, STATUS_FAILED);
+    return TAP_PACKET_REDRAW;
+}
+
+static void on_draw(void *data)
+{
+    struct kafka_report *report = data;
+
+    reports = g_slist_remove(reports, report);
+    kafka_progress_end();
+    kafka_report_finish(report);
+    close_output(report);
+    kafka_warnings_print(&report->warnings, report->table->name);
+    exit_on_error(report, STATUS_FAILED);
+}
+
+static void on_remove(void *report)
+{
+    reports = g_slist_remove(reports, report);
+    close_output(report);
+    kafka_report_free(report);
+}
+
+static void on_cleanup(void)
+{
+    kafka_warnings_count_reset();
+    for (const GSList *item = reports; item != NULL; item = item->next) {
+        struct kafka_report *report = item->data;
+        if (report->table->on_reset != NULL) {
+            report->table->on_reset(report);
+        }
+    }
+}
+
+static void start_report(const char *argument, const struct kafka_table *table)
+{
+    struct kafka_report *report = kafka_report_new(table, argument + strlen(table->name));
+
+    reports = g_slist_prepend(reports, report);
+    exit_on_error(report, STATUS_USAGE);
+    if (g_strcmp0(report->arguments.filter, "help") == 0) {
+        kafka_print_help(report, stdout);
+        exit(EXIT_SUCCESS);
+    }
+    kafka_report_start(report, NULL, stdout);
+    GString *error = register_tap_listener("kafka", report, report->arguments.filter, TL_REQUIRES_NOTHING, NULL,
+                                           on_message, on_draw, on_remove);
+    if (error != NULL) {
+        kafka_report_fail(report, "%s", error->str);
+        g_string_free(error, TRUE);
+    }
+    exit_on_error(report, STATUS_USAGE);
+    if (report->output != NULL) {
+        open_output(report);
+        exit_on_error(report, STATUS_FAILED);
+    } else {
+        kafka_set_binary_mode(stdout);
+    }
+    kafka_progress_begin(table->is_streaming && report->output == NULL && report->writer->format != &kafka_text_format);
+}
+
+KAFKA_TABLE_CALLBACK(on_argument, start_report)
+
+void kafka_cli_register(const struct kafka_table *const *tables)
+{
+    register_cleanup_routine(on_cleanup);
+    for (; *tables != NULL; tables++) {
+        stat_tap_ui *ui = wmem_new0(wmem_epan_scope(), stat_tap_ui);
+        ui->group = REGISTER_PACKET_STAT_GROUP_UNSORTED;
+        ui->cli_string = (*tables)->name;
+        ui->tap_init_cb = on_argument;
+        register_stat_tap_ui(ui, (void *)*tables);
+    }
+}

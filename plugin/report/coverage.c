@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "report/coverage.h"
+
+#include <errno.h>
+
+#include <glib/gstdio.h>
+
+#include "host/preferences.h"
+#include "host/tcp_hook.h"
+
+/* A warning reads "[at least] <count> <unit>[s] [to port <port>] was|were <text>". */
+static const struct wording {
+    const char *unit;
+    const char *text;
+    enum { EXACT, AT_LEAST, WITH_PORT } form;
+} wordings[KAFKA_OMISSION_KINDS] = {
+    [KAFKA_OMITTED_LOST] = {"message",
+                            "not read because TCP segments are missing from the capture; capture again with a larger "
+                            "buffer (tcpdump -B) or a narrower filter",
+                            AT_LEAST},
+    [KAFKA_OMITTED_REORDERED] = {"message",
+                                 "not reassembled because TCP segments were reordered or retransmitted; use -o "
+                                 "tcp.reassemble_out_of_order:TRUE",
+                                 AT_LEAST},
+    [KAFKA_OMITTED_NO_REASSEMBLY] = {"message",
+                                     "read only in part because reassembly is off; enable tcp.desegment_tcp_streams "
+                                     "and tls.desegment_ssl_application_data, and disable tcp.check_checksum",
+                                     AT_LEAST},
+    [KAFKA_OMITTED_BEFORE_OVERLAP] = {"message",
+                                      "not read because the overlap between chunks is too short; increase --overlap",
+                                      AT_LEAST},
+    [KAFKA_OMITTED_UNKNOWN] = {"message", "not read because the API or version is unknown; update the plugin", EXACT},
+    [KAFKA_OMITTED_UNIDENTIFIED] =
+        {"response",
+         "not identified because no matching request had been captured; inspect with -Y kafka.request_missing", EXACT},
+    [KAFKA_OMITTED_TRUNCATED] = {"packet", "truncated by the snapshot length; capture again with tcpdump -s 0", EXACT},
+    [KAFKA_OMITTED_STALLED] = {"byte",
+                               "held back behind a missing TCP segment; use -o tcp.reassemble_out_of_order:FALSE",
+                               EXACT},
+    [KAFKA_OMITTED_SKIPPED] = {"byte",
+                               "skipped because no message was recognized there; check -z expert, and that "
+                               "kafka.tcp.ports lists the brokers' ports",
+                               EXACT},
+    [KAFKA_OMITTED_ONE_WAY] =
+        {"connection", "captured in one direction only; capture again with a filter and interface that see both",
+         WITH_PORT},
+    [KAFKA_OMITTED_TLS_NO_KEYS] =
+        {"TLS connection", "not decrypted; if this is Kafka traffic, supply its keys with -o tls.keylog_file:FILE",
+         WITH_PORT},
+    [KAFKA_OMITTED_TLS_NO_HANDSHAKE] =
+        {"TLS connection",
+         "not decrypted because the capture lacks the handshake; start capturing before the clients connect",
+         WITH_PORT},
+    [KAFKA_OMITTED_TLS_PARTIAL] =
+        {"TLS connection",
+         "only partly decrypted; decryption needs every segment in order, TCP reassembly and a complete key log",
+         WITH_PORT},
+    [KAFKA_OMITTED_TLS_FAILED] = {"TLS connection", "not established; -z kafka,errors lists failed handshakes",
+                                  WITH_PORT},
+    [KAFKA_OMITTED_TLS_OTHER] =
+        {"TLS connection",
+         "not decrypted or carried no Kafka messages; decryption needs the handshake and -o tls.keylog_file:FILE",
+         WITH_PORT},
+};
+
+struct kafka_coverage kafka_coverage_counts(void)
+{
+    struct kafka_coverage coverage = kafka_tcp_hook_coverage();
+
+    if (coverage.messages > 0) {
+        coverage.omitted[KAFKA_OMITTED_TLS_FAILED] = (struct kafka_omitted){0};
+        coverage.omitted[KAFKA_OMITTED_TLS_OTHER] = (struct kafka_omitted){0};
+    } else if (kafka_options().use_builtin) {
+        coverage = (struct kafka_coverage){0};
+    }
+    return coverage;
+}
+
+static char *describe(const struct kafka_coverage *coverage, enum kafka_omitted_kind kind)
+{
+    const struct kafka_omitted *omitted = &coverage->omitted[kind];
+    const struct wording *wording = &wordings[kind];
+    GString *line = g_string_new(wording->form == AT_LEAST ? "at least " : "");
+
+    g_string_append_printf(line, "%" PRIu64 " %s%s", omitted->count, wording->unit, omitted->count == 1 ? "" : "s");
+    if (wording->form == WITH_PORT) {
+        g_string_append_printf(line, " to port %u%s", omitted->port, omitted->has_other_ports ? " and others" : "");
+    }
+    g_string_append_printf(line, " %s %s", omitted->count == 1 ? "was" : "were", wording->text);
+    if (kind == KAFKA_OMITTED_REORDERED &&
+        (coverage->omitted[KAFKA_OMITTED_LOST].count > 0 || coverage->omitted[KAFKA_OMITTED_TRUNCATED].count > 0)) {
+        g_string_append(line, " and compare, because it drops everything after a missing or truncated segment");
+    }
+    return g_string_free(line, FALSE);
+}
+
+/* Wireshark silently ignores a key log that it cannot open. */
+static void check_key_log(GPtrArray *lines)
+{
+    const char *path = kafka_tls_key_log();
+    const int readable = 4; /* R_OK, which Windows does not define */
+
+    if (path == NULL || *path == '\0') {
+        return;
+    }
+    int error = g_access(path, readable) != 0 ? errno : g_file_test(path, G_FILE_TEST_IS_DIR) ? EISDIR : 0;
+    if (error != 0) {
+        g_ptr_array_add(lines, g_strdup_printf("the TLS key log \"%s\" cannot be read (%s); correct tls.keylog_file",
+                                               path, g_strerror(error)));
+    }
+}
+
+char **kafka_coverage_warnings(void)
+{
+    const struct kafka_coverage coverage = kafka_coverage_counts();
+    GPtrArray *lines = g_ptr_array_new();
+    bool has_tls = false;
+
+    if (coverage.messages == 0 && kafka_options().use_builtin) {
+        g_ptr_array_add(lines, g_strdup("no Kafka messages were read because the built-in dissector is selected; use "
+                                        "-o kafka.use_builtin:FALSE"));
+    } else if (coverage.messages == 0) {
+        g_ptr_array_add(lines, g_strdup("no Kafka messages were found; check the capture filter, and that "
+                                        "kafka.tcp.ports lists the brokers' ports"));
+    }
+    for (enum kafka_omitted_kind kind = 0; kind < KAFKA_OMISSION_KINDS; kind++) {
+        if (coverage.omitted[kind].count > 0) {
+            g_ptr_array_add(lines, describe(&coverage, kind));
+            has_tls = kind >= KAFKA_OMITTED_TLS_NO_KEYS;
+        }
+    }
+    if (has_tls) {
+        check_key_log(lines);
+    }
+    g_ptr_array_add(lines, NULL);
+    return (char **)g_ptr_array_free(lines, FALSE);
+}
+
+uint64_t kafka_coverage_total(const struct kafka_coverage *coverage, const char *unit)
+{
+    uint64_t total = 0;
+
+    for (size_t kind = 0; kind < KAFKA_OMISSION_KINDS; kind++) {
+        total += strcmp(wordings[kind].unit, unit) == 0 ? coverage->omitted[kind].count : 0;
+    }
+    return total;
+}

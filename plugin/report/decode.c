@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "report/decode.h"
+
+#include "history/payload/schemas.h"
+#include "host/work_counts.h"
+#include "wire/payload/json_writer.h"
+#include "wire/payload/text.h"
+
+void kafka_decoder_begin(struct kafka_decoder *decoder, const struct kafka_tapped *message,
+                         const struct kafka_record_set *set)
+{
+    if (decoder->input.frame != message->pinfo->num) {
+        decoder->budget = (struct kafka_payload_budget){0};
+    }
+    decoder->input = (struct kafka_payload_input){
+        .history = message->history,
+        .scope = message->pinfo->pool,
+        .budget = &decoder->budget,
+        .frame = message->pinfo->num,
+        .topic = set->ref.topic,
+    };
+}
+
+bool kafka_decoder_resolve(struct kafka_decoder *decoder, const struct kafka_data_record *record,
+                           enum kafka_payload_part part, const struct kafka_record_header *header)
+{
+    struct kafka_payload_input *input = &decoder->input;
+    const struct kafka_span *span = part == KAFKA_PART_KEY ? &record->key : &record->value;
+
+    if (part == KAFKA_PART_HEADER) {
+        span = &header->value;
+        input->header_name = record->data + header->key.offset;
+        input->header_name_size = header->key.length;
+    }
+    if (span->is_null) {
+        decoder->payload = (struct kafka_payload){.framing = KAFKA_NO_FRAMING};
+        return false;
+    }
+    input->part = part;
+    input->bytes = part == KAFKA_PART_VALUE ? record->value_bytes : record->data + span->offset;
+    input->size = span->length;
+    input->record = record->v2;
+    input->data = record->data;
+    kafka_work.payloads++;
+    kafka_payload_resolve(input, &decoder->payload);
+    if (decoder->payload.error != NULL && decoder->schema_problem[0] == '\0') {
+        const char *problem = kafka_schemas_problem(input->history->schemas);
+        g_strlcpy(decoder->schema_problem, problem != NULL ? problem : "", sizeof decoder->schema_problem);
+    }
+    return true;
+}
+
+bool kafka_decoder_append_json(struct kafka_decoder *decoder, GString *json)
+{
+    struct kafka_json_writer writer = {.out = json};
+    size_t start = json->len;
+
+    if (decoder->payload.is_decodable &&
+        kafka_payload_walk(&decoder->input, &decoder->payload, kafka_json_write, &writer)) {
+        return true;
+    }
+    g_string_truncate(json, start);
+    return false;
+}
+
+struct kafka_cell kafka_decoder_guid(const struct kafka_decoder *decoder)
+{
+    const uint8_t *guid = decoder->payload.framing.guid;
+
+    if (guid == NULL) {
+        return kafka_cell_string(NULL);
+    }
+    GString *text = g_string_new(NULL);
+    kafka_value_append_text(text,
+                            &(struct kafka_value_event){KAFKA_VALUE_UUID, .bytes = guid, .size = KAFKA_UUID_SIZE});
+    struct kafka_cell cell = kafka_cell_string(wmem_strdup(decoder->input.scope, text->str));
+    g_string_free(text, TRUE);
+    return cell;
+}
+
+void kafka_decoder_warn(const struct kafka_decoder *decoder, struct kafka_warnings *warnings)
+{
+    if (decoder->schema_problem[0] != '\0') {
+        kafka_warn(warnings, "schemas may be missing: %s", decoder->schema_problem);
+    }
+}

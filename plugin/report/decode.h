@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Gives tables the decoded keys, values and headers of records. */
+#ifndef KAFKA_REPORT_DECODE_H
+#define KAFKA_REPORT_DECODE_H
+
+#include "history/payload/resolve.h"
+#include "report/row.h"
+#include "report/scan.h"
+
+/* Must be zero-initialized. Owns no memory. */
+struct kafka_decoder {
+    struct kafka_payload payload; /* the result of the last kafka_decoder_resolve() */
+    struct kafka_payload_input input;
+    struct kafka_payload_budget budget;
+    char schema_problem[512];
+};
+
+/* Call before the records of each set. The sets of a frame share its budget. */
+void kafka_decoder_begin(struct kafka_decoder *decoder, const struct kafka_tapped *message,
+                         const struct kafka_record_set *set);
+
+/* Sets `payload`. `header` is used only for KAFKA_PART_HEADER. Returns false, with an empty payload, for null. */
+bool kafka_decoder_resolve(struct kafka_decoder *decoder, const struct kafka_data_record *record,
+                           enum kafka_payload_part part, const struct kafka_record_header *header);
+
+/* Appends the payload as JSON. If it cannot be decoded, appends nothing and returns false. */
+bool kafka_decoder_append_json(struct kafka_decoder *decoder, GString *json);
+
+/* Returns the payload's schema GUID as a string that is valid for the current packet, or null. */
+struct kafka_cell kafka_decoder_guid(const struct kafka_decoder *decoder);
+
+/* Warns if schemas could not be loaded. */
+void kafka_decoder_warn(const struct kafka_decoder *decoder, struct kafka_warnings *warnings);
+
+#endif

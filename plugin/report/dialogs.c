@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Wireshark fills a dialog in one pass over the packets and then draws it without notifying the plugin. An unfiltered
+ * "frame" listener therefore finishes the report at the last packet. The user can abort a pass, so a decreasing frame
+ * number discards an unfinished report.
+ */
+#include "compat.h"
+
+#include "report/frontends.h"
+
+#include <epan/plugin_if.h>
+
+#include "report/output/window.h"
+
+/* A menu item, for which several dialogs can be open. */
+struct menu_item {
+    stat_tap_table_ui ui; /* must be first; its tables belong to the dialog that was filled last */
+    const struct kafka_table *table;
+    struct kafka_report *report; /* NULL between passes */
+    void *dialog;                /* identifies the dialog that was filled last; NULL if it received no message */
+    GHashTable *retained;        /* dialog → stat_tap_table, which Wireshark still reads for sorting and copying */
+    uint32_t frame;
+    uint32_t last_frame;
+    bool is_listening;
+};
+
+static GSList *menu_items;
+
+/* A dialog has all columns and is often wider than the screen, so move those named in `order` to the front. */
+static void reorder_columns(struct kafka_writer *writer, const char *order)
+{
+    char **names = g_strsplit(order, " ", -1);
+    size_t placed = 0;
+
+    for (char **name = names; *name != NULL; name++) {
+        for (size_t i = placed; i < writer->column_count; i++) {
+            struct kafka_output_column output = writer->columns[i];
+            if (strcmp(output.column->name, *name) == 0) {
+                memmove(&writer->columns[placed + 1], &writer->columns[placed], (i - placed) * sizeof(output));
+                writer->columns[placed++] = output;
+            }
+        }
+    }
+    g_strfreev(names);
+}
+
+static void start_report(struct menu_item *item)
+{
+    const char *arguments = item->table->dialog_arguments;
+
+    item->report = kafka_report_new(item->table, arguments != NULL ? arguments : "");
+    kafka_report_start(item->report, &kafka_window_format, NULL);
+    if (item->table->dialog_order != NULL) {
+        reorder_columns(item->report->writer, item->table->dialog_order);
+    }
+}
+
+static void discard_report(struct menu_item *item)
+{
+    if (item->report != NULL) {
+        kafka_report_free(item->report);
+        item->report = NULL;
+    }
+}
+
+/* Wireshark shows the title of an empty table as a row that spans all columns. The leading space sorts it first. */
+static void show_warning(void *line, void *context)
+{
+    stat_tap_table_ui *ui = context;
+    char *title = g_strconcat(g_str_has_prefix(line, KAFKA_NOTE_PREFIX) ? " " : " Warning: ", line, NULL);
+
+    stat_tap_add_table(ui, stat_tap_init_table(g_intern_string(title), (int)ui->nfields, 0, NULL));
+    g_free(title);
+}
+
+static void show_report(struct menu_item *item)
+{
+    struct kafka_report *report = item->report;
+
+    kafka_report_finish(report);
+    if (report->error != NULL) {
+        kafka_warn(&report->warnings, "%s", report->error);
+    }
+    if (report->writer->is_full) {
+        kafka_warn(&report->warnings, "only the first %d rows are shown; apply a display filter or use tshark",
+                   KAFKA_WINDOW_MAX_ROWS);
+    }
+    g_hash_table_remove(item->retained, item->dialog);
+    g_slist_foreach(report->warnings.lines, show_warning, &item->ui);
+    stat_tap_add_table(&item->ui, kafka_window_table_new(report->writer, item->table->title));
+    discard_report(item);
+}
+
+static void advance(struct menu_item *item, uint32_t frame)
+{
+    if (frame < item->frame) {
+        discard_report(item);
+    }
+    item->frame = frame;
+}
+
+static tap_packet_status on_message(void *data, packet_info *pinfo, epan_dissect_t *edt _U_, const void *message,
+                                    tap_flags_t flags _U_)
+{
+    const stat_data_t *listener = data;
+    struct menu_item *item = (struct menu_item *)listener->stat_tap_data;
+
+    advance(item, pinfo->num);
+    if (item->report == NULL) {
+        start_report(item);
+    }
+    item->dialog = listener->user_data;
+    kafka_report_feed(item->report, message);
+    return TAP_PACKET_REDRAW;
+}
+
+static tap_packet_status on_frame(void *data, packet_info *pinfo, epan_dissect_t *edt _U_, const void *tapped _U_,
+                                  tap_flags_t flags _U_)
+{
+    struct menu_item *item = data;
+
+    advance(item, pinfo->num);
+    if (item->report != NULL && pinfo->num == item->last_frame) {
+        show_report(item);
+    }
+    return TAP_PACKET_DONT_REDRAW;
+}
+
+/* Called when a dialog opens or its filter is applied. */
+static void on_fill(stat_tap_table_ui *ui)
+{
+    struct menu_item *item = (struct menu_item *)ui;
+    ws_info_t *capture = NULL;
+
+    if (ui->refcount <= 1) {
+        g_hash_table_remove_all(item->retained);
+    } else if (ui->tables->len > 0) {
+        unsigned last = ui->tables->len - 1; /* the others are warnings */
+        g_hash_table_insert(item->retained, item->dialog, g_array_index(ui->tables, stat_tap_table *, last));
+        g_array_set_size(ui->tables, last);
+    }
+    free_stat_tables(ui);
+    plugin_if_get_ws_info(&capture);
+    item->last_frame = capture != NULL ? capture->cf_count : 0;
+    item->frame = 0;
+    item->dialog = NULL;
+    /* Start now, so that there are warnings even if no message arrives. */
+    discard_report(item);
+    start_report(item);
+    if (!item->is_listening) {
+        item->is_listening =
+            register_tap_listener("frame", item, NULL, TL_REQUIRES_NOTHING, NULL, on_frame, NULL, NULL) == NULL;
+    }
+}
+
+static void on_cleanup(void)
+{
+    for (const GSList *node = menu_items; node != NULL; node = node->next) {
+        discard_report(node->data);
+    }
+}
+
+/* The columns depend on the options, so they come from a temporary report. */
+static void declare_columns(struct menu_item *item)
+{
+    start_report(item);
+    item->ui.nfields = item->report->writer->column_count;
+    item->ui.fields = g_new(stat_tap_table_item, item->ui.nfields);
+    for (size_t i = 0; i < item->ui.nfields; i++) {
+        const struct kafka_column *column = item->report->writer->columns[i].column;
+        tap_alignment_type alignment = kafka_column_is_numeric(column) ? TAP_ALIGN_RIGHT : TAP_ALIGN_LEFT;
+        item->ui.fields[i] = (stat_tap_table_item){TABLE_ITEM_STRING, alignment, column->name, "%s"};
+    }
+    discard_report(item);
+}
+
+void kafka_dialogs_register(const struct kafka_table *const *tables)
+{
+    static tap_param filter = {PARAM_FILTER, "filter", "Filter", NULL, true};
+
+    register_cleanup_routine(on_cleanup);
+    for (; *tables != NULL; tables++) {
+        struct menu_item *item = g_new0(struct menu_item, 1);
+        item->table = *tables;
+        item->retained = g_hash_table_new_full(NULL, NULL, NULL, kafka_window_table_free);
+        item->ui = (stat_tap_table_ui){
+            .group = REGISTER_TOOLS_GROUP_UNSORTED, /* the Statistics menu has no submenus for such dialogs */
+            .title = g_strconcat("Kafka/", item->table->title, NULL),
+            .tap_name = "kafka",
+            .cli_string = item->table->name,
+            .stat_tap_init_cb = on_fill,
+            .packet_func = on_message,
+            .stat_tap_free_table_item_cb = kafka_window_cell_free,
+            .nparams = 1,
+            .params = &filter,
+            .tables = g_array_new(FALSE, TRUE, sizeof(stat_tap_table *)),
+        };
+        declare_columns(item);
+        register_stat_tap_table_ui(&item->ui);
+        menu_items = g_slist_prepend(menu_items, item);
+    }
+}

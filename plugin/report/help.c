@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "compat.h"
+
+#include "report/help.h"
+
+#include "report/output/cell.h"
+
+static const char *const type_names[] = {
+    [KAFKA_CELL_INTEGER] = "integer",
+    [KAFKA_CELL_SECONDS] = "seconds",
+    [KAFKA_CELL_TIME] = "Unix time",
+    [KAFKA_CELL_BOOLEAN] = "boolean",
+    [KAFKA_CELL_STRING] = "string",
+    [KAFKA_CELL_STRINGS] = "list of strings",
+    [KAFKA_CELL_INTEGERS] = "list of integers",
+    [KAFKA_CELL_BYTES] = "string",
+    [KAFKA_CELL_JSON] = "JSON",
+    [KAFKA_CELL_TOPIC] = "string",
+    [KAFKA_CELL_BROKER] = "integer",
+};
+
+void kafka_print_usage(const struct kafka_report *report, FILE *file)
+{
+    fprintf(file, "Usage: -z %s", report->table->name);
+    for (size_t i = 0; i < report->arguments.count; i++) {
+        const struct kafka_option *option = &report->arguments.options[i];
+        fprintf(file, "[,%s=%s]", option->name, kafka_option_syntax(option));
+    }
+    fprintf(file, "[,FILTER]\n       -z %s,help\n", report->table->name);
+}
+
+static void print_column(const struct kafka_column *column, FILE *file)
+{
+    const struct kafka_companion *companion = kafka_companion_of(column->type);
+
+    fprintf(file, "  %s (%s", column->name, type_names[column->type]);
+    if (column->unit != NULL) {
+        fprintf(file, ", %s", column->unit);
+    }
+    fprintf(file, "): %s", column->description);
+    if (column->only_with != NULL) {
+        fprintf(file, " (with %s)", column->only_with);
+    }
+    fputs(column->text == KAFKA_SHOW_EXCLUSIVELY ? " (only in text output)" : "", file);
+    fputs(column->text == KAFKA_SHOW_NEVER ? " (not in text output)\n" : "\n", file);
+    if (companion != NULL) {
+        fprintf(file, "  %s%s (string): %s\n", column->name, companion->suffix, companion->description);
+    }
+}
+
+void kafka_print_help(const struct kafka_report *report, FILE *file)
+{
+    fputs("Options:\n", file);
+    for (size_t i = 0; i < report->arguments.count; i++) {
+        const struct kafka_option *option = &report->arguments.options[i];
+        fprintf(file, "  %s=%s: %s", option->name, kafka_option_syntax(option), option->description);
+        if (option->default_value != NULL) {
+            fprintf(file, " (default: %s)", option->default_value);
+        }
+        fputc('\n', file);
+    }
+    fputs("Columns:\n", file);
+    for (size_t i = 0; i < report->table->column_count; i++) {
+        print_column(&report->table->columns[i], file);
+    }
+}

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Describes a table from its declaration. tools/column_reference.py turns the help into docs/columns.md. */
+#ifndef KAFKA_REPORT_HELP_H
+#define KAFKA_REPORT_HELP_H
+
+#include "report/table.h"
+
+/* Prints the table's syntax with all valid options. */
+void kafka_print_usage(const struct kafka_report *report, FILE *file);
+
+/* Prints a line for each option and column. */
+void kafka_print_help(const struct kafka_report *report, FILE *file);
+
+#endif

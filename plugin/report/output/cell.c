@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "compat.h"
+
+#include "report/output/cell.h"
+
+#include "wire/text/escape.h"
+#include "wire/text/builder.h"
+#include "wire/text/kind.h"
+
+const struct kafka_companion *kafka_companion_of(enum kafka_cell_type type)
+{
+    static const struct kafka_companion bytes = {"_base64", "Replaces the previous column for binary data"};
+    static const struct kafka_companion topic = {"_id", "Topic ID, only if the name is unknown or inferred"};
+    static const struct kafka_companion broker = {"_address", "IP address and port of the broker"};
+
+    return type == KAFKA_CELL_BYTES    ? &bytes
+           : type == KAFKA_CELL_TOPIC  ? &topic
+           : type == KAFKA_CELL_BROKER ? &broker
+                                       : NULL;
+}
+
+struct kafka_cell kafka_cell_split(const struct kafka_cell *cell, struct kafka_cell *companion)
+{
+    if (cell->type == KAFKA_CELL_TOPIC) {
+        const struct kafka_topic_handle *topic = kafka_topic_resolve(cell->topic);
+        *companion =
+            kafka_cell_string(topic->is_id || kafka_topic_inferred_frame(cell->topic) != 0 ? cell->topic->text : NULL);
+        return kafka_cell_string(topic->is_id ? NULL : topic->text);
+    }
+    if (cell->type == KAFKA_CELL_BROKER) {
+        const struct kafka_broker_handle *broker = kafka_broker_resolve(cell->broker);
+        *companion = kafka_cell_string(broker->address);
+        return kafka_cell_nonnegative(broker->id);
+    }
+    *companion = (struct kafka_cell){0};
+    return *cell;
+}
+
+/* Returns the elements of a list cell as strings. The caller frees the array. */
+static GPtrArray *resolve_elements(const struct kafka_cell *cell)
+{
+    GPtrArray *strings = g_ptr_array_new_with_free_func(g_free);
+    GHashTable *seen = g_hash_table_new(wmem_str_hash, g_str_equal);
+
+    for (uint32_t i = 0; i < cell->length; i++) {
+        const struct kafka_topic_handle *topic = kafka_topic_resolve(cell->elements[i].topic);
+        char *string = g_strconcat(topic != NULL ? topic->text : "", cell->elements[i].text, NULL);
+        if (topic != NULL && g_hash_table_contains(seen, string)) {
+            g_free(string);
+        } else {
+            g_hash_table_add(seen, string);
+            g_ptr_array_add(strings, string);
+        }
+    }
+    g_hash_table_destroy(seen);
+    return strings;
+}
+
+/* Appends value / 10^decimals. Unlike printf(), this is fast and independent of the locale. */
+static void append_decimal(GString *out, int64_t value, int decimals)
+{
+    char buffer[24];
+    char *start = buffer + sizeof buffer;
+    uint64_t rest = value < 0 ? -(uint64_t)value : (uint64_t)value;
+
+    for (int digits = 0; rest > 0 || digits <= decimals; rest /= 10) {
+        *--start = (char)('0' + rest % 10);
+        if (++digits == decimals) {
+            *--start = '.';
+        }
+    }
+    if (value < 0) {
+        *--start = '-';
+    }
+    g_string_append_len(out, start, buffer + sizeof buffer - start);
+}
+
+static void append_json_list(GString *out, const struct kafka_cell *cell)
+{
+    GPtrArray *strings = resolve_elements(cell);
+
+    g_string_append_c(out, '[');
+    for (unsigned i = 0; i < strings->len; i++) {
+        const char *string = strings->pdata[i];
+        g_string_append(out, i > 0 ? "," : "");
+        kafka_append_escaped(out, string, strlen(string),
+                             cell->type == KAFKA_CELL_STRINGS ? KAFKA_QUOTE_JSON : KAFKA_QUOTE_NONE);
+    }
+    g_string_append_c(out, ']');
+    g_ptr_array_unref(strings);
+}
+
+void kafka_cell_append_json(GString *out, const struct kafka_cell *cell)
+{
+    switch (cell->type) {
+    case KAFKA_CELL_INTEGER:
+        append_decimal(out, cell->integer, 0);
+        break;
+    case KAFKA_CELL_SECONDS:
+    case KAFKA_CELL_TIME:
+        append_decimal(out, cell->integer, 6);
+        break;
+    case KAFKA_CELL_BOOLEAN:
+        g_string_append(out, cell->integer != 0 ? "true" : "false");
+        break;
+    case KAFKA_CELL_STRING:
+    case KAFKA_CELL_BYTES:
+        kafka_append_escaped(out, cell->data, cell->length, KAFKA_QUOTE_JSON);
+        break;
+    case KAFKA_CELL_JSON:
+        kafka_append_escaped(out, cell->data, cell->length, KAFKA_QUOTE_NONE);
+        break;
+    case KAFKA_CELL_STRINGS:
+    case KAFKA_CELL_INTEGERS:
+        append_json_list(out, cell);
+        break;
+    default:
+        g_string_append(out, "null");
+        break;
+    }
+}
+
+static void append_text_list(GString *out, const struct kafka_cell *cell, size_t width)
+{
+    GPtrArray *strings = resolve_elements(cell);
+    size_t start = out->len;
+
+    for (unsigned i = 0; i < strings->len; i++) {
+        const char *string = strings->pdata[i];
+        if (i > 0 && out->len - start + strlen(string) > width) {
+            g_string_append_printf(out, " and %u more", strings->len - i);
+            break;
+        }
+        g_string_append(out, i > 0 ? ", " : "");
+        kafka_append_escaped(out, string, strlen(string), KAFKA_QUOTE_NONE);
+    }
+    g_string_append(out, strings->len == 0 ? "-" : "");
+    g_ptr_array_unref(strings);
+}
+
+/* Omits the middle of long text, because generated names tend to differ only at the end. */
+static void append_shortened(GString *out, const struct kafka_cell *cell, size_t width)
+{
+    size_t tail = 0;
+
+    if (cell->length > width) {
+        size_t head = kafka_utf8_prefix(cell->data, cell->length, width - width / 3 - 1);
+        kafka_append_escaped(out, cell->data, head, KAFKA_QUOTE_NONE);
+        g_string_append(out, KAFKA_ELLIPSIS);
+        tail = kafka_utf8_prefix(cell->data, cell->length, cell->length - width / 3);
+    }
+    kafka_append_escaped(out, cell->data + tail, cell->length - tail, KAFKA_QUOTE_NONE);
+}
+
+static void append_text_data(GString *out, const struct kafka_cell *cell, size_t width)
+{
+    if (cell->length == 0 || (cell->length == 1 && cell->data[0] == '-')) {
+        kafka_cell_append_json(out, cell); /* quoted, to differ from null */
+    } else if (cell->type == KAFKA_CELL_BYTES && !kafka_is_text((const uint8_t *)cell->data, cell->length)) {
+        size_t length = MIN(cell->length, width / 5 * 3);
+        g_string_append(out, "base64:");
+        kafka_append_base64(out, cell->data, length);
+        g_string_append(out, length < cell->length ? KAFKA_ELLIPSIS : "");
+    } else {
+        append_shortened(out, cell, width);
+    }
+}
+
+static void append_text_time(GString *out, const struct kafka_cell *cell)
+{
+    GDateTime *time = cell->integer >= 0 ? g_date_time_new_from_unix_utc(cell->integer / G_USEC_PER_SEC) : NULL;
+
+    if (time == NULL) {
+        kafka_cell_append_json(out, cell);
+        return;
+    }
+    char *text = g_date_time_format(time, "%FT%T");
+    g_string_append_printf(out, "%s.%06dZ", text, (int)(cell->integer % G_USEC_PER_SEC));
+    g_free(text);
+    g_date_time_unref(time);
+}
+
+void kafka_cell_append_text(GString *out, const struct kafka_cell *cell, size_t width, bool shows_address)
+{
+    struct kafka_cell companion;
+    const struct kafka_cell value = kafka_cell_split(cell, &companion);
+
+    switch (value.type) {
+    case KAFKA_CELL_NULL:
+        g_string_append(out, companion.type != KAFKA_CELL_NULL ? companion.data : "-");
+        break;
+    case KAFKA_CELL_STRING:
+    case KAFKA_CELL_BYTES:
+    case KAFKA_CELL_JSON:
+        append_text_data(out, &value, width);
+        break;
+    case KAFKA_CELL_STRINGS:
+    case KAFKA_CELL_INTEGERS:
+        append_text_list(out, &value, width);
+        break;
+    case KAFKA_CELL_TIME:
+        append_text_time(out, &value);
+        break;
+    default:
+        kafka_cell_append_json(out, &value);
+        if (shows_address && companion.type != KAFKA_CELL_NULL) {
+            g_string_append_printf(out, " (%s)", companion.data);
+        }
+        break;
+    }
+}

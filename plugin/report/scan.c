@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "report/scan.h"
+
+#include "history/fetch/internal.h"
+#include "history/records/log_transactions.h"
+#include "host/preferences.h"
+
+static void count(struct kafka_omission *omission, uint32_t frame)
+{
+    if (omission->count++ == 0) {
+        omission->first_frame = frame;
+    }
+}
+
+void kafka_scan_begin(struct kafka_scan *scan, const struct kafka_tapped *message)
+{
+    if (scan->frame != message->pinfo->num) {
+        scan->frame = message->pinfo->num;
+        scan->reader.budget = (struct kafka_read_budget){0};
+        scan->bytes = 0;
+    }
+    scan->bytes += message->bytes.captured;
+    scan->reader.options = kafka_options();
+    /* As in the tree: a real record takes more than a byte on the wire, even when compressed. */
+    scan->reader.max_records = MAX(kafka_max_items(), (uint32_t)MIN(scan->bytes, UINT32_MAX));
+    if (message->is_malformed) {
+        count(&scan->messages, scan->frame);
+    }
+}
+
+void kafka_scan_check_abort(struct kafka_scan *scan, const struct kafka_tapped *message)
+{
+    const struct kafka_log_transaction *transaction = kafka_log_transactions_find(message->history, scan->frame);
+
+    scan->late_aborts += !message->is_later_pass && transaction != NULL && transaction->outcome == KAFKA_LOG_ABORTED &&
+                         transaction->has_unindexed_data;
+}
+
+wmem_array_t *kafka_scan_sets(const struct kafka_tapped *message)
+{
+    struct kafka_set_source source = {
+        .history = message->history,
+        .connection = message->connection,
+        .exchange = message->pdu->exchange,
+        .is_later_pass = message->is_later_pass,
+    };
+
+    return kafka_tapped_body(message, &source.body) ? kafka_record_sets(message->pinfo->pool, &source) : message->sets;
+}
+
+void kafka_scan_entries(struct kafka_scan *scan, const struct kafka_tapped *message, const struct kafka_record_set *set,
+                        kafka_entry_cb *callback, void *context)
+{
+    struct kafka_entries entries;
+
+    kafka_entries_init(&entries, set, &scan->reader);
+    if (message->is_corrupt) {
+        kafka_entries_set_unreadable(&entries);
+        callback(context, &entries);
+        count(&scan->entries[entries.result], scan->frame);
+        return;
+    }
+    while (kafka_entries_next(&entries)) {
+        callback(context, &entries);
+        count(&scan->entries[entries.result], scan->frame);
+    }
+}
+
+void kafka_scan_records(const struct kafka_tapped *message, struct kafka_entries *entries,
+                        kafka_data_record_cb *callback, void *context)
+{
+    kafka_entries_read(entries, kafka_internal_topic_find(message->history->topic_ids, &entries->set->ref.topic),
+                       callback, context);
+}
+
+static void warn(struct kafka_warnings *warnings, struct kafka_omission *omission, const char *noun, const char *plural,
+                 const char *remedy)
+{
+    if (omission->count > 0) {
+        kafka_warn(warnings, "%" PRIu64 " %s%s could not be read completely (first in frame %u); %s", omission->count,
+                   noun, omission->count == 1 ? "" : plural, omission->first_frame, remedy);
+    }
+    omission->count = 0;
+}
+
+void kafka_scan_warn(struct kafka_scan *scan, struct kafka_warnings *warnings)
+{
+    warn(warnings, &scan->messages, "malformed message", "s", "see the expert information (-z expert)");
+    warn(warnings, &scan->entries[KAFKA_READ_CORRUPT], "corrupt batch", "es",
+         "see -z kafka,batches, or ignore bad checksums with -o kafka.verify_checksums:FALSE");
+    warn(warnings, &scan->entries[KAFKA_READ_TRUNCATED], "truncated batch", "es",
+         "capture whole packets, or copy the whole log file");
+    warn(warnings, &scan->entries[KAFKA_READ_OVERSIZED], "oversized batch", "es",
+         "raise kafka.max_decompressed_batch, kafka.max_decompressed_packet or kafka.max_items");
+    if (scan->late_aborts > 0) {
+        kafka_warn(
+            warnings,
+            "the records of %" PRIu64
+            " aborted transaction%s were treated as stored; use -2, or keep the .txnindex file next to the log file",
+            scan->late_aborts, scan->late_aborts == 1 ? "" : "s");
+    }
+    scan->late_aborts = 0;
+}
+
+void kafka_scan_clear(struct kafka_scan *scan)
+{
+    kafka_buffer_free(&scan->reader.buffer);
+}

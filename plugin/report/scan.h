@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Gives a table or the export the records of tapped messages, and counts what could not be read. */
+#ifndef KAFKA_REPORT_SCAN_H
+#define KAFKA_REPORT_SCAN_H
+
+#include "history/list.h"
+#include "history/records/entries.h"
+#include "report/message.h"
+#include "report/warnings.h"
+
+struct kafka_omission {
+    uint64_t count;
+    uint32_t first_frame;
+};
+
+/* Must be zero-initialized, and freed with kafka_scan_clear(). */
+struct kafka_scan {
+    struct kafka_reader reader;
+    uint32_t frame;
+    size_t bytes;                                      /* of the frame's messages so far */
+    struct kafka_omission messages;                    /* malformed */
+    struct kafka_omission entries[KAFKA_READ_RESULTS]; /* by the reason why their records are missing */
+    uint64_t late_aborts;                              /* see kafka_scan_check_abort() */
+};
+
+/* Call for every message. The messages of a frame share its limits. */
+void kafka_scan_begin(struct kafka_scan *scan, const struct kafka_tapped *message);
+
+/*
+ * Call for every message if the output depends on statuses. Counts an abort marker in a log file whose records have
+ * already been reported as stored.
+ */
+void kafka_scan_check_abort(struct kafka_scan *scan, const struct kafka_tapped *message);
+
+/* Returns the message's list of struct kafka_record_set, or NULL. Valid for the current packet. */
+wmem_array_t *kafka_scan_sets(const struct kafka_tapped *message);
+
+/* Processes the current entry. If entries->result is a failure afterwards, the entry is counted as omitted. */
+typedef void kafka_entry_cb(void *context, struct kafka_entries *entries);
+
+/* Invokes the callback for each entry of a set. Unreadable bytes in a log file count as one corrupt entry. */
+void kafka_scan_entries(struct kafka_scan *scan, const struct kafka_tapped *message, const struct kafka_record_set *set,
+                        kafka_entry_cb *callback, void *context);
+
+/* Like kafka_entries_read(), masking the secrets of the set's topic. */
+void kafka_scan_records(const struct kafka_tapped *message, struct kafka_entries *entries,
+                        kafka_data_record_cb *callback, void *context);
+
+/* Adds a warning for each kind of omission since the last call. */
+void kafka_scan_warn(struct kafka_scan *scan, struct kafka_warnings *warnings);
+
+void kafka_scan_clear(struct kafka_scan *scan);
+
+#endif

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Applies a table filter to findings. Their evidence frames are only a sample, so a message also selects a finding if
+ * it falls within its period and concerns its subject.
+ */
+#ifndef KAFKA_REPORT_TABLES_FINDING_SELECTION_H
+#define KAFKA_REPORT_TABLES_FINDING_SELECTION_H
+
+#include "report/message.h"
+
+#include "history/findings/finding.h"
+
+/* The frames that passed the filter, by subject. It must be replaced when the history is reset. */
+struct kafka_finding_selection;
+
+struct kafka_finding_selection *kafka_finding_selection_new(void);
+void kafka_finding_selection_free(struct kafka_finding_selection *selection);
+
+/* Adds a frame, in ascending order. `message` may be NULL. */
+void kafka_finding_selection_add(struct kafka_finding_selection *selection, uint32_t frame,
+                                 const struct kafka_tapped *message);
+
+/* Resolves topic IDs to names. Call once, after the last frame. */
+void kafka_finding_selection_finish(struct kafka_finding_selection *selection);
+
+/* Returns whether the finding or one of its symptoms is selected. */
+bool kafka_finding_is_selected(const struct kafka_finding_selection *selection, const struct kafka_finding *finding);
+
+#endif

@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "compat.h"
+
+#include "report/tables/tables.h"
+
+#include "report/source.h"
+
+enum {
+    COLUMN_FRAME,
+    COLUMN_TIME,
+    COLUMN_SOURCE,
+    COLUMN_API = COLUMN_SOURCE + KAFKA_SOURCE_COLUMN_COUNT,
+    COLUMN_DIRECTION,
+    COLUMN_CLIENT_ID,
+    COLUMN_GROUP_ID,
+    COLUMN_TOPIC,
+    COLUMN_PARTITION,
+    COLUMN_ERROR,
+    COLUMN_RECORDS,
+    COLUMN_BYTES,
+    COLUMN_BASE_OFFSET,
+    COLUMN_FETCH_OFFSET,
+    COLUMN_HIGH_WATERMARK,
+    COLUMN_LAST_STABLE_OFFSET,
+    COLUMN_LOG_START_OFFSET,
+    COLUMN_LAG,
+    COLUMN_COMMITTED_OFFSET,
+    COLUMN_FOLLOWER,
+    COLUMN_ASSUMED,
+    COLUMN_COUNT
+};
+
+static const struct kafka_column columns[COLUMN_COUNT] = {
+    [COLUMN_FRAME] = {"frame", KAFKA_CELL_INTEGER, "Frame in which the message ends", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_TIME] = {"time", KAFKA_CELL_TIME, "Time of that frame", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_SOURCE] = KAFKA_SOURCE_COLUMNS(NULL),
+    [COLUMN_API] = {"api", KAFKA_CELL_STRING, "API name", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_DIRECTION] = {"direction", KAFKA_CELL_STRING, "request or response", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_CLIENT_ID] = {"client_id", KAFKA_CELL_STRING, "Client ID", .text = KAFKA_SHOW_IF_ROOM},
+    [COLUMN_GROUP_ID] = {"group_id", KAFKA_CELL_STRING, "Group named in the request", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_TOPIC] = {"topic", KAFKA_CELL_TOPIC, "Topic name", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_PARTITION] = {"partition", KAFKA_CELL_INTEGER, "Partition index", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_ERROR] = {"error", KAFKA_CELL_STRING, "The partition's error in a response", .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_RECORDS] = {"records", KAFKA_CELL_INTEGER,
+                        "Data records on the wire, whatever their status; null if a batch is unreadable",
+                        .text = KAFKA_SHOW_IF_ROOM},
+    [COLUMN_BYTES] = {"bytes", KAFKA_CELL_INTEGER, "Size of the batches, including a partial one at the end of a Fetch",
+                      .text = KAFKA_SHOW_IF_ROOM, .unit = "bytes"},
+    [COLUMN_BASE_OFFSET] = {"base_offset", KAFKA_CELL_INTEGER,
+                            "Offset that a Produce response assigns to the first record", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_FETCH_OFFSET] = {"fetch_offset", KAFKA_CELL_INTEGER, "Offset that the client asked for",
+                             .text = KAFKA_SHOW_NEVER},
+    [COLUMN_HIGH_WATERMARK] = {"high_watermark", KAFKA_CELL_INTEGER, "High watermark in a Fetch response",
+                               .text = KAFKA_SHOW_NEVER},
+    [COLUMN_LAST_STABLE_OFFSET] = {"last_stable_offset", KAFKA_CELL_INTEGER, "Last stable offset in a Fetch response",
+                                   .text = KAFKA_SHOW_NEVER},
+    [COLUMN_LOG_START_OFFSET] = {"log_start_offset", KAFKA_CELL_INTEGER, "Log start offset in a Fetch response",
+                                 .text = KAFKA_SHOW_NEVER},
+    [COLUMN_LAG] = {"lag", KAFKA_CELL_INTEGER, "Offsets between the end of the fetched records and the high watermark",
+                    .text = KAFKA_SHOW_IF_ROOM},
+    [COLUMN_COMMITTED_OFFSET] = {"committed_offset", KAFKA_CELL_INTEGER,
+                                 "Offset in an OffsetCommit or TxnOffsetCommit request", .text = KAFKA_SHOW_IF_ROOM},
+    [COLUMN_FOLLOWER] = {"follower", KAFKA_CELL_BOOLEAN, "Replication between brokers", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_ASSUMED] = KAFKA_ASSUMED_COLUMN,
+};
+
+/* The state for one message. */
+struct walk {
+    struct kafka_report *report;
+    const struct kafka_tapped *message;
+    struct kafka_cell row[COLUMN_COUNT];
+    const struct kafka_field *offset_field; /* the field that completes a row */
+    struct kafka_cell *offset;              /* its cell */
+};
+
+static void add_row(struct walk *walk, const struct kafka_partition_ref *ref)
+{
+    const struct kafka_tapped *message = walk->message;
+    struct kafka_cell *row = walk->row;
+
+    /* Many messages have no rows, so their shared cells are computed on demand. */
+    if (row[COLUMN_FRAME].type == KAFKA_CELL_NULL) {
+        row[COLUMN_FRAME] = kafka_cell_integer(message->pinfo->num);
+        row[COLUMN_TIME] = kafka_cell_packet_time(message);
+        row[COLUMN_API] = kafka_cell_api(message);
+        row[COLUMN_DIRECTION] = kafka_cell_string(message->pdu->kind == KAFKA_PDU_REQUEST ? "request" : "response");
+        row[COLUMN_CLIENT_ID] = kafka_cell_client_id(message);
+        row[COLUMN_GROUP_ID] = kafka_cell_string(kafka_identity_name(message, KAFKA_IDENTITY_GROUP_ID));
+        row[COLUMN_ASSUMED] = kafka_cell_boolean(kafka_tapped_is_assumed(message));
+        kafka_source_begin(&row[COLUMN_SOURCE], message);
+    }
+    row[COLUMN_TOPIC] = kafka_cell_topic(kafka_topic_handle(&ref->topic));
+    row[COLUMN_PARTITION] = kafka_cell_nonnegative(ref->partition);
+    kafka_report_add_row(walk->report, row);
+    kafka_source_next(&row[COLUMN_SOURCE]);
+}
+
+static void on_range(void *records, const struct kafka_status_range *range _U_, uint32_t count)
+{
+    ((struct kafka_cell *)records)->integer += count;
+}
+
+static void on_entry(void *records, struct kafka_entries *entries)
+{
+    kafka_entries_count(entries, false, on_range, records);
+    if (entries->result != KAFKA_READ_OK) {
+        ((struct kafka_cell *)records)->type = KAFKA_CELL_NULL;
+    }
+}
+
+static void add_set(struct walk *walk, const struct kafka_record_set *set)
+{
+    struct kafka_cell *row = walk->row;
+
+    row[COLUMN_ERROR] = kafka_cell_if(set->origin != KAFKA_SET_PRODUCE, kafka_cell_error(set->error));
+    row[COLUMN_RECORDS] = kafka_cell_integer(0);
+    row[COLUMN_BYTES] = kafka_cell_integer((int64_t)kafka_remaining(&set->records));
+    row[COLUMN_FETCH_OFFSET] = kafka_cell_nonnegative(set->fetch_offset);
+    row[COLUMN_HIGH_WATERMARK] = kafka_cell_nonnegative(set->high_watermark);
+    row[COLUMN_LAST_STABLE_OFFSET] = kafka_cell_nonnegative(set->last_stable_offset);
+    row[COLUMN_LOG_START_OFFSET] = kafka_cell_nonnegative(set->log_start_offset);
+    row[COLUMN_LAG] = kafka_cell_if(set->has_fetch_lag, kafka_cell_integer(set->fetch_lag));
+    row[COLUMN_FOLLOWER] = kafka_cell_follower(walk->message, set);
+    kafka_scan_entries(&walk->report->scan, walk->message, set, on_entry, &row[COLUMN_RECORDS]);
+    add_row(walk, &set->ref);
+}
+
+static void on_leaf(void *context, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)
+{
+    struct walk *walk = context;
+
+    if (leaf->field->meaning == KAFKA_MEANING_ERROR_CODE) {
+        walk->row[COLUMN_ERROR] = kafka_cell_error(leaf->integer);
+    } else if (leaf->field == walk->offset_field) {
+        *walk->offset = kafka_cell_nonnegative(leaf->integer);
+        add_row(walk, ref);
+    }
+}
+
+static void add_offsets(struct walk *walk, const struct kafka_body *body, const char *path, size_t column)
+{
+    walk->offset_field = kafka_field_at(body->message, path);
+    walk->offset = &walk->row[column];
+    (void)kafka_walk_partitions(body, on_leaf, walk);
+}
+
+static void on_error(void *context, const struct kafka_response_error *error)
+{
+    struct walk *walk = context;
+
+    if (error->ref.partition >= 0) {
+        walk->row[COLUMN_ERROR] = kafka_cell_error(error->code);
+        add_row(walk, &error->ref);
+    }
+}
+
+static void on_message(struct kafka_report *report, const struct kafka_tapped *message)
+{
+    struct walk walk = {report, message, .row[COLUMN_FOLLOWER] = kafka_cell_boolean(false)};
+    struct kafka_body body;
+
+    if (!kafka_tapped_body(message, &body)) {
+        return;
+    }
+    wmem_array_t *sets = kafka_scan_sets(message);
+    if (sets != NULL) {
+        for (uint32_t i = 0; i < kafka_list_count(sets); i++) {
+            add_set(&walk, wmem_array_index(sets, i));
+        }
+    } else if (body.message == kafka_apis[KAFKA_API_PRODUCE].response) {
+        add_offsets(&walk, &body, "Responses.PartitionResponses.BaseOffset", COLUMN_BASE_OFFSET);
+    } else if (body.message == kafka_apis[KAFKA_API_OFFSET_COMMIT].request ||
+               body.message == kafka_apis[KAFKA_API_TXN_OFFSET_COMMIT].request) {
+        add_offsets(&walk, &body, "Topics.Partitions.CommittedOffset", COLUMN_COMMITTED_OFFSET);
+    } else {
+        (void)kafka_tapped_errors(message, on_error, &walk);
+    }
+}
+
+const struct kafka_table kafka_partitions_table = {
+    .name = "kafka,partitions",
+    .title = "Partitions",
+    .dialog_order = "frame api direction client_id topic partition records bytes lag error",
+    .columns = columns,
+    .column_count = array_length(columns),
+    .default_format = "json",
+    .is_streaming = true,
+    .on_message = on_message,
+};

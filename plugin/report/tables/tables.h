@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The statistics tables. Each is a file in this directory, declared here and listed in tables.c. */
+#ifndef KAFKA_REPORT_TABLES_TABLES_H
+#define KAFKA_REPORT_TABLES_TABLES_H
+
+#include "report/names.h"
+#include "report/table.h"
+
+extern const struct kafka_table kafka_batches_table;
+extern const struct kafka_table kafka_changes_table;
+extern const struct kafka_table kafka_clients_table;
+extern const struct kafka_table kafka_errors_table;
+extern const struct kafka_table kafka_findings_table;
+extern const struct kafka_table kafka_groups_table;
+extern const struct kafka_table kafka_latency_table;
+extern const struct kafka_table kafka_messages_table;
+extern const struct kafka_table kafka_partitions_table;
+extern const struct kafka_table kafka_records_table;
+extern const struct kafka_table kafka_schemas_table;
+extern const struct kafka_table kafka_slow_table;
+extern const struct kafka_table kafka_topic_ids_table;
+extern const struct kafka_table kafka_topics_table;
+extern const struct kafka_table kafka_transactions_table;
+extern const struct kafka_table kafka_unanswered_table;
+
+/* Registers all tables with tshark or Wireshark. Call once, when the protocol is registered. */
+void kafka_tables_register(void);
+
+#endif

@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "report/topic_selection.h"
+
+#include <wsutil/str_util.h>
+
+#include "wire/record/record_set.h"
+
+void kafka_topic_selection_init(struct kafka_topic_selection *selection, const char *text)
+{
+    uint8_t id[KAFKA_UUID_SIZE];
+
+    *selection = (struct kafka_topic_selection){.skipped = g_hash_table_new(NULL, NULL)};
+    if (text != NULL) {
+        selection->name = kafka_topic_handle(&(struct kafka_topic_ref){(const uint8_t *)text, strlen(text), false});
+        selection->id =
+            kafka_uuid_parse(text, id) ? kafka_topic_handle(&(struct kafka_topic_ref){id, sizeof id, true}) : NULL;
+    }
+}
+
+void kafka_topic_selection_clear(struct kafka_topic_selection *selection)
+{
+    g_hash_table_destroy(selection->skipped);
+}
+
+static bool matches(const struct kafka_topic_selection *selection, const struct kafka_topic_handle *topic)
+{
+    return topic != NULL && (kafka_topic_resolve(topic) == selection->name || topic == selection->id ||
+                             topic == kafka_topic_resolve(selection->id));
+}
+
+static bool includes(struct kafka_topic_selection *selection, const struct kafka_topic_handle *topic)
+{
+    bool is_match = matches(selection, topic);
+
+    selection->has_seen_id = selection->has_seen_id || (is_match && kafka_topic_resolve(topic) != selection->name);
+    return is_match;
+}
+
+static void skip(const struct kafka_topic_selection *selection, const struct kafka_topic_handle *topic, size_t count)
+{
+    count += GPOINTER_TO_SIZE(g_hash_table_lookup(selection->skipped, topic));
+    g_hash_table_insert(selection->skipped, (void *)topic, GSIZE_TO_POINTER(count));
+}
+
+bool kafka_topic_selection_includes_row(struct kafka_topic_selection *selection, const struct kafka_topic_handle *topic)
+{
+    if (selection->name == NULL || includes(selection, topic)) {
+        return true;
+    }
+    skip(selection, topic, 1);
+    return false;
+}
+
+bool kafka_topic_selection_includes(struct kafka_topic_selection *selection, const struct kafka_record_set *set)
+{
+    if (selection->name == NULL) {
+        return true;
+    }
+    const struct kafka_topic_handle *topic = kafka_topic_handle(&set->ref.topic);
+    if (includes(selection, topic)) {
+        return true;
+    }
+    size_t batches = 0;
+    struct kafka_cursor cursor = set->records;
+    struct kafka_record_set_entry entry;
+    while (kafka_record_set_next(&cursor, &entry) != KAFKA_ITEM_END) {
+        batches += entry.status != KAFKA_ITEM_PARTIAL && !kafka_entry_is_control(&entry);
+    }
+    skip(selection, topic, batches);
+    return false;
+}
+
+void kafka_topic_selection_warn(const struct kafka_topic_selection *selection, struct kafka_warnings *warnings,
+                                const char *singular, const char *plural)
+{
+    uint64_t late = 0;
+    uint64_t unnamed = 0;
+    GHashTableIter iterator;
+    void *topic;
+    void *count;
+
+    for (g_hash_table_iter_init(&iterator, selection->skipped); g_hash_table_iter_next(&iterator, &topic, &count);) {
+        if (matches(selection, topic)) {
+            late += GPOINTER_TO_SIZE(count);
+        } else if (topic == NULL && count != NULL) {
+            kafka_warn(warnings,
+                       "topic= skipped %zu %s without a topic; omit it, or keep a log file in its TOPIC-PARTITION "
+                       "directory",
+                       GPOINTER_TO_SIZE(count), plurality(GPOINTER_TO_SIZE(count), singular, plural));
+        } else if (topic != NULL && kafka_topic_resolve(topic)->is_id && !selection->has_seen_id) {
+            unnamed += GPOINTER_TO_SIZE(count);
+        }
+    }
+    if (late > 0) {
+        kafka_warn(warnings,
+                   "topic= skipped %" PRIu64 " %s of this topic before its ID was matched with its name; use -2", late,
+                   plurality(late, singular, plural));
+    }
+    if (unnamed > 0) {
+        kafka_warn(warnings,
+                   "topic= skipped %" PRIu64 " %s of topics known only by ID; use topic=ID (see -z kafka,topics) "
+                   "or name them in the preference kafka.topic_ids",
+                   unnamed, plurality(unnamed, singular, plural));
+    }
+}

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The option topic=, which selects by name or ID and counts what it skips for lack of a name. */
+#ifndef KAFKA_REPORT_TOPIC_SELECTION_H
+#define KAFKA_REPORT_TOPIC_SELECTION_H
+
+#include "history/records/sets.h"
+#include "report/handles.h"
+#include "report/warnings.h"
+
+struct kafka_topic_selection {
+    const struct kafka_topic_handle *name; /* NULL selects all topics */
+    const struct kafka_topic_handle *id;   /* NULL unless the text could be an ID */
+    bool has_seen_id;
+    GHashTable *skipped; /* topic handle (NULL if there is none) → number of batches or rows */
+};
+
+/* `text` is a name, an ID in Kafka's or hexadecimal form, or NULL. Free with kafka_topic_selection_clear(). */
+void kafka_topic_selection_init(struct kafka_topic_selection *selection, const char *text);
+void kafka_topic_selection_clear(struct kafka_topic_selection *selection);
+
+/* Returns whether the set is known to belong to the topic. If not, counts its batches. */
+bool kafka_topic_selection_includes(struct kafka_topic_selection *selection, const struct kafka_record_set *set);
+
+/* The same for a row of totals, which counts as one. */
+bool kafka_topic_selection_includes_row(struct kafka_topic_selection *selection,
+                                        const struct kafka_topic_handle *topic);
+
+/* Warns about skipped batches or rows that belong to the topic, or may. Call after the last packet. */
+void kafka_topic_selection_warn(const struct kafka_topic_selection *selection, struct kafka_warnings *warnings,
+                                const char *singular, const char *plural);
+
+#endif

@@ -1,0 +1,335 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "compat.h"
+
+#include "stream/probe.h"
+
+#include "wire/fit.h"
+#include "wire/guess.h"
+#include "wire/header.h"
+#include "wire/sasl.h"
+
+/* Maximum size at which a probe accepts an unmatched response, that is, one whose request was not captured. */
+#define MAX_UNMATCHED_RESPONSE ((size_t)16 * 1024 * 1024)
+
+/* Plausibility thresholds for unmatched responses; see is_plausible_at_segment_start(). */
+#define SMALL_UNMATCHED_RESPONSE ((size_t)20)
+#define SMALL_CORRELATION_ID     (1U << 24)
+
+bool kafka_is_possible_length(const struct kafka_call *call, int32_t length)
+{
+    return length >= 0 && (uint32_t)length <= kafka_size_limit(call->to_broker);
+}
+
+/* Returns whether the response has no body and matches an in-flight request. A future API might respond that way. */
+static bool is_empty_matched_response(const struct kafka_call *call, size_t offset, uint32_t length)
+{
+    size_t id_offset = offset + KAFKA_LENGTH_SIZE;
+
+    return !call->to_broker && length == KAFKA_RESPONSE_FIXED_SIZE &&
+           call->captured >= id_offset + KAFKA_RESPONSE_FIXED_SIZE &&
+           kafka_connection_peek(call->connection, (int32_t)kafka_load32(call->data + id_offset)) != NULL;
+}
+
+enum kafka_match kafka_probe_length(const struct kafka_call *call, size_t offset, int32_t *length)
+{
+    size_t available = call->captured > offset ? call->captured - offset : 0;
+    uint32_t min_length = call->to_broker ? KAFKA_REQUEST_FIXED_SIZE + 2 : KAFKA_RESPONSE_FIXED_SIZE + 1;
+    uint32_t limit = kafka_size_limit(call->to_broker);
+    uint32_t value = 0;
+
+    for (size_t i = 0; i < KAFKA_LENGTH_SIZE; i++) {
+        value = value << 8 | (i < available ? call->data[offset + i] : 0);
+    }
+    if (value > limit) {
+        return KAFKA_MATCH_NO;
+    }
+    if (available < KAFKA_LENGTH_SIZE) {
+        return KAFKA_MATCH_UNSURE;
+    }
+    *length = (int32_t)value;
+    return value >= min_length || is_empty_matched_response(call, offset, value) ? KAFKA_MATCH_YES : KAFKA_MATCH_NO;
+}
+
+/* Returns the in-flight request for the response at `bytes`, or NULL. The correlation ID must have been captured. */
+static const struct kafka_exchange *find_request(const struct kafka_call *call, const struct kafka_cursor *bytes)
+{
+    const struct kafka_exchange *exchange =
+        kafka_connection_peek(call->connection, (int32_t)kafka_load32(bytes->data + bytes->offset));
+
+    return exchange != NULL && !exchange->is_suspect ? exchange : NULL;
+}
+
+/* Returns whether the bytes available at `offset`, if any, could be the start of a message. */
+static bool may_start_message(const struct kafka_call *call, size_t offset)
+{
+    int32_t length;
+
+    if (offset >= call->captured) {
+        return true;
+    }
+    enum kafka_match match = kafka_probe_length(call, offset, &length);
+    if (match != KAFKA_MATCH_YES) {
+        return match == KAFKA_MATCH_UNSURE;
+    }
+    struct kafka_cursor bytes = kafka_pdu_at(call, offset, length);
+    if (call->to_broker) {
+        return kafka_may_begin_request(&bytes);
+    }
+    return kafka_need(&bytes, KAFKA_RESPONSE_FIXED_SIZE) != KAFKA_OK ||
+           (int32_t)kafka_load32(bytes.data + bytes.offset) >= 0 || find_request(call, &bytes) != NULL;
+}
+
+/*
+ * Returns whether the message starts at a hinted boundary and ends exactly with the segment. That corroborates its
+ * length, so a valid header suffices even if the body is malformed.
+ */
+static bool fills_segment(const struct kafka_call *call, const struct kafka_cursor *bytes, enum kafka_hint hint)
+{
+    return hint != KAFKA_HINT_NONE && bytes->limit == call->length;
+}
+
+static enum kafka_match probe_request(struct kafka_call *call, const struct kafka_cursor *bytes, enum kafka_hint hint)
+{
+    if (!kafka_may_begin_request(bytes)) {
+        /* Accept an unknown API, perhaps from a future release, only if the request fills the segment. */
+        return fills_segment(call, bytes, hint) && kafka_has_request_shape(bytes) ? KAFKA_MATCH_YES : KAFKA_MATCH_NO;
+    }
+    bool has_client_id = kafka_request_has_client_id(bytes);
+    if (hint == KAFKA_HINT_NONE && !has_client_id && call->connection->has_client_id &&
+        kafka_has_request_header(bytes)) {
+        return KAFKA_MATCH_NO;
+    }
+    call->probe_count++;
+    switch (kafka_fit_request_strict(bytes)) {
+    case KAFKA_FIT_HEADER_PREFIX:
+        return KAFKA_MATCH_UNSURE;
+    case KAFKA_FIT_HEADER:
+        return hint != KAFKA_HINT_NONE && has_client_id ? KAFKA_MATCH_YES : KAFKA_MATCH_NO;
+    case KAFKA_FIT_BODY_PREFIX:
+        return hint != KAFKA_HINT_NONE || has_client_id ? KAFKA_MATCH_YES : KAFKA_MATCH_NO;
+    case KAFKA_FIT_COMPLETE:
+        return has_client_id || may_start_message(call, bytes->limit) ? KAFKA_MATCH_YES : KAFKA_MATCH_NO;
+    case KAFKA_FIT_NONE:
+        break;
+    }
+    return has_client_id && fills_segment(call, bytes, hint) ? KAFKA_MATCH_YES : KAFKA_MATCH_NO;
+}
+
+static enum kafka_match probe_matched_response(struct kafka_call *call, const struct kafka_cursor *bytes,
+                                               const struct kafka_exchange *exchange, enum kafka_hint hint)
+{
+    const struct kafka_api *api = kafka_api_find(exchange->api_key);
+
+    if (api == NULL) {
+        return hint != KAFKA_HINT_NONE && may_start_message(call, bytes->limit) ? KAFKA_MATCH_YES : KAFKA_MATCH_NO;
+    }
+    call->probe_count++;
+    switch (kafka_fit_response_strict(bytes, api, exchange->api_version)) {
+    case KAFKA_FIT_HEADER_PREFIX:
+        return KAFKA_MATCH_UNSURE;
+    case KAFKA_FIT_HEADER:
+        return may_start_message(call, bytes->limit) ? KAFKA_MATCH_YES : KAFKA_MATCH_NO;
+    case KAFKA_FIT_COMPLETE:
+        return KAFKA_MATCH_YES;
+    case KAFKA_FIT_BODY_PREFIX:
+        return hint != KAFKA_HINT_NONE || kafka_can_wait(call) ? KAFKA_MATCH_YES : KAFKA_MATCH_NO;
+    case KAFKA_FIT_NONE:
+        break;
+    }
+    return fills_segment(call, bytes, hint) ? KAFKA_MATCH_YES : KAFKA_MATCH_NO;
+}
+
+/*
+ * Returns whether an unmatched response is plausible when a segment boundary is the only hint. Message bodies are full
+ * of zeros and small integers, which easily resemble a short response.
+ */
+static bool is_plausible_at_segment_start(const struct kafka_call *call, const struct kafka_cursor *bytes)
+{
+    uint32_t correlation_id = kafka_load32(bytes->data + bytes->offset);
+
+    if (bytes->limit < call->length || (correlation_id == 0 && bytes->limit > call->length)) {
+        return false;
+    }
+    return bytes->limit >= (correlation_id == 0 ? 2 : 1) * SMALL_UNMATCHED_RESPONSE ||
+           (bytes->limit == call->length && correlation_id <= SMALL_CORRELATION_ID && (correlation_id & 0xff) != 0);
+}
+
+/* Returns whether a request that was not captured may still be in flight. */
+static bool request_may_be_missing(const struct kafka_call *call)
+{
+    return !call->has_sequence || call->connection->last_answered <= call->connection->request_count_at_loss;
+}
+
+/*
+ * Returns whether the response starts at the end of the previous one and ends exactly with a segment that was not
+ * reassembled, which is very unlikely for a wrong length. An earlier response must have fit some schema, and the
+ * correlation ID must be small, to rule out SASL tokens, which are also length-prefixed.
+ */
+static bool fills_new_segment(const struct kafka_call *call, const struct kafka_cursor *bytes, enum kafka_hint hint)
+{
+    return hint == KAFKA_HINT_END && fills_segment(call, bytes, hint) && call->has_sequence && call->buffered == 0 &&
+           kafka_load32(bytes->data + bytes->offset) <= SMALL_CORRELATION_ID && call->connection->last_fit.api != NULL;
+}
+
+/* Probes a response that matches no in-flight request by trying the response schemas of all APIs. */
+static enum kafka_match probe_unmatched_response(struct kafka_call *call, const struct kafka_cursor *bytes,
+                                                 enum kafka_hint hint)
+{
+    if ((int32_t)kafka_load32(bytes->data + bytes->offset) < 0 || kafka_remaining(bytes) > MAX_UNMATCHED_RESPONSE ||
+        !request_may_be_missing(call) || (hint == KAFKA_HINT_SEGMENT && !is_plausible_at_segment_start(call, bytes))) {
+        return KAFKA_MATCH_NO;
+    }
+    if (fills_new_segment(call, bytes, hint)) {
+        return KAFKA_MATCH_YES;
+    }
+    switch (kafka_fit_any_response(bytes, &call->connection->last_fit)) {
+    case KAFKA_FIT_BODY_PREFIX:
+        /* More data could still disprove the match. If none can arrive, require a preceding message as evidence. */
+        return kafka_can_wait(call) ||
+                       (hint == KAFKA_HINT_END && kafka_load32(bytes->data + bytes->offset) <= SMALL_CORRELATION_ID)
+                   ? KAFKA_MATCH_YES
+                   : KAFKA_MATCH_NO;
+    case KAFKA_FIT_COMPLETE:
+        return may_start_message(call, bytes->limit) ? KAFKA_MATCH_YES : KAFKA_MATCH_NO;
+    default:
+        return KAFKA_MATCH_NO;
+    }
+}
+
+static enum kafka_match probe_response(struct kafka_call *call, const struct kafka_cursor *bytes, enum kafka_hint hint)
+{
+    if (kafka_need(bytes, KAFKA_RESPONSE_FIXED_SIZE) != KAFKA_OK) {
+        return KAFKA_MATCH_UNSURE;
+    }
+    const struct kafka_exchange *exchange = find_request(call, bytes);
+    if (exchange != NULL) {
+        return probe_matched_response(call, bytes, exchange, hint);
+    }
+    return hint != KAFKA_HINT_NONE ? probe_unmatched_response(call, bytes, hint) : KAFKA_MATCH_NO;
+}
+
+enum kafka_match kafka_probe(struct kafka_call *call, size_t offset, enum kafka_hint hint)
+{
+    int32_t length;
+    enum kafka_match match = kafka_probe_length(call, offset, &length);
+
+    if (match != KAFKA_MATCH_YES) {
+        return match;
+    }
+    struct kafka_cursor bytes = kafka_pdu_at(call, offset, length);
+    return call->to_broker ? probe_request(call, &bytes, hint) : probe_response(call, &bytes, hint);
+}
+
+/* Sets `*exchange` to the request for the response at `bytes`, or to NULL. Returns its API, or NULL if unknown. */
+static const struct kafka_api *find_request_api(const struct kafka_call *call, const struct kafka_cursor *bytes,
+                                                const struct kafka_exchange **exchange)
+{
+    *exchange = kafka_need(bytes, KAFKA_RESPONSE_FIXED_SIZE) == KAFKA_OK ? find_request(call, bytes) : NULL;
+    return *exchange != NULL ? kafka_api_find((*exchange)->api_key) : NULL;
+}
+
+bool kafka_is_anchor(const struct kafka_call *call, size_t offset, int32_t length)
+{
+    struct kafka_cursor bytes = kafka_pdu_at(call, offset, length);
+    const struct kafka_exchange *exchange;
+
+    if (call->to_broker) {
+        return kafka_request_has_client_id(&bytes) && kafka_fit_request(&bytes) == KAFKA_FIT_COMPLETE;
+    }
+    return find_request_api(call, &bytes, &exchange) != NULL;
+}
+
+bool kafka_has_identifying_header(const struct kafka_call *call, size_t offset)
+{
+    const struct kafka_exchange *exchange;
+    int32_t length;
+
+    if (kafka_probe_length(call, offset, &length) != KAFKA_MATCH_YES) {
+        return false;
+    }
+    struct kafka_cursor bytes = kafka_pdu_at(call, offset, length);
+    return call->to_broker ? kafka_request_has_client_id(&bytes) && !kafka_violates_schema(call, offset, length)
+                           : find_request_api(call, &bytes, &exchange) != NULL;
+}
+
+bool kafka_fits_length(const struct kafka_call *call, size_t offset, int32_t length)
+{
+    struct kafka_cursor bytes = kafka_pdu_at(call, offset, length);
+    const struct kafka_exchange *exchange;
+
+    if (call->to_broker) {
+        return kafka_fit_known_request(&bytes) == KAFKA_FIT_COMPLETE;
+    }
+    const struct kafka_api *api = find_request_api(call, &bytes, &exchange);
+    return api != NULL && kafka_fit_response(&bytes, api, exchange->api_version) == KAFKA_FIT_COMPLETE;
+}
+
+bool kafka_violates_schema(const struct kafka_call *call, size_t offset, int32_t length)
+{
+    struct kafka_cursor bytes = kafka_pdu_at(call, offset, length);
+
+    if (call->connection->sasl_tokens || kafka_sasl_is_gssapi(&bytes)) {
+        return false;
+    }
+    if (call->to_broker) {
+        return kafka_fit_known_request(&bytes) == KAFKA_FIT_NONE;
+    }
+    if (kafka_need(&bytes, KAFKA_RESPONSE_FIXED_SIZE) != KAFKA_OK) {
+        return false;
+    }
+    const struct kafka_exchange *exchange = find_request(call, &bytes);
+    const struct kafka_api *api = exchange != NULL ? kafka_api_find(exchange->api_key) : NULL;
+    if (exchange != NULL && api == NULL) {
+        return false;
+    }
+    return (api != NULL ? kafka_fit_response(&bytes, api, exchange->api_version)
+                        : kafka_fit_any_response(&bytes, &call->connection->last_fit)) == KAFKA_FIT_NONE;
+}
+
+bool kafka_has_known_header(const struct kafka_call *call, size_t offset)
+{
+    int32_t length;
+
+    if (!call->has_sequence || call->connection->sasl_tokens || call->connection->sasl_handshake_pending) {
+        return true;
+    }
+    enum kafka_match match = kafka_probe_length(call, offset, &length);
+    if (match != KAFKA_MATCH_YES) {
+        return match == KAFKA_MATCH_UNSURE;
+    }
+    struct kafka_cursor bytes = kafka_pdu_at(call, offset, length);
+    if (call->to_broker) {
+        return kafka_can_be_request(&bytes) || kafka_has_request_shape(&bytes) || kafka_sasl_is_gssapi(&bytes);
+    }
+    return kafka_need(&bytes, KAFKA_RESPONSE_FIXED_SIZE) != KAFKA_OK || find_request(call, &bytes) != NULL;
+}
+
+bool kafka_is_confirmed_end(const struct kafka_call *call, size_t end)
+{
+    size_t header = end + KAFKA_LENGTH_SIZE + KAFKA_RESPONSE_FIXED_SIZE;
+
+    return end == call->length || (call->captured >= header && kafka_has_known_header(call, end));
+}
+
+/* Returns whether the available part of a request fits its schema. False for versions without a schema. */
+static bool fits_so_far(const struct kafka_call *call, size_t offset, int32_t length)
+{
+    struct kafka_cursor bytes = kafka_pdu_at(call, offset, length);
+
+    return kafka_fit_known_request(&bytes) >= KAFKA_FIT_BODY_PREFIX;
+}
+
+bool kafka_is_suspect(const struct kafka_call *call, size_t offset, int32_t length)
+{
+    size_t end = offset + KAFKA_LENGTH_SIZE + (size_t)length;
+    struct kafka_cursor bytes = kafka_pdu_at(call, offset, length);
+
+    if (end <= call->length && kafka_is_confirmed_end(call, end)) {
+        return false;
+    }
+    if (!call->to_broker) {
+        return kafka_violates_schema(call, offset, length);
+    }
+    return end <= call->length ? kafka_fit_known_request(&bytes) != KAFKA_FIT_COMPLETE
+                               : !kafka_request_has_client_id(&bytes) || !fits_so_far(call, offset, length);
+}

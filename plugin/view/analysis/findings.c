@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "compat.h"
+
+#include "view/analysis/findings.h"
+
+#include "history/list.h"
+#include "host/process.h"
+#include "host/preferences.h"
+#include "host/printed_fields.h"
+#include "host/registration.h"
+#include "host/tree.h"
+#include "host/work_counts.h"
+#include "view/capture.h"
+#include "view/item/expert.h"
+#include "wire/text/escape.h"
+
+/* Bounds the tree: one response can be evidence for thousands of partitions. */
+#define MAX_PER_FRAME 100
+
+/* A live capture alternates between passes. Recomputing takes at most one part in this many of the time. */
+#define REFRESH_RATIO 10
+
+static int hf_finding = -1;
+static int hf_summary = -1;
+static int hf_frame = -1;
+static int hf_settings = -1;
+static int ett_finding = -1;
+static expert_field experts[] = {EI_INIT, EI_INIT, EI_INIT}; /* by severity */
+
+static struct {
+    wmem_allocator_t *scope; /* NULL until needed */
+    wmem_map_t *by_frame;    /* frame → array of struct kafka_finding * */
+    bool is_stale;
+    int64_t keep_until; /* g_get_monotonic_time() */
+} marks;
+
+static bool is_decided; /* whether the detectors run in this capture */
+
+static bool start_if_wanted(void)
+{
+    /* Filters are in place before the first packet. */
+    if (!is_decided) {
+        is_decided = true;
+        bool is_wanted = kafka_wants_findings() || kafka_second_pass_names_findings();
+        for (int id = hf_finding; id <= hf_settings && !kafka_has_gui(); id++) {
+            is_wanted = is_wanted || kafka_field_is_referenced(proto_registrar_get_nth((unsigned)id));
+        }
+        kafka_capture->findings = is_wanted ? kafka_findings_new(kafka_capture, NULL) : NULL;
+    }
+    return kafka_capture->findings != NULL;
+}
+
+bool kafka_findings_prepare(const packet_info *pinfo, struct kafka_findings_packet *packet)
+{
+    if (!start_if_wanted()) {
+        return false;
+    }
+    kafka_work.examined++;
+    *packet =
+        (struct kafka_findings_packet){pinfo->pool, {pinfo->num, pinfo->abs_ts}, kafka_options(), kafka_max_items()};
+    return true;
+}
+
+static void clear_marks(void)
+{
+    if (marks.scope != NULL) {
+        wmem_destroy_allocator(marks.scope);
+        marks.scope = NULL;
+    }
+}
+
+static void on_cleanup(void)
+{
+    clear_marks();
+    is_decided = false;
+}
+
+static void mark_frames(const struct kafka_finding *finding)
+{
+    for (uint32_t i = 0; i < finding->evidence.count; i++) {
+        void *frame = GUINT_TO_POINTER(finding->evidence.frames[i]);
+        wmem_array_t *list = wmem_map_lookup(marks.by_frame, frame);
+        if (list == NULL) {
+            list = wmem_array_new(marks.scope, sizeof(struct kafka_finding *));
+            wmem_map_insert(marks.by_frame, frame, list);
+        }
+        wmem_array_append(list, (const void *)&finding, 1);
+    }
+}
+
+static void refresh_marks(void)
+{
+    int64_t start = g_get_monotonic_time();
+
+    clear_marks();
+    marks.scope = wmem_allocator_new(WMEM_ALLOCATOR_BLOCK);
+    marks.by_frame = wmem_map_new(marks.scope, g_direct_hash, g_direct_equal);
+    wmem_array_t *findings = kafka_findings_report(kafka_capture->findings, marks.scope);
+    for (uint32_t i = 0; i < kafka_list_count(findings); i++) {
+        mark_frames(kafka_finding_at(findings, i));
+    }
+    marks.is_stale = false;
+    marks.keep_until = start + (g_get_monotonic_time() - start) * REFRESH_RATIO;
+}
+
+static void show_finding(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, const struct kafka_finding *finding)
+{
+    const struct kafka_finding_type *type = &kafka_finding_types[finding->kind];
+    GString *escaped = g_string_new(NULL);
+
+    kafka_append_escaped(escaped, finding->summary, strlen(finding->summary), KAFKA_QUOTE_NONE);
+    const char *summary = wmem_strdup(pinfo->pool, escaped->str);
+    g_string_free(escaped, TRUE);
+    proto_item *item = proto_tree_add_string(tree, hf_finding, tvb, 0, 0, type->name);
+    proto_tree *details = proto_item_add_subtree(item, ett_finding);
+    proto_item_set_generated(item);
+    proto_item_set_generated(proto_tree_add_string(details, hf_summary, tvb, 0, 0, summary));
+    if (finding->settings != NULL) {
+        proto_item_set_generated(proto_tree_add_string(details, hf_settings, tvb, 0, 0, finding->settings));
+    }
+    for (uint32_t i = 0; i < finding->evidence.count; i++) {
+        proto_item_set_generated(proto_tree_add_uint(details, hf_frame, tvb, 0, 0, finding->evidence.frames[i]));
+    }
+    kafka_expert_add_format(pinfo, item, &experts[type->severity], "%s%s: %s", type->name,
+                            finding->is_likely ? " (likely)" : "", summary);
+}
+
+void kafka_findings_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
+{
+    if (!pinfo->fd->visited) {
+        marks.is_stale = start_if_wanted();
+        return;
+    }
+    if (kafka_capture->findings == NULL) {
+        return;
+    }
+    if (marks.scope == NULL || (marks.is_stale && g_get_monotonic_time() >= marks.keep_until)) {
+        refresh_marks();
+    }
+    wmem_array_t *findings = wmem_map_lookup(marks.by_frame, GUINT_TO_POINTER(pinfo->num));
+    if (findings == NULL) {
+        return;
+    }
+    /* Expert infos are attributed to the current protocol. */
+    const char *protocol = pinfo->current_proto;
+    uint32_t count = kafka_list_count(findings);
+    proto_item *root = NULL;
+    pinfo->current_proto = "Kafka";
+    proto_tree *subtree = proto_tree_add_subtree(tree, tvb, 0, 0, ett_finding, &root, "Kafka Findings");
+    for (uint32_t i = 0; i < MIN(count, MAX_PER_FRAME); i++) {
+        show_finding(tvb, pinfo, subtree, kafka_finding_at(findings, i));
+    }
+    if (count > MAX_PER_FRAME) {
+        kafka_expert_add_format(pinfo, root, &ei_kafka_items_omitted, "%u more findings omitted",
+                                count - MAX_PER_FRAME);
+    }
+    pinfo->current_proto = protocol;
+}
+
+void kafka_findings_register(int proto)
+{
+    const struct kafka_field_row fields[] = {
+        {&hf_finding,
+         {"Finding", "kafka.finding", FT_STRING, BASE_NONE, NULL, 0,
+          "Kind of a finding for which this packet is evidence; needs -2 in tshark", HFILL}},
+        {&hf_summary,
+         {"Summary", "kafka.finding.summary", FT_STRING, BASE_NONE, NULL, 0, "What the capture shows", HFILL}},
+        {&hf_frame,
+         {"Evidence in Frame", "kafka.finding.frame", FT_FRAMENUM, BASE_NONE, NULL, 0, "A frame that shows the finding",
+          HFILL}},
+        {&hf_settings,
+         {"Settings to Check", "kafka.finding.settings", FT_STRING, BASE_NONE, NULL, 0,
+          "Kafka settings that bear on the finding", HFILL}},
+    };
+    static ei_register_info infos[] = {
+        {&experts[KAFKA_FINDING_ERROR],
+         {"kafka.finding.error", PI_SEQUENCE, PI_ERROR, "Finding: data was harmed or work stopped", EXPFILL}},
+        {&experts[KAFKA_FINDING_WARNING],
+         {"kafka.finding.warning", PI_SEQUENCE, PI_WARN, "Finding: work was slowed", EXPFILL}},
+        {&experts[KAFKA_FINDING_NOTE],
+         {"kafka.finding.note", PI_SEQUENCE, PI_NOTE, "Finding: resources are wasted", EXPFILL}},
+    };
+    int *subtrees[] = {&ett_finding};
+
+    kafka_register_rows(fields, array_length(fields));
+    proto_register_subtree_array(subtrees, array_length(subtrees));
+    expert_register_field_array(expert_register_protocol(proto), infos, array_length(infos));
+    register_cleanup_routine(on_cleanup);
+}

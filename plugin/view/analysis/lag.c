@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "compat.h"
+
+#include "view/analysis/lag.h"
+
+#include "history/fetch/response.h"
+#include "history/fetch/lag.h"
+#include "history/list.h"
+#include "history/state.h"
+#include "view/generated.h"
+#include "view/item/fields.h"
+#include "host/value_items.h"
+#include "view/show.h"
+#include "view/capture.h"
+
+static int hf_fetch_lag = -1;
+static int hf_commit_lag = -1;
+static int hf_watermark_frame = -1;
+static int ett_lag = -1;
+
+static const struct kafka_field *fetch_watermark;
+static const struct kafka_field *committed;
+static const struct kafka_field *committed_in_transaction;
+
+static void show_committed(struct kafka_show *show, proto_tree *tree, proto_item *item, const struct kafka_leaf *leaf,
+                           const struct kafka_commit_lag *lag)
+{
+    if (item != NULL && (kafka_is_wanted(show, hf_commit_lag) || kafka_is_wanted(show, hf_watermark_frame))) {
+        tree = proto_item_add_subtree(item, ett_lag);
+    }
+    kafka_generate_int64(show, tree, hf_commit_lag, leaf->offset, leaf->length, lag->lag);
+    kafka_generate_uint(show, tree, hf_watermark_frame, leaf->offset, leaf->length, lag->frame);
+}
+
+void kafka_lag_show_offset(struct kafka_lag_walk *walk, struct kafka_show *show, proto_tree *tree, proto_item *item,
+                           const struct kafka_leaf *leaf)
+{
+    if (leaf->field == fetch_watermark) {
+        walk->high_watermark = leaf->integer;
+        walk->has_high_watermark = leaf->integer >= 0;
+        return;
+    }
+    if (leaf->field != committed && leaf->field != committed_in_transaction) {
+        return;
+    }
+    wmem_array_t *lags = show->state != NULL && show->is_request ? show->state->commits : NULL;
+    uint32_t index = walk->commits++;
+    const struct kafka_commit_lag *lag = index < kafka_list_count(lags) ? wmem_array_index(lags, index) : NULL;
+    if (lag != NULL && kafka_commit_lag_is_valid(kafka_capture->watermarks, lag)) {
+        show_committed(show, tree, item, leaf, lag);
+    }
+}
+
+void kafka_lag_show_records(const struct kafka_lag_walk *walk, struct kafka_show *show, proto_tree *tree,
+                            const struct kafka_leaf *leaf)
+{
+    const struct kafka_span *records = &leaf->value;
+    struct kafka_cursor cursor = {show->data, records->offset, records->offset + records->length,
+                                  tvb_captured_length(show->tvb)};
+    int64_t lag;
+
+    if (show->api_key != KAFKA_API_FETCH || show->is_request || !walk->has_high_watermark ||
+        !kafka_is_wanted(show, hf_fetch_lag)) {
+        return;
+    }
+    if (kafka_fetch_lag_find(show->state, cursor, leaf->offset, walk->high_watermark, &lag)) {
+        kafka_generate_int64(show, tree, hf_fetch_lag, leaf->offset, 0, lag);
+    }
+}
+
+void kafka_lag_register(void)
+{
+    const struct kafka_field_row fields[] = {
+        {&hf_fetch_lag,
+         {"Lag", "kafka.fetch_lag", FT_INT64, BASE_DEC, NULL, 0,
+          "Offsets remaining up to the high watermark after the returned records, or from the fetch offset if there "
+          "are none",
+          HFILL}},
+        {&hf_commit_lag,
+         {"Lag", "kafka.commit_lag", FT_INT64, BASE_DEC, NULL, 0,
+          "Offsets between the committed offset and the most recently seen high watermark", HFILL}},
+        {&hf_watermark_frame,
+         {"High Watermark in Frame", "kafka.high_watermark_frame", FT_FRAMENUM, BASE_NONE, NULL, 0,
+          "Frame with the high watermark used to compute the lag", HFILL}},
+    };
+    static int *etts[] = {&ett_lag};
+
+    kafka_register_rows(fields, array_length(fields));
+    proto_register_subtree_array(etts, array_length(etts));
+    fetch_watermark = kafka_field_at(kafka_apis[KAFKA_API_FETCH].response, "Responses.Partitions.HighWatermark");
+    committed = kafka_field_at(kafka_apis[KAFKA_API_OFFSET_COMMIT].request, "Topics.Partitions.CommittedOffset");
+    committed_in_transaction =
+        kafka_field_at(kafka_apis[KAFKA_API_TXN_OFFSET_COMMIT].request, "Topics.Partitions.CommittedOffset");
+}

@@ -1,0 +1,164 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "compat.h"
+
+#include "view/analysis/members.h"
+
+#include <string.h>
+
+#include "history/group/members.h"
+#include "history/group/session_timeouts.h"
+#include "history/state.h"
+#include "view/capture.h"
+#include "view/item/string_fields.h"
+#include "view/packet.h"
+#include "wire/text/builder.h"
+
+/* Returns `text` in displayable form, or NULL if it is NULL. */
+static const char *sanitize(const struct kafka_show *show, const char *text)
+{
+    struct kafka_show text_show = *show;
+
+    text_show.data = (const uint8_t *)text;
+    return text != NULL ? kafka_get_display_text(&text_show, (struct kafka_span){.length = strlen(text)}) : NULL;
+}
+
+/* Names a member by client ID ("client worker") or, failing that, by member ID ("member worker-1-9f3c..."). */
+static const char *name_of(const struct kafka_show *show, const struct kafka_member_event *event)
+{
+    const struct kafka_name *client =
+        event->identity != NULL ? &event->identity->names[KAFKA_IDENTITY_CLIENT_ID] : NULL;
+
+    if (client != NULL && client->length > 0) {
+        struct kafka_show text_show = *show;
+        text_show.data = client->bytes;
+        return wmem_strdup_printf(show->pinfo->pool, "client %s",
+                                  kafka_get_display_text(&text_show, (struct kafka_span){.length = client->length}));
+    }
+    return event->member != NULL ? wmem_strdup_printf(show->pinfo->pool, "member %s", sanitize(show, event->member))
+                                 : "a new member";
+}
+
+/* Shortens a name so that the action after it fits in an expert info's label. */
+static const char *shorten(wmem_allocator_t *scope, const char *name)
+{
+    enum { MAX_LENGTH = 110 };
+    size_t length = kafka_utf8_prefix(name, strlen(name), MAX_LENGTH);
+
+    return name[length] == '\0' ? name : wmem_strdup_printf(scope, "%.*s" KAFKA_ELLIPSIS, (int)length, name);
+}
+
+/* Returns the join or leave reason in parentheses, or an empty string. */
+static const char *reason_of(const struct kafka_show *show, const struct kafka_member_event *event)
+{
+    const char *reason = sanitize(show, event->reason);
+
+    return reason != NULL ? wmem_strdup_printf(show->pinfo->pool, " (%s)", reason) : "";
+}
+
+/* A leave request may have no response, because clients can close the connection right after sending it. */
+static const char *action_of(const struct kafka_show *show, const struct kafka_member_event *event)
+{
+    bool has_response = event->response_frame != 0 && event->response_frame <= show->pinfo->num;
+
+    return !event->is_leave ? "requested to join" : has_response ? "left" : "requested to leave";
+}
+
+/* Formats the time from the client's last fetched records to its leave request; empty if unknown. */
+static const char *format_time_since_delivery(const struct kafka_show *show, const struct kafka_member_event *event)
+{
+    nstime_t elapsed;
+
+    if (event->last_delivery.frame == 0) {
+        return "";
+    }
+    nstime_delta(&elapsed, &event->at.time, &event->last_delivery.time);
+    return wmem_strdup_printf(show->pinfo->pool, ", %.1f s after its last records", nstime_to_sec(&elapsed));
+}
+
+static const char *explain_leave(const struct kafka_show *show, const struct kafka_member_event *event)
+{
+    nstime_t elapsed;
+
+    nstime_delta(&elapsed, &show->pinfo->abs_ts, &event->at.time);
+    /* A closed consumer sends no further requests, so activity on the same connection suggests a poll timeout. */
+    bool is_client_active = event->reason == NULL && event->connection == kafka_connection_get(show->pinfo);
+    return wmem_strdup_printf(show->pinfo->pool, "The member %s in frame %u, %.1f s earlier%s%s%s.",
+                              action_of(show, event), event->at.frame, nstime_to_sec(&elapsed), reason_of(show, event),
+                              is_client_active ? format_time_since_delivery(show, event) : "",
+                              is_client_active ? "; its client is still active: max.poll.interval.ms may have expired"
+                                               : "");
+}
+
+static const char *explain_session_timeout(const struct kafka_show *show,
+                                           const struct kafka_session_timeout *session_timeout, uint32_t *frame)
+{
+    *frame = session_timeout->last_frame;
+    return wmem_strdup_printf(
+        show->pinfo->pool, "The member had been inactive for %.1f s since frame %u, and its session timeout is %.1f s.",
+        (double)session_timeout->idle_ms / 1000, session_timeout->last_frame,
+        (double)session_timeout->timeout_ms / 1000);
+}
+
+static const struct kafka_member_event *find_cause(const struct kafka_show *show, const struct kafka_member_ref *ref,
+                                                   int64_t code)
+{
+    const struct kafka_members *members = kafka_capture->members;
+    const struct kafka_member_event *request = show->state != NULL ? show->state->member_event : NULL;
+
+    switch (code) {
+    case KAFKA_ERROR_UNKNOWN_MEMBER_ID:
+        return kafka_members_find_leave(members, ref);
+    case KAFKA_ERROR_FENCED_INSTANCE_ID:
+        return kafka_members_find_fencing_join(members, ref);
+    case KAFKA_ERROR_UNRELEASED_INSTANCE_ID:
+        return request != NULL && request->instance != NULL
+                   ? kafka_members_find_instance_owner(members, ref, request->instance)
+                   : NULL;
+    case KAFKA_ERROR_REBALANCE_IN_PROGRESS:
+    case KAFKA_ERROR_ILLEGAL_GENERATION:
+        return kafka_members_find_rebalance_cause(members, ref);
+    case KAFKA_ERROR_INCONSISTENT_GROUP_PROTOCOL:
+        return kafka_members_find_other_join(members, ref);
+    default:
+        return NULL;
+    }
+}
+
+const char *kafka_members_explain(const struct kafka_show *show, int64_t code, uint32_t *frame)
+{
+    wmem_allocator_t *scope = show->pinfo->pool;
+
+    if (show->is_request || show->identity == NULL || show->identity->names[KAFKA_IDENTITY_GROUP_ID].length == 0) {
+        return NULL;
+    }
+    const struct kafka_member_ref ref = {
+        .group = &show->identity->names[KAFKA_IDENTITY_GROUP_ID],
+        .member = &show->identity->names[KAFKA_IDENTITY_MEMBER_ID],
+        .connection = kafka_connection_get(show->pinfo),
+        .frame = show->pinfo->num,
+    };
+    const struct kafka_member_event *event = find_cause(show, &ref, code);
+    if (event == NULL) {
+        const struct kafka_session_timeout *session_timeout = show->state != NULL ? show->state->session_timeout : NULL;
+        return code == KAFKA_ERROR_UNKNOWN_MEMBER_ID && session_timeout != NULL
+                   ? explain_session_timeout(show, session_timeout, frame)
+                   : NULL;
+    }
+    *frame = event->at.frame;
+    switch (code) {
+    case KAFKA_ERROR_UNKNOWN_MEMBER_ID:
+        return explain_leave(show, event);
+    case KAFKA_ERROR_FENCED_INSTANCE_ID:
+        return wmem_strdup_printf(scope, "In frame %u, %s took over the instance ID %s%s.", event->at.frame,
+                                  name_of(show, event), sanitize(show, event->instance), reason_of(show, event));
+    case KAFKA_ERROR_UNRELEASED_INSTANCE_ID:
+        return wmem_strdup_printf(scope, "In frame %u, %s joined with the instance ID %s.", event->at.frame,
+                                  name_of(show, event), sanitize(show, event->instance));
+    case KAFKA_ERROR_INCONSISTENT_GROUP_PROTOCOL:
+        return wmem_strdup_printf(scope, "The group includes %s, which offered %s in frame %u.", name_of(show, event),
+                                  sanitize(show, event->protocols), event->at.frame);
+    default:
+        return wmem_strdup_printf(scope, "In frame %u, %s %s%s.", event->at.frame, shorten(scope, name_of(show, event)),
+                                  action_of(show, event), reason_of(show, event));
+    }
+}

@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "view/payload/fields.h"
+
+#include "host/custom_fields.h"
+#include "host/printed_fields.h"
+#include "host/subdissectors.h"
+#include "view/analysis/topic_ids.h"
+#include "view/item/field_group.h"
+
+int hf_kafka_payload_format = -1;
+int hf_kafka_payload_framing = -1;
+int hf_kafka_payload_type = -1;
+int hf_kafka_payload_guess = -1;
+int hf_kafka_schema_id = -1;
+int hf_kafka_schema_guid = -1;
+int hf_kafka_schema_inferred = -1;
+int hf_kafka_schema_subject = -1;
+int hf_kafka_schema_source = -1;
+int hf_kafka_schema_frame = -1;
+int hf_kafka_decoded = -1;
+int hf_kafka_decoded_path = -1;
+
+struct kafka_subtrees ett_kafka_payload;
+struct kafka_subtrees ett_kafka_decoded;
+
+expert_field ei_kafka_payload_unframed = EI_INIT;
+expert_field ei_kafka_payload_unknown_id = EI_INIT;
+expert_field ei_kafka_payload_mismatch = EI_INIT;
+expert_field ei_kafka_payload_bad_schema = EI_INIT;
+expert_field ei_kafka_payload_unknown_fields = EI_INIT;
+expert_field ei_kafka_payload_limit = EI_INIT;
+expert_field ei_kafka_payload_conversion = EI_INIT;
+
+static struct kafka_field_group all_fields;
+
+void kafka_payload_fields_register(int proto)
+{
+    static const struct kafka_field_row rows[] = {
+        {&hf_kafka_payload_format,
+         {"Format", "kafka.payload.format", FT_STRING, BASE_NONE, NULL, 0,
+          "Format of a key, value or header, unless it is plain text or unknown", HFILL}},
+        {&hf_kafka_payload_framing,
+         {"Framing", "kafka.payload.framing", FT_STRING, BASE_NONE, NULL, 0,
+          "How the serializer attached the schema ID", HFILL}},
+        {&hf_kafka_payload_type,
+         {"Type", "kafka.payload.type", FT_STRING, BASE_NONE, NULL, 0,
+          "Avro record or Protobuf message used for decoding", HFILL}},
+        {&hf_kafka_payload_guess,
+         {"Guess", "kafka.payload.guess", FT_STRING, BASE_NONE, NULL, 0, "What had to be assumed for decoding", HFILL}},
+        {&hf_kafka_schema_id,
+         {"Schema ID", "kafka.schema_id", FT_INT64, BASE_DEC, NULL, 0, "Registry ID of the schema of a key or value",
+          HFILL}},
+        {&hf_kafka_schema_guid,
+         {"Schema GUID", "kafka.schema_guid", FT_GUID, BASE_NONE, NULL, 0,
+          "Confluent schema GUID or AWS Glue schema version ID", HFILL}},
+        {&hf_kafka_schema_inferred,
+         {"Schema ID Inferred", "kafka.schema_inferred", FT_BOOLEAN, BASE_NONE, NULL, 0,
+          "The schema is unknown, so the bytes may only resemble an ID", HFILL}},
+        {&hf_kafka_schema_subject,
+         {"Schema Subject", "kafka.schema_subject", FT_STRING, BASE_NONE, NULL, 0,
+          "First subject under which the schema was seen", HFILL}},
+        {&hf_kafka_schema_source,
+         {"Schema Source", "kafka.schema_source", FT_STRING, BASE_NONE, NULL, 0,
+          "File or kind of traffic that supplied the schema", HFILL}},
+        {&hf_kafka_schema_frame,
+         {"Schema Frame", "kafka.schema_frame", FT_FRAMENUM, BASE_NONE, NULL, 0, "Frame that contains the schema",
+          HFILL}},
+        {&hf_kafka_decoded,
+         {"Decoded Value", "kafka.decoded", FT_STRING, BASE_NONE, NULL, 0,
+          "Path and value of a decoded field, as in value.customer.name=Ada", HFILL}},
+        {&hf_kafka_decoded_path,
+         {"Decoded Path", "kafka.decoded.path", FT_STRING, BASE_NONE, NULL, 0,
+          "Path of a decoded field, as in value.customer.name", HFILL}},
+    };
+    static ei_register_info infos[] = {
+        {&ei_kafka_payload_unframed,
+         {"kafka.payload.unframed", PI_PROTOCOL, PI_WARN, "No schema ID, unlike other records of the topic", EXPFILL}},
+        {&ei_kafka_payload_unknown_id,
+         {"kafka.payload.unknown_id", PI_PROTOCOL, PI_WARN, "Unknown schema ID", EXPFILL}},
+        {&ei_kafka_payload_mismatch,
+         {"kafka.payload.mismatch", PI_PROTOCOL, PI_WARN, "Bytes do not fit the schema or format", EXPFILL}},
+        {&ei_kafka_payload_bad_schema, {"kafka.payload.bad_schema", PI_UNDECODED, PI_WARN, "Unusable schema", EXPFILL}},
+        {&ei_kafka_payload_unknown_fields,
+         {"kafka.payload.unknown_fields", PI_UNDECODED, PI_NOTE, "Fields missing from the Protobuf message type",
+          EXPFILL}},
+        {&ei_kafka_payload_limit, {"kafka.payload.limit", PI_UNDECODED, PI_NOTE, "Decoded contents omitted", EXPFILL}},
+        {&ei_kafka_payload_conversion,
+         {"kafka.payload.conversion", PI_UNDECODED, PI_NOTE, "Value does not fit the type of a custom field", EXPFILL}},
+    };
+
+    kafka_register_group_rows(&all_fields, rows, array_length(rows));
+    kafka_register_group_experts(&all_fields, proto, infos, array_length(infos));
+    kafka_subtrees_register(&ett_kafka_payload);
+    kafka_subtrees_register(&ett_kafka_decoded);
+}
+
+static bool wants_hidden(const struct kafka_show *show, int hf)
+{
+    return (kafka_tree_is_visible(show->tree) && kafka_shows_hidden_items()) ||
+           kafka_field_is_referenced(proto_registrar_get_nth((unsigned)hf));
+}
+
+static bool wants_custom_fields(const struct kafka_show *show)
+{
+    size_t count;
+    const struct kafka_custom_field *fields = kafka_custom_fields(&count);
+
+    for (size_t i = 0; i < count; i++) {
+        if (kafka_is_visible_or_referenced(show, fields[i].hf)) {
+            return true;
+        }
+    }
+    return count > 0 && (show->wants_expert || kafka_is_visible_or_referenced(show, ei_kafka_payload_conversion.hf));
+}
+
+struct kafka_payload_wants kafka_payload_wants_find(const struct kafka_show *show, const struct kafka_topic_ref *topic)
+{
+    struct kafka_payload_wants wants = {.is_application_data = true, .custom = wants_custom_fields(show)};
+    bool is_visible = kafka_tree_is_visible(show->tree);
+
+    if (topic->bytes != NULL && (is_visible || kafka_has_topic_dissectors())) {
+        wants.topic = kafka_topic_text(show->pinfo->pool, &(struct kafka_topic){*topic});
+        wants.dissector = kafka_topic_dissector(wants.topic);
+        kafka_offer_decode_as(show->pinfo, wants.topic);
+    }
+    if (show->tree != NULL) {
+        wants.values = wants_hidden(show, hf_kafka_decoded);
+        wants.paths = wants_hidden(show, hf_kafka_decoded_path);
+        wants.json = kafka_json_dissector(show->tree);
+    }
+    wants.any = is_visible || show->wants_expert || wants.custom || wants.json != NULL || wants.dissector != NULL ||
+                (show->tree != NULL && kafka_any_referenced(&all_fields));
+    return wants;
+}

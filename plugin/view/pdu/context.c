@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "compat.h"
+
+#include "view/pdu/context.h"
+
+#include "wire/fit.h"
+#include "history/state.h"
+#include "view/item/expert.h"
+#include "view/item/fields.h"
+#include "host/value_items.h"
+#include "view/analysis/brokers.h"
+#include "view/analysis/auto_create.h"
+#include "view/analysis/sessions.h"
+#include "view/analysis/times.h"
+#include "view/analysis/transactions.h"
+#include "view/message.h"
+#include "view/secrets.h"
+#include "host/tree.h"
+
+proto_item *kafka_pdu_add_int(struct kafka_pdu_view *view, int hf, size_t offset, size_t length, int32_t value)
+{
+    if (!kafka_pdu_wants(view, hf)) {
+        return view->show.item;
+    }
+    return kafka_add_int(view->show.tree, hf, view->show.tvb, offset, length, value);
+}
+
+proto_item *kafka_pdu_add_generated(struct kafka_pdu_view *view, int hf, int32_t value)
+{
+    proto_item *item = kafka_pdu_add_int(view, hf, 0, 0, value);
+
+    if (kafka_pdu_wants(view, hf)) {
+        proto_item_set_generated(item);
+    }
+    return item;
+}
+
+void kafka_pdu_add_alias(const struct kafka_pdu_view *view, int hf, size_t offset, int length, int32_t value)
+{
+    if (!kafka_pdu_wants(view, hf)) {
+        return;
+    }
+    proto_item *item = proto_tree_add_int(view->show.tree, hf, view->show.tvb, (int)offset, length, value);
+
+    proto_item_set_hidden(item);
+    if (length == 0) {
+        proto_item_set_generated(item);
+    }
+}
+
+void kafka_pdu_end_header(struct kafka_pdu_view *view)
+{
+    if (!view->show.is_inner) {
+        kafka_brokers_show(&view->show);
+    }
+    view->last_header_item = kafka_tree_last_item(view->show.tree);
+}
+
+void kafka_pdu_show_unknown(struct kafka_pdu_view *view)
+{
+    size_t length = view->cursor.captured - view->cursor.offset;
+
+    kafka_pdu_end_header(view);
+    if (length > 0) {
+        kafka_add_raw(view->show.pinfo, view->show.tree, hf_kafka_unknown_body, view->show.tvb, view->cursor.offset,
+                      length);
+    }
+}
+
+void kafka_pdu_check_version(struct kafka_pdu_view *view, proto_item *item, const struct kafka_message *message)
+{
+    if (!kafka_versions_has(message->versions, view->version)) {
+        kafka_expert_add_format(view->show.pinfo, item, &ei_kafka_unsupported_api_version,
+                                "Unknown %s version %d (known: %d to %d); decoded as version %d", view->api->name,
+                                view->version, message->versions.first, message->versions.last,
+                                kafka_clamp_version(message, view->version));
+    }
+}
+
+void kafka_pdu_show_header_version(struct kafka_pdu_view *view, uint8_t version)
+{
+    if (kafka_pdu_wants(view, hf_kafka_header_version)) {
+        proto_item_set_generated(
+            kafka_add_uint(view->show.tree, hf_kafka_header_version, view->show.tvb, 0, 0, version));
+    }
+}
+
+void kafka_pdu_show_body(struct kafka_pdu_view *view, const struct kafka_message *message, int16_t version)
+{
+    view->show.decoded = (struct kafka_decode_info){
+        .message = kafka_fit_layout(&view->cursor, message, version),
+        .version = version,
+        .declared_version = view->version,
+        .start = view->cursor.offset,
+    };
+    kafka_pdu_end_header(view);
+    kafka_show_body(&view->show, &view->cursor);
+}
+
+static void show_tracked(struct kafka_pdu_view *view, const struct kafka_state *state)
+{
+    view->show.state = state;
+    if (state != NULL && state->fetch.session != NULL) {
+        kafka_sessions_show(&view->show, state->fetch.session);
+    }
+    if (state != NULL && state->transactions.all != NULL) {
+        kafka_transactions_show(&view->show, state->transactions.all);
+    }
+    if (state != NULL && state->created != NULL && !view->show.is_request) {
+        kafka_auto_create_show(&view->show, state->created);
+    }
+}
+
+void kafka_pdu_show_state(struct kafka_pdu_view *view, const struct kafka_exchange *exchange)
+{
+    kafka_times_show_in_flight(&view->show, view->show.is_request ? exchange->in_flight_after_request
+                                                                  : exchange->in_flight_after_response);
+    show_tracked(view, exchange->state);
+}

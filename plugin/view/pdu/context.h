@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* State and helpers shared by the code that shows requests and responses. */
+#ifndef KAFKA_VIEW_PDU_CONTEXT_H
+#define KAFKA_VIEW_PDU_CONTEXT_H
+
+#include "wire/guess.h"
+#include "wire/header.h"
+#include "history/inference.h"
+#include "view/item/fields.h"
+#include "wire/text/builder.h"
+#include "view/item/field_group.h"
+#include "view/show.h"
+
+/* State of the PDU being shown. */
+struct kafka_pdu_view {
+    struct kafka_show show;
+    struct kafka_cursor cursor;
+    bool wants_header;                         /* cached result of kafka_wants_header() */
+    size_t header_offset;                      /* offset of the header */
+    bool has_header;                           /* at least the fixed part of a request header was parsed */
+    struct kafka_request_header header;        /* valid if has_header is set */
+    const struct kafka_assumption *assumption; /* candidate APIs for an unmatched response, or NULL */
+    const struct kafka_api *api;               /* NULL if unknown */
+    int16_t version;                           /* API version from the request, or the assumed one */
+    struct kafka_text title;
+    proto_item *last_header_item; /* last tree item before the body, or NULL */
+};
+
+/* Returns whether a header field is wanted. Fast in the common case that none is. */
+static inline bool kafka_pdu_wants(const struct kafka_pdu_view *view, int hf)
+{
+    return view->wants_header && kafka_is_visible_or_referenced(&view->show, hf);
+}
+
+/* Add a header field, either backed by bytes or generated. Return its item, or the PDU's item if it is not wanted. */
+proto_item *kafka_pdu_add_int(struct kafka_pdu_view *view, int hf, size_t offset, size_t length, int32_t value);
+proto_item *kafka_pdu_add_generated(struct kafka_pdu_view *view, int hf, int32_t value);
+
+/* Adds a hidden alias of a header field, if wanted. A `length` of 0 marks it as generated. */
+void kafka_pdu_add_alias(const struct kafka_pdu_view *view, int hf, size_t offset, int length, int32_t value);
+
+/* Ends the header section: adds the broker information (top-level messages only) and sets last_header_item. */
+void kafka_pdu_end_header(struct kafka_pdu_view *view);
+
+/* Adds an expert info to `item` if `message` has no schema for the PDU's version. view->api must not be NULL. */
+void kafka_pdu_check_version(struct kafka_pdu_view *view, proto_item *item, const struct kafka_message *message);
+
+/* Adds the generated field kafka.header_version, if wanted. */
+void kafka_pdu_show_header_version(struct kafka_pdu_view *view, uint8_t version);
+
+/* Sets view->show.state and shows the state tracked for the exchange, such as in-flight requests and fetch session. */
+void kafka_pdu_show_state(struct kafka_pdu_view *view, const struct kafka_exchange *exchange);
+
+/* Ends the header section and shows the body at the cursor, decoded as the given version of `message`. */
+void kafka_pdu_show_body(struct kafka_pdu_view *view, const struct kafka_message *message, int16_t version);
+
+/* Ends the header section and shows the remaining captured bytes as a raw body. */
+void kafka_pdu_show_unknown(struct kafka_pdu_view *view);
+
+#endif

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "view/record/context.h"
+
+#include "host/preferences.h"
+#include "host/work_counts.h"
+#include "view/analysis/topic_ids.h"
+#include "view/secrets.h"
+
+void kafka_view_apply_item_limit(struct kafka_records_view *view)
+{
+    if (view->tree != NULL && !kafka_show_can_add_item(view->show)) {
+        view->tree = NULL;
+        view->item = NULL;
+    }
+}
+
+bool kafka_may_read_record(const struct kafka_records_view *view)
+{
+    /* In real traffic a record occupies more than one byte, even when compressed. */
+    uint32_t size = tvb_captured_length(view->show->tvb);
+    uint32_t min_limit = kafka_max_items();
+
+    return view->budget->read.records < (size > min_limit ? size : min_limit);
+}
+
+void kafka_count_read_record(const struct kafka_records_view *view)
+{
+    view->budget->read.records++;
+    kafka_work.records++;
+}
+
+bool kafka_reserve_record(const struct kafka_records_view *view)
+{
+    struct kafka_frame_budget *budget = view->budget;
+
+    /* max_records applies only to a visible tree: filters must be able to match every record. */
+    if ((view->wants.visible && budget->records_shown >= kafka_options().max_records) ||
+        (view->show->tree != NULL && !kafka_show_can_add_item(view->show))) {
+        budget->records_omitted++;
+        return false;
+    }
+    budget->records_shown++;
+    return true;
+}
+
+proto_item *kafka_add_raw_records(const struct kafka_records_view *view, int hf, size_t offset, size_t length)
+{
+    return kafka_add_raw_record_data(view->show->pinfo, view->tree, hf, view->tvb, offset, length, view->internal);
+}
+
+const char *kafka_entry_text(const struct kafka_records_view *view)
+{
+    wmem_allocator_t *scope = view->show->pinfo->pool;
+    struct kafka_topic topic = {view->topic_partition->topic};
+    const char *name = topic.ref.bytes != NULL ? kafka_topic_text(scope, &topic) : "partition";
+
+    if (!kafka_view_has_offsets(view)) {
+        return wmem_strdup_printf(scope, "%s [%d]", name, view->topic_partition->partition);
+    }
+    return wmem_strdup_printf(scope, "%s [%d] at %" PRId64, name, view->topic_partition->partition, view->log_offset);
+}

@@ -1,0 +1,337 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "wire/payload/avro/decode.h"
+
+#include <string.h>
+
+#include "wire/cursor.h"
+#include "wire/payload/avro/type.h"
+#include "wire/payload/text.h"
+#include "wire/text/builder.h"
+
+/*
+ * Nulls and records occupy no bytes, so a tiny value can expand without bound. Limiting the events by the bytes read
+ * keeps such a value from spending the budget that it shares with others.
+ */
+#define FREE_EVENTS     4096
+#define EVENTS_PER_BYTE 32
+
+#define MAX_FIELD_IN_ERROR 80
+
+struct decoder {
+    struct kafka_cursor cursor;
+    struct kafka_value_walk *walk;
+    enum kafka_value_status status;
+    unsigned depth;
+    uint64_t events;
+    size_t start;                          /* offset of what is being read, for errors */
+    const struct kafka_avro_member *field; /* innermost record field, for errors; may be NULL */
+};
+
+static bool read_value(struct decoder *decoder, const struct kafka_avro_member *member, size_t start);
+
+static bool fail(struct decoder *decoder, enum kafka_value_status status, const char *message)
+{
+    const struct kafka_avro_member *field = decoder->field;
+    struct kafka_text text;
+
+    kafka_text_init(&text, decoder->walk->error, sizeof decoder->walk->error);
+    kafka_text_string(&text, message);
+    if (field != NULL) {
+        kafka_text_string(&text, " in field ");
+        kafka_text_put(&text, field->name, kafka_utf8_prefix(field->name, field->name_length, MAX_FIELD_IN_ERROR));
+    }
+    decoder->walk->error_offset = decoder->start;
+    decoder->status = status;
+    return false;
+}
+
+static bool require(struct decoder *decoder, bool condition, const char *message)
+{
+    if (!condition) {
+        fail(decoder, KAFKA_VALUE_MISMATCH, message);
+    }
+    return condition;
+}
+
+static bool emit(struct decoder *decoder, const struct kafka_value_event *event)
+{
+    struct kafka_value_walk *walk = decoder->walk;
+    size_t cost = 1 + (event->name_length + event->size) / 16;
+
+    if (cost > walk->budget || ++decoder->events > FREE_EVENTS + (uint64_t)decoder->cursor.offset * EVENTS_PER_BYTE) {
+        return fail(decoder, KAFKA_VALUE_LIMIT, "too much data to decode");
+    }
+    walk->budget -= cost;
+    if (walk->callback != NULL) {
+        walk->callback(walk->context, event);
+    }
+    return true;
+}
+
+static bool read_long(struct decoder *decoder, int64_t *value)
+{
+    enum kafka_status status = kafka_read_varlong(&decoder->cursor, value);
+
+    return require(decoder, status == KAFKA_OK,
+                   status == KAFKA_BAD_VARINT ? "invalid varint" : "unexpected end of data");
+}
+
+/* Reads the index of a union branch or an enum symbol. Returns NULL on failure. */
+static const struct kafka_avro_member *read_choice(struct decoder *decoder, const struct kafka_avro_type *type)
+{
+    const char *problem = type->encoding == KAFKA_AVRO_ENUM ? "invalid enum index" : "invalid union index";
+    int64_t index;
+
+    return read_long(decoder, &index) && require(decoder, (uint64_t)index < type->count, problem)
+               ? &type->members[index]
+               : NULL;
+}
+
+static bool read_fixed(struct decoder *decoder, int64_t size, struct kafka_value_event *event)
+{
+    if (!require(decoder, (uint64_t)size <= kafka_remaining(&decoder->cursor),
+                 size < 0 ? "negative length" : "unexpected end of data")) {
+        return false;
+    }
+    event->bytes = decoder->cursor.data + decoder->cursor.offset;
+    event->size = (size_t)size;
+    decoder->cursor.offset += event->size;
+    if (event->kind == KAFKA_VALUE_DECIMAL && (size == 0 || size > KAFKA_DECIMAL_MAX_BYTES)) {
+        event->kind = KAFKA_VALUE_BYTES;
+    }
+    return true;
+}
+
+static bool read_bytes(struct decoder *decoder, struct kafka_value_event *event)
+{
+    int64_t size;
+
+    return read_long(decoder, &size) && read_fixed(decoder, size, event);
+}
+
+static bool read_string(struct decoder *decoder, struct kafka_value_event *event)
+{
+    return read_bytes(decoder, event) &&
+           require(decoder, kafka_value_is_utf8(event->bytes, event->size), "invalid UTF-8");
+}
+
+/* Reads a boolean, float, double or part of a duration. */
+static bool read_little_endian(struct decoder *decoder, int size, struct kafka_value_event *event)
+{
+    uint64_t bits = 0;
+
+    if (!require(decoder, (size_t)size <= kafka_remaining(&decoder->cursor), "unexpected end of data")) {
+        return false;
+    }
+    for (int i = 0; i < size; i++) {
+        bits |= (uint64_t)decoder->cursor.data[decoder->cursor.offset++] << (8 * i);
+    }
+    if (event->kind == KAFKA_VALUE_DOUBLE) {
+        memcpy(&event->real, &bits, sizeof bits);
+    } else if (event->kind == KAFKA_VALUE_FLOAT) {
+        uint32_t low = (uint32_t)bits;
+        float real;
+        memcpy(&real, &low, sizeof real);
+        event->real = real;
+    } else {
+        event->integer = (int64_t)bits;
+    }
+    return true;
+}
+
+static bool read_integer(struct decoder *decoder, const struct kafka_avro_type *type, struct kafka_value_event *event)
+{
+    if (!read_long(decoder, &event->integer)) {
+        return false;
+    }
+    bool fits = type->encoding == KAFKA_AVRO_LONG || (event->integer >= INT32_MIN && event->integer <= INT32_MAX);
+    if (type->per_second > 0) {
+        kafka_value_set_time(event, event->integer, type->per_second);
+    }
+    return require(decoder, fits, "int out of range");
+}
+
+static bool read_symbol(struct decoder *decoder, const struct kafka_avro_type *type, struct kafka_value_event *event)
+{
+    const struct kafka_avro_member *symbol = read_choice(decoder, type);
+
+    if (symbol != NULL) {
+        event->bytes = (const uint8_t *)symbol->name;
+        event->size = symbol->name_length;
+    }
+    return symbol != NULL;
+}
+
+/* Contents that are not a decimal of a supported size remain bytes. */
+static bool read_big_decimal(struct decoder *decoder, struct kafka_value_event *event)
+{
+    if (!read_bytes(decoder, event)) {
+        return false;
+    }
+    struct kafka_cursor inner = {event->bytes, 0, event->size, event->size};
+    int32_t size;
+    if (kafka_read_varint(&inner, &size) != KAFKA_OK || size <= 0 || size > KAFKA_DECIMAL_MAX_BYTES ||
+        (size_t)size > kafka_remaining(&inner)) {
+        return true;
+    }
+    const uint8_t *unscaled = inner.data + inner.offset;
+    inner.offset += (size_t)size;
+    if (kafka_read_varint(&inner, &event->scale) == KAFKA_OK && kafka_remaining(&inner) == 0) {
+        event->kind = KAFKA_VALUE_DECIMAL;
+        event->bytes = unscaled;
+        event->size = (size_t)size;
+    }
+    return true;
+}
+
+static bool read_fields(struct decoder *decoder, const struct kafka_avro_type *type)
+{
+    const struct kafka_avro_member *outer = decoder->field;
+
+    for (size_t i = 0; i < type->count; i++) {
+        decoder->field = &type->members[i];
+        if (!read_value(decoder, &type->members[i], decoder->cursor.offset)) {
+            return false;
+        }
+    }
+    decoder->field = outer;
+    return true;
+}
+
+static bool read_element(struct decoder *decoder, const struct kafka_avro_type *type)
+{
+    struct kafka_avro_member element = type->members[0];
+
+    decoder->start = decoder->cursor.offset;
+    if (type->encoding == KAFKA_AVRO_MAP) {
+        struct kafka_value_event key = {.kind = KAFKA_VALUE_STRING};
+        if (!read_string(decoder, &key)) {
+            return false;
+        }
+        element.name = (const char *)key.bytes;
+        element.name_length = key.size;
+    }
+    return read_value(decoder, &element, decoder->start);
+}
+
+/* Arrays and maps are blocks of elements, ending with an empty one. A negative count is followed by a size in bytes. */
+static bool read_blocks(struct decoder *decoder, const struct kafka_avro_type *type)
+{
+    int64_t count;
+
+    do {
+        int64_t size = 0;
+        decoder->start = decoder->cursor.offset;
+        if (!read_long(decoder, &count) || (count < 0 && !read_long(decoder, &size))) {
+            return false;
+        }
+        size_t start = decoder->cursor.offset;
+        for (int64_t left = count; left != 0; left += count < 0 ? 1 : -1) {
+            if (!read_element(decoder, type)) {
+                return false;
+            }
+        }
+        if (!require(decoder, count >= 0 || (uint64_t)size == decoder->cursor.offset - start, "wrong block size")) {
+            return false;
+        }
+    } while (count != 0);
+    return true;
+}
+
+/* Emits the opening event and the contents, and turns `event` into the closing one. */
+static bool read_container(struct decoder *decoder, const struct kafka_avro_type *type, struct kafka_value_event *event)
+{
+    bool is_record = type->encoding == KAFKA_AVRO_RECORD;
+
+    if (decoder->depth == KAFKA_VALUE_MAX_DEPTH) {
+        return fail(decoder, KAFKA_VALUE_LIMIT, "nested too deeply");
+    }
+    event->type = is_record ? type->name : NULL;
+    decoder->depth++;
+    bool is_valid = emit(decoder, event) && (is_record ? read_fields(decoder, type) : read_blocks(decoder, type));
+    decoder->depth--;
+    *event = (struct kafka_value_event){.kind = KAFKA_VALUE_END, .offset = event->offset};
+    return is_valid;
+}
+
+static bool read_type(struct decoder *decoder, const struct kafka_avro_type *type, struct kafka_value_event *event)
+{
+    const struct kafka_avro_member *branch;
+
+    event->kind = type->kind;
+    event->scale = type->scale;
+    switch (type->encoding) {
+    case KAFKA_AVRO_NULL:
+        break;
+    case KAFKA_AVRO_BOOLEAN:
+        return read_little_endian(decoder, 1, event) && require(decoder, event->integer <= 1, "invalid boolean");
+    case KAFKA_AVRO_INT:
+    case KAFKA_AVRO_LONG:
+        return read_integer(decoder, type, event);
+    case KAFKA_AVRO_FLOAT:
+    case KAFKA_AVRO_UINT32:
+        return read_little_endian(decoder, 4, event);
+    case KAFKA_AVRO_DOUBLE:
+        return read_little_endian(decoder, 8, event);
+    case KAFKA_AVRO_BYTES:
+        return read_bytes(decoder, event);
+    case KAFKA_AVRO_STRING:
+        return read_string(decoder, event);
+    case KAFKA_AVRO_ENUM:
+        return read_symbol(decoder, type, event);
+    case KAFKA_AVRO_FIXED:
+        return read_fixed(decoder, type->size, event);
+    case KAFKA_AVRO_BIG_DECIMAL:
+        return read_big_decimal(decoder, event);
+    case KAFKA_AVRO_RECORD:
+    case KAFKA_AVRO_ARRAY:
+    case KAFKA_AVRO_MAP:
+        return read_container(decoder, type, event);
+    case KAFKA_AVRO_UNION:
+        branch = read_choice(decoder, type);
+        return branch != NULL && read_type(decoder, branch->type, event);
+    }
+    return true;
+}
+
+static bool read_value(struct decoder *decoder, const struct kafka_avro_member *member, size_t start)
+{
+    struct kafka_value_event event = {.name = member->name, .name_length = member->name_length, .offset = start};
+
+    decoder->start = start;
+    if (!read_type(decoder, member->type, &event)) {
+        return false;
+    }
+    event.length = decoder->cursor.offset - start;
+    return emit(decoder, &event);
+}
+
+static enum kafka_value_status decode(const struct kafka_avro_type *type, const uint8_t *data, size_t size,
+                                      struct kafka_value_walk *walk)
+{
+    struct decoder decoder = {.cursor = {size > 0 ? data : (const uint8_t *)"", 0, size, size}, .walk = walk};
+
+    if (read_value(&decoder, &(struct kafka_avro_member){.type = type}, 0)) {
+        decoder.start = decoder.cursor.offset;
+        require(&decoder, decoder.start == size, "bytes left over after the value");
+    }
+    return decoder.status;
+}
+
+enum kafka_value_status kafka_avro_decode(const struct kafka_avro_schema *schema, const uint8_t *data, size_t size,
+                                          struct kafka_value_walk *walk)
+{
+    return decode(schema->root, data, size, walk);
+}
+
+enum kafka_value_status kafka_avro_decode_confluent(const struct kafka_avro_schema *schema, const uint8_t *data,
+                                                    size_t size, struct kafka_value_walk *walk)
+{
+    struct kafka_avro_type root = *schema->root;
+
+    if (root.encoding == KAFKA_AVRO_BYTES && root.kind == KAFKA_VALUE_BYTES) {
+        root.encoding = KAFKA_AVRO_FIXED;
+        root.size = (int32_t)MIN(size, INT32_MAX);
+    }
+    return decode(&root, data, size, walk);
+}

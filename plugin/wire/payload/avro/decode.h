@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Decodes Avro values (Apache Avro specification 1.12, "Binary Encoding" and "Logical Types"). */
+#ifndef KAFKA_WIRE_PAYLOAD_AVRO_DECODE_H
+#define KAFKA_WIRE_PAYLOAD_AVRO_DECODE_H
+
+#include "wire/payload/avro/schema.h"
+#include "wire/payload/event.h"
+
+/*
+ * Decodes one value that must fill all `size` bytes, using the writer's schema. An event's range includes its union
+ * index, length prefix and map key. Allocates nothing, so the callback may longjmp.
+ */
+enum kafka_value_status kafka_avro_decode(const struct kafka_avro_schema *schema, const uint8_t *data, size_t size,
+                                          struct kafka_value_walk *walk);
+
+/* The same for values from Confluent's serializers, which omit the length prefix if the whole schema is "bytes". */
+enum kafka_value_status kafka_avro_decode_confluent(const struct kafka_avro_schema *schema, const uint8_t *data,
+                                                    size_t size, struct kafka_value_walk *walk);
+
+#endif

@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "wire/payload/protobuf/well_known.h"
+
+#include <string.h>
+
+#include "wire/payload/protobuf/parser.h"
+#include "wire/payload/text.h"
+
+/* The ranges are from https://protobuf.dev/reference/protobuf/google.protobuf/. */
+#define MIN_TIMESTAMP INT64_C(-62135596800)
+#define MAX_TIMESTAMP INT64_C(253402300799)
+#define MAX_DURATION  INT64_C(315576000000)
+#define MAX_NANOS     999999999
+/* g_date_get_julian() of 1970-01-01. */
+#define EPOCH_DAY 719163
+
+static const char *const files[] = {
+    "syntax = 'proto3'; package google.protobuf;"
+    "message Any { string type_url = 1; bytes value = 2; }"
+    "message Duration { int64 seconds = 1; int32 nanos = 2; }"
+    "message Empty {}"
+    "message FieldMask { repeated string paths = 1; }"
+    "message Timestamp { int64 seconds = 1; int32 nanos = 2; }"
+    "message Struct { map<string, Value> fields = 1; }"
+    "message ListValue { repeated Value values = 1; }"
+    "enum NullValue { NULL_VALUE = 0; }"
+    "message Value { oneof kind { NullValue null_value = 1; double number_value = 2; string string_value = 3;"
+    "  bool bool_value = 4; Struct struct_value = 5; ListValue list_value = 6; } }"
+    "message BoolValue { bool value = 1; }"
+    "message BytesValue { bytes value = 1; }"
+    "message DoubleValue { double value = 1; }"
+    "message FloatValue { float value = 1; }"
+    "message Int32Value { int32 value = 1; }"
+    "message Int64Value { int64 value = 1; }"
+    "message StringValue { string value = 1; }"
+    "message UInt32Value { uint32 value = 1; }"
+    "message UInt64Value { uint64 value = 1; }",
+
+    "syntax = 'proto3'; package google.type;"
+    "message Date { int32 year = 1; int32 month = 2; int32 day = 3; }"
+    "message Decimal { string value = 1; }"
+    "message Interval { google.protobuf.Timestamp start_time = 1; google.protobuf.Timestamp end_time = 2; }"
+    "message LatLng { double latitude = 1; double longitude = 2; }"
+    "message Money { string currency_code = 1; int64 units = 2; int32 nanos = 3; }"
+    "message TimeOfDay { int32 hours = 1; int32 minutes = 2; int32 seconds = 3; int32 nanos = 4; }",
+
+    "syntax = 'proto3';"
+    "package confluent.type;"
+    "message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }",
+};
+
+static const struct {
+    const char *name;
+    enum kafka_pb_form form;
+} forms[] = {
+    {"confluent.type.Decimal", KAFKA_PB_DECIMAL},
+    {"google.protobuf.BoolValue", KAFKA_PB_WRAPPER},
+    {"google.protobuf.BytesValue", KAFKA_PB_WRAPPER},
+    {"google.protobuf.DoubleValue", KAFKA_PB_WRAPPER},
+    {"google.protobuf.Duration", KAFKA_PB_DURATION},
+    {"google.protobuf.FloatValue", KAFKA_PB_WRAPPER},
+    {"google.protobuf.Int32Value", KAFKA_PB_WRAPPER},
+    {"google.protobuf.Int64Value", KAFKA_PB_WRAPPER},
+    {"google.protobuf.ListValue", KAFKA_PB_WRAPPER},
+    {"google.protobuf.NullValue", KAFKA_PB_NULL},
+    {"google.protobuf.StringValue", KAFKA_PB_WRAPPER},
+    {"google.protobuf.Struct", KAFKA_PB_WRAPPER},
+    {"google.protobuf.Timestamp", KAFKA_PB_TIMESTAMP},
+    {"google.protobuf.UInt32Value", KAFKA_PB_WRAPPER},
+    {"google.protobuf.UInt64Value", KAFKA_PB_WRAPPER},
+    {"google.protobuf.Value", KAFKA_PB_UNION},
+    {"google.type.Date", KAFKA_PB_DATE},
+    {"google.type.Decimal", KAFKA_PB_WRAPPER},
+    {"google.type.TimeOfDay", KAFKA_PB_TIME},
+};
+
+void kafka_pb_add_well_known(struct kafka_protobuf_schema *schema)
+{
+    for (size_t i = 0; i < G_N_ELEMENTS(files); i++) {
+        kafka_pb_parse_text(schema, files[i], strlen(files[i]));
+    }
+}
+
+void kafka_pb_mark_well_known(struct kafka_protobuf_schema *schema)
+{
+    for (size_t i = 0; i < G_N_ELEMENTS(forms); i++) {
+        struct kafka_protobuf_message *type = kafka_pb_find_type(schema, &schema->root, forms[i].name);
+        if (type != NULL && (forms[i].form != KAFKA_PB_WRAPPER || type->field_count == 1)) {
+            type->form = forms[i].form;
+        }
+    }
+}
+
+static bool within(int64_t value, int64_t low, int64_t high)
+{
+    return value >= low && value <= high;
+}
+
+static bool to_seconds(enum kafka_value_kind kind, int64_t seconds, int64_t nanos, struct kafka_value_event *event)
+{
+    if (!within(seconds, MIN_TIMESTAMP, MAX_TIMESTAMP) || !within(nanos, 0, MAX_NANOS)) {
+        return false;
+    }
+    event->kind = kind;
+    event->integer = seconds;
+    event->nanoseconds = (int32_t)nanos;
+    return true;
+}
+
+/* Uses the notation of ProtoJSON, such as "-1.500s". */
+static bool to_duration(int64_t seconds, int64_t nanos, struct kafka_value_event *event, char *text)
+{
+    if (!within(seconds, -MAX_DURATION, MAX_DURATION) ||
+        !within(nanos, seconds > 0 ? 0 : -MAX_NANOS, seconds < 0 ? 0 : MAX_NANOS)) {
+        return false;
+    }
+    int length = g_snprintf(text, KAFKA_PB_TEXT_SIZE, "%s%" G_GINT64_FORMAT ".%09d",
+                            seconds < 0 || nanos < 0 ? "-" : "", (gint64)ABS(seconds), (int)ABS(nanos));
+    length -= nanos == 0 ? 10 : nanos % 1000000 == 0 ? 6 : nanos % 1000 == 0 ? 3 : 0;
+    text[length] = 's';
+    event->kind = KAFKA_VALUE_STRING;
+    event->bytes = (const uint8_t *)text;
+    event->size = (size_t)length + 1;
+    return true;
+}
+
+static bool to_date(int64_t year, int64_t month, int64_t day, struct kafka_value_event *event)
+{
+    GDate date;
+
+    if (!within(year, 1, 9999) || !within(month, 1, 12) ||
+        !within(day, 1, g_date_get_days_in_month((GDateMonth)month, (GDateYear)year))) {
+        return false;
+    }
+    g_date_clear(&date, 1);
+    g_date_set_dmy(&date, (GDateDay)day, (GDateMonth)month, (GDateYear)year);
+    event->kind = KAFKA_VALUE_DATE;
+    event->integer = (int64_t)g_date_get_julian(&date) - EPOCH_DAY;
+    return true;
+}
+
+static bool to_decimal(const struct kafka_pb_item *value, int64_t scale, struct kafka_value_event *event)
+{
+    if (value == NULL || !within((int64_t)kafka_pb_size(value->body), 1, KAFKA_DECIMAL_MAX_BYTES) ||
+        !within(scale, INT32_MIN, INT32_MAX)) {
+        return false;
+    }
+    event->kind = KAFKA_VALUE_DECIMAL;
+    event->bytes = value->body.at;
+    event->size = kafka_pb_size(value->body);
+    event->scale = (int32_t)scale;
+    return true;
+}
+
+bool kafka_pb_convert(enum kafka_pb_form form, const struct kafka_pb_item *items, size_t count,
+                      struct kafka_value_event *event, char text[KAFKA_PB_TEXT_SIZE])
+{
+    static const int32_t field_counts[] = {[KAFKA_PB_TIMESTAMP] = 2,
+                                           [KAFKA_PB_DURATION] = 2,
+                                           [KAFKA_PB_DATE] = 3,
+                                           [KAFKA_PB_TIME] = 4,
+                                           [KAFKA_PB_DECIMAL] = 3};
+    const struct kafka_pb_item *bytes = NULL;
+    int64_t field[5] = {0}; /* by number */
+
+    for (size_t i = 0; i < count; i++) {
+        bool is_bytes = form == KAFKA_PB_DECIMAL && items[i].number == 1;
+        if (items[i].number > field_counts[form] || items[i].wire != (is_bytes ? KAFKA_PB_LEN : KAFKA_PB_VARINT)) {
+            return false;
+        }
+        bytes = is_bytes ? &items[i] : bytes;
+        field[items[i].number] = (int64_t)items[i].value;
+    }
+    switch (form) {
+    case KAFKA_PB_TIMESTAMP:
+        return to_seconds(KAFKA_VALUE_TIMESTAMP, field[1], field[2], event);
+    case KAFKA_PB_DURATION:
+        return to_duration(field[1], field[2], event, text);
+    case KAFKA_PB_DATE:
+        return to_date(field[1], field[2], field[3], event);
+    case KAFKA_PB_TIME:
+        return within(field[1], 0, 23) && within(field[2], 0, 59) && within(field[3], 0, 59) &&
+               to_seconds(KAFKA_VALUE_TIME, field[1] * 3600 + field[2] * 60 + field[3], field[4], event);
+    case KAFKA_PB_DECIMAL:
+        return to_decimal(bytes, field[3], event);
+    default:
+        return false;
+    }
+}

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Common types that registries do not list as references, and their conversion to scalars. */
+#ifndef KAFKA_WIRE_PAYLOAD_PROTOBUF_WELL_KNOWN_H
+#define KAFKA_WIRE_PAYLOAD_PROTOBUF_WELL_KNOWN_H
+
+#include "wire/payload/protobuf/model.h"
+#include "wire/payload/protobuf/reader.h"
+
+#define KAFKA_PB_TEXT_SIZE 32
+
+/* Adds the definitions to a schema that is not linked yet. */
+void kafka_pb_add_well_known(struct kafka_protobuf_schema *schema);
+
+/* Sets the `form` of the well-known types in a linked schema, whichever file defined them. */
+void kafka_pb_mark_well_known(struct kafka_protobuf_schema *schema);
+
+/*
+ * Sets the kind and value of `event` from the items of a message; the event may then point into `text`. Returns false,
+ * leaving the event unchanged, if the form is not scalar or cannot represent the items.
+ */
+bool kafka_pb_convert(enum kafka_pb_form form, const struct kafka_pb_item *items, size_t count,
+                      struct kafka_value_event *event, char text[KAFKA_PB_TEXT_SIZE]);
+
+#endif

@@ -1,0 +1,243 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "wire/record/reader.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "wire/codec/decompress.h"
+#include "wire/record/internal.h"
+
+/* State for reading one entry. */
+struct iteration {
+    struct kafka_reader *reader;
+    const struct kafka_record_topic *topic;
+    kafka_data_record_cb *callback;
+    void *context;
+    struct kafka_data_record record;
+    enum kafka_read_result result; /* the first failure */
+};
+
+bool kafka_reader_find_batch(struct kafka_read_budget *budget, struct kafka_cursor *cursor, size_t end)
+{
+    size_t remaining = KAFKA_FIND_MAX_BYTES - budget->searched;
+    bool is_found = kafka_record_set_find_batch(cursor, end, &remaining);
+
+    budget->searched = KAFKA_FIND_MAX_BYTES - remaining;
+    return is_found;
+}
+
+bool kafka_reader_resynchronize(struct kafka_read_budget *budget, struct kafka_cursor *cursor,
+                                struct kafka_record_set_entry *entry)
+{
+    bool is_length_suspect = entry->status == KAFKA_ITEM_PARTIAL || entry->kind == KAFKA_ENTRY_OTHER ||
+                             (entry->status == KAFKA_ITEM_MALFORMED && entry->size == 0);
+    struct kafka_cursor next = *cursor;
+
+    next.offset = entry->offset + 1;
+    if (!is_length_suspect || !kafka_reader_find_batch(budget, &next, cursor->offset)) {
+        return false;
+    }
+    cursor->offset = next.offset;
+    entry->present = next.offset - entry->offset;
+    entry->captured = entry->present;
+    if (entry->kind == KAFKA_ENTRY_LEGACY_RECORD) {
+        entry->legacy_record.present = entry->legacy_record.captured = entry->present;
+    } else {
+        entry->batch.present = entry->batch.captured = entry->present;
+    }
+    return true;
+}
+
+size_t kafka_reader_output_limit(const struct kafka_options *options, const struct kafka_read_budget *budget)
+{
+    size_t max = options->max_decompressed_packet;
+    size_t remaining = max > budget->decompressed ? max - budget->decompressed : 0;
+
+    return remaining < options->max_decompressed_batch ? remaining : options->max_decompressed_batch;
+}
+
+bool kafka_reader_decompress(const struct kafka_options *options, struct kafka_read_budget *budget,
+                             enum kafka_codec codec, const uint8_t *input, size_t size, struct kafka_buffer *output,
+                             struct kafka_decompress_result *result)
+{
+    const struct kafka_decompress_limits limits = {kafka_reader_output_limit(options, budget),
+                                                   KAFKA_DECOMPRESS_DEFAULT_ZSTD_WINDOW_LOG};
+    bool is_complete = kafka_decompress(codec, input, size, &limits, output, result);
+
+    /* Discarded output also counts, because it cost as much time to produce. */
+    budget->decompressed += result->produced;
+    return is_complete;
+}
+
+const struct kafka_record_topic *kafka_reader_masking_topic(const struct kafka_options *options,
+                                                            const struct kafka_record_topic *topic, const uint8_t *data,
+                                                            const struct kafka_span *key,
+                                                            const struct kafka_span *value)
+{
+    if (options->show_passwords) {
+        return NULL;
+    }
+    return topic != NULL && kafka_internal_may_be_secret(topic, data, key, value)
+               ? topic
+               : kafka_internal_detect_sensitive(data, key, value);
+}
+
+enum kafka_read_result kafka_reader_check(const struct kafka_options *options,
+                                          const struct kafka_record_set_entry *entry, const uint8_t *data)
+{
+    bool is_valid;
+
+    if (entry->status == KAFKA_ITEM_PARTIAL) {
+        return KAFKA_READ_PARTIAL;
+    }
+    if (entry->status == KAFKA_ITEM_TRUNCATED) {
+        return KAFKA_READ_TRUNCATED;
+    }
+    if (entry->status != KAFKA_ITEM_COMPLETE || entry->kind == KAFKA_ENTRY_OTHER ||
+        (entry->kind == KAFKA_ENTRY_BATCH && entry->batch.record_count < 0)) {
+        return KAFKA_READ_CORRUPT;
+    }
+    return options->verify_checksums && kafka_entry_verify_crc(entry, data, &is_valid) && !is_valid ? KAFKA_READ_CORRUPT
+                                                                                                    : KAFKA_READ_OK;
+}
+
+static void fail(struct iteration *it, enum kafka_read_result result)
+{
+    it->result = it->result == KAFKA_READ_OK ? result : it->result;
+}
+
+/* Charges one record to the budget. Returns false once that is exhausted. */
+static bool charge_record(struct iteration *it)
+{
+    if (it->reader->budget.records >= it->reader->max_records) {
+        fail(it, KAFKA_READ_OVERSIZED);
+        return false;
+    }
+    it->reader->budget.records++;
+    return true;
+}
+
+static void emit(struct iteration *it, struct kafka_span key, struct kafka_span value, int64_t offset,
+                 int64_t timestamp)
+{
+    struct kafka_data_record *record = &it->record;
+    const struct kafka_record_topic *masking =
+        kafka_reader_masking_topic(&it->reader->options, it->topic, record->data, &key, &value);
+    uint8_t *masked = NULL;
+
+    record->key = key;
+    record->value = value;
+    record->value_bytes = record->data + value.offset;
+    record->offset = offset;
+    record->timestamp = timestamp;
+    if (masking != NULL) {
+        masked = malloc(value.length);
+        if (masked == NULL) {
+            fail(it, KAFKA_READ_OVERSIZED);
+            return;
+        }
+        memcpy(masked, record->value_bytes, value.length);
+        kafka_internal_mask(masking, record->data, &key, &value, masked);
+        record->value_bytes = masked;
+    }
+    it->callback(it->context, record);
+    free(masked);
+}
+
+/* Decompresses into the reader's buffer, which becomes the base of the records. Returns whether there is output. */
+static bool decompress(struct iteration *it, enum kafka_codec codec, size_t offset, size_t size)
+{
+    struct kafka_reader *reader = it->reader;
+    struct kafka_decompress_result result;
+
+    reader->buffer.size = 0;
+    if (!kafka_reader_decompress(&reader->options, &reader->budget, codec, it->record.data + offset, size,
+                                 &reader->buffer, &result)) {
+        bool is_limit = result.error == KAFKA_DECOMPRESS_LIMIT || result.error == KAFKA_DECOMPRESS_WINDOW ||
+                        result.error == KAFKA_DECOMPRESS_MEMORY;
+        fail(it, is_limit ? KAFKA_READ_OVERSIZED : KAFKA_READ_CORRUPT);
+    }
+    it->record.data = reader->buffer.data;
+    return reader->buffer.size > 0;
+}
+
+static void read_batch(struct iteration *it, const struct kafka_batch *batch)
+{
+    const struct kafka_cursor cursor = {
+        .data = it->record.data, .limit = batch->offset + batch->size, .captured = batch->offset + batch->captured};
+    enum kafka_codec codec = kafka_attributes_codec(batch->attributes);
+    struct kafka_record_iterator records;
+    struct kafka_record record;
+
+    if (codec == KAFKA_CODEC_NONE || batch->size == KAFKA_BATCH_RECORDS) {
+        kafka_records_init(&records, batch, &cursor);
+    } else {
+        (void)decompress(it, codec, batch->offset + KAFKA_BATCH_RECORDS, batch->captured - KAFKA_BATCH_RECORDS);
+        kafka_records_init_decompressed(&records, batch, it->record.data, it->reader->buffer.size,
+                                        it->result == KAFKA_READ_OK);
+    }
+    it->record.v2 = &record;
+    for (; kafka_records_next(&records, &record) != KAFKA_ITEM_END && charge_record(it); it->record.index++) {
+        if (record.status == KAFKA_ITEM_COMPLETE) {
+            emit(it, record.key, record.value, record.offset, record.timestamp);
+        } else {
+            fail(it, KAFKA_READ_CORRUPT);
+        }
+    }
+    it->record.v2 = NULL;
+    if (it->record.index != batch->record_count) {
+        fail(it, KAFKA_READ_CORRUPT);
+    }
+}
+
+static void read_wrapper(struct iteration *it, const struct kafka_legacy_record *outer)
+{
+    const struct kafka_buffer *buffer = &it->reader->buffer;
+    struct kafka_record_set_entry entry;
+    struct kafka_wrapper wrapper;
+
+    if (outer->value.length == 0 ||
+        !decompress(it, kafka_attributes_codec(outer->attributes), outer->value.offset, outer->value.length)) {
+        fail(it, KAFKA_READ_CORRUPT);
+        return;
+    }
+    struct kafka_cursor cursor = {.data = buffer->data, .limit = buffer->size, .captured = buffer->size};
+    bool is_complete = it->result == KAFKA_READ_OK;
+    kafka_wrapper_read(&wrapper, outer, buffer->data, buffer->size, is_complete);
+    for (; kafka_record_set_next(&cursor, &entry) != KAFKA_ITEM_END && charge_record(it); it->record.index++) {
+        const struct kafka_legacy_record *inner = &entry.legacy_record;
+        if (entry.kind != KAFKA_ENTRY_LEGACY_RECORD || kafka_attributes_codec(inner->attributes) != KAFKA_CODEC_NONE ||
+            kafka_reader_check(&it->reader->options, &entry, buffer->data) != KAFKA_READ_OK) {
+            fail(it, KAFKA_READ_CORRUPT);
+            continue;
+        }
+        /* Magic 1 offsets are relative to the last inner record (KIP-31). */
+        int64_t offset = is_complete || outer->magic == 0 ? kafka_wrapper_offset(&wrapper, inner) : -1;
+        emit(it, inner->key, inner->value, offset, kafka_wrapper_timestamp(&wrapper, inner));
+    }
+}
+
+enum kafka_read_result kafka_reader_read(struct kafka_reader *reader, const struct kafka_record_set_entry *entry,
+                                         const uint8_t *data, const struct kafka_record_topic *topic,
+                                         kafka_data_record_cb *callback, void *context)
+{
+    struct iteration it = {reader,
+                           topic,
+                           callback,
+                           context,
+                           .record.data = data,
+                           .result = entry->status == KAFKA_ITEM_COMPLETE ? KAFKA_READ_OK : KAFKA_READ_TRUNCATED};
+    const struct kafka_legacy_record *legacy = &entry->legacy_record;
+
+    if (!kafka_entry_has_header(entry) || kafka_entry_is_control(entry)) {
+        return it.result;
+    }
+    if (entry->kind == KAFKA_ENTRY_BATCH) {
+        read_batch(&it, &entry->batch);
+    } else if (kafka_attributes_codec(legacy->attributes) != KAFKA_CODEC_NONE) {
+        read_wrapper(&it, legacy);
+    } else if (it.result == KAFKA_READ_OK && charge_record(&it)) {
+        emit(&it, legacy->key, legacy->value, legacy->offset, legacy->timestamp);
+    }
+    return it.result;
+}

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Recognizes TLS record headers: content type, version and length (RFC 8446, section 5.1). */
+#ifndef KAFKA_WIRE_TLS_H
+#define KAFKA_WIRE_TLS_H
+
+#include "wire/cursor.h"
+
+#define KAFKA_TLS_HEADER_SIZE 5
+#define KAFKA_TLS_ALERT_SIZE  2
+#define KAFKA_TLS_MAX_LENGTH  (16384 + 2048)
+
+/* Content types, the first byte of a record. */
+enum { KAFKA_TLS_CHANGE_CIPHER = 20, KAFKA_TLS_ALERT = 21, KAFKA_TLS_HANDSHAKE = 22, KAFKA_TLS_DATA = 23 };
+
+/* Returns the number of bytes that follow a complete header. */
+static inline uint16_t kafka_tls_record_length(const uint8_t *header)
+{
+    return kafka_load16(header + 3);
+}
+
+/* Returns whether the available part of a header is valid. */
+static inline bool kafka_may_begin_tls_record(const uint8_t *bytes, size_t length)
+{
+    return length > 0 && bytes[0] >= 20 && bytes[0] <= 24 && (length < 2 || bytes[1] == 3) &&
+           (length < 3 || bytes[2] <= 4) &&
+           (length < KAFKA_TLS_HEADER_SIZE || kafka_tls_record_length(bytes) <= KAFKA_TLS_MAX_LENGTH);
+}
+
+/* Returns whether the bytes start with a complete, valid header. */
+static inline bool kafka_is_tls_record(const uint8_t *bytes, size_t length)
+{
+    return length >= KAFKA_TLS_HEADER_SIZE && kafka_may_begin_tls_record(bytes, length);
+}
+
+/* Returns the name of an error alert (RFC 8446, section 6) in the form "TLS_UNKNOWN_CA", or NULL if it has none. */
+const char *kafka_tls_alert_name(uint8_t code);
+
+#endif
