@@ -1,0 +1,244 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Finds capture files and indexes their framing, as defined by the IETF drafts opsawg-pcap and opsawg-pcapng."""
+
+import bz2
+import gzip
+import lzma
+import os
+import re
+import struct
+import sys
+import uuid
+import zlib
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import BinaryIO
+
+import lz4.frame
+
+if sys.version_info >= (3, 14):
+    from compression import zstd
+else:
+    from backports import zstd
+
+PACKET_COST = 1024  # Bytes that tshark keeps for a packet, in addition to its payload.
+MAX_BLOCK = 16 << 20
+MAX_HEADER = 1 << 20
+CODECS = {b"\x1f\x8b": gzip, b"\xfd7zXZ": lzma, b"BZh": bz2, b"\x28\xb5\x2f\xfd": zstd, b"\x04\x22\x4d\x18": lz4.frame}
+READ_ERRORS = (OSError, EOFError, ValueError, RuntimeError, struct.error, zlib.error, lzma.LZMAError, zstd.ZstdError)
+PCAP = {
+    struct.pack(order + "I", magic): (order, unit)
+    for order in "<>"
+    for magic, unit in ((0xA1B2C3D4, 1e-6), (0xA1B23C4D, 1e-9))
+}
+PCAPNG = b"\n\r\r\n"
+INTERFACE, OLD_PACKET, SIMPLE_PACKET, NAMES, STATISTICS, PACKET, SECRETS = 1, 2, 3, 4, 5, 6, 10
+COMPRESSED_SUFFIX = r"(\.(gz|xz|bz2|zst|lz4))?$"
+CAPTURE_NAME = re.compile(r"\.(pcap|pcapng|cap|snoop|erf)[-_.\d]*" + COMPRESSED_SUFFIX, re.IGNORECASE)
+
+Block = tuple[bytes, int, bytes, bool]  # The header in effect, the offset, the content, and whether it is a packet.
+
+
+@dataclass(frozen=True)
+class Span:
+    """Consecutive packets of a file. Offsets and sizes refer to the decompressed content."""
+
+    path: Path
+    version: tuple[int, int]  # The file's size and modification time.
+    header: bytes = b""  # What tshark must read before these packets.
+    offset: int = 0
+    size: int = sys.maxsize  # The defaults describe a whole file of unknown framing.
+    first_frame: int = 1
+    packets: int = 1 << 32
+    checksum: int | None = None
+    copy: Path | None = None  # A file with only these bytes, compressed.
+
+    @property
+    def cost(self) -> int:
+        """The memory that tshark needs for these packets, in bytes."""
+        return self.size + self.packets * PACKET_COST
+
+
+@dataclass
+class Capture:
+    """The readable part of a file."""
+
+    path: Path
+    spans: list[Span] = field(default_factory=list)
+    start: float | None = None  # The times of the first and last packet, in seconds.
+    end: float = 0
+    has_secrets: bool = False
+    error: str | None = None  # Why the rest is unreadable.
+
+
+class UnknownFraming(Exception):
+    """Only tshark can tell the frames of this file apart."""
+
+
+def _codec(path: Path):
+    with path.open("rb") as file:
+        start = file.read(8)
+    return next((codec for magic, codec in CODECS.items() if start.startswith(magic)), None)
+
+
+def open_capture(path: Path) -> BinaryIO:
+    """Opens the decompressed content of a file."""
+    codec = _codec(path)
+    return codec.open(path, "rb") if codec else path.open("rb", buffering=1 << 20)
+
+
+def _is_capture(path: Path) -> bool:
+    if CAPTURE_NAME.search(path.name):
+        return True
+    try:
+        if not path.is_file():
+            return False
+        with open_capture(path) as file:
+            return file.read(4) in (*PCAP, PCAPNG)
+    except READ_ERRORS:
+        return True  # It may be one, so index() reports it.
+
+
+def discover(inputs: Iterable[Path], exclude: Path | None = None) -> tuple[list[Path], list[Path]]:
+    """Returns the absolute paths of the captures among files and folders, and of what it skipped in the folders.
+
+    The folder `exclude` is not searched. Raises OSError if an input is missing or a folder is unreadable.
+    """
+    found, skipped, visited = set(), set(), {exclude and exclude.resolve()}
+
+    def search(folder: Path) -> None:
+        visited.add(folder)
+        for path in (Path(os.path.realpath(entry)) for entry in folder.iterdir()):
+            if not path.is_dir():
+                (found if not path.name.startswith("._") and _is_capture(path) else skipped).add(path)
+            elif path not in visited:
+                search(path)
+
+    for path in inputs:
+        (search if path.is_dir() else found.add)(path.resolve(strict=True))
+    return sorted(found), sorted(skipped - found)
+
+
+def _read(file: BinaryIO, size: int) -> bytes:
+    if not 0 <= size <= MAX_BLOCK:
+        raise ValueError("invalid length")
+    data = file.read(size)
+    if len(data) < size:
+        raise EOFError
+    return data
+
+
+def _pcap_blocks(file: BinaryIO, magic: bytes, capture: Capture) -> Iterator[Block]:
+    order, unit = PCAP[magic]
+    header, offset = magic + _read(file, 20), 24
+    unpack = struct.Struct(order + "IIII").unpack
+    while head := file.read(16):
+        seconds, fraction, size, _ = unpack(head)
+        if not 0 < size <= 262144:  # Wireshark's limit for the link types that carry TCP.
+            raise ValueError("invalid length")
+        data = head + _read(file, size)
+        capture.end = seconds + fraction * unit
+        yield header, offset, data, True
+        offset += 16 + size
+
+
+def _time_unit(interface: bytes, order: str) -> float:
+    """Returns the if_tsresol option of an interface description, in seconds."""
+    offset = 16
+    while offset + 8 < len(interface):
+        code, size, value = struct.unpack_from(order + "HHB", interface, offset)
+        if code == 9:
+            return 2.0 ** -(value & 127) if value & 128 else 10.0**-value
+        offset += 4 + size + -size % 4
+    return 1e-6
+
+
+def _pcapng_blocks(file: BinaryIO, magic: bytes, capture: Capture) -> Iterator[Block]:
+    head, offset = magic + _read(file, 8), 0
+    while head:
+        if section := head.startswith(PCAPNG):
+            order, header, units = "<" if head[8:9] == b"\x4d" else ">", b"", []
+        kind, size, interface = struct.unpack(order + "III", head)
+        data = head + _read(file, size - 12)
+        if data[-4:] != head[4:8]:
+            raise ValueError("invalid length")
+        if kind == PACKET:
+            high, low, captured = struct.unpack_from(order + "III", data, 12)
+            if interface >= len(units) or captured > size - 32:
+                raise ValueError("invalid packet header")
+            capture.end = (high << 32 | low) * units[interface]
+            yield header, offset, data, True
+        elif (section or kind == INTERFACE) and len(header) < MAX_HEADER:
+            header += data
+            if not section:
+                units.append(_time_unit(data, order))
+        elif kind in (OLD_PACKET, SIMPLE_PACKET, NAMES, STATISTICS, SECRETS):
+            capture.has_secrets |= kind == SECRETS
+            yield header, offset, data, kind in (OLD_PACKET, SIMPLE_PACKET)
+        else:
+            raise UnknownFraming  # Whether other blocks have frame numbers depends on Wireshark's version.
+        head, offset = file.read(12), offset + size
+
+
+def _blocks(capture: Capture) -> Iterator[Block]:
+    """Yields the blocks up to the first error, which it records."""
+    try:
+        with open_capture(capture.path) as file:
+            magic = file.read(4)
+            if magic in PCAP:
+                yield from _pcap_blocks(file, magic, capture)
+            elif magic == PCAPNG:
+                yield from _pcapng_blocks(file, magic, capture)
+            elif magic:
+                raise UnknownFraming
+    except (EOFError, struct.error):
+        capture.error = "cut short"
+    except READ_ERRORS as error:
+        capture.error = f"corrupt ({error})"
+
+
+def _runs(capture: Capture, cost: int) -> Iterator[tuple[bytes, int, bytearray, int]]:
+    """Joins adjacent blocks up to a cost. Yields the header, offset, content and number of packets."""
+    header, start, run, packets = b"", 0, bytearray(), 0
+    for block_header, offset, data, is_packet in _blocks(capture):
+        if offset != start + len(run) or len(run) + packets * PACKET_COST >= cost:
+            if run:
+                yield header, start, run, packets
+            header, start, run, packets = block_header, offset, bytearray(), 0
+        run += data
+        packets += is_packet
+        if capture.start is None and is_packet:
+            capture.start = capture.end
+    if run:
+        yield header, start, run, packets
+
+
+def index(path: Path, scratch: Path, chunk_size: int, overlap: int) -> Capture:
+    """Reads a file once and divides it into spans for chunks.plan(). Problems with the file are returned as `error`.
+
+    Compressed files have no random access, so whatever follows their first `chunk_size` bytes is copied to the folder
+    `scratch`. The caller deletes it when the chunks have been read. Raises OSError if it cannot be written.
+    """
+    try:
+        stat = path.stat()
+        if not path.is_file():
+            return Capture(path, error="not a regular file")
+        version, compressed = (stat.st_size, stat.st_mtime_ns), _codec(path)
+    except OSError as error:
+        return Capture(path, error=error.strerror)
+    capture, frame = Capture(path), 1
+    try:
+        for header, offset, data, packets in _runs(capture, min(chunk_size, overlap or chunk_size, 64 << 20) // 8):
+            copy = None
+            if compressed and offset > chunk_size:
+                scratch.mkdir(mode=0o700, parents=True, exist_ok=True)
+                copy = scratch / f"{uuid.uuid4().hex}.zst"
+                copy.write_bytes(zstd.compress(data, 1))
+            capture.spans.append(Span(path, version, header, offset, len(data), frame, packets, zlib.crc32(data), copy))
+            frame += packets
+    except UnknownFraming:
+        return Capture(path, [Span(path, version)])
+    if capture.error:
+        capture.error += f" after frame {frame - 1}"
+    return capture

@@ -1,0 +1,112 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Divides captures into overlapping chunks, each small enough for one run of tshark.
+
+Sizes are estimates of tshark's memory in bytes: see Span.cost.
+"""
+
+import hashlib
+import itertools
+import zlib
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+from kafka_pcap.captures import READ_ERRORS, Capture, Span, open_capture, zstd
+from kafka_pcap.rings import find_holes, find_rings
+
+CHUNK_SIZE = 640 << 20
+OVERLAP = 128 << 20
+
+
+@dataclass(frozen=True)
+class Chunk:
+    """The packets in `body`, preceded by the end of the previous chunks."""
+
+    overlap: tuple[Span, ...]
+    body: tuple[Span, ...]
+    is_first: bool  # Of its ring.
+    is_last: bool
+
+    @property
+    def id(self) -> str:
+        """A name that changes with the chunk's files and content."""
+        spans = [
+            (str(span.path), span.header, span.first_frame, span.size, span.checksum or span.version)
+            for span in self.overlap + self.body
+        ]
+        return hashlib.sha256(ascii((spans, len(self.overlap), self.is_first, self.is_last)).encode()).hexdigest()[:24]
+
+    @property
+    def files(self) -> list[Path]:
+        """The files that the body comes from."""
+        return list(dict.fromkeys(span.path for span in self.body))
+
+    @property
+    def size(self) -> int:
+        """The bytes in the body, for progress reports."""
+        return sum(span.size if span.header else span.version[0] for span in self.body)
+
+    @property
+    def overlap_frames(self) -> int:
+        """The frames up to this number belong to earlier chunks."""
+        return sum(span.packets for span in self.overlap)
+
+    def frame_map(self) -> list[tuple[int, Path, int]]:
+        """Returns for each file its first frame number in this chunk, its path, and that frame's number in the file."""
+        starts, frame = {}, 1
+        for span in self.overlap + self.body:
+            starts.setdefault(span.path, (frame, span.path, span.first_frame))
+            frame += span.packets
+        return list(starts.values())
+
+    def read(self) -> Iterator[bytes]:
+        """Yields the input for `tshark -r -`. Raises OSError if a file is unreadable or has changed since index()."""
+        header = b""
+        for path, spans in itertools.groupby(self.overlap + self.body, lambda span: span.path):
+            try:
+                with open_capture(path) as file:
+                    for span in spans:
+                        if not span.header:
+                            yield from iter(lambda: file.read(1 << 16), b"")
+                            continue
+                        if span.copy:
+                            data = zstd.decompress(span.copy.read_bytes())
+                        else:
+                            file.seek(span.offset)
+                            data = file.read(span.size)
+                        if zlib.crc32(data) != span.checksum:
+                            raise ValueError("the file changed while it was being read")
+                        yield span.header.removeprefix(header) + data  # Adds interfaces or starts a section.
+                        header = span.header
+            except READ_ERRORS as error:
+                raise OSError(f"{path}: {error}") from error
+
+
+def _split(spans: list[Span], chunk_size: int, overlap: int) -> Iterator[Chunk]:
+    costs = [0, *itertools.accumulate(span.cost for span in spans)]
+    lead = start = 0
+    for end in range(1, len(spans) + 1):
+        if end == len(spans) or costs[end] - costs[start] >= chunk_size:
+            while lead < start and costs[start] - costs[lead + 1] >= overlap:
+                lead += 1
+            yield Chunk(tuple(spans[lead:start]), tuple(spans[start:end]), start == 0, end == len(spans))
+            start = end
+
+
+def plan(captures: Iterable[Capture], chunk_size: int, overlap: int, keylog: bool) -> tuple[list[Chunk], list[str]]:
+    """Returns the chunks, and notes for the user about missing files and captures that cannot be divided."""
+    chunks, notes = [], []
+    for ring in find_rings(captures):
+        notes += [f"files may be missing between {a.path} and {b.path.name}" for a, b in find_holes(ring)]
+        spans = [span for capture in ring for span in capture.spans]
+        if keylog or any(capture.has_secrets for capture in ring):
+            reason = "TLS decryption needs each connection's handshake"
+        elif not spans[0].header:
+            reason = "only ordinary pcap and pcapng files can be divided"
+        else:
+            chunks += _split(spans, chunk_size, overlap)
+            continue
+        chunks.append(Chunk((), tuple(spans), True, True))
+        name = f"{ring[0].path} to {ring[-1].path.name}" if len(ring) > 1 else ring[0].path
+        notes.append(f"{name}: processed whole, so memory grows with its size; {reason}")
+    return chunks, notes

@@ -1,0 +1,37 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Converts Kafka packet captures to Parquet tables and queries them with SQL."""
+
+import argparse
+import os
+import sys
+
+import duckdb
+
+from kafka_pcap import ingest, sql
+from kafka_pcap.console import Error, log
+
+
+def main(argv: list[str] | None = None) -> int:
+    """Returns the exit status: 0, 1 after an error, 2 for invalid arguments, or 130 after Ctrl-C."""
+    parser = argparse.ArgumentParser(prog="kafka-pcap", description=__doc__)
+    commands = parser.add_subparsers(required=True, metavar="COMMAND")
+    for name, module, summary in ("ingest", ingest, "convert captures to tables"), ("sql", sql, "query the tables"):
+        command = commands.add_parser(name, help=summary)
+        command.set_defaults(run=module.run)
+        module.add_arguments(command)
+    args = parser.parse_args(argv)
+    try:
+        status = args.run(args)
+        sys.stdout.flush()
+        return status
+    except BrokenPipeError:  # As after "| head". Python would flush again at exit.
+        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
+    except (KeyboardInterrupt, RuntimeError) as error:
+        if isinstance(error, RuntimeError) and str(error) != "Query interrupted":  # DuckDB's response to Ctrl-C.
+            raise
+        log("interrupted")
+        return 130
+    except (Error, OSError, duckdb.Error) as error:
+        for line in f"error: {error}".splitlines():
+            log(line)
+    return 1

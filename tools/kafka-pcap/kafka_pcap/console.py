@@ -1,0 +1,17 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Messages for the user."""
+
+import sys
+
+
+class Error(Exception):
+    """A failure that the user can remedy, shown without a traceback."""
+
+
+def printable(text: str) -> str:
+    """Escapes control characters, because captures and their names are untrusted."""
+    return text if text.isprintable() else "".join(c if c.isprintable() else ascii(c)[1:-1] for c in text)
+
+
+def log(message: str) -> None:
+    print(f"kafka-pcap: {printable(message)}", file=sys.stderr)

@@ -1,0 +1,176 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The task of a worker: runs tshark on one chunk and converts its tables to Parquet."""
+
+import glob
+import json
+import os
+import re
+import shutil
+import subprocess
+import uuid
+from dataclasses import dataclass
+from pathlib import Path
+
+import duckdb
+
+from kafka_pcap import plugin
+from kafka_pcap.chunks import Chunk
+from kafka_pcap.console import Error, printable
+
+# Status 2 has other causes too, such as a full disk. These do not go away in a second attempt.
+BAD_CAPTURE = re.compile(r"cut short|damaged or corrupt|isn't a capture file|doesn't support|from a pipe")
+
+
+@dataclass(frozen=True)
+class Job:
+    """What all chunks of a run have in common."""
+
+    directory: Path
+    scratch: Path  # On the same file system.
+    tshark: str
+    arguments: tuple[str, ...]
+    tables: dict[str, list[plugin.Column]]
+    fingerprint: str  # Of everything besides the packets that affects the rows.
+
+    def folder(self, chunk: Chunk) -> Path:
+        """Where the chunk's results are. The folder is either complete or absent."""
+        return self.directory / "chunks" / f"{chunk.id}-{self.fingerprint}"
+
+
+def _run_tshark(job: Job, chunk: Chunk, work: Path) -> tuple[int, list[str]]:
+    """Writes TABLE.csv to `work`. Returns tshark's exit status and diagnostics."""
+    command = [plugin.find_tshark(job.tshark), *job.arguments, "-n", "-q", "-r", "-"]
+    command += ["-o", f"kafka.overlap_frames:{chunk.overlap_frames}"]
+    for table in job.tables:
+        output = re.sub(r'["\\]', r"\\\g<0>", str(work / f"{table}.csv"))
+        command += ["-z", f'kafka,{table}{plugin.TABLES[table]},format=csv,output="{output}"']
+    log = work / "tshark.log"
+    with log.open("wb") as file:
+        process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=file, stderr=file)
+    try:
+        for data in chunk.read():
+            try:
+                process.stdin.write(data)
+            except OSError:
+                break  # tshark has ended, and its status says why.
+    finally:
+        process.communicate()
+    return process.returncode, plugin.diagnostics(log.read_bytes())
+
+
+def _select(name: str, kind: str) -> str:
+    """Returns the SQL expressions for a CSV column. A frame number becomes a file and the number in that file."""
+    value = f'csv."{name}"'
+    if name == "frame" or name.endswith("_frame"):
+        return f'{name}_map.path AS {name[:-5]}file, {value}::BIGINT + {name}_map.shift AS "{name}"'
+    if kind == "Unix time":
+        return f'try(make_timestamptz(({value}::DECIMAL(18, 6) * 1000000::DECIMAL(19, 0))::BIGINT)) AS "{name}"'
+    return f'{value}{"::JSON" if kind.startswith("list") else ""}::{plugin.SQL_TYPES[kind]} AS "{name}"'
+
+
+def to_parquet(source: Path, columns: list[plugin.Column], chunk: Chunk) -> None:
+    """Replaces a CSV file with a Parquet file, without the rows of the overlap."""
+    with source.open("rb") as file:
+        names = file.readline().decode().strip().split(",")
+        longest = size = 0
+        quoted = False
+        for line in file:  # DuckDB's buffer must hold a row, and a quoted value may have line breaks.
+            size = size * quoted + len(line)
+            quoted ^= line.count(b'"') % 2
+            longest = max(longest, size)
+    kinds = {column.name: column.type for column in columns}
+    if not kinds.keys() >= set(names):
+        raise Error("a worker has another version of the Kafka plugin")
+    joins = [
+        f"LEFT JOIN files {name}_map ON csv.{name}::BIGINT BETWEEN {name}_map.low AND {name}_map.high"
+        for name in names
+        if name == "frame" or name.endswith("_frame")
+    ]
+    starts = chunk.frame_map()
+    ends = [start - 1 for start, _, _ in starts[1:]] + [1 << 32]
+    with duckdb.connect(config={"threads": 1, "temp_directory": str(source.parent / "spill")}) as db:
+        db.execute("SET enable_progress_bar = false; SET preserve_insertion_order = false")
+        db.execute("CREATE TABLE files (low BIGINT, high BIGINT, path VARCHAR, shift BIGINT)")
+        for (start, path, frame), end in zip(starts, ends, strict=True):
+            db.execute("INSERT INTO files VALUES (?, ?, ?, ?)", [start, end, printable(str(path)), frame - start])
+        db.execute(
+            f"""COPY (
+                SELECT {", ".join(_select(name, kinds[name]) for name in names)}
+                FROM read_csv($source, columns = $columns, header = true, auto_detect = false, quote = '"',
+                    escape = '"', new_line = '\\r\\n', allow_quoted_nulls = false, hive_partitioning = false,
+                    parallel = false, max_line_size = $line, buffer_size = $line * 2) csv
+                {" ".join(joins)} WHERE $overlap = 0 OR csv.frame::BIGINT > $overlap
+            ) TO $target (FORMAT parquet, COMPRESSION zstd, ROW_GROUP_SIZE_BYTES '32MB')""",
+            {
+                "source": glob.escape(str(source)),
+                "target": str(source.with_suffix(".parquet")),
+                "columns": dict.fromkeys(names, "VARCHAR"),
+                "line": longest + (2 << 20),
+                # A table of names lists each only once, which may be in the overlap.
+                "overlap": 0 if source.stem == "topic_ids" else chunk.overlap_frames,
+            },
+        )
+    source.unlink()
+
+
+def describe(files: list[Path]) -> str:
+    """Names consecutive files of a ring."""
+    return str(files[0]) + (f" to {files[-1].name}" if files[-1] != files[0] else "")
+
+
+def _report(chunk: Chunk, status: int, lines: list[str]) -> dict[str, list[str]]:
+    def original_frame(match: re.Match[str]) -> str:
+        start, path, frame = max(entry for entry in chunk.frame_map() if entry[0] <= int(match[1]))
+        return f"in frame {int(match[1]) - start + frame} of {path.name}"
+
+    warnings, errors = {}, []
+    for line in lines:
+        text = re.sub(r"^(kafka,\w+|tshark): ", "", line)
+        if status != 0 and not line.startswith("kafka,"):
+            errors.append(f"{describe(chunk.files)}: {text.replace('The standard input', 'the file')}")
+        elif not text.startswith("note: "):
+            warnings[re.sub(r"in frame ([1-9]\d*)", original_frame, text)] = None  # Every table repeats them.
+    return {"files": list(map(str, chunk.files)), "warnings": list(warnings), "errors": errors}
+
+
+def _publish(work: Path, folder: Path) -> None:
+    for path in work.iterdir():
+        if path.is_file():
+            with path.open("r+b") as file:
+                os.fsync(file.fileno())
+    try:
+        work.rename(folder)
+    except OSError:
+        if not folder.exists():  # Dask may run a task twice.
+            raise
+
+
+def convert(job: Job, chunk: Chunk) -> str | None:
+    """Creates job.folder(chunk) with TABLE.parquet and chunk.json, or returns why this chunk failed.
+
+    Raises Error for problems that would affect all chunks.
+    """
+    if not job.scratch.is_dir():
+        raise Error(f"a worker cannot access {job.directory}; all workers need the same paths on shared storage")
+    if job.folder(chunk).exists():
+        return None
+    work = job.scratch / uuid.uuid4().hex
+    work.mkdir()
+    try:
+        status, lines = _run_tshark(job, chunk, work)
+        if status != 0:
+            plugin.columns(job.tshark, "messages", job.arguments)  # Checks the installation on this worker.
+            reason = " ".join([line for line in lines if not line.startswith("kafka,")][-3:])
+            reason = reason.replace("tshark: The standard input", "the file")
+            if status < 0 or not BAD_CAPTURE.search(reason) or "-z " in reason or not any(work.glob("*.csv")):
+                hint = "if memory ran out, use fewer --workers or a smaller --chunk-size"
+                return f"{describe(chunk.files)}: not read; tshark ended with status {status}: {reason or hint}"
+        for table, columns in job.tables.items():
+            to_parquet(work / f"{table}.csv", columns, chunk)
+        (work / "chunk.json").write_text(json.dumps(_report(chunk, status, lines)), encoding="utf-8")
+        _publish(work, job.folder(chunk))
+    except (OSError, duckdb.Error) as error:
+        return f"{describe(chunk.files)}: not read: {str(error).splitlines()[0]}"  # Further lines may quote records.
+    finally:
+        shutil.rmtree(work, ignore_errors=True)
+    return None

@@ -1,0 +1,147 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Merges the chunks into DIR/tables/TABLE.parquet, in which every message occurs once.
+
+The queries use only operations that DuckDB can spill to disk.
+"""
+
+import glob
+import json
+import os
+import tempfile
+from pathlib import Path
+
+import duckdb
+
+from kafka_pcap.console import Error
+
+UNFINISHED = ".unfinished"  # A file that exists from the start of an ingest until its tables are published.
+CONNECTION = "client_address, client_port, broker_address"
+# The tables with several rows per message, each with a measure of how completely a copy of the message was decoded.
+DETAILS = {
+    "partitions": "count(records) + count(fetch_offset)",
+    "batches": "count(valid) - count(problem)",
+    "records": "count(status)",
+}
+REQUEST_COLUMNS = """request_file request_frame request_time request_key request_bytes api api_key api_version client_id
+    group_id transactional_id follower max_wait""".split()
+
+PREPARE = f"""
+-- A name from the protocol overrules an inferred one. Conflicting names are not applied.
+CREATE TABLE topics AS FROM chunk_topic_ids
+QUALIFY rank() OVER (PARTITION BY topic_id ORDER BY inferred) = 1
+    AND row_number() OVER (PARTITION BY topic_id, topic ORDER BY inferred, file, frame) = 1;
+CREATE TABLE names AS FROM topics QUALIFY count(*) OVER (PARTITION BY topic_id) = 1;
+CREATE TABLE brokers AS SELECT broker_address, min(broker) AS id FROM chunk_messages
+GROUP BY ALL HAVING min(broker) = max(broker);
+
+-- Of several copies, keep the most complete one, and then the one captured closest to the broker.
+CREATE TABLE superseded AS SELECT chunk, chunk_row FROM chunk_messages
+QUALIFY row_number() OVER (
+    PARTITION BY {CONNECTION}, coalesce(request_key, response_key)
+    ORDER BY response_key IS NULL, status = 'unanswered', errors IS NULL, latency, file, frame) > 1;
+INSERT INTO superseded SELECT chunk, chunk_row FROM chunk_messages
+SEMI JOIN (FROM chunk_messages WHERE request_key IS NOT NULL) USING ({CONNECTION}, response_key)
+WHERE request_key IS NULL;
+CREATE VIEW kept AS FROM chunk_messages ANTI JOIN superseded USING (chunk, chunk_row);
+
+-- Requests whose response is only in another chunk. Their latency stays null, because the clocks may differ.
+CREATE TABLE rejoined AS SELECT * REPLACE (lead(response_key) OVER same_id AS response_key)
+FROM kept SEMI JOIN (FROM kept WHERE request_key IS NULL) USING ({CONNECTION}, correlation_id)
+WINDOW same_id AS (PARTITION BY {CONNECTION}, correlation_id ORDER BY time, frame)
+QUALIFY status IN ('unanswered', 'response_incomplete') AND lead(status) OVER same_id = 'request_missing'
+    AND coalesce(lead(api_key) OVER same_id = api_key, true);
+INSERT INTO superseded SELECT chunk, chunk_row FROM rejoined;
+"""
+
+MESSAGES = f"""
+SELECT t.* EXCLUDE (chunk, chunk_row) REPLACE (
+    coalesce(t.broker, brokers.id) AS broker,
+    if(request.status IS NULL, t.status, 'answered') AS status,
+    {", ".join(f"coalesce(request.{name}, t.{name}) AS {name}" for name in REQUEST_COLUMNS)})
+FROM kept t LEFT JOIN rejoined request USING ({CONNECTION}, response_key) LEFT JOIN brokers USING (broker_address)
+"""
+
+GAPS = {
+    "responses without a request, so with null latency and client_id": "messages WHERE status = 'request_missing'",
+    "responses whose request precedes the overlap, so with null latency (try a larger --overlap)": "rejoined",
+    "responses with null processing time because a wait cannot be ruled out, which is normal for a first Fetch, "
+    "after acks=0 or packet loss, and where a capture or chunk begins": (
+        "messages WHERE latency IS NOT NULL AND processing IS NULL"
+    ),
+    "responses that were not decoded completely, so their partitions, batches and errors may be missing": (
+        "messages WHERE status = 'response_incomplete' OR response_key IS NOT NULL AND errors IS NULL"
+    ),
+    "fetched partitions with null fetch_offset": "partitions WHERE api = 'Fetch' AND fetch_offset IS NULL",
+    "rows of partitions with a topic_id but null topic": "partitions WHERE topic IS NULL AND topic_id IS NOT NULL",
+}
+
+
+def _details(table: str) -> str:
+    """Returns a query that takes all rows of a message from the same copy. Rows of log files have no message."""
+    return f"""
+    WITH copies AS (
+        SELECT {CONNECTION}, message_key, chunk, file, frame,
+            bool_or(assumed) AS assumed, count(*) AS size, {DETAILS[table]} AS decoded
+        FROM chunk_{table} WHERE message_key IS NOT NULL GROUP BY ALL
+    ), redundant AS (
+        FROM copies QUALIFY row_number() OVER (
+            PARTITION BY {CONNECTION}, message_key ORDER BY size DESC, decoded DESC, assumed, file, frame) > 1
+    )
+    SELECT t.* EXCLUDE (chunk, chunk_row) REPLACE (
+        coalesce(t.broker, brokers.id) AS broker,
+        coalesce(names.topic, t.topic) AS topic,
+        if(NOT names.inferred, NULL, t.topic_id) AS topic_id,
+        coalesce(t.client_id, request.client_id) AS client_id,
+        coalesce(request.follower, if(t.assumed AND t.api = 'Fetch' AND NOT t.follower, NULL, t.follower)) AS follower)
+    FROM (FROM chunk_{table} ANTI JOIN redundant USING (chunk, file, frame, message_key)) t
+    LEFT JOIN (SELECT *, response_key AS message_key FROM rejoined) request USING ({CONNECTION}, message_key)
+    LEFT JOIN names USING (topic_id) LEFT JOIN brokers USING (broker_address)
+    """
+
+
+def read_parquet(*paths: Path) -> str:
+    """Returns the SQL for reading files, whatever characters their paths contain."""
+    quoted = ("'" + glob.escape(str(path.absolute())).replace("'", "''") + "'" for path in paths)
+    return f"read_parquet([{', '.join(quoted)}], hive_partitioning = false)"
+
+
+def _write_tables(db: duckdb.DuckDBPyConnection, chunks: list[Path], output: Path) -> None:
+    queries = {"topic_ids": "SELECT * EXCLUDE (chunk, chunk_row) FROM topics", "messages": MESSAGES}
+    queries |= {table: _details(table) for table in DETAILS if (chunks[0] / f"{table}.parquet").exists()}
+    for table in queries:
+        source = read_parquet(*(chunk / f"{table}.parquet" for chunk in chunks))
+        db.execute(f"CREATE VIEW chunk_{table} AS SELECT *, file_index chunk, file_row_number chunk_row FROM {source}")
+    db.execute(PREPARE)
+    for table, query in queries.items():
+        path = output / f"{table}.parquet"
+        db.execute(f"COPY ({query}) TO ? (FORMAT parquet, COMPRESSION zstd, ROW_GROUP_SIZE_BYTES '32MB')", [str(path)])
+        db.execute(f"CREATE VIEW {table} AS FROM {read_parquet(path)}")
+
+
+def merge(directory: Path, chunks: list[Path], warnings: list[str], scratch: Path) -> list[str]:
+    """Replaces the folder `directory`/tables, which is always either complete or absent. Raises Error or OSError.
+
+    `chunks` are the folders of at least one chunk, and `scratch` is a folder on the same file system. Returns the
+    counts of unknown values as sentences, and stores them after `warnings` for `kafka-pcap sql` to repeat.
+    """
+    with tempfile.TemporaryDirectory(dir=scratch) as work:
+        output, tables = Path(work, "new"), directory / "tables"
+        output.mkdir()
+        config = {"memory_limit": "900MB", "threads": 2, "temp_directory": str(Path(work, "spill"))}
+        try:
+            with duckdb.connect(config=config) as db:
+                db.execute("SET enable_progress_bar = false; SET preserve_insertion_order = false")
+                _write_tables(db, chunks, output)
+                counts = {text: db.execute(f"SELECT count(*) FROM {rows}").fetchone()[0] for text, rows in GAPS.items()}
+        except duckdb.Error as error:
+            raise Error(f"cannot merge the chunks: {str(error).splitlines()[0]}") from error
+        gaps = [f"{text}: {count}" for text, count in counts.items() if count]
+        (output / "warnings.json").write_text(json.dumps(warnings + gaps, indent=2), encoding="utf-8")
+        for path in output.iterdir():
+            with path.open("r+b") as file:
+                os.fsync(file.fileno())
+        if tables.exists():
+            tables.rename(Path(work, "old"))
+        output.rename(tables)
+    (directory / UNFINISHED).unlink(missing_ok=True)
+    return gaps

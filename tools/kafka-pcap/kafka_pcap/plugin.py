@@ -1,0 +1,85 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Finds tshark and asks the plugin for the columns of its tables."""
+
+import functools
+import os
+import re
+import shutil
+import struct
+import subprocess
+from dataclasses import dataclass
+from pathlib import Path
+
+from kafka_pcap.console import Error
+
+# Each table with the options that make it complete.
+TABLES = {"messages": "", "partitions": "", "batches": "", "topic_ids": "", "records": ",followers=yes,source=yes"}
+SQL_TYPES = {
+    "integer": "BIGINT",
+    "seconds": "DOUBLE",
+    "Unix time": "TIMESTAMPTZ",
+    "boolean": "BOOLEAN",
+    "string": "VARCHAR",
+    "list of strings": "VARCHAR[]",
+    "list of integers": "BIGINT[]",
+    "JSON": "JSON",
+}
+EMPTY_PCAP = struct.pack("<IHHiIII", 0xA1B2C3D4, 2, 4, 0, 0, 65535, 1)
+# The installers for macOS and Windows do not extend PATH.
+INSTALL_FOLDER = r"C:\Program Files\Wireshark" if os.name == "nt" else "/Applications/Wireshark.app/Contents/MacOS"
+
+
+@dataclass(frozen=True)
+class Column:
+    name: str
+    type: str  # a key of SQL_TYPES
+    unit: str  # may be empty
+    description: str
+
+
+def find_tshark(name: str) -> str:
+    path = shutil.which(name) or shutil.which(name, path=INSTALL_FOLDER)
+    if path is None:
+        raise Error(f"{name} was not found; install Wireshark's tshark, or give its path with --tshark")
+    return path
+
+
+def diagnostics(stderr: bytes) -> list[str]:
+    """Returns the lines of tshark's standard error that concern the user."""
+    lines = stderr.decode(errors="replace").splitlines()
+    return [line for line in lines if line.strip() and not line.startswith("Running as user")]
+
+
+def ask(tshark: str, *arguments: str) -> str:
+    """Runs tshark with an empty capture as its input and returns its output. Raises Error if it fails."""
+    result = subprocess.run([find_tshark(tshark), *arguments], input=EMPTY_PCAP, capture_output=True, check=False)
+    if b"Invalid -z argument" in result.stderr:
+        raise Error(
+            f"the Kafka plugin is missing from {tshark} or too old; run install.sh and check `tshark -G plugins` "
+            "(as root, tshark ignores personal plugins and WIRESHARK_PLUGIN_DIR)"
+        )
+    if result.returncode != 0:
+        raise Error(" ".join(diagnostics(result.stderr)[:3]) or f"{tshark} failed with status {result.returncode}")
+    return result.stdout.decode(errors="replace")
+
+
+def parse_columns(help_text: str) -> list[Column]:
+    """Parses the output of -z kafka,TABLE,help, which also lists columns that only some options or formats produce."""
+    matches = re.findall(r"^  (\w+) \(([^,)]+)(?:, (.*?))?\): ([^\r\n]*)", help_text.partition("Columns:")[2], re.M)
+    return [Column(*match) for match in matches]
+
+
+@functools.cache
+def columns(tshark: str, table: str, arguments: tuple[str, ...] = ()) -> list[Column]:
+    """Returns a table's columns. Raises Error if tshark or the plugin is missing, or if `arguments` are invalid."""
+    return parse_columns(ask(tshark, *arguments, "-n", "-q", "-r", "-", "-z", f"kafka,{table},help"))
+
+
+@functools.cache
+def installed_files(tshark: str) -> list[Path]:
+    """Returns the files that determine how tshark decodes: the program, the plugin and the user's settings."""
+    files = [Path(find_tshark(tshark))]
+    for folder in re.findall(r"^\w+ (?:configuration|Plugins):\s*([^\r\n]+)", ask(tshark, "-G", "folders"), re.M):
+        for pattern in "preferences", "decode_as_entries", "*_protos", "kafka_*", "epan/kafka.*", "*/epan/kafka.*":
+            files += sorted(Path(folder).glob(pattern))
+    return files

@@ -1,0 +1,67 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Recognizes the files that one run of tcpdump or dumpcap wrote in succession."""
+
+import re
+from collections import defaultdict
+from collections.abc import Iterable
+from itertools import pairwise
+
+from kafka_pcap.captures import COMPRESSED_SUFFIX, PCAPNG, Capture
+
+MAX_PAUSE = 600  # Seconds. By default, brokers close connections that are idle for longer.
+
+
+def _name_parts(capture: Capture) -> tuple[str, ...]:
+    """Returns text and numbers alternately. The last number is empty for the first file of `tcpdump -C`."""
+    name = re.sub(COMPRESSED_SUFFIX, "", capture.path.name)
+    stem = name.rstrip("0123456789")
+    return (*re.split(r"(\d+)", stem), name[len(stem) :])
+
+
+def _continues(before: Capture, after: Capture) -> bool:
+    # Packets from different interfaces or processors are written slightly out of order.
+    tolerance = min(1, abs(before.end - before.start) / 4, abs(after.end - after.start) / 4)
+    return -tolerance <= after.start - before.end <= MAX_PAUSE
+
+
+def _join(captures: list[Capture], host: slice) -> list[list[Capture]]:
+    """Joins consecutive captures, assuming that the numbers at `host` in their names identify the host."""
+    rings, latest = [], {}
+    for capture in captures:
+        key = _name_parts(capture)[1::2][host]
+        if key not in latest or not _continues(latest[key][-1], capture):
+            latest[key] = []
+            rings.append(latest[key])
+        latest[key].append(capture)
+    return rings
+
+
+def find_rings(captures: Iterable[Capture]) -> list[list[Capture]]:
+    """Groups captures into rings, each in order of time. A file that belongs to none is a ring of its own.
+
+    A ring's files have the same folder and format, and names that differ only in numbers. A number may also identify
+    a host, as in broker1.pcap03, so the interpretation that joins the most files is chosen.
+    """
+    rings, families = [], defaultdict(list)
+    for capture in captures:
+        if capture.start is not None:
+            header = capture.spans[0].header
+            file_format = PCAPNG if header.startswith(PCAPNG) else header
+            families[capture.path.parent, _name_parts(capture)[::2], file_format].append(capture)
+        elif capture.spans:
+            rings.append([capture])
+    for (_, texts, _), family in families.items():
+        family.sort(key=lambda capture: (capture.start, capture.end, len(capture.path.name), capture.path))
+        count = len(texts)
+        hosts = [slice(at, at + width) for width in range(count, -1, -1) for at in range(count - width + 1)]
+        rings += min((_join(family, host) for host in hosts), key=len)
+    return rings
+
+
+def find_holes(ring: list[Capture]) -> list[tuple[Capture, Capture]]:
+    """Returns the neighbors between which the ring's counter skips a number."""
+    for numbers in zip(*(_name_parts(capture)[1::2] for capture in ring), strict=True):
+        steps = [int(after or 0) - int(before or 0) for before, after in pairwise(numbers)]
+        if 1 in steps and 0 not in steps:
+            return [pair for pair, step in zip(pairwise(ring), steps, strict=True) if step > 1]
+    return []

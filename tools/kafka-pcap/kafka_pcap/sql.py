@@ -1,0 +1,116 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The sql command: runs a query on the merged tables and prints the rows as they arrive."""
+
+import argparse
+import itertools
+import json
+import re
+import sys
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
+
+import duckdb
+
+from kafka_pcap.console import Error, log, printable
+from kafka_pcap.merge import UNFINISHED, read_parquet
+
+QUERIES = {path.stem: path for path in sorted(Path(__file__).with_name("queries").glob("*.sql"))}
+MAX_WARNINGS = 8
+MAX_PADDING = 100
+NUMERIC_TYPE = re.compile(r"\w*INT(EGER)?|DOUBLE|FLOAT|DECIMAL\(.*\)")
+NEEDS_QUOTES = re.compile(r'^$|[",\r\n]')
+
+
+def summary(name: str) -> str:
+    """Returns the comment that follows a named query's license line."""
+    return QUERIES[name].read_text(encoding="utf-8").splitlines()[1].removeprefix("-- ")
+
+
+def _strings(result: duckdb.DuckDBPyRelation) -> Iterator[tuple[str | None, ...]]:
+    """Returns the header and the rows. Columns are selected by position, because names may repeat."""
+    casts = ", ".join(f"#{index + 1}::VARCHAR" for index in range(len(result.columns)))
+    return itertools.chain([tuple(result.columns)], result.project(casts).iter_rows())
+
+
+def _text(result: duckdb.DuckDBPyRelation) -> Iterator[str]:
+    aligns = [str.rjust if NUMERIC_TYPE.fullmatch(str(kind)) else str.ljust for kind in result.types]
+    rows = (["-" if cell is None else printable(cell) for cell in row] for row in _strings(result))
+    first = list(itertools.islice(rows, 1000))
+    widths = [min(MAX_PADDING, max(map(len, column))) for column in zip(*first, strict=True)]
+    for row in itertools.chain(first, rows):
+        yield "  ".join(align(cell, width) for align, cell, width in zip(aligns, row, widths, strict=True)).rstrip()
+
+
+def _csv_cell(cell: str | None) -> str:
+    """Distinguishes null from an empty string, which the csv module cannot do before Python 3.12."""
+    if cell is None:
+        return ""
+    return '"' + cell.replace('"', '""') + '"' if NEEDS_QUOTES.search(cell) else cell
+
+
+def _csv(result: duckdb.DuckDBPyRelation) -> Iterator[str]:
+    lines = (",".join(map(_csv_cell, row)) for row in _strings(result))
+    return map(printable, lines) if sys.stdout.isatty() else lines
+
+
+def _json(result: duckdb.DuckDBPyRelation) -> Iterator[str]:
+    for (line,) in result.set_alias("result_row").project("to_json(result_row)").iter_rows():
+        # JSON has no NaN or infinity, and DuckDB leaves some control characters unescaped.
+        yield json.dumps(json.loads(line, parse_constant=lambda _: None), separators=(",", ":"))
+
+
+FORMATS = {"text": _text, "csv": _csv, "json": _json}
+
+
+def add_arguments(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("directory", metavar="DIR", type=Path, help="the output folder of kafka-pcap ingest")
+    parser.add_argument("query", metavar="QUERY", help="SQL, the name of a query below, or - for standard input")
+    parser.add_argument("--format", choices=FORMATS, default="text", help="output format (default: text)")
+    parser.formatter_class = argparse.RawDescriptionHelpFormatter
+    parser.epilog = "named queries:\n" + "\n".join(f"  {name:15}{summary(name)}" for name in QUERIES)
+
+
+def _query_text(query: str) -> str:
+    if query == "-":
+        return sys.stdin.read()
+    if query in QUERIES:
+        return QUERIES[query].read_text(encoding="utf-8")
+    if re.fullmatch(r"[\w.-]*", query):
+        raise Error(f"unknown query '{query}'; give SQL or one of {', '.join(QUERIES)}")
+    return query
+
+
+def _warn(directory: Path) -> None:
+    path = directory / "tables" / "warnings.json"
+    if not path.is_file():
+        raise Error(f"{directory} has no tables; run kafka-pcap ingest to create them or to resume")
+    if (directory / UNFINISHED).exists():
+        log("warning: the latest ingest has not finished, so these tables are from an earlier one")
+    warnings = json.loads(path.read_bytes())
+    for warning in warnings[:MAX_WARNINGS]:
+        log(f"warning: {warning}")
+    if len(warnings) > MAX_WARNINGS:
+        log(f"{len(warnings) - MAX_WARNINGS} more in {path}")
+
+
+def run(args: argparse.Namespace) -> int:
+    """Prints the result of the query's last statement and returns the exit status. Raises Error or OSError."""
+    query = _query_text(args.query)
+    _warn(args.directory)
+    sys.stdout.reconfigure(encoding="utf-8", newline="\n")
+    with tempfile.TemporaryDirectory() as spill, duckdb.connect(config={"temp_directory": spill}) as db:
+        try:
+            db.execute("SET enable_progress_bar = false; SET TimeZone = 'UTC'")
+            for path in (args.directory / "tables").glob("*.parquet"):
+                if path.stem.isidentifier():
+                    db.execute(f'CREATE VIEW "{path.stem}" AS FROM {read_parquet(path)}')
+            if (result := db.sql(query)) is not None:
+                sys.stdout.writelines(line + "\n" for line in FORMATS[args.format](result))
+        except duckdb.Error as error:
+            if re.search(r'Table with name "?records"? does not exist', str(error)):
+                raise Error("the table records needs kafka-pcap ingest --records") from error
+            for line in filter(None, str(error).splitlines()):
+                log(line)
+            return 1
+    return 0

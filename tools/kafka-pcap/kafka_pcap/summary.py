@@ -1,0 +1,40 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Condenses the plugin's warnings about chunks into warnings about the user's captures."""
+
+import re
+from collections import defaultdict
+
+COUNTED = re.compile(r"(?:at least |the records of )?(\d+) ")
+# The plugin excludes the overlap from these counts.
+ADDITIVE = re.compile(r"(at least )?(\d+) (message|response|packet|byte)s? (?:was|were) ")
+# What varies between warnings of one kind.
+DETAILS = re.compile(r"\(first in frame .*\)| and others|\d+|\bwas\b|\bwere\b|e?s?\b")
+# The plugin's remedies are written for tshark's command line.
+REMEDIES = {"-o tls.keylog_file:FILE": "--keylog FILE", "kafka.tcp.ports": "--ports", " -o ": " --pref "}
+
+
+def summarize(chunks: list[list[str]]) -> list[str]:
+    """Returns one warning of each kind, given the warnings of every chunk of a ring or file."""
+    kinds = defaultdict(list)
+    for position, warnings in enumerate(chunks):
+        for warning in warnings:
+            if position > 0 and "capture lacks the handshake" in warning:  # It may be in an earlier chunk.
+                warning = "TLS was not decrypted; this needs --keylog FILE and each connection's handshake"
+            kinds[DETAILS.sub("", warning)].append(warning)
+    summary = []
+    for warnings in kinds.values():
+        text = warnings[0]
+        if text.startswith("no Kafka messages") and len(warnings) < len(chunks):
+            continue
+        if len(warnings) > 1 and ADDITIVE.match(text):
+            total = sum(int(ADDITIVE.match(warning)[2]) for warning in warnings)
+            text = ADDITIVE.sub(rf"\g<1>{total} \3s were ", text, count=1)
+            text = text.replace("; increase --overlap", " (one that spans chunks counts in each); increase --overlap")
+        elif len(warnings) > 1 and COUNTED.match(text):
+            # Chunks overlap and share connections, so the sum would be too high.
+            text = max(warnings, key=lambda warning: int(COUNTED.match(warning)[1]))
+            text = re.sub(r"(at least )?(?=\d)", "at least ", text, count=1)
+        for theirs, ours in REMEDIES.items():
+            text = text.replace(theirs, ours)
+        summary.append(text)
+    return summary
