@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Installs what tests need, builds, and runs every test.
+# Installs the test dependencies, builds the plugin and runs all tests.
 set -euo pipefail
 
 cd "$(dirname "$0")"
@@ -8,13 +8,14 @@ cd "$(dirname "$0")"
 
 usage() {
     cat <<'END'
-Usage: ./test.sh [--sanitize] [OPTION OF CTEST]...
+Usage: ./test.sh [--sanitize] [CTEST_OPTION]...
 
-Builds into build/ and runs every test there. Missing packages are installed with apt-get.
+Builds into build/ and runs every test there. Missing packages are installed with apt-get, and the dependencies of
+kafka-pcap with pip, in build/venv/. KAFKA_SKIP_PCAP=1 skips kafka-pcap, as does --sanitize.
 
-  --sanitize   with AddressSanitizer and UndefinedBehaviorSanitizer, in build-asan/
-  -R REGEX     only the tests with such names, for example -R pytest-framing (ctest --help has more)
-  --help       show this
+  --sanitize   build with AddressSanitizer and UndefinedBehaviorSanitizer, in build-asan/
+  -R REGEX     run only matching tests, for example -R pytest-stream-framing (see ctest --help)
+  --help       show this help
 END
 }
 
@@ -32,10 +33,20 @@ esac
 check_system
 install_packages "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}"
 
+# kafka-pcap's dependencies come from PyPI. CMake registers its test suite if this environment exists.
+requirements=tests/kafka_pcap/requirements.txt
+if [ $sanitize = OFF ] && [ "${KAFKA_SKIP_PCAP:-}" != 1 ] && ! cmp -s $requirements $dir/venv/requirements.txt; then
+    step "Installing the dependencies of kafka-pcap"
+    python3 -c 'import ensurepip' 2>/dev/null || install_packages python3-venv
+    python3 -m venv --clear $dir/venv
+    $dir/venv/bin/pip install --quiet --disable-pip-version-check -r $requirements
+    cp $requirements $dir/venv/
+fi
+
 step "Building"
 configure $dir -DCMAKE_BUILD_TYPE=RelWithDebInfo -DKAFKA_SANITIZE=$sanitize -DKAFKA_TESTS=ON -DKAFKA_WARNINGS_AS_ERRORS=ON
 build $dir
 
 step "Testing"
 trap end_steps EXIT
-ctest --test-dir $dir --output-on-failure -j "$(nproc)" "$@"
+ctest --test-dir $dir --output-on-failure --no-tests=error -j "$(nproc)" "$@"

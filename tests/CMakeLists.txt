@@ -1,20 +1,21 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Unit tests (unit/test_*.c, each a program of cmocka), fuzz targets (fuzz/fuzz_*.c), and Python tests (every other folder
-# with test_*.py is one test named pytest-<folder>).
+# Unit tests (unit/<layer>/test_*.c, one cmocka program each), fuzz targets (fuzz/fuzz_*.c) and Python suites. Every
+# directory that contains test_*.py is one suite: stream/framing/ is the test pytest-stream-framing.
 
-# Without the packages that only tests need, the plugin is built all the same.
+# Missing test dependencies must not prevent building the plugin.
 if(NOT KAFKA_FUZZ)
     pkg_check_modules(CMOCKA IMPORTED_TARGET cmocka)
-    # What the plugin unpacks by another library was packed by this one.
+    # The tests compress with zlib, independently of the library that the plugin decompresses with.
     pkg_check_modules(ZLIB IMPORTED_TARGET zlib)
     if(CMOCKA_FOUND AND ZLIB_FOUND)
-        file(GLOB KAFKA_UNIT_TESTS CONFIGURE_DEPENDS unit/test_*.c)
+        file(GLOB KAFKA_UNIT_TESTS CONFIGURE_DEPENDS unit/*/test_*.c)
     else()
         message(STATUS "No unit tests: they need cmocka and zlib (on Debian and Ubuntu: libcmocka-dev zlib1g-dev)")
     endif()
     foreach(source IN LISTS KAFKA_UNIT_TESTS)
         get_filename_component(name "${source}" NAME_WE)
         add_executable(${name} "${source}")
+        target_include_directories(${name} PRIVATE unit)
         target_link_libraries(
             ${name} PRIVATE kafka_history kafka_wire kafka_compiler PkgConfig::CMOCKA PkgConfig::ZLIB)
         add_test(NAME ${name} COMMAND ${name})
@@ -22,18 +23,30 @@ if(NOT KAFKA_FUZZ)
     endforeach()
 endif()
 
-# Prints what plugin/wire makes of a record set; tests/records compares that with Kafka's own values.
+# Prints Avro values as JSON. tests/wire/avro compares the output with fastavro's.
 if(NOT KAFKA_FUZZ)
-    add_executable(dump_records records/dump_records.c)
+    add_executable(dump_avro wire/avro/dump_avro.c)
+    target_link_libraries(dump_avro PRIVATE kafka_wire kafka_compiler)
+endif()
+
+# Dumps a record set as parsed by plugin/wire. tests/wire/records compares the output with Kafka's.
+if(NOT KAFKA_FUZZ)
+    add_executable(dump_records wire/records/dump_records.c)
     target_link_libraries(dump_records PRIVATE kafka_wire kafka_compiler)
 endif()
 
-# Opens damaged segment files by the reader alone, many a second.
+# Prints Protobuf values as JSON for tests/wire/protobuf.
+if(NOT KAFKA_FUZZ)
+    add_executable(dump_protobuf wire/protobuf/dump_protobuf.c)
+    target_link_libraries(dump_protobuf PRIVATE kafka_wire kafka_compiler)
+endif()
+
+# Runs the segment reader on corrupt files without the cost of starting tshark.
 if(NOT KAFKA_FUZZ)
     add_executable(
-        reread_segments segment/reread_segments.c ../plugin/segment/reader.c ../plugin/segment/beside.c)
-    target_include_directories(reread_segments SYSTEM PRIVATE "${Wireshark_INCLUDE_DIR}")
-    target_link_libraries(reread_segments PRIVATE kafka_wire kafka_compiler wiretap wsutil PkgConfig::GLIB)
+        read_corrupt_segments segment/read_corrupt_segments.c ../plugin/segment/reader.c ../plugin/segment/source.c)
+    target_include_directories(read_corrupt_segments SYSTEM PRIVATE "${Wireshark_INCLUDE_DIR}")
+    target_link_libraries(read_corrupt_segments PRIVATE kafka_wire kafka_compiler wiretap wsutil PkgConfig::GLIB)
 endif()
 
 if(KAFKA_FUZZ)
@@ -48,22 +61,22 @@ endif()
 
 find_program(KAFKA_TSHARK tshark)
 if(NOT KAFKA_TSHARK)
-    message(STATUS "tshark was not found: only the unit tests are there")
+    message(STATUS "tshark was not found: only the unit tests are available")
     return()
 endif()
 
-# Lets runs of tshark share one start. Without sanitizers: it is there for tshark itself.
-add_library(copied_start MODULE common/copied_start.c)
-set_target_properties(copied_start PROPERTIES PREFIX "" C_VISIBILITY_PRESET default)
-target_link_libraries(copied_start PRIVATE ${CMAKE_DL_LIBS})
+# Forks tshark after initialization to save startup time. Like tshark, it is built without sanitizers.
+add_library(fork_server MODULE common/fork_server.c)
+set_target_properties(fork_server PROPERTIES PREFIX "" C_VISIBILITY_PRESET default)
+target_link_libraries(fork_server PRIVATE ${CMAKE_DL_LIBS})
 
-# Writes down the types of subtrees.
+# Logs the subtree types (ett values) that the plugin uses.
 add_library(subtree_types MODULE common/subtree_types.c)
 set_target_properties(subtree_types PROPERTIES PREFIX "" C_VISIBILITY_PRESET default)
 target_link_libraries(subtree_types PRIVATE ${CMAKE_DL_LIBS})
 
-# What only Wireshark asks for: the filters that a right click offers, tables in windows, and the dialog Decode As.
-foreach(name conversation_filters decode_as two_windows windows)
+# Preloaded libraries that exercise GUI-only features in tshark: conversation filters, Decode As and table dialogs.
+foreach(name conversation_filters decode_as gui_stub two_dialogs)
     add_library(${name} MODULE common/${name}.c)
     set_target_properties(${name} PROPERTIES PREFIX "" C_VISIBILITY_PRESET default)
     target_include_directories(${name} PRIVATE "${PROJECT_SOURCE_DIR}/plugin")
@@ -71,16 +84,16 @@ foreach(name conversation_filters decode_as two_windows windows)
     target_link_libraries(${name} PRIVATE ${CMAKE_DL_LIBS} epan PkgConfig::GLIB)
 endforeach()
 
-# What the Python tests are told; common/tshark.py has the meaning.
+# Environment of the Python tests, documented in common/tshark.py.
 set(KAFKA_TEST_ENVIRONMENT
     "TSHARK=${KAFKA_TSHARK}"
     "KAFKA_PLUGIN_DIR=${CMAKE_BINARY_DIR}/plugins"
     "KAFKA_BUILD_DIR=${CMAKE_BINARY_DIR}"
+    "PYTHONHASHSEED=0"
     "PYTHONDONTWRITEBYTECODE=1")
 if(KAFKA_SANITIZE)
-    # tshark itself is not built with AddressSanitizer, so its runtime has to be there before the plugin is loaded. Leaks
-    # count, but for tshark's own. The programs for live capture that tshark asks for their options would wait for ever
-    # under the runtime.
+    # tshark is not built with AddressSanitizer, so the runtime must be preloaded. Leaks in tshark itself are
+    # suppressed. The extcap programs are disabled because they hang under the preloaded runtime.
     execute_process(
         COMMAND "${CMAKE_C_COMPILER}" -print-file-name=libasan.so
         OUTPUT_VARIABLE KAFKA_ASAN_RUNTIME OUTPUT_STRIP_TRAILING_WHITESPACE)
@@ -91,32 +104,43 @@ if(KAFKA_SANITIZE)
         "LD_PRELOAD=${KAFKA_ASAN_RUNTIME} ASAN_OPTIONS=detect_leaks=1 UBSAN_OPTIONS=print_stacktrace=1 "
         "LSAN_OPTIONS=\"suppressions='${CMAKE_CURRENT_SOURCE_DIR}/common/leaks.supp':print_suppressions=0\" "
         "WIRESHARK_EXTCAP_DIR='${KAFKA_NO_EXTCAP}'")
-    list(APPEND KAFKA_TEST_ENVIRONMENT "KAFKA_TSHARK_ENV=${KAFKA_TSHARK_ENV}" "KAFKA_TSHARK_TIME=6")
+    list(APPEND KAFKA_TEST_ENVIRONMENT "KAFKA_TSHARK_ENV=${KAFKA_TSHARK_ENV}" "KAFKA_TIME_FACTOR=6")
 endif()
 
-file(GLOB KAFKA_PYTHON_TESTS CONFIGURE_DEPENDS */test_*.py)
-set(KAFKA_PYTHON_FOLDERS)
+file(GLOB_RECURSE KAFKA_PYTHON_TESTS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" CONFIGURE_DEPENDS test_*.py)
+set(KAFKA_PYTHON_DIRS)
 foreach(source IN LISTS KAFKA_PYTHON_TESTS)
-    get_filename_component(folder "${source}" DIRECTORY)
-    list(APPEND KAFKA_PYTHON_FOLDERS "${folder}")
+    get_filename_component(directory "${source}" DIRECTORY)
+    list(APPEND KAFKA_PYTHON_DIRS "${directory}")
 endforeach()
-list(REMOVE_DUPLICATES KAFKA_PYTHON_FOLDERS)
-foreach(folder IN LISTS KAFKA_PYTHON_FOLDERS)
-    get_filename_component(name "${folder}" NAME)
+list(REMOVE_DUPLICATES KAFKA_PYTHON_DIRS)
+foreach(directory IN LISTS KAFKA_PYTHON_DIRS)
+    string(REPLACE "/" "-" name "${directory}")
+    string(REGEX MATCH "^[^/]+" layer "${directory}")
+    set(python "${Python3_EXECUTABLE}")
+    if(layer STREQUAL "kafka_pcap")
+        set(python "${CMAKE_BINARY_DIR}/venv/bin/python")
+        if(KAFKA_SANITIZE OR "$ENV{KAFKA_SKIP_PCAP}" STREQUAL "1" OR NOT EXISTS "${python}")
+            message(STATUS "Skipping the tests of kafka-pcap (see ./test.sh --help)")
+            continue()
+        endif()
+    endif()
+    # List the files, because a subdirectory is a separate suite.
+    file(GLOB sources "${directory}/test_*.py")
     add_test(
         NAME pytest-${name}
-        COMMAND "${Python3_EXECUTABLE}" -m pytest -q -p no:cacheprovider "${folder}"
+        COMMAND "${python}" -m pytest -q -p no:cacheprovider ${sources}
         WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
     set_tests_properties(
         pytest-${name} PROPERTIES
         ENVIRONMENT "${KAFKA_TEST_ENVIRONMENT}"
-        LABELS "python;${name}"
+        LABELS "python;${layer}"
         TIMEOUT 3600)
 endforeach()
 
-# The longest begin first, so that nothing has to wait for them at the end.
+# Start the slowest suites first to shorten parallel runs.
 set(cost 1000)
-foreach(name capture recovery framing records)
+foreach(name view-captures stream-recovery stream-framing wire-records)
     if(TEST pytest-${name})
         set_tests_properties(pytest-${name} PROPERTIES COST ${cost})
     endif()

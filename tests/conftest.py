@@ -1,12 +1,16 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Fixtures of all tests. That this file is here also makes `common` importable: pytest puts its folder on the path."""
+"""Fixtures shared by all tests."""
 
 import gc
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from common.tshark import Tshark, plugin_dir, scratch_dir
+
+from tests.common.tshark import Tshark, plugin_dir, scratch_dir
+
+# Show the compared values when an assertion in this module fails.
+pytest.register_assert_rewrite("tests.common.dump_checks")
 
 
 @pytest.fixture(scope="session")
@@ -21,15 +25,16 @@ def tshark() -> Tshark:
 
 @pytest.fixture(scope="session")
 def builtin() -> Tshark:
-    """tshark with Wireshark's own Kafka dissector."""
+    """tshark with the built-in Kafka dissector."""
     return Tshark(plugin=False)
 
 
 @pytest.fixture
 def scratch() -> Iterator[Path]:
-    """A folder that tshark's user can read."""
+    """A temporary directory that tshark can access."""
     yield scratch_dir()
 
-# Decoded captures are millions of objects that stay, and have no circles: to look for such among them again and again took
-# more time than the tests.
+
+# Parsed captures consist of millions of long-lived, acyclic objects. With the default thresholds, garbage collection
+# takes longer than the tests themselves.
 gc.set_threshold(1_000_000, 100, 100)

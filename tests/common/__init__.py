@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""What the tests share: running tshark, reading and writing captures, an independent splitter of Kafka's streams."""
+"""Shared test helpers: a tshark runner, capture readers and writers, and an independent Kafka stream splitter."""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Kafka's APIs: name, versions, and the first flexible version, whose header has tagged fields (the protocol guide)."""
+"""Kafka API names and version ranges, from the protocol guide."""
 
 from typing import NamedTuple
 
@@ -8,7 +8,7 @@ class Api(NamedTuple):
     name: str
     lowest: int
     highest: int
-    flexible: int | None  # first flexible version
+    flexible: int | None  # first flexible version, i.e. the first with tagged fields
 
 
 APIS: dict[int, Api] = {

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * Preloaded into tshark, writes the filters that Wireshark would offer for each packet whose tree is printed to the
- * file that CONVERSATION_FILTERS names: "frame, title, filter", with tabs between. Only a right click in Wireshark asks
- * for them. */
+ * LD_PRELOAD shim that exposes conversation filters, which are otherwise only reachable from Wireshark's context menu.
+ * For every packet tree that tshark prints, it appends tab-separated "frame, title, filter" lines to the file named by
+ * $CONVERSATION_FILTERS.
+ */
 #define _GNU_SOURCE /* RTLD_NEXT */
 #include "compat.h"
 
@@ -15,9 +16,9 @@
 #include <epan/print.h>
 
 #if KAFKA_WIRESHARK_AT_LEAST(4, 4)
-#define NO_DATA , filter->user_data
+#define USER_DATA_ARG , filter->user_data
 #else
-#define NO_DATA
+#define USER_DATA_ARG
 #endif
 
 typedef kafka_pref_bool print_function(print_dissections_e, kafka_pref_bool, epan_dissect_t *, GHashTable *,
@@ -25,20 +26,20 @@ typedef kafka_pref_bool print_function(print_dissections_e, kafka_pref_bool, epa
 
 print_function proto_tree_print;
 
-kafka_pref_bool proto_tree_print(print_dissections_e what, kafka_pref_bool bytes, epan_dissect_t *edt, GHashTable *only,
-                                 print_stream_t *stream)
+kafka_pref_bool proto_tree_print(print_dissections_e mode, kafka_pref_bool bytes, epan_dissect_t *edt,
+                                 GHashTable *protocols, print_stream_t *stream)
 {
     print_function *original = (print_function *)dlsym(RTLD_NEXT, "proto_tree_print");
     FILE *file = fopen(getenv("CONVERSATION_FILTERS"), "a");
 
     for (const GList *item = packet_conv_filter_list; item != NULL; item = item->next) {
         const conversation_filter_t *filter = item->data;
-        if (strcmp(filter->proto_name, "kafka") == 0 && filter->is_filter_valid(&edt->pi NO_DATA)) {
-            char *text = filter->build_filter_string(&edt->pi NO_DATA);
+        if (strcmp(filter->proto_name, "kafka") == 0 && filter->is_filter_valid(&edt->pi USER_DATA_ARG)) {
+            char *text = filter->build_filter_string(&edt->pi USER_DATA_ARG);
             fprintf(file, "%u\t%s\t%s\n", edt->pi.num, filter->display_name, text);
             g_free(text);
         }
     }
     fclose(file);
-    return original(what, bytes, edt, only, stream);
+    return original(mode, bytes, edt, protocols, stream);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * Preloaded into tshark, writes what the dialog Decode As would have at the end to the file that DECODE_AS names: a
- * line for each row, as Wireshark saves it, and one for each dissector that it offers, "offered", table and name. */
+ * LD_PRELOAD shim that dumps the Decode As state to the file named by $DECODE_AS when tshark exits. It writes each
+ * changed entry in Wireshark's decode_as_entry format, then an "offered TABLE NAME" line per selectable dissector.
+ */
 #define _GNU_SOURCE /* RTLD_NEXT */
 #include "compat.h"
 
@@ -11,7 +12,7 @@
 
 #include <epan/epan.h>
 
-static const char *name(dissector_handle_t handle)
+static const char *describe_handle(dissector_handle_t handle)
 {
     return handle != NULL ? dissector_handle_get_description(handle) : "(none)";
 }
@@ -20,13 +21,13 @@ static void write_row(const char *table, ftenum_t type, void *port, void *entry,
 {
     if (type == FT_UINT16) {
         fprintf(file, "decode_as_entry: %s,%u,%s,%s\n", table, GPOINTER_TO_UINT(port),
-                name(dtbl_entry_get_initial_handle(entry)), name(dtbl_entry_get_handle(entry)));
+                describe_handle(dtbl_entry_get_initial_handle(entry)), describe_handle(dtbl_entry_get_handle(entry)));
     }
 }
 
-static void write_offer(const char *table, void *handle, void *file)
+static void write_choice(const char *table, void *handle, void *file)
 {
-    fprintf(file, "offered\t%s\t%s\n", table, name(handle));
+    fprintf(file, "offered\t%s\t%s\n", table, describe_handle(handle));
 }
 
 void epan_cleanup(void)
@@ -34,8 +35,8 @@ void epan_cleanup(void)
     FILE *file = fopen(getenv("DECODE_AS"), "w");
 
     dissector_all_tables_foreach_changed(write_row, file);
-    dissector_table_foreach_handle("tcp.port", write_offer, file);
-    dissector_table_foreach_handle("tls.port", write_offer, file);
+    dissector_table_foreach_handle("tcp.port", write_choice, file);
+    dissector_table_foreach_handle("tls.port", write_choice, file);
     fclose(file);
     ((void (*)(void))dlsym(RTLD_NEXT, "epan_cleanup"))();
 }

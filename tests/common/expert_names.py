@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The filter names of the plugin's expert infos that tests look for."""
+"""Filter names of the expert infos used in tests."""
 
 BAD_LENGTH = "kafka.bad_length"
 WRONG_LENGTH = "kafka.wrong_length"
 OTHER_PROTOCOL = "kafka.other_protocol"
-CUT = "kafka.cut"
+TRUNCATED = "kafka.truncated"
 SHORT = "kafka.message_short"
-LEFT_OVER = "kafka.pdu_length_mismatch"
+TRAILING_BYTES = "kafka.pdu_length_mismatch"
 BAD_VARINT = "kafka.bad_varint"
 BAD_STRING_LENGTH = "kafka.bad_string_length"
 BAD_BYTES_LENGTH = "kafka.bad_bytes_length"
@@ -24,7 +24,7 @@ OTHER_BODY_VERSION = "kafka.other_body_version"
 STRAY_BYTES = "kafka.stray_bytes"
 REQUEST_MISSING = "kafka.request_missing"
 RESPONSE_ASSUMED = "kafka.response.assumed.expert"
-ERROR = "kafka.error."  # and Kafka's name of it
+ERROR = "kafka.error."  # prefix of the per-error filters
 ERROR_UNKNOWN = "kafka.error.unknown"
 SASL_FAILED = "kafka.sasl_failed"
 SASL_WRONG_NONCE = "kafka.sasl_wrong_nonce"
@@ -35,5 +35,5 @@ PRODUCER_FENCED = "kafka.producer.fenced"
 
 
 def error(name: str) -> str:
-    """Of an error code, by Kafka's name."""
+    """Returns the expert info filter for a Kafka error name such as UNKNOWN_MEMBER_ID."""
     return ERROR + name.lower()

@@ -1,28 +1,28 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The captures of captures/MANIFEST.tsv and how tshark is told to read each."""
+"""The sample captures listed in captures/MANIFEST.tsv and the tshark options that each one needs."""
 
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
 
-from common.tshark import REPO
+from tests.common.tshark import REPO
 
-FOLDER = REPO / "captures"
+CAPTURES_DIR = REPO / "captures"
 
 
 @dataclass(frozen=True)
-class Capture:
+class SampleCapture:
     name: str  # file name without its extension
     broker: str
     client: str
-    shows: str
+    description: str
     packets: int
     port_list: str
-    is_normal: bool  # of work in which nothing goes wrong
+    is_normal: bool  # healthy traffic without failures
 
     @property
     def path(self) -> Path:
-        return FOLDER / f"{self.name}.pcapng"
+        return CAPTURES_DIR / f"{self.name}.pcapng"
 
     @cached_property
     def ports(self) -> frozenset[int]:
@@ -38,7 +38,7 @@ class Capture:
 
     @property
     def options(self) -> list[str]:
-        """What makes tshark take the ports for Kafka's, and the key log where there is one."""
+        """tshark options that decode the capture's ports as Kafka and load its TLS key log, if any."""
         keys = self.path.with_suffix(".keylog")
         if self.tls:
             options = [option for port in sorted(self.ports) for option in ("-d", f"tls.port=={port},kafka")]
@@ -46,14 +46,18 @@ class Capture:
         return [] if self.ports == {9092} else ["-o", f"kafka.tcp.ports:{self.port_list}"]
 
 
-def captures() -> list[Capture]:
-    lines = (FOLDER / "MANIFEST.tsv").read_text(encoding="utf-8").splitlines()[1:]
+def captures() -> list[SampleCapture]:
+    lines = (CAPTURES_DIR / "MANIFEST.tsv").read_text(encoding="utf-8").splitlines()[1:]
     found = []
     for line in lines:
-        file, broker, client, shows, packets, ports, normal = line.split("\t")
-        found.append(Capture(file.removesuffix(".pcapng"), broker, client, shows, int(packets), ports, normal == "yes"))
+        file, broker, client, description, packets, ports, normal = line.split("\t")
+        found.append(
+            SampleCapture(
+                file.removesuffix(".pcapng"), broker, client, description, int(packets), ports, normal == "yes"
+            )
+        )
     return sorted(found, key=lambda capture: capture.name)
 
 
-def capture(name: str) -> Capture:
+def capture(name: str) -> SampleCapture:
     return next(capture for capture in captures() if capture.name == name)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Builds the few Kafka messages that hand-made captures need, from the layouts of the protocol guide."""
+"""Builders for the Kafka messages used in synthetic captures, following the protocol guide."""
 
 import struct
 
@@ -58,9 +58,14 @@ def framed(message: bytes) -> bytes:
 
 
 def request(
-    key: int, version: int, correlation_id: int, body: bytes, client_id: str | bytes | None = "client", tags: bytes = b""
+    key: int,
+    version: int,
+    correlation_id: int,
+    body: bytes,
+    client_id: str | bytes | None = "client",
+    tags: bytes = b"",
 ) -> bytes:
-    """A request with its length; `tags` is the header's tag section (b"\\0" in flexible versions)."""
+    """Builds a length-prefixed request. `tags` is the header's tag section (b"\\0" in flexible versions)."""
     return framed(int16(key) + int16(version) + int32(correlation_id) + string(client_id) + tags + body)
 
 
@@ -69,20 +74,20 @@ def response(correlation_id: int, body: bytes, tags: bytes = b"") -> bytes:
 
 
 def metadata_request(correlation_id: int, topics: list[str], client_id: str | None = "client") -> bytes:
-    """Version 1."""
+    """Builds a Metadata v1 request."""
     return request(METADATA, 1, correlation_id, array([string(topic) for topic in topics]), client_id)
 
 
 def metadata_response(correlation_id: int, topics: list[str], error: int = 0) -> bytes:
-    """Version 1: one broker, one partition a topic."""
+    """Builds a Metadata v1 response with one broker and one partition per topic."""
     partition = int16(error) + int32(0) + int32(7) + array([int32(7)]) + array([int32(7)])
     brokers = [int32(7) + string("broker.example") + int32(9092) + string(None)]
-    shown = [int16(error) + string(topic) + b"\0" + array([partition]) for topic in topics]
-    return response(correlation_id, array(brokers) + int32(7) + array(shown))
+    encoded = [int16(error) + string(topic) + b"\0" + array([partition]) for topic in topics]
+    return response(correlation_id, array(brokers) + int32(7) + array(encoded))
 
 
 def heartbeat_request(correlation_id: int, group: str = "group", generation: int = 1) -> bytes:
-    """Version 0."""
+    """Builds a Heartbeat v0 request."""
     return request(12, 0, correlation_id, string(group) + int32(generation) + string("member"))
 
 
@@ -99,13 +104,13 @@ def api_versions_request(correlation_id: int, version: int = 0) -> bytes:
 def api_versions_response(
     correlation_id: int, error: int = 0, keys: list[tuple[int, int, int]] | None = None, rest: bytes = b""
 ) -> bytes:
-    """Version 0, with `rest` after it."""
+    """Builds an ApiVersions v0 response with `rest` appended to the body."""
     entries = [int16(key) + int16(low) + int16(high) for key, low, high in keys or [(18, 0, 4)]]
     return response(correlation_id, int16(error) + array(entries) + rest)
 
 
 def produce_request(correlation_id: int, records: bytes, acks: int = 1, topic: str = "topic") -> bytes:
-    """Version 3 with one partition."""
+    """Builds a Produce v3 request for one partition."""
     partition = int32(0) + int32(len(records)) + records
     body = string(None) + int16(acks) + int32(1500) + array([string(topic) + array([partition])])
     return request(PRODUCE, 3, correlation_id, body)

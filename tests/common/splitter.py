@@ -1,8 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Splits the TCP connections of a capture into Kafka's PDUs, knowing nothing of any dissector.
+"""
+Framing oracle: splits the TCP connections in a capture into Kafka PDUs, independently of any dissector.
 
-What it knows of Kafka: the 4-byte length, the first fields of the headers, that Produce with acks=0 has no response,
-that raw tokens follow SaslHandshake version 0, and that clients of Kafka 0.9 begin with such of GSSAPI. The rest is TCP: sequence numbers, retransmissions, holes.
+It handles TCP sequence numbers, retransmissions and gaps. Its knowledge of Kafka is limited to the following:
+- the 4-byte length prefix and the leading header fields;
+- Produce with acks=0 has no response;
+- raw SASL tokens follow SaslHandshake v0;
+- Kafka 0.9 clients may open a connection with raw GSSAPI tokens.
 """
 
 import struct
@@ -12,37 +16,37 @@ from dataclasses import dataclass, field
 from itertools import takewhile
 from pathlib import Path
 
-from common.capfile import ACK, SYN, Segment, segments
+from tests.common.pcap_reader import ACK, SYN, Segment, segments
 
 PRODUCE, SASL_HANDSHAKE, CONTROLLED_SHUTDOWN = 0, 17, 7
-HIGHEST_KEY, HIGHEST_VERSION = 94, 20
-LARGEST_REQUEST, LARGEST_RESPONSE = 104857600, 1 << 30
+MAX_API_KEY, MAX_API_VERSION = 94, 20
+MAX_REQUEST_SIZE, MAX_RESPONSE_SIZE = 104857600, 1 << 30
 REQUEST, RESPONSE = "request", "response"
-SMALLEST = {REQUEST: 4 + 10, RESPONSE: 4 + 6}  # an empty client id, a lone error code
+MIN_PDU_SIZE = {REQUEST: 4 + 10, RESPONSE: 4 + 6}  # header with an empty client ID; header plus an error code
 
-# SaslHandshake version 0: how many tokens each side sends after it
+# Number of raw tokens that each side sends after SaslHandshake v0, by mechanism.
 TOKENS = {b"PLAIN": 1, b"SCRAM-SHA-256": 2, b"SCRAM-SHA-512": 2}
 
 
 @dataclass(slots=True)
 class Pdu:
-    stream: int  # as Wireshark counts tcp.stream
+    stream: int  # matches Wireshark's tcp.stream
     direction: str
-    offset: int  # in the stream, 0 for the first byte after SYN
+    offset: int  # stream offset; 0 is the first byte after the SYN
     length: int  # value of the length field
     first_frame: int
-    frame: int  # the one that completes it
-    time_ns: int  # of that frame
-    data: bytes  # without the length field; less than `length` when the capture cut it
-    kind: str = "message"  # "message", "token" (raw SASL), "bad length", "foreign" (not Kafka: the rest of the stream)
-    complete: bool = True  # all bytes are in the capture
-    cut: bool = False  # the capture cut one of its frames (snaplen)
-    found: bool = False  # by searching, not by following lengths from the start of the connection
+    frame: int  # frame that completes the PDU
+    time_ns: int  # timestamp of the completing frame
+    data: bytes  # excludes the length prefix; shorter than `length` if truncated
+    kind: str = "message"  # or "token" (raw SASL), "bad length", "foreign" (the rest of the stream is not Kafka)
+    complete: bool = True  # all bytes were captured
+    truncated: bool = False  # the snapshot length truncated one of the PDU's frames
+    resynchronized: bool = False  # located by a boundary search rather than from the start of the connection
     api_key: int | None = None
     api_version: int | None = None
     correlation_id: int | None = None
     client_id: bytes | None = None
-    pair: "Pdu | None" = None  # the response of a request, the request of a response
+    pair: "Pdu | None" = None  # the matching response or request
 
     @property
     def expects_response(self) -> bool:
@@ -50,32 +54,32 @@ class Pdu:
 
     @property
     def api_key_known(self) -> bool:
-        """Whether there is an API of that key; responses have the key of their request."""
-        return self.api_key is not None and 0 <= self.api_key <= HIGHEST_KEY
+        """Whether the API key is in the known range. A response inherits the key of its request."""
+        return self.api_key is not None and 0 <= self.api_key <= MAX_API_KEY
 
 
 @dataclass(slots=True)
-class Piece:
-    """A run of bytes of one direction that one frame brought first."""
+class Chunk:
+    """A contiguous stream range and the frame that first delivered it."""
 
     start: int
     end: int
     frame: int
     time_ns: int
-    data: bytes  # shorter than end - start when the capture cut the frame
+    data: bytes  # shorter than end - start if the frame is truncated
 
     @property
-    def kept_end(self) -> int:
+    def captured_end(self) -> int:
         return self.start + len(self.data)
 
 
 @dataclass
-class Side:
+class Flow:
     """One direction of a connection."""
 
     base: int | None = None  # sequence number of the first byte
     from_start: bool = False  # a SYN was seen
-    pieces: list[Piece] = field(default_factory=list)
+    pieces: list[Chunk] = field(default_factory=list)
 
     def add(self, segment: Segment) -> None:
         if not segment.wire_length:
@@ -83,35 +87,35 @@ class Side:
         if self.base is None:
             self.base = segment.seq
         start = sequence_difference(segment.seq, self.base)
-        self._insert(Piece(start, start + segment.wire_length, segment.frame, segment.time_ns, segment.payload))
+        self._insert(Chunk(start, start + segment.wire_length, segment.frame, segment.time_ns, segment.payload))
 
-    def _insert(self, new: Piece) -> None:
-        """Adds what no earlier frame brought."""
+    def _insert(self, new: Chunk) -> None:
+        """Inserts the parts of `new` that do not overlap earlier data."""
         if not self.pieces or new.start >= self.pieces[-1].end:
             self.pieces.append(new)
             return
         runs = [new]
         for old in self.pieces:
-            cut: list[Piece] = []
+            remaining: list[Chunk] = []
             for run in runs:
                 if run.end <= old.start or run.start >= old.end:
-                    cut.append(run)
+                    remaining.append(run)
                     continue
                 if run.start < old.start:
-                    cut.append(_part(run, run.start, old.start))
+                    remaining.append(_slice(run, run.start, old.start))
                 if run.end > old.end:
-                    cut.append(_part(run, old.end, run.end))
-            runs = cut
-        self.pieces = sorted([*self.pieces, *runs], key=lambda piece: piece.start)
+                    remaining.append(_slice(run, old.end, run.end))
+            runs = remaining
+        self.pieces = sorted([*self.pieces, *runs], key=lambda chunk: chunk.start)
 
-    def runs(self) -> Iterator[list[Piece]]:
-        """The pieces between holes."""
-        run: list[Piece] = []
-        for piece in self.pieces:
-            if run and piece.start > run[-1].end:
+    def runs(self) -> Iterator[list[Chunk]]:
+        """Yields the runs of contiguous chunks between gaps."""
+        run: list[Chunk] = []
+        for chunk in self.pieces:
+            if run and chunk.start > run[-1].end:
                 yield run
                 run = []
-            run.append(piece)
+            run.append(chunk)
         if run:
             yield run
 
@@ -120,8 +124,8 @@ def sequence_difference(seq: int, base: int) -> int:
     return (seq - base + (1 << 31)) % (1 << 32) - (1 << 31)
 
 
-def _part(piece: Piece, start: int, end: int) -> Piece:
-    return Piece(start, end, piece.frame, piece.time_ns, piece.data[start - piece.start : end - piece.start])
+def _slice(chunk: Chunk, start: int, end: int) -> Chunk:
+    return Chunk(start, end, chunk.frame, chunk.time_ns, chunk.data[start - chunk.start : end - chunk.start])
 
 
 @dataclass
@@ -129,13 +133,13 @@ class Connection:
     stream: int
     client: tuple[str, int]
     server: tuple[str, int]
-    sides: dict[tuple[str, int], Side] = field(default_factory=lambda: defaultdict(Side))
+    sides: dict[tuple[str, int], Flow] = field(default_factory=lambda: defaultdict(Flow))
     syn: int | None = None
     frames: list[int] = field(default_factory=list)
 
 
 def connections(path: Path, ports: Iterable[int]) -> list[Connection]:
-    """The TCP connections to or from one of these ports, with the bytes of both directions."""
+    """Reassembles both directions of every TCP connection that uses one of the given ports."""
     ports = set(ports)
     known: dict[frozenset, Connection] = {}
     found: list[Connection] = []
@@ -146,7 +150,7 @@ def connections(path: Path, ports: Iterable[int]) -> list[Connection]:
         opens = segment.flags & SYN and not segment.flags & ACK
         if connection is None or (opens and connection.syn is not None and connection.syn != segment.seq):
             client, server = segment.source, segment.target
-            if segment.flags & SYN and segment.flags & ACK or (not opens and client[1] in ports):
+            if (segment.flags & SYN and segment.flags & ACK) or (not opens and client[1] in ports):
                 client, server = server, client
             connection = known[ends] = Connection(count, client, server)
             count += 1
@@ -162,132 +166,132 @@ def connections(path: Path, ports: Iterable[int]) -> list[Connection]:
     return found
 
 
-class _Bytes:
-    """The bytes of a run of pieces, up to the first one that the capture cut."""
+class _Run:
+    """Byte access to a run of contiguous chunks, some of which may be truncated."""
 
-    def __init__(self, pieces: list[Piece]) -> None:
+    def __init__(self, pieces: list[Chunk]) -> None:
         self.pieces = pieces
         self.start, self.end = pieces[0].start, pieces[-1].end
 
-    def kept(self, start: int, end: int) -> bytes:
-        """The bytes from start to end that the capture has without a gap."""
+    def captured(self, start: int, end: int) -> bytes:
+        """Returns the bytes in [start, end), stopping at the first one that was not captured."""
         parts: list[bytes] = []
-        at = start
-        for piece in self.pieces:
-            if piece.end <= at:
+        pos = start
+        for chunk in self.pieces:
+            if chunk.end <= pos:
                 continue
-            if piece.start > at or at >= end:
+            if chunk.start > pos or pos >= end:
                 break
-            part = piece.data[at - piece.start : end - piece.start]
+            part = chunk.data[pos - chunk.start : end - chunk.start]
             parts.append(part)
-            at += len(part)
-            if at < min(end, piece.end):  # cut by the capture
+            pos += len(part)
+            if pos < min(end, chunk.end):  # truncated by the capture
                 break
         return b"".join(parts)
 
-    def brought(self, start: int, end: int) -> list[Piece]:
-        return [piece for piece in self.pieces if piece.start < end and piece.end > start]
+    def overlapping(self, start: int, end: int) -> list[Chunk]:
+        return [chunk for chunk in self.pieces if chunk.start < end and chunk.end > start]
 
 
 def _limit(direction: str) -> int:
-    return LARGEST_REQUEST if direction == REQUEST else LARGEST_RESPONSE
+    return MAX_REQUEST_SIZE if direction == REQUEST else MAX_RESPONSE_SIZE
 
 
-def _split(connection: Connection, side: Side, direction: str, known_ids: set[int]) -> list[Pdu]:
+def _split(connection: Connection, side: Flow, direction: str, known_ids: set[int]) -> list[Pdu]:
     pdus: list[Pdu] = []
-    at: int | None = 0 if side.from_start else None  # where the next PDU begins, when that is known
-    latest = Piece(0, 0, 0, 0, b"")
+    pos: int | None = 0 if side.from_start else None  # next PDU boundary, if known
+    latest = Chunk(0, 0, 0, 0, b"")
     for pieces in side.runs():
-        run = _Bytes(pieces)
-        if at is not None and at < run.start:
-            at = None  # the length that would say where the next one begins was lost
-        found = at is None
-        if at is None:
-            at = _search(run, direction, known_ids)
-        while at is not None and at < run.end:
-            prefix = run.kept(at, at + 4)
+        run = _Run(pieces)
+        if pos is not None and pos < run.start:
+            pos = None  # the next length prefix was lost in a gap
+        found = pos is None
+        if pos is None:
+            pos = _find_boundary(run, direction, known_ids)
+        while pos is not None and pos < run.end:
+            prefix = run.captured(pos, pos + 4)
             if len(prefix) < 4:
-                at = _after_cut(run, at)
+                pos = _skip_truncated(run, pos)
                 continue
             length = struct.unpack(">i", prefix)[0]
-            end = at + 4 + length
+            end = pos + 4 + length
             bad = not 0 <= length <= _limit(direction)
-            pieces_of = run.brought(at, run.end if bad else end)
-            latest = max([latest, *pieces_of], key=lambda piece: piece.frame)
-            # TCP hands bytes on in order: what comes after bytes that arrived late is late too
-            late = max((p for p in run.pieces if p.start < (at + 4 if bad else end)), key=lambda piece: piece.frame)
+            pdu_chunks = run.overlapping(pos, run.end if bad else end)
+            latest = max([latest, *pdu_chunks], key=lambda chunk: chunk.frame)
+            # TCP delivers in order, so a late segment also delays all data after it.
+            late = max((p for p in run.pieces if p.start < (pos + 4 if bad else end)), key=lambda chunk: chunk.frame)
             pdu = Pdu(
                 stream=connection.stream,
                 direction=direction,
-                offset=at,
+                offset=pos,
                 length=length,
-                first_frame=pieces_of[0].frame,
+                first_frame=pdu_chunks[0].frame,
                 frame=late.frame,
                 time_ns=late.time_ns,
-                data=run.kept(at + 4, end) if not bad else run.kept(at, run.end),
-                found=found,
+                data=run.captured(pos + 4, end) if not bad else run.captured(pos, run.end),
+                resynchronized=found,
             )
             pdus.append(pdu)
             if bad:
                 pdu.kind = "foreign" if all(32 <= byte < 127 for byte in prefix) else "bad length"
                 return pdus
-            pdu.cut = any(piece.kept_end < piece.end for piece in pieces_of)
+            pdu.truncated = any(chunk.captured_end < chunk.end for chunk in pdu_chunks)
             pdu.complete = len(pdu.data) == length
-            at = end
+            pos = end
     return pdus
 
 
-def _after_cut(run: _Bytes, at: int) -> int | None:
-    """The capture cut a length field: the next PDU is taken to begin with the next frame."""
-    return next((piece.start for piece in run.pieces if piece.start > at), None)
+def _skip_truncated(run: _Run, pos: int) -> int | None:
+    """Recovers from a truncated length prefix by assuming that the next frame starts a PDU."""
+    return next((chunk.start for chunk in run.pieces if chunk.start > pos), None)
 
 
-def _search(run: _Bytes, direction: str, known_ids: set[int]) -> int | None:
-    """The first place from which PDUs follow each other to the end of the run."""
-    text = run.kept(run.start, run.end)
-    if direction == RESPONSE and _lengths_lead_to_a_known_id(text, known_ids):
+def _find_boundary(run: _Run, direction: str, known_ids: set[int]) -> int | None:
+    """Returns the first stream offset from which plausible PDUs chain to the end of the run, or None."""
+    data = run.captured(run.start, run.end)
+    if direction == RESPONSE and _chains_to_known_id(data, known_ids):
         return run.start
-    for offset in range(len(text) - SMALLEST[direction] + 1):
-        if _plausible(text, offset, direction, known_ids) and _chain(text, offset, direction, known_ids):
+    for offset in range(len(data) - MIN_PDU_SIZE[direction] + 1):
+        if _is_plausible(data, offset, direction, known_ids) and _is_valid_chain(data, offset, direction, known_ids):
             return run.start + offset
     return None
 
 
-def _lengths_lead_to_a_known_id(text: bytes, known_ids: set[int]) -> bool:
-    """Responses to requests from before the capture: whole ones from the first byte on, up to one that is known."""
+def _chains_to_known_id(data: bytes, known_ids: set[int]) -> bool:
+    """Whether responses to uncaptured requests chain from byte 0 to a known correlation ID or to the end."""
     offset = 0
-    while offset + SMALLEST[RESPONSE] <= len(text):
-        length, correlation_id = struct.unpack_from(">ii", text, offset)
-        if not SMALLEST[RESPONSE] - 4 <= length <= 1 << 24:
+    while offset + MIN_PDU_SIZE[RESPONSE] <= len(data):
+        length, correlation_id = struct.unpack_from(">ii", data, offset)
+        if not MIN_PDU_SIZE[RESPONSE] - 4 <= length <= 1 << 24:
             return False
         if correlation_id in known_ids:
-            return _chain(text, offset, RESPONSE, known_ids)
+            return _is_valid_chain(data, offset, RESPONSE, known_ids)
         offset += 4 + length
-    return offset == len(text)
+    return offset == len(data)
 
 
-def _plausible(text: bytes, offset: int, direction: str, known_ids: set[int]) -> bool:
-    length = struct.unpack_from(">i", text, offset)[0]
-    if not SMALLEST[direction] - 4 <= length <= _limit(direction) or offset + SMALLEST[direction] > len(text):
+def _is_plausible(data: bytes, offset: int, direction: str, known_ids: set[int]) -> bool:
+    length = struct.unpack_from(">i", data, offset)[0]
+    if not MIN_PDU_SIZE[direction] - 4 <= length <= _limit(direction) or offset + MIN_PDU_SIZE[direction] > len(data):
         return False
     if direction == RESPONSE:
-        return struct.unpack_from(">i", text, offset + 4)[0] in known_ids
-    key, version, correlation_id = struct.unpack_from(">hhi", text, offset + 4)
-    if not (0 <= key <= HIGHEST_KEY and 0 <= version <= HIGHEST_VERSION and correlation_id >= 0):
+        return struct.unpack_from(">i", data, offset + 4)[0] in known_ids
+    key, version, correlation_id = struct.unpack_from(">hhi", data, offset + 4)
+    if not (0 <= key <= MAX_API_KEY and 0 <= version <= MAX_API_VERSION and correlation_id >= 0):
         return False
-    size = int.from_bytes(text[offset + 12 : offset + 14], "big", signed=True)
-    client = text[offset + 14 : offset + 14 + max(size, 0)]
+    size = int.from_bytes(data[offset + 12 : offset + 14], "big", signed=True)
+    client = data[offset + 14 : offset + 14 + max(size, 0)]
     return 0 < size <= length - 10 and all(32 <= byte < 127 for byte in client)
 
 
-def _chain(text: bytes, offset: int, direction: str, known_ids: set[int]) -> bool:
-    whole = 0
-    while offset + SMALLEST[direction] <= len(text):
-        if not _plausible(text, offset, direction, known_ids):
+def _is_valid_chain(data: bytes, offset: int, direction: str, known_ids: set[int]) -> bool:
+    count = 0
+    while offset + MIN_PDU_SIZE[direction] <= len(data):
+        if not _is_plausible(data, offset, direction, known_ids):
             return False
-        offset += 4 + struct.unpack_from(">i", text, offset)[0]
-        whole += 1
-    return whole > 1 or offset == len(text) or direction == REQUEST
+        offset += 4 + struct.unpack_from(">i", data, offset)[0]
+        count += 1
+    return count > 1 or offset == len(data) or direction == REQUEST
 
 
 def _read_request_header(pdu: Pdu) -> None:
@@ -305,12 +309,12 @@ def _after_client_id(pdu: Pdu) -> int:
 
 
 def produce_acks(pdu: Pdu) -> int:
-    at = _after_client_id(pdu)
-    if pdu.api_version >= 9:  # no tags in the header, compact transactional id
-        at += 1 + max(pdu.data[at + 1], 1)
+    pos = _after_client_id(pdu)
+    if pdu.api_version >= 9:  # assumes an empty header tag section; the transactional ID is a compact string
+        pos += 1 + max(pdu.data[pos + 1], 1)
     elif pdu.api_version >= 3:
-        at += 2 + max(struct.unpack_from(">h", pdu.data, at)[0], 0)
-    return struct.unpack_from(">h", pdu.data, at)[0]
+        pos += 2 + max(struct.unpack_from(">h", pdu.data, pos)[0], 0)
+    return struct.unpack_from(">h", pdu.data, pos)[0]
 
 
 def _sasl_tokens(pdu: Pdu) -> int:
@@ -320,18 +324,18 @@ def _sasl_tokens(pdu: Pdu) -> int:
 
 
 def _is_gssapi(pdu: Pdu) -> bool:
-    """Whether a frame is a token of GSSAPI: of RFC 2743, or one that Kerberos wraps (RFC 4121)."""
+    """Whether the PDU is a GSSAPI initial context token (RFC 2743) or a Kerberos wrap token (RFC 4121)."""
     return pdu.data[:1] == b"\x60" or pdu.data[:2] == b"\x05\x04"
 
 
 def _read_headers(requests: list[Pdu], responses: list[Pdu]) -> None:
-    """Headers of both directions and the pairs; raw SASL tokens are told from messages here."""
-    outstanding: dict[int, deque[Pdu]] = defaultdict(deque)
+    """Parses the headers, identifies raw SASL tokens and matches responses to requests."""
+    in_flight: dict[int, deque[Pdu]] = defaultdict(deque)
     if requests and requests[0].data[:1] == b"\x60":
         for pdu in [*takewhile(_is_gssapi, requests), *takewhile(_is_gssapi, responses)]:
             pdu.kind = "token"
-    answers = deque(pdu for pdu in responses if pdu.kind == "message")
-    for pdu in answers:
+    response_pdus = deque(pdu for pdu in responses if pdu.kind == "message")
+    for pdu in response_pdus:
         if len(pdu.data) >= 4:
             pdu.correlation_id = struct.unpack_from(">i", pdu.data)[0]
     tokens = 0
@@ -346,18 +350,18 @@ def _read_headers(requests: list[Pdu], responses: list[Pdu]) -> None:
         if pdu.api_key is None:
             continue
         if pdu.expects_response:
-            outstanding[pdu.correlation_id].append(pdu)
-        if wanted := _sasl_tokens(pdu):
-            after = [answer for answer in answers if answer.frame > pdu.frame]
+            in_flight[pdu.correlation_id].append(pdu)
+        if token_count := _sasl_tokens(pdu):
+            after = [response for response in response_pdus if response.frame > pdu.frame]
             if after and after[0].data[4:6] == b"\0\0":
-                tokens = wanted
-                for answer in after[1 : 1 + wanted]:
-                    answer.kind, answer.correlation_id = "token", None
-    for pdu in answers:
+                tokens = token_count
+                for response in after[1 : 1 + token_count]:
+                    response.kind, response.correlation_id = "token", None
+    for pdu in response_pdus:
         if pdu.kind != "message" or pdu.correlation_id is None:
             continue
-        waiting = outstanding[pdu.correlation_id]
-        # a response can only belong to a request that came before it
+        waiting = in_flight[pdu.correlation_id]
+        # A response can only match an earlier request.
         if waiting and (waiting[0].frame < pdu.frame or waiting[0].first_frame < pdu.first_frame):
             request = waiting.popleft()
             pdu.pair, request.pair = request, pdu
@@ -365,7 +369,7 @@ def _read_headers(requests: list[Pdu], responses: list[Pdu]) -> None:
 
 
 def split(path: Path, ports: Iterable[int]) -> list[Pdu]:
-    """All PDUs of a capture, connection by connection, requests before responses."""
+    """Returns all PDUs in a capture, grouped by connection, with requests before responses."""
     return split_connections(connections(path, ports))
 
 

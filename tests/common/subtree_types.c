@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * Preloaded into tshark, writes the type of each subtree that a dissector adds to the file that SUBTREE_TYPES names, as
- * an int. Nothing else tells it, and Wireshark opens all subtrees of a type together. */
+ * LD_PRELOAD shim that appends the type (ett index) of every new subtree, as a binary int, to the file named by
+ * $SUBTREE_TYPES. The type matters because Wireshark expands all subtrees of one type together, but no tshark output
+ * format exposes it.
+ */
 #define _GNU_SOURCE /* RTLD_NEXT */
 #include <dlfcn.h>
 #include <fcntl.h>

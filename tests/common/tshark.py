@@ -1,17 +1,18 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs tshark with the plugin, or without it for Wireshark's built-in dissector.
+"""
+Runs tshark with either the plugin or the built-in dissector.
 
 Environment:
-    TSHARK            the program, default "tshark"
-    KAFKA_PLUGIN_DIR  folder that holds <X.Y>/epan/kafka.so, default build/plugins
-    KAFKA_TSHARK_ENV  more variables for tshark, "NAME=VALUE NAME=VALUE" as a shell would split them, for sanitizers:
+    TSHARK            tshark executable (default: tshark)
+    KAFKA_PLUGIN_DIR  directory containing <X.Y>/epan/kafka.so (default: build/plugins)
+    KAFKA_TSHARK_ENV  extra environment for tshark as shell-quoted NAME=VALUE words, e.g. for sanitizers:
                       "LD_PRELOAD=/usr/lib/gcc/x86_64-linux-gnu/12/libasan.so ASAN_OPTIONS=detect_leaks=0"
-    KAFKA_TSHARK_TIME factor for all time limits, default 1
-    KAFKA_COPIED_START library that lets runs share one start (copied_start.c), default that of the build; with "" each
-                      run starts on its own
+    KAFKA_TIME_FACTOR multiplier for all timeouts (default: 1)
+    KAFKA_FORK_SERVER fork server library, see fork_server.c (default: the one in the build directory); an empty
+                      value disables the fork server
 
-Wireshark ignores WIRESHARK_PLUGIN_DIR as root, so tshark is run as "nobody" then. Files that it shall read must be
-readable for everybody: `scratch_dir()` makes a folder that is.
+Wireshark ignores WIRESHARK_PLUGIN_DIR when run as root, so in that case tshark runs as the user "nobody". Its input
+files must be world-readable; `scratch_dir()` creates a suitable directory.
 """
 
 import atexit
@@ -30,15 +31,15 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from common.copied_start import ROOM, CopiedStart
+from tests.common.fork_server import MAX_ARGUMENT_BYTES, ForkServer
 
 REPO = Path(__file__).resolve().parents[2]
-NOBODY = 65534
+NOBODY_UID = 65534
 VALUE_SEPARATOR = "\x1e"
 
 
 def scratch_dir() -> Path:
-    """A new empty folder that every user can read and write; removed at the end."""
+    """Creates a world-readable and world-writable temporary directory that is removed at exit."""
     path = Path(tempfile.mkdtemp(prefix="kafka-test-"))
     path.chmod(stat.S_IRWXU | stat.S_IRWXG | stat.S_IRWXO)
     atexit.register(shutil.rmtree, path, ignore_errors=True)
@@ -58,15 +59,15 @@ def plugin_dir() -> Path:
     return Path(os.environ.get("KAFKA_PLUGIN_DIR", REPO / "build" / "plugins")).resolve()
 
 
-def copied_start_library() -> Path | None:
-    path = os.environ.get("KAFKA_COPIED_START", plugin_dir().parent / "tests" / "copied_start.so")
+def fork_server_library() -> Path | None:
+    path = os.environ.get("KAFKA_FORK_SERVER", plugin_dir().parent / "tests" / "fork_server.so")
     return Path(path).resolve() if path and Path(path).is_file() else None
 
 
 @functools.lru_cache(maxsize=8)
-def _copied_start(command: tuple[str, ...], _thread: int) -> CopiedStart:
-    """Each thread has its own: a start makes one copy at a time."""
-    return CopiedStart(command, scratch_dir())
+def _fork_server(command: tuple[str, ...], _thread: int) -> ForkServer:
+    """Returns a per-thread fork server, because a server runs only one child at a time."""
+    return ForkServer(command, scratch_dir())
 
 
 @dataclass(slots=True)
@@ -84,22 +85,22 @@ class Item:
 
     @property
     def text(self) -> str:
-        """What people see."""
+        """The label displayed in the tree."""
         return self.showname or self.show
 
     def walk(self) -> Iterator["Item"]:
-        """This item and all below it, in the order of the tree."""
-        waiting = [self]
-        while waiting:
-            item = waiting.pop()
+        """Yields this item and its descendants in tree order."""
+        stack = [self]
+        while stack:
+            item = stack.pop()
             yield item
             if item.children:
-                waiting += reversed(item.children)
+                stack += reversed(item.children)
 
     def all(self, name: str) -> list["Item"]:
         return [item for item in self.walk() if item.name == name]
 
-    def shows(self, name: str) -> list[str]:
+    def display_values(self, name: str) -> list[str]:
         return [item.show for item in self.walk() if item.name == name]
 
     def first(self, name: str) -> "Item | None":
@@ -116,18 +117,18 @@ class Packet:
     protos: list[Item]
 
     def named(self, name: str) -> list[Item]:
-        """The protocol items of that name, at any depth."""
+        """Returns all items with the given name, at any depth."""
         return [item for proto in self.protos for item in proto.walk() if item.name == name]
 
     @property
     def malformed(self) -> bool:
-        """Whether a dissector broke off; an expert info of the group "Malformed" is something else."""
+        """Whether a dissector threw an exception. Expert infos in the "Malformed" group do not count."""
         return any(proto.name in ("_ws.malformed", "_ws.short") for proto in self.protos)
 
 
 @dataclass(frozen=True)
 class Expert:
-    """An expert info with what it stands at."""
+    """An expert info and the byte range of the item it is attached to."""
 
     frame: int
     name: str
@@ -141,7 +142,7 @@ SEVERITIES = {"1048576": "comment", "2097152": "chat", "4194304": "note", "62914
 
 
 def experts(packet: Packet) -> list[Expert]:
-    """All expert infos of a packet, in the order of the tree, with the bytes of the item that they are attached to."""
+    """Returns all expert infos of a packet in tree order."""
     found: list[Expert] = []
 
     def visit(item: Item) -> None:
@@ -167,19 +168,20 @@ def experts(packet: Packet) -> list[Expert]:
     return found
 
 
-def _own_leaks(args: Sequence[str | Path]) -> str:
-    """What AddressSanitizer has to be told for tshark's own leaks, which are there without the plugin, too."""
-    if {"-U", "credentials", "--export-objects"} & set(args):  # strings, by functions that have no name: nothing to know them by
+def _leak_options(args: Sequence[str | Path]) -> str:
+    """Returns the ASAN_OPTIONS suffix needed to ignore leaks that tshark also has without the plugin."""
+    # These options leak strings from functions without symbols, which no suppression can match.
+    if {"-U", "credentials", "--export-objects"} & set(args):
         return ":detect_leaks=0"
     statistics = {str(value) for option, value in itertools.pairwise(args) if option == "-z"}
     if any(not name.startswith("kafka,") or name.startswith(("kafka,srt", "kafka,tree")) for name in statistics):
-        # leaks.supp knows those of tshark's own statistics, by the whole stack, which takes time.
+        # leaks.supp covers tshark's built-in statistics, but matching it requires the slow, full stack unwinder.
         return ":fast_unwind_on_malloc=0"
     return ""
 
 
 class TsharkError(AssertionError):
-    """tshark ended with an error, wrote to stderr or took too long."""
+    """tshark failed, wrote to stderr or timed out."""
 
 
 @dataclass(frozen=True)
@@ -189,14 +191,23 @@ class Result:
     returncode: int
 
     @property
+    def warnings(self) -> list[str]:
+        """The lines of stderr, except for the informational notes of the tables."""
+        return [line for line in self.stderr.splitlines() if line.strip() and not re.match(r"kafka,\w+: note: ", line)]
+
+    @property
     def text(self) -> str:
         return self.stdout.decode("utf-8", "replace")
 
 
 @dataclass(frozen=True)
 class Tshark:
-    """plugin=False gives the built-in dissector: the plugin folder is an empty one. Preloaded libraries come behind the
-    sanitizers', which have to be the first."""
+    """
+    A tshark configuration.
+
+    plugin=False selects the built-in dissector by using an empty plugin directory. The `preload` libraries are loaded
+    after the sanitizer runtime, which must come first.
+    """
 
     plugin: bool = True
     extra_env: tuple[tuple[str, str], ...] = ()
@@ -220,16 +231,18 @@ class Tshark:
             name, _, value = assignment.partition("=")
             variables[name] = value
         variables.update(dict(self.extra_env))
-        variables["LD_PRELOAD"] = ":".join(filter(None, [variables.get("LD_PRELOAD"), *map(str, self.preload + preload)]))
+        variables["LD_PRELOAD"] = ":".join(
+            filter(None, [variables.get("LD_PRELOAD"), *map(str, self.preload + preload)])
+        )
         if "ASAN_OPTIONS" in variables:
-            variables["ASAN_OPTIONS"] += _own_leaks(args)
-        as_nobody = []
+            variables["ASAN_OPTIONS"] += _leak_options(args)
+        drop_privileges = []
         if os.getuid() == 0:
-            as_nobody = ["setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups"]
-            # It keeps root's right to every file: the tree may lie in a folder that is closed to others.
-            as_nobody += ["--inh-caps=+dac_override", "--ambient-caps=+dac_override"]
+            drop_privileges = ["setpriv", f"--reuid={NOBODY_UID}", f"--regid={NOBODY_UID}", "--clear-groups"]
+            # Retain CAP_DAC_OVERRIDE, because the source tree may be in a directory that only root can access.
+            drop_privileges += ["--inh-caps=+dac_override", "--ambient-caps=+dac_override"]
         return [
-            *as_nobody,
+            *drop_privileges,
             "env",
             "-i",
             *(f"{name}={value}" for name, value in variables.items()),
@@ -246,65 +259,70 @@ class Tshark:
         check_status: bool = True,
         program: str | None = None,
     ) -> Result:
-        shown = shlex.join(map(str, args))
-        limit = timeout * float(os.environ.get("KAFKA_TSHARK_TIME", "1"))
+        command_line = shlex.join(map(str, args))
+        limit = timeout * float(os.environ.get("KAFKA_TIME_FACTOR", "1"))
         try:
-            done = self._run(args, program, limit)
+            process = self._run(args, program, limit)
         except subprocess.TimeoutExpired as expired:
-            raise TsharkError(f"tshark {shown}: not ready after {limit:g} s") from expired
-        result = Result(done.stdout, done.stderr.decode("utf-8", "replace"), done.returncode)
-        if check_status and done.returncode != 0:
-            raise TsharkError(f"tshark {shown}: status {done.returncode}\n{result.stderr[-3000:]}")
-        if check_stderr and result.stderr.strip():
-            raise TsharkError(f"tshark {shown}: on stderr:\n{result.stderr[-3000:]}")
+            raise TsharkError(f"tshark {command_line}: timed out after {limit:g} s") from expired
+        result = Result(process.stdout, process.stderr.decode("utf-8", "replace"), process.returncode)
+        if check_status and process.returncode != 0:
+            raise TsharkError(f"tshark {command_line}: status {process.returncode}\n{result.stderr[-3000:]}")
+        if check_stderr and result.warnings:
+            raise TsharkError(f"tshark {command_line}: unexpected output on stderr:\n{result.stderr[-3000:]}")
         return result
 
     def _run(self, args: Sequence[str | Path], program: str | None, limit: float) -> subprocess.CompletedProcess[bytes]:
-        library = copied_start_library()
+        library = fork_server_library()
         words = [str(arg) for arg in args]
-        # -X and -C have to be known when tshark registers its dissectors.
-        if library and not program and not {"-X", "-C"} & set(words) and sum(len(w.encode()) + 1 for w in words) <= ROOM:
-            start = _copied_start(tuple(self.command(args, preload=(library,))[: -len(words)]), threading.get_ident())
-            if start.is_ready:
-                return start.run(words, limit)
+        # -X and -C take effect during dissector registration, so they cannot use the fork server.
+        if (
+            library
+            and not program
+            and not {"-X", "-C"} & set(words)
+            and sum(len(w.encode()) + 1 for w in words) <= MAX_ARGUMENT_BYTES
+        ):
+            server = _fork_server(tuple(self.command(args, preload=(library,))[: -len(words)]), threading.get_ident())
+            if server.is_ready:
+                return server.run(words, limit)
         return subprocess.run(self.command(args, program), capture_output=True, timeout=limit, cwd=_home(), check=False)
 
-    def read(self, capture: Path, args: Sequence[str | Path], **how) -> Result:
+    def read(self, capture: Path, args: Sequence[str | Path], **kwargs) -> Result:
         """Reads a capture, without name resolution."""
-        return self.run(["-n", "-r", capture, *args], **how)
+        return self.run(["-n", "-r", capture, *args], **kwargs)
 
     def fields(
-        self, capture: Path, names: Sequence[str], options: Sequence[str] = (), **how
+        self, capture: Path, names: Sequence[str], options: Sequence[str] = (), **kwargs
     ) -> list[dict[str, list[str]]]:
-        """One dictionary a packet: each field's values in the order of the tree."""
+        """Returns one dict per packet that maps each field name to its values in tree order."""
         args = ["-T", "fields", "-E", "separator=/t", "-E", "occurrence=a", "-E", f"aggregator={VALUE_SEPARATOR}"]
         for name in names:
             args += ["-e", name]
-        lines = self.read(capture, [*options, *args], **how).text.split("\n")
+        lines = self.read(capture, [*options, *args], **kwargs).text.split("\n")
         rows = []
         for line in lines[:-1]:
             cells = line.split("\t")
             rows.append({n: c.split(VALUE_SEPARATOR) if c else [] for n, c in zip(names, cells, strict=True)})
         return rows
 
-    def columns(self, capture: Path, options: Sequence[str] = (), **how) -> list[tuple[int, str, str]]:
-        """Frame number, Protocol and Info of each packet that is shown."""
+    def columns(self, capture: Path, options: Sequence[str] = (), **kwargs) -> list[tuple[int, str, str]]:
+        """Returns (frame number, Protocol, Info) for each displayed packet."""
         names = ["frame.number", "_ws.col.Protocol", "_ws.col.Info"]
-        rows = self.fields(capture, names, options, **how)
-        # From 4.4 on tshark writes each backslash of a column as two.
-        written, means = ("\\\\", "\\") if self.version() >= (4, 4, 0) else ("", "")
-        return [(int(r[names[0]][0]), *("".join(r[n]).replace(written, means) for n in names[1:])) for r in rows]
+        rows = self.fields(capture, names, options, **kwargs)
+        # tshark 4.4 and later escape backslashes in columns.
+        escaped, unescaped = ("\\\\", "\\") if self.version() >= (4, 4, 0) else ("", "")
+        return [(int(r[names[0]][0]), *("".join(r[n]).replace(escaped, unescaped) for n in names[1:])) for r in rows]
 
-    def pdml(self, capture: Path, options: Sequence[str] = (), **how) -> Iterator[Packet]:
-        """The packets with their whole trees."""
-        yield from parse_pdml(self.read(capture, [*options, "-T", "pdml"], **how).stdout)
+    def pdml(self, capture: Path, options: Sequence[str] = (), **kwargs) -> Iterator[Packet]:
+        """Yields the packets with their full trees."""
+        yield from parse_pdml(self.read(capture, [*options, "-T", "pdml"], **kwargs).stdout)
 
-    def kafka(self, capture: Path, options: Sequence[str] = (), **how) -> Iterator[Packet]:
-        """The packets that have a protocol item "kafka", with only the protocols "frame" and "kafka"."""
-        wanted = ["-Y", "kafka", "-J", "frame kafka"]
-        yield from self.pdml(capture, [*options, *wanted], **how)
+    def kafka(self, capture: Path, options: Sequence[str] = (), **kwargs) -> Iterator[Packet]:
+        """Yields only Kafka packets, with only the "frame" and "kafka" trees."""
+        filters = ["-Y", "kafka", "-J", "frame kafka"]
+        yield from self.pdml(capture, [*options, *filters], **kwargs)
 
-    @functools.cache
+    @functools.cache  # noqa: B019 (instances are few, small and immutable)
     def version(self) -> tuple[int, int, int]:
         first = self.run(["--version"]).text.split("\n", 1)[0]
         match = re.search(r"(\d+)\.(\d+)\.(\d+)", first)
@@ -317,21 +335,21 @@ class Tshark:
         return (plugin_dir() / f"{major}.{minor}" / "epan" / "kafka.so").is_file()
 
 
-# Wireshark writes these two as they are in a message, but no XML may have them. What stands for them is unassigned.
-_NOT_IN_XML = {"\ufffe": "\U000d5ffe", "\uffff": "\U000d5fff"}
+# Wireshark emits these characters unescaped although XML forbids them. Parse with unassigned code points instead.
+_XML_SUBSTITUTES = {"\ufffe": "\U000d5ffe", "\uffff": "\U000d5fff"}
 
 
 def parse_pdml(document: bytes) -> Iterator[Packet]:
-    """Reads a PDML document packet by packet. Most of the time of many tests is spent here."""
+    """Parses a PDML document packet by packet. This dominates the run time of many tests."""
     substituted = []
-    for character, substitute in _NOT_IN_XML.items():
+    for character, substitute in _XML_SUBSTITUTES.items():
         if character.encode() in document:
             document = document.replace(character.encode(), substitute.encode())
             substituted.append((character, substitute))
     packets: list[Packet] = []
     stack: list[Item] = []
 
-    def start(tag: str, attributes: dict[str, str]) -> None:
+    def on_start(tag: str, attributes: dict[str, str]) -> None:
         if tag == "packet":
             packets.append(Packet(0, []))
             stack.clear()
@@ -342,7 +360,7 @@ def parse_pdml(document: bytes) -> Iterator[Packet]:
         name, show, showname, size = get("name", ""), get("show", ""), get("showname", ""), int(get("size") or 0)
         for character, substitute in substituted:
             show, showname = (text.replace(substitute, character) for text in (show, showname))
-        # Wireshark 4.6 writes booleans as words, earlier ones as numbers; no text is that short
+        # Normalize Wireshark 4.6's True/False to 1/0. The size check excludes length-prefixed strings.
         if size <= 4 and show in ("True", "False"):
             show = "1" if show == "True" else "0"
         value = get("value") or get("unmaskedvalue", "")
@@ -355,17 +373,17 @@ def parse_pdml(document: bytes) -> Iterator[Packet]:
             packets[-1].number = int(show)
         stack.append(item)
 
-    def end(tag: str) -> None:
+    def on_end(tag: str) -> None:
         if tag in ("proto", "field"):
             stack.pop()
 
     parser = xml.parsers.expat.ParserCreate()
-    parser.StartElementHandler = start
-    parser.EndElementHandler = end
+    parser.StartElementHandler = on_start
+    parser.EndElementHandler = on_end
     step = 1 << 20
     for offset in range(0, max(len(document), 1), step):
         parser.Parse(document[offset : offset + step], offset + step >= len(document))
-        # the last packet may be unfinished
+        # The last packet may still be incomplete.
         while len(packets) > 1:
             yield packets.pop(0)
     yield from packets

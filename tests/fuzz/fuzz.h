@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the fuzz targets share. A broken promise ends the process, whatever the build type. */
+/* Helpers shared by the fuzz targets. A failed REQUIRE() aborts in every build type. */
 #ifndef KAFKA_TESTS_FUZZ_FUZZ_H
 #define KAFKA_TESTS_FUZZ_FUZZ_H
 
@@ -18,10 +18,10 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-/* The sum is stored where the compiler cannot know that nobody reads it, so that every byte is read. */
+/* Results are stored here so that the compiler cannot optimize away the reads that produce them. */
 static volatile unsigned fuzz_sink;
 
-/* A span lies before end, and its bytes can be read. */
+/* Checks that the span does not extend past `end`, and reads every byte so that sanitizers validate it. */
 static inline void touch_span(const uint8_t *data, const struct kafka_span *span, size_t end)
 {
     unsigned sum = 0;
@@ -34,15 +34,19 @@ static inline void touch_span(const uint8_t *data, const struct kafka_span *span
     fuzz_sink = sum;
 }
 
-/* The first two bytes say how much of the rest was captured, so that inputs differ in what is cut and what is short. */
+/*
+ * Opens a cursor over the input. The first two bytes are the number of bytes missing from the capture, so that both
+ * truncated and short messages are covered. Returns 0 if the input has fewer than two bytes.
+ */
 static inline int open_input(const uint8_t *data, size_t size, struct kafka_cursor *cursor)
 {
     if (size < 2) {
         return 0;
     }
-    size_t less = kafka_load16(data);
+    size_t missing = kafka_load16(data);
     size_t rest = size - 2;
-    *cursor = (struct kafka_cursor){.data = data + 2, .limit = rest, .captured = rest - (less <= rest ? less : 0)};
+    *cursor =
+        (struct kafka_cursor){.data = data + 2, .limit = rest, .captured = rest - (missing <= rest ? missing : 0)};
     return 1;
 }
 

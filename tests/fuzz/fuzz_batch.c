@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One batch of magic 2: its header, checksum and, when it is not compressed, its records. */
-#include "touch.h"
+/* Fuzzes a single magic 2 batch: its header, its CRC and its records, without decompression. */
+#include "record_invariants.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -13,7 +13,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     enum kafka_item_status status = kafka_batch_read(&cursor, &batch);
     REQUIRE(status != KAFKA_ITEM_END && status == batch.status);
-    REQUIRE((status == KAFKA_ITEM_MALFORMED) == (batch.size == 0 && batch.fault != KAFKA_FAULT_NONE));
+    REQUIRE((status == KAFKA_ITEM_MALFORMED) == (batch.size == 0 && batch.error != KAFKA_RECORD_ERROR_NONE));
     REQUIRE(batch.captured <= batch.present && batch.present <= cursor.limit);
     REQUIRE(batch.offset + batch.captured <= cursor.captured);
     if (status == KAFKA_ITEM_COMPLETE) {
@@ -23,7 +23,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (kafka_batch_has_header(&batch) && batch.size > 0) {
         fuzz_sink = kafka_batch_check_header(&batch);
         kafka_records_init(&iterator, &batch, &cursor);
-        touch_records(&iterator);
+        check_records(&iterator);
     }
     return 0;
 }

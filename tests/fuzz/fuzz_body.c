@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Where bodies begin: the first three bytes are the API key and version of the request that a response belongs to. */
+/* Fuzzes locating the message body. The first three bytes are the API key and version for parsing a response. */
 #include "fuzz.h"
 #include "wire/body.h"
 #include "wire/header.h"
 #include "wire/walk.h"
 
-/* Whatever is found is inside the frame, behind the part that every header has, and can be walked. */
+/* The body must lie inside the frame, start after the fixed part of the header and be safe to walk. */
 static void check_body(const struct kafka_cursor *frame, const struct kafka_body *body, size_t fixed_size)
 {
     struct kafka_cursor cursor = body->cursor;
@@ -13,7 +13,7 @@ static void check_body(const struct kafka_cursor *frame, const struct kafka_body
     REQUIRE(cursor.data == frame->data && cursor.limit == frame->limit && cursor.captured == frame->captured);
     REQUIRE(cursor.offset >= fixed_size && cursor.offset <= cursor.limit && cursor.offset <= cursor.captured);
     REQUIRE(body->message != NULL && kafka_versions_has(body->message->versions, body->version));
-    enum kafka_walk_result result = kafka_walk(&cursor, body->message, body->version, &kafka_visit_nothing, NULL);
+    enum kafka_walk_result result = kafka_walk(&cursor, body->message, body->version, &kafka_noop_visitor, NULL);
     REQUIRE(cursor.offset >= body->cursor.offset && cursor.offset <= cursor.limit);
     REQUIRE(result != KAFKA_WALK_COMPLETE || cursor.offset == cursor.limit);
 }

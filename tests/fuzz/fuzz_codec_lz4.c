@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "unpack.h"
+/* Fuzzes lz4 decompression. */
+#include "codec_invariants.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    unpack_input(KAFKA_CODEC_LZ4, data, size);
+    decompress_input(KAFKA_CODEC_LZ4, data, size);
     return 0;
 }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "unpack.h"
+/* Fuzzes zstd decompression. */
+#include "codec_invariants.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    unpack_input(KAFKA_CODEC_ZSTD, data, size);
+    decompress_input(KAFKA_CODEC_ZSTD, data, size);
     return 0;
 }

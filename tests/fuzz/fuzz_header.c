@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A request from its header on; the same bytes are also taken for the body of a response to it. */
+/* Fuzzes request header parsing. The bytes after the header also serve as the body of a response. */
 #include "fuzz.h"
 
 #include <string.h>

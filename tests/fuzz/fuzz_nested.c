@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What bytes fields hold: the first byte says of which kind and group. */
+/* Fuzzes structures nested in bytes fields. The first byte selects the kind of structure and the group protocol. */
 #include <string.h>
 
 #include "fuzz.h"
@@ -22,15 +22,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     enum kafka_nested_kind kind = (enum kafka_nested_kind)((data[0] >> 3) % (KAFKA_NESTED_PRINCIPAL + 1));
     enum kafka_nested_result result = kafka_nested_find(&bytes, kind, &group, &nested);
     REQUIRE((result == KAFKA_NESTED_UNKNOWN) == (nested.message == NULL));
-    REQUIRE(nested.end <= bytes.limit && nested.begin <= bytes.limit);
+    REQUIRE(nested.end <= bytes.limit && nested.start <= bytes.limit);
     if (result == KAFKA_NESTED_FITS) {
         struct kafka_cursor cursor = bytes;
-        cursor.offset = nested.begin;
+        cursor.offset = nested.start;
         cursor.limit = nested.end;
-        REQUIRE(nested.begin <= nested.end && nested.end <= bytes.captured);
+        REQUIRE(nested.start <= nested.end && nested.end <= bytes.captured);
         REQUIRE(kafka_versions_has(nested.message->versions, nested.version));
         REQUIRE(kafka_check_fit(&cursor, nested.message, nested.version) == KAFKA_WALK_COMPLETE);
     }
-    REQUIRE(result != KAFKA_NESTED_CUT || bytes.captured < bytes.limit);
+    REQUIRE(result != KAFKA_NESTED_TRUNCATED || bytes.captured < bytes.limit);
     return 0;
 }

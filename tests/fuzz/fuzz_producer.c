@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Batches of a producer, in pieces of eight bytes: epoch, first sequence, number of records. */
+/* Fuzzes producer sequence tracking. Every eight bytes describe a batch: epoch, base sequence and sequence delta. */
 #include "fuzz.h"
 #include "wire/record/batch.h"
 #include "wire/record/producer.h"
 
-#define PIECE       8
-#define MAX_BATCHES 4096
+#define BATCH_INPUT_SIZE 8
+#define MAX_BATCHES      4096
 
-struct sent {
+struct sent_batch {
     int16_t epoch;
     struct kafka_producer_batch batch;
 };
 
-static struct sent sent[MAX_BATCHES];
+static struct sent_batch sent[MAX_BATCHES];
 
-static const struct sent *find_sent(uint32_t count, int16_t epoch, const struct kafka_producer_batch *batch)
+static const struct sent_batch *find_sent(uint32_t count, int16_t epoch, const struct kafka_producer_batch *batch)
 {
     for (uint32_t i = 0; i < count; i++) {
         if (sent[i].epoch == epoch && sent[i].batch.first == batch->first && sent[i].batch.last == batch->last) {
@@ -24,27 +24,27 @@ static const struct sent *find_sent(uint32_t count, int16_t epoch, const struct 
     return NULL;
 }
 
-/* The finding agrees with all that was sent before. */
-static void check_report(const struct kafka_producer_report *report, uint32_t before, int16_t epoch, int16_t highest,
-                         const struct kafka_producer_batch *batch)
+/* Checks the report against all previously sent batches. */
+static void check_report(const struct kafka_sequence_result *report, uint32_t sent_count, int16_t epoch,
+                         int16_t highest, const struct kafka_producer_batch *batch)
 {
-    const struct sent *same = find_sent(before, epoch, batch);
+    const struct sent_batch *original = find_sent(sent_count, epoch, batch);
 
-    REQUIRE(before == 0 || (report->frame > 0 && report->frame <= before));
-    switch (report->finding) {
-    case KAFKA_PRODUCER_FOLLOWS:
-        REQUIRE(before == 0 || (epoch == highest && batch->first == report->expected));
+    REQUIRE(sent_count == 0 || (report->frame > 0 && report->frame <= sent_count));
+    switch (report->status) {
+    case KAFKA_PRODUCER_IN_ORDER:
+        REQUIRE(sent_count == 0 || (epoch == highest && batch->first == report->expected));
         break;
     case KAFKA_PRODUCER_WRAPPED:
         REQUIRE(epoch == highest && batch->first == report->expected);
         break;
-    case KAFKA_PRODUCER_REPEATED:
-        REQUIRE(epoch == highest && same != NULL);
+    case KAFKA_PRODUCER_DUPLICATE:
+        REQUIRE(epoch == highest && original != NULL);
         break;
     case KAFKA_PRODUCER_GAP:
-    case KAFKA_PRODUCER_BACK:
+    case KAFKA_PRODUCER_OUT_OF_ORDER:
         REQUIRE(epoch == highest && batch->first != report->expected);
-        REQUIRE(same == NULL || before > KAFKA_PRODUCER_KEPT);
+        REQUIRE(original == NULL || sent_count > KAFKA_PRODUCER_MAX_CACHED);
         break;
     case KAFKA_PRODUCER_NEW_EPOCH:
         REQUIRE(epoch > highest && batch->first == 0);
@@ -52,7 +52,7 @@ static void check_report(const struct kafka_producer_report *report, uint32_t be
     case KAFKA_PRODUCER_NEW_EPOCH_NOT_AT_ZERO:
         REQUIRE(epoch > highest && batch->first != 0);
         break;
-    case KAFKA_PRODUCER_OLD_EPOCH:
+    case KAFKA_PRODUCER_FENCED:
         REQUIRE(epoch < highest && report->last_epoch == highest);
         break;
     }
@@ -60,25 +60,25 @@ static void check_report(const struct kafka_producer_report *report, uint32_t be
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static struct kafka_producer_batch ring[KAFKA_PRODUCER_KEPT];
-    struct kafka_producer producer = {.kept = ring};
-    struct kafka_producer_report report;
+    static struct kafka_producer_batch ring[KAFKA_PRODUCER_MAX_CACHED];
+    struct kafka_producer producer = {.cache = ring};
+    struct kafka_sequence_result report;
     int16_t highest = 0;
     uint32_t count = 0;
 
-    for (size_t at = 0; at + PIECE <= size && count < MAX_BATCHES; at += PIECE) {
+    for (size_t at = 0; at + BATCH_INPUT_SIZE <= size && count < MAX_BATCHES; at += BATCH_INPUT_SIZE) {
         int16_t epoch = (int16_t)kafka_load16(data + at);
         int32_t first = (int32_t)(kafka_load32(data + at + 2) & INT32_MAX);
         int32_t last = kafka_sequence_add(first, (int32_t)kafka_load16(data + at + 6));
-        struct kafka_producer_batch batch = {first, last, count + 1};
-        uint32_t room = kafka_producer_wanted_room(&producer);
-        REQUIRE(room >= producer.room && room > 0 && room <= KAFKA_PRODUCER_KEPT);
-        producer.room = room;
-        kafka_producer_take(&producer, epoch, &batch, &report);
-        REQUIRE(producer.kept_count > 0 && producer.kept_count <= room && producer.next < room);
+        struct kafka_producer_batch batch = {first, last, count + 1, NULL};
+        uint32_t capacity = kafka_producer_needed_capacity(&producer);
+        REQUIRE(capacity >= producer.cache_capacity && capacity > 0 && capacity <= KAFKA_PRODUCER_MAX_CACHED);
+        producer.cache_capacity = capacity;
+        kafka_producer_add_batch(&producer, epoch, &batch, &report);
+        REQUIRE(producer.cache_count > 0 && producer.cache_count <= capacity && producer.next < capacity);
         check_report(&report, count, epoch, highest, &batch);
         highest = count == 0 || epoch > highest ? epoch : highest;
-        sent[count++] = (struct sent){epoch, batch};
+        sent[count++] = (struct sent_batch){epoch, batch};
     }
     return 0;
 }

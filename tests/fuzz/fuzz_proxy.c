@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Fuzzes the PROXY protocol header parser. */
 #include "fuzz.h"
 
 #include <string.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Records as they come out of a codec, whole and cut by a fault, with headers and control keys. */
-#include "touch.h"
+/* Fuzzes decompressed records, including headers and control keys, after both successful and failed decompression. */
+#include "record_invariants.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -11,7 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     }
     batch.attributes = (uint16_t)(data[0] & KAFKA_ATTRIBUTE_LOG_APPEND_TIME);
-    kafka_records_init_unpacked(&iterator, &batch, data + 1, size - 1, (data[0] & 1) != 0);
-    touch_records(&iterator);
+    kafka_records_init_decompressed(&iterator, &batch, data + 1, size - 1, (data[0] & 1) != 0);
+    check_records(&iterator);
     return 0;
 }

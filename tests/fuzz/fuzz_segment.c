@@ -1,58 +1,63 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A segment file, as it is read forwards: each byte belongs to one piece, and the pieces follow each other. The first
- * byte says how long an index beside it is, which comes next but one, and the second one of which kind.
+ * Fuzzes splitting a log segment into chunks, which must be contiguous and cover the entire file. The input is the
+ * index size (one byte), the index kind (one byte), the index and the segment.
  */
 #include "fuzz.h"
 
 #include <string.h>
 
-#include "../unit/file_of.h"
+#include "../unit/memory_file.h"
 #include "wire/segment/indexes.h"
-#include "wire/segment/stored.h"
+#include "wire/segment/metadata.h"
+#include "wire/segment/pseudo_header.h"
 
-static void touch_told(const uint8_t *told, size_t size, int64_t base_offset)
+static void check_index_entries(const uint8_t *entries, size_t size, int64_t base_offset)
 {
-    const uint8_t *at = told;
+    const uint8_t *at = entries;
     struct kafka_index_entry entry;
 
-    REQUIRE(size <= KAFKA_INDEX_MAX_TOLD);
-    while (kafka_index_entry_next(&at, told + size, base_offset, &entry)) {
+    REQUIRE(size <= KAFKA_INDEX_MAX_ENCODED_SIZE);
+    while (kafka_index_entry_next(&at, entries + size, base_offset, &entry)) {
     }
-    REQUIRE(at == told + size);
+    REQUIRE(at == entries + size);
 }
 
-static void touch_pieces(const uint8_t *data, size_t size, struct kafka_indexes *indexes)
+static void check_chunks(const uint8_t *data, size_t size, struct kafka_indexes *indexes)
 {
-    struct file_of file = {.data = data, .size = size, .step = 1 + size / 3};
-    struct kafka_pieces pieces;
-    struct kafka_piece piece;
-    uint8_t told[KAFKA_INDEX_MAX_TOLD];
+    struct memory_file file = {.data = data, .size = size, .max_read = 1 + size / 3};
+    struct kafka_chunk_reader chunks;
+    struct kafka_chunk chunk;
+    uint8_t entries[KAFKA_INDEX_MAX_ENCODED_SIZE];
+    uint8_t encoded_notes[KAFKA_NOTES_MAX_ENCODED_SIZE];
+    struct kafka_log_notes notes = {0};
     int64_t position = 0;
 
-    kafka_pieces_begin(&pieces, read_file_of, &file);
-    (void)kafka_pieces_begin_well(&pieces);
-    while (kafka_pieces_next(&pieces, &piece)) {
-        REQUIRE(piece.position == position && piece.size > 0);
-        REQUIRE(piece.kind != KAFKA_PIECE_BROKEN || (size_t)piece.size <= KAFKA_BROKEN_MAX_SIZE);
-        position += piece.size;
+    kafka_chunk_reader_init(&chunks, memory_file_read, &file);
+    (void)kafka_chunk_reader_probe_entry(&chunks);
+    (void)kafka_is_metadata_log(&chunks.input);
+    while (kafka_chunk_reader_next(&chunks, &chunk)) {
+        REQUIRE(chunk.position == position && chunk.size > 0);
+        REQUIRE(chunk.kind != KAFKA_CHUNK_CORRUPT || (size_t)chunk.size <= KAFKA_CORRUPT_CHUNK_MAX_SIZE);
+        position += chunk.size;
         REQUIRE((size_t)position <= size);
-        if (kafka_piece_has_bytes(piece.kind)) {
-            REQUIRE(memcmp(piece.data, data + position - piece.size, (size_t)piece.size) == 0);
+        if (kafka_chunk_has_bytes(chunk.kind)) {
+            REQUIRE(memcmp(chunk.data, data + position - chunk.size, (size_t)chunk.size) == 0);
         } else {
             REQUIRE(data[position - 1] == 0);
         }
-        REQUIRE(kafka_pieces_are_over(&pieces) == ((size_t)position == size));
-        touch_told(told, kafka_indexes_tell(indexes, &piece, kafka_pieces_are_over(&pieces), told),
-                   indexes->base_offset);
+        REQUIRE(kafka_chunk_reader_at_eof(&chunks) == ((size_t)position == size));
+        check_index_entries(entries, kafka_indexes_encode(indexes, &chunk, kafka_chunk_reader_at_eof(&chunks), entries),
+                            indexes->base_offset);
+        (void)kafka_log_notes_encode(&notes, indexes, &chunk, kafka_chunk_reader_at_eof(&chunks), encoded_notes);
     }
     REQUIRE((size_t)position == size);
-    kafka_pieces_end(&pieces);
+    kafka_chunk_reader_free(&chunks);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct kafka_stored stored;
+    struct kafka_pseudo_header header;
     struct kafka_indexes indexes;
 
     if (size < 2) {
@@ -62,12 +67,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     uint8_t *index = malloc(index_size + 1);
     REQUIRE(index != NULL);
     memcpy(index, data + 2, index_size);
-    kafka_indexes_begin(&indexes, 0);
-    indexes.has_aborts_until = INT64_MAX;
-    kafka_indexes_take(&indexes, (enum kafka_index_kind)(data[1] % KAFKA_INDEX_KINDS), index, index_size);
-    (void)kafka_stored_read(data, size, &stored);
-    (void)kafka_begins_entry(data, size);
-    touch_pieces(data + 2 + index_size, size - 2 - index_size, &indexes);
+    kafka_indexes_init(&indexes, 0);
+    indexes.aborts_indexed_until = INT64_MAX;
+    kafka_indexes_load(&indexes, (enum kafka_index_kind)(data[1] % KAFKA_INDEX_KINDS), index, index_size);
+    (void)kafka_pseudo_header_read(data, size, &header);
+    (void)kafka_is_plausible_entry(data, size);
+    check_chunks(data + 2 + index_size, size - 2 - index_size, &indexes);
     kafka_indexes_free(&indexes);
     return 0;
 }

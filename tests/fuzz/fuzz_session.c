@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Epochs of sessions, four bytes each, and errors. */
+/* Fuzzes the fetch session helpers. Every four bytes are an epoch, and the first two of them also an error code. */
 #include "fuzz.h"
 #include "wire/session.h"
 

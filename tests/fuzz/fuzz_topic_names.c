@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What messages, as in fuzz_body.c, and people say of topic ids. */
+/* Fuzzes UUID parsing and the extraction of topic ID to name mappings. See fuzz_body.c for the input format. */
 #include <stdio.h>
 #include <string.h>
 
@@ -7,23 +7,23 @@
 #include "wire/header.h"
 #include "wire/topic_names.h"
 
-static void take_naming(void *context, const struct kafka_topic_naming *naming)
+static void on_topic_name(void *context, const struct kafka_topic_mapping *mapping)
 {
     const struct kafka_body *body = context;
     const uint8_t *end = body->cursor.data + body->cursor.captured;
 
-    REQUIRE(naming->id >= body->cursor.data && naming->id + KAFKA_UUID_SIZE <= end);
-    REQUIRE((const uint8_t *)naming->name >= body->cursor.data);
-    REQUIRE((const uint8_t *)naming->name + naming->name_length <= end);
-    REQUIRE(kafka_may_be_topic_name(naming->name, naming->name_length) && !kafka_topic_id_is_reserved(naming->id));
-    REQUIRE(kafka_message_names_topics(body->message, body->version));
+    REQUIRE(mapping->id >= body->cursor.data && mapping->id + KAFKA_UUID_SIZE <= end);
+    REQUIRE((const uint8_t *)mapping->name >= body->cursor.data);
+    REQUIRE((const uint8_t *)mapping->name + mapping->name_length <= end);
+    REQUIRE(kafka_is_valid_topic_name(mapping->name, mapping->name_length) && !kafka_topic_id_is_reserved(mapping->id));
+    REQUIRE(kafka_message_has_topic_mappings(body->message, body->version));
 }
 
-/* What is read as an id is the same when it is written otherwise. */
+/* Any UUID that parses must survive a round trip through hexadecimal. */
 static void check_text(const uint8_t *data, size_t size)
 {
     uint8_t uuid[KAFKA_UUID_SIZE];
-    uint8_t again[KAFKA_UUID_SIZE];
+    uint8_t reparsed[KAFKA_UUID_SIZE];
     char text[64];
     char hex[2 * KAFKA_UUID_SIZE + 1];
 
@@ -36,7 +36,7 @@ static void check_text(const uint8_t *data, size_t size)
         for (size_t i = 0; i < KAFKA_UUID_SIZE; i++) {
             (void)snprintf(hex + 2 * i, 3, "%02x", uuid[i]);
         }
-        REQUIRE(kafka_uuid_parse(hex, again) && memcmp(uuid, again, sizeof uuid) == 0);
+        REQUIRE(kafka_uuid_parse(hex, reparsed) && memcmp(uuid, reparsed, sizeof uuid) == 0);
     }
 }
 
@@ -50,11 +50,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     }
     if (kafka_find_request_body(&frame, &body)) {
-        kafka_find_topic_names(&body, take_naming, &body);
+        kafka_find_topic_names(&body, on_topic_name, &body);
     }
     const struct kafka_api *api = kafka_api_find((int16_t)kafka_load16(data));
     if (api != NULL && kafka_find_response_body(&frame, api, (int8_t)data[2], &body)) {
-        kafka_find_topic_names(&body, take_naming, &body);
+        kafka_find_topic_names(&body, on_topic_name, &body);
     }
     return 0;
 }

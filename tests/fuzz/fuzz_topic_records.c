@@ -1,27 +1,30 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Topics in record sets of the cluster's metadata, which may begin and end anywhere. */
+/* Fuzzes the search for topic records in an arbitrary slice of the cluster metadata log. */
 #include "fuzz.h"
 #include "wire/record/record_set.h"
 #include "wire/record/topic_records.h"
 
-struct seen {
+struct counter {
     const struct kafka_cursor *records;
     size_t count;
 };
 
-static void take_record(void *context, const uint8_t *data, const struct kafka_record *record)
+static void on_record(void *context, const struct kafka_data_record *record)
 {
-    struct seen *seen = context;
-    size_t end = seen->records->limit < seen->records->captured ? seen->records->limit : seen->records->captured;
-    struct kafka_topic_naming naming;
+    const uint8_t *data = record->data;
+    struct counter *counter = context;
+    size_t end =
+        counter->records->limit < counter->records->captured ? counter->records->limit : counter->records->captured;
+    struct kafka_topic_mapping mapping;
 
-    REQUIRE(record->end <= end);
-    seen->count++;
-    if (kafka_topic_record_read(data, &record->value, &naming)) {
-        REQUIRE(naming.id == (const uint8_t *)naming.name + naming.name_length);
-        REQUIRE((const uint8_t *)naming.name >= data);
-        REQUIRE(naming.id + KAFKA_UUID_SIZE <= data + end);
-        REQUIRE(kafka_may_be_topic_name(naming.name, naming.name_length) && !kafka_topic_id_is_reserved(naming.id));
+    REQUIRE(record->v2->end <= end);
+    counter->count++;
+    if (kafka_topic_record_read(data, &record->value, &mapping)) {
+        REQUIRE(mapping.id == (const uint8_t *)mapping.name + mapping.name_length);
+        REQUIRE((const uint8_t *)mapping.name >= data);
+        REQUIRE(mapping.id + KAFKA_UUID_SIZE <= data + end);
+        REQUIRE(kafka_is_valid_topic_name(mapping.name, mapping.name_length) &&
+                !kafka_topic_id_is_reserved(mapping.id));
     }
 }
 
@@ -32,14 +35,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (!open_input(data, size, &records)) {
         return 0;
     }
-    struct seen all = {.records = &records};
+    struct counter all = {.records = &records};
     size_t budget = KAFKA_FIND_MAX_BYTES;
-    kafka_find_records(&records, &budget, take_record, &all);
+    kafka_find_records(&records, &budget, on_record, &all);
     REQUIRE(budget <= KAFKA_FIND_MAX_BYTES);
-    /* A smaller budget finds no more, and is not overdrawn. */
-    struct seen some = {.records = &records};
+    /* A smaller budget must not find more records or underflow. */
+    struct counter limited = {.records = &records};
     size_t smaller = size / 2;
-    kafka_find_records(&records, &smaller, take_record, &some);
-    REQUIRE(smaller <= size / 2 && some.count <= all.count);
+    kafka_find_records(&records, &smaller, on_record, &limited);
+    REQUIRE(smaller <= size / 2 && limited.count <= all.count);
     return 0;
 }

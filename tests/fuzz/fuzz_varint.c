@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The readers of primitives: each moves the cursor only on success, and never past the limit or what was captured. */
+/* Fuzzes the primitive readers, which must advance only on success and never past the limit or captured length. */
 #include "fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

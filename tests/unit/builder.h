@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Puts bytes together for unit tests: Kafka's primitives, record batches and messages with their lengths and checksums.
- */
+/* Byte buffer builder for unit tests: Kafka primitives, record batches and legacy records. */
 #ifndef KAFKA_TESTS_UNIT_BUILDER_H
 #define KAFKA_TESTS_UNIT_BUILDER_H
 
-/* cmocka.h wants these before it. */
+/* cmocka.h requires these headers to be included first. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -71,7 +70,7 @@ static inline void put_uvarint(struct builder *builder, uint64_t value)
     put8(builder, (int)value);
 }
 
-/* Zigzag varint or varlong. */
+/* Appends a zigzag-encoded varint or varlong. */
 static inline void put_varint(struct builder *builder, int64_t value)
 {
     put_uvarint(builder, (uint64_t)value << 1 ^ (value < 0 ? UINT64_MAX : 0));
@@ -82,7 +81,7 @@ static inline void put_text(struct builder *builder, const char *text)
     put_bytes(builder, text, strlen(text));
 }
 
-/* Key, value and header strings: a varint length and the text, or null. */
+/* Appends a record key, value or header string with its varint length. NULL encodes null. */
 static inline void put_varint_text(struct builder *builder, const char *text)
 {
     put_varint(builder, text == NULL ? -1 : (int64_t)strlen(text));
@@ -107,7 +106,7 @@ static inline void set_big_endian(struct builder *builder, size_t offset, uint64
     memcpy(builder->data + offset, patch.data, size);
 }
 
-/* What follows a record's length, without headers. */
+/* Appends the fields of a record from the attributes through the value. */
 static inline void put_record_fields(struct builder *builder, int64_t timestamp_delta, int64_t offset_delta,
                                      const char *key, const char *value)
 {
@@ -118,14 +117,14 @@ static inline void put_record_fields(struct builder *builder, int64_t timestamp_
     put_varint_text(builder, value);
 }
 
-/* A record around a body that put_record_fields and more have made. */
-static inline void put_record_around(struct builder *builder, const struct builder *body)
+/* Appends a record body (put_record_fields() plus headers), prefixed with its length. */
+static inline void put_record_body(struct builder *builder, const struct builder *body)
 {
     put_varint(builder, (int64_t)body->size);
     put_bytes(builder, body->data, body->size);
 }
 
-/* A record without headers. */
+/* Appends a record without headers. */
 static inline void put_record(struct builder *builder, int64_t timestamp_delta, int64_t offset_delta, const char *key,
                               const char *value)
 {
@@ -133,7 +132,7 @@ static inline void put_record(struct builder *builder, int64_t timestamp_delta, 
 
     put_record_fields(&body, timestamp_delta, offset_delta, key, value);
     put_varint(&body, 0);
-    put_record_around(builder, &body);
+    put_record_body(builder, &body);
 }
 
 struct batch_values {
@@ -148,7 +147,7 @@ struct batch_values {
     int32_t record_count;
 };
 
-/* A batch of magic 2 with leader epoch 7 around those records, its length and checksum right. */
+/* Appends a magic 2 batch that contains `records`, with leader epoch 7 and a valid length and CRC. */
 static inline void put_batch(struct builder *builder, const struct batch_values *values, const void *records,
                              size_t records_size)
 {
@@ -172,9 +171,9 @@ static inline void put_batch(struct builder *builder, const struct batch_values 
                    4);
 }
 
-/* A message of magic 0 or 1, its size and checksum right; value_size −1 for null. */
-static inline void put_old_message(struct builder *builder, int magic, int64_t offset, int attributes,
-                                   int64_t timestamp, const char *key, const void *value, int value_size)
+/* Appends a magic 0 or 1 record with a valid size and CRC. A `value_size` of -1 encodes a null value. */
+static inline void put_legacy_record(struct builder *builder, int magic, int64_t offset, int attributes,
+                                     int64_t timestamp, const char *key, const void *value, int value_size)
 {
     size_t start = builder->size;
 
@@ -196,28 +195,31 @@ static inline void put_old_message(struct builder *builder, int magic, int64_t o
                    4);
 }
 
-/* A cursor over a copy of the first `captured` bytes, in memory of just that size, so that sanitizers see any read past
- * it. */
-static inline struct kafka_cursor open_cut(const struct builder *builder, size_t captured)
+/*
+ * Returns a cursor over a copy of the first `captured` bytes. Free it with close_cursor(). The copy comes from malloc()
+ * because the guard bytes of cmocka's test_malloc() would hide an overread from the sanitizers.
+ */
+static inline struct kafka_cursor open_truncated(const struct builder *builder, size_t captured)
 {
-    uint8_t *copy = test_malloc(captured > 0 ? captured : 1);
+    uint8_t *copy = malloc(captured > 0 ? captured : 1);
 
+    assert_non_null(copy);
     memcpy(copy, builder->data, captured);
     return (struct kafka_cursor){.data = copy, .offset = 0, .limit = builder->size, .captured = captured};
 }
 
-static inline struct kafka_cursor open_whole(const struct builder *builder)
+static inline struct kafka_cursor open_complete(const struct builder *builder)
 {
-    return open_cut(builder, builder->size);
+    return open_truncated(builder, builder->size);
 }
 
 static inline void close_cursor(struct kafka_cursor *cursor)
 {
-    test_free((void *)cursor->data);
+    free((void *)cursor->data);
     cursor->data = NULL;
 }
 
-/* Asserts that a span holds that text; NULL for null. */
+/* Asserts that the span equals `text`, or is null if `text` is NULL. */
 static inline void assert_span(const uint8_t *data, const struct kafka_span *span, const char *text)
 {
     assert_int_equal(span->is_null, text == NULL);

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Small messages made in a test, walked over bytes written in hexadecimal, and what the walk must report. */
+/* Helpers to define a small schema, walk hex-encoded input with it and compare the trace. */
 #ifndef KAFKA_TESTS_UNIT_WALK_CHECK_H
 #define KAFKA_TESTS_UNIT_WALK_CHECK_H
 
-#include "exact.h"
-#include "record_walk.h"
+#include "builder.h"
+#include "walk_trace.h"
 
-/* The hand-made messages have two versions: lengths are plain in one, compact in the other. */
+/* Test schemas have two versions, one with fixed-width lengths and one with compact lengths. */
 #define PLAIN    0
 #define FLEXIBLE 1
 
 #define COUNT_OF(array) (sizeof(array) / sizeof *(array))
 
-/* The last version of a range that begins with 0. */
+/* Upper bounds for a version range that starts at 0. */
 #define IN_NONE (-1)
 #define IN_ALL  INT16_MAX
 
@@ -20,7 +20,7 @@
 #define NO_VERSION  {0, IN_NONE}
 #define ANY_VERSION {0, IN_ALL}
 
-/* Fields as initialisers; each is in all versions, and null or tagged in all or in none. */
+/* Field initializers. Each field exists in all versions, and is nullable or tagged in either all or none. */
 #define MAKE_FIELD(name_, type_, array_, nullable_, tagged_, tag_, members_)                                           \
     {.name = (name_), .type = KAFKA_TYPE_##type_, .is_array = (array_), .versions = ANY_VERSION,                       \
      .nullable = {0, (nullable_)}, .tagged = {0, (tagged_)}, .tag = (tag_), .members = (members_)}
@@ -44,16 +44,18 @@ static inline int hex_digit(char c)
     return c <= '9' ? c - '0' : c - 'a' + 10;
 }
 
-/* Puts the bytes; blanks do not count, and where the capture is to end there is a bar. Returns how many are captured.
+/*
+ * Appends hex-encoded bytes, ignoring spaces. An optional '|' marks where the capture is truncated. Returns the
+ * captured length.
  */
 static inline size_t put_hex(struct builder *builder, const char *hex)
 {
-    bool is_cut = false;
+    bool is_truncated = false;
     size_t captured = 0;
 
     while (*hex != '\0') {
         if (*hex == '|') {
-            is_cut = true;
+            is_truncated = true;
             captured = builder->size;
         }
         if (*hex == '|' || *hex == ' ') {
@@ -64,29 +66,29 @@ static inline size_t put_hex(struct builder *builder, const char *hex)
         put8(builder, hex_digit(hex[0]) << 4 | hex_digit(hex[1]));
         hex += 2;
     }
-    return is_cut ? captured : builder->size;
+    return is_truncated ? captured : builder->size;
 }
 
-/* Asserts what a walk over the bytes reports and returns. */
+/* Walks `hex` and asserts the result and the trace (see walk_trace.h for its format). */
 static inline void check_walk(const struct kafka_struct *body, int16_t version, const char *hex,
                               enum kafka_walk_result result, const char *expected)
 {
-    static struct walk_record record;
+    static struct walk_trace trace;
     const struct kafka_message message = {
         .name = "Message", .versions = {PLAIN, FLEXIBLE}, .flexible = {FLEXIBLE, FLEXIBLE}, .body = body};
     struct builder bytes = {.size = 0};
     size_t captured = put_hex(&bytes, hex);
-    struct kafka_cursor cursor = open_exactly(&bytes, captured);
+    struct kafka_cursor cursor = open_truncated(&bytes, captured);
 
     assert_int_equal(kafka_check_fit(&cursor, &message, version), result);
     assert_int_equal(cursor.offset, 0);
-    enum kafka_walk_result found = record_walk(&record, &cursor, &message, version);
-    assert_string_equal(record.text, expected);
+    enum kafka_walk_result found = trace_walk(&trace, &cursor, &message, version);
+    assert_string_equal(trace.text, expected);
     assert_int_equal(found, result);
-    close_exactly(&cursor);
+    close_cursor(&cursor);
 }
 
-/* The same for a message with one field. */
+/* Runs check_walk() on a message that consists of a single field. */
 static inline void check_field(struct kafka_field field, int16_t version, const char *hex,
                                enum kafka_walk_result result, const char *expected)
 {
@@ -96,7 +98,7 @@ static inline void check_field(struct kafka_field field, int16_t version, const 
 }
 
 #define COMPLETE  KAFKA_WALK_COMPLETE
-#define CUT       KAFKA_WALK_CUT
+#define TRUNCATED KAFKA_WALK_TRUNCATED
 #define MALFORMED KAFKA_WALK_MALFORMED
 
 #endif

@@ -1,0 +1,33 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Reads the plugin's work counters, such as checksums computed, batches decompressed and records parsed."""
+
+import functools
+import threading
+from pathlib import Path
+
+from tests.common.tshark import Tshark, scratch_dir
+
+NO_WORK = {
+    "checksums": 0,
+    "decompressions": 0,
+    "record_walks": 0,
+    "records": 0,
+    "assumptions": 0,
+    "payloads": 0,
+    "examined": 0,
+}
+
+
+@functools.cache
+def _counts(_thread: int) -> Path:
+    """Returns a per-thread output path. A stable path lets runs share an environment and thus a fork server."""
+    return scratch_dir() / "work"
+
+
+def count_work(path: Path, *args: str, **kwargs) -> dict[str, int]:
+    """Reads a capture with the given tshark arguments and returns the counters."""
+    counts = _counts(threading.get_ident())
+    counts.unlink(missing_ok=True)
+    tshark = Tshark(extra_env=(("KAFKA_WORK_COUNTS", str(counts)),))
+    tshark.read(path, args, **kwargs)
+    return {name: int(value) for name, value in (line.split() for line in counts.read_text().splitlines())}

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Fuzzes the JSON decoder and Connect's envelopes. Whatever decodes must be written as valid JSON again. */
+#include "fuzz.h"
+
+#include "wire/payload/json.h"
+#include "wire/payload/json_writer.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct kafka_json_writer writer = {.out = g_string_new(NULL)};
+    struct kafka_value_walk walk = {.callback = kafka_json_write, .context = &writer, .budget = 100000};
+    struct kafka_value_walk check = {.budget = SIZE_MAX};
+
+    fuzz_sink = kafka_json_is_likely(data, size);
+    if (kafka_json_decode(data, size, &walk, NULL) == KAFKA_VALUE_OK) {
+        REQUIRE(writer.depth == 0);
+        REQUIRE(kafka_json_decode((const uint8_t *)writer.out->str, writer.out->len, &check, NULL) == KAFKA_VALUE_OK);
+    } else {
+        REQUIRE(walk.error[0] != '\0' && walk.error_offset <= size);
+    }
+    g_string_free(writer.out, TRUE);
+    return 0;
+}

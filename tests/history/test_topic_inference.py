@@ -1,0 +1,157 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Topic names inferred from matching batches and offsets."""
+
+import csv
+from pathlib import Path
+
+import pytest
+
+from tests.common.cases import CASES, case
+from tests.common.messages import (
+    FETCH,
+    array,
+    compact,
+    compact_array,
+    int8,
+    int16,
+    int32,
+    int64,
+    produce_request,
+    request,
+    response,
+    string,
+)
+from tests.common.pcap_writer import Capture, Connection
+from tests.common.records import sample_batch
+from tests.common.tables import pick, run_table, table, table_with_warnings
+from tests.common.tshark import Tshark
+
+OFFSET_COMMIT = 8
+ID_1, ID_2 = "AQEBAQEBAQEBAQEBAQEBAQ", "AgICAgICAgICAgICAgICAg"
+
+
+def fetch(connection: Connection, topic: int, offset: int = 0, count: int = 10) -> None:
+    """Adds a Fetch v13 exchange for the topic ID whose bytes all equal `topic`."""
+
+    def topics(partition: bytes) -> bytes:
+        return compact_array([bytes([topic]) * 16 + compact_array([int32(0) + partition + b"\0"]) + b"\0"])
+
+    body = int32(-1) + int32(500) + int32(1) + int32(10**6) + int8(0) + int32(0) + int32(-1)
+    body += topics(int32(-1) + int64(offset) + int32(-1) + int64(-1) + int32(10**6)) + b"\1\1\0"
+    connection.request(request(FETCH, 13, 1, body, tags=b"\0"))
+    partition = int16(0) + int64(900) * 2 + int64(0) + b"\0" + int32(-1) + compact(sample_batch(offset, count))
+    connection.response(response(1, int32(0) + int16(0) + int32(0) + topics(partition) + b"\0", b"\0"))
+
+
+def produce(connection: Connection, topic: str, count: int = 10) -> None:
+    connection.request(produce_request(2, sample_batch(0, count), acks=0, topic=topic))
+
+
+def commit(connection: Connection, topic: str, *offsets: int) -> None:
+    for offset in offsets:
+        topics = array([string(topic) + array([int32(0) + int64(offset) + string("")])])
+        connection.request(request(OFFSET_COMMIT, 5, 3, string("group") + int32(1) + string("member") + topics))
+        connection.response(response(3, int32(0) + array([string(topic) + array([int32(0) + int16(0)])])))
+
+
+def write(scratch: Path, steps: list[tuple]) -> Path:
+    pcap = Capture()
+    connection = Connection(pcap).open()
+    for step, *arguments in steps:
+        step(connection, *arguments)
+    return pcap.write(scratch / "inference.pcap")
+
+
+def inferred(path: Path, options: tuple[str, ...] = ()) -> dict[str, str]:
+    rows = table(path, "topics,followers=yes", options, check_stderr=False)
+    return {row["topic_id"]: row["topic"] for row in rows if row["topic"] and row["topic_id"]}
+
+
+SAME_BATCH = [(produce, "a"), (fetch, 1)]
+COMMITS = [(fetch, 1), (commit, "a", 2, 4, 6)]
+SCENARIOS = {
+    "same batch": (SAME_BATCH, {ID_1: "a"}),
+    "different batch": ([(produce, "a", 9), (fetch, 1)], {}),
+    "mirroring tool": ([(fetch, 1), (produce, "copy"), (fetch, 1)], {}),
+    "batch sent to two topics": ([(produce, "b"), *SAME_BATCH], {}),
+    "batch fetched from two topics": ([*SAME_BATCH, (fetch, 2)], {}),
+    "recreated topic": ([*SAME_BATCH, (produce, "a", 5), (fetch, 2, 0, 5)], {}),
+    "invalid name": ([(produce, "a\x1b"), (fetch, 1)], {}),
+    "commits": (COMMITS, {ID_1: "a"}),
+    "too few commits": ([(fetch, 1), (commit, "a", 2, 4, 4, 4)], {}),
+    "commit beyond the range": ([*COMMITS, (commit, "a", 11)], {}),
+    "early commit beyond the range": ([(fetch, 1), (commit, "a", 12), (fetch, 1, 10), (commit, "a", 14, 16, 18)], {}),
+    "two names at equal offsets": ([*COMMITS, (commit, "b", 6)], {}),
+    "two IDs at equal offsets": ([(fetch, 2), *COMMITS], {}),
+    "distinct offsets": ([(fetch, 2, 50), *COMMITS, (commit, "b", 52, 54, 60)], {ID_1: "a", ID_2: "b"}),
+    "batches outrank offsets": ([*COMMITS, (produce, "a", 5), (fetch, 2, 50, 5)], {ID_2: "a"}),
+}
+
+
+@pytest.mark.parametrize("scenario", SCENARIOS)
+def test_evidence(scratch: Path, scenario: str) -> None:
+    steps, expected = SCENARIOS[scenario]
+    assert inferred(write(scratch, steps)) == expected
+
+
+@pytest.mark.parametrize("row", [f'"{ID_1}","other"', f'"{ID_2}","a"'])
+def test_known_names_win(scratch: Path, row: str) -> None:
+    assert inferred(write(scratch, SAME_BATCH), ("-o", f"uat:kafka_topic_ids:{row}")) == {}
+
+
+def test_names_are_marked(tshark: Tshark, scratch: Path) -> None:
+    path = write(scratch, SAME_BATCH)
+    text = tshark.read(path, ["-2", "-PV", "-Y", 'kafka.topic_name_inferred && kafka.topic == "a"']).text
+    assert text.count("[Topic Name: a (inferred)]") == text.count("[Named in Frame: 6]") == 2
+    assert text.count("a (inferred) [0") == 2
+    assert "note: topic names inferred from the traffic: a (frame 6)" in run_table(path, "topics").stderr
+
+
+def test_withdrawn_name_is_reported(scratch: Path) -> None:
+    path = write(scratch, [*SAME_BATCH, (fetch, 2)])
+    assert f"topic ID {ID_1} and later withdrawn" in table_with_warnings(path, "records")[1][0]
+    assert {row["topic"] for row in table(path, "records", ["-2"]) if row["api"] == "Fetch"} == {None}
+
+
+def test_no_lag_from_a_withdrawn_name(tshark: Tshark, scratch: Path) -> None:
+    path = write(scratch, [*COMMITS, (fetch, 1), (commit, "a", 8, 11, 12)])
+    assert [lag for row in tshark.fields(path, ["kafka.commit_lag"]) for lag in row["kafka.commit_lag"]] == ["892"]
+    assert tshark.read(path, ["-2", "-Y", "kafka.commit_lag"]).text == ""
+
+
+def test_lag_across_names_and_ids(scratch: Path) -> None:
+    assert [pick(row, "topic", "lag") for row in table(write(scratch, COMMITS), "topics")] == [("a", 894)]
+    assert {3797, 3747} <= {row["lag"] for row in table(case("incidents/drill-10"), "topics")}
+
+
+@pytest.mark.parametrize("drill", [3, 8, 10, 13])
+def test_real_traffic_without_metadata(tshark: Tshark, scratch: Path, drill: int) -> None:
+    truth = dict(csv.reader((CASES / "incidents/kafka_topic_ids").read_text().splitlines()))
+    path = scratch / "without-metadata.pcapng"
+    path.write_bytes(
+        tshark.read(case(f"incidents/drill-{drill:02}"), ["-Y", "!(kafka.api_key == 3)", "-w", "-"]).stdout
+    )
+    names = inferred(path)
+    assert names and names.items() <= truth.items()
+
+
+def test_name_learned_during_a_commit(scratch: Path) -> None:
+    def topics(partition: bytes) -> bytes:
+        return compact_array([b"\1" * 16 + compact_array([int32(0) + partition + b"\0"]) + b"\0"]) + b"\0"
+
+    pcap = Capture()
+    coordinator, leader = (Connection(pcap, client_port=port).open() for port in (40001, 40002))
+    body = compact("group") + int32(1) + compact("member") + compact(None) + topics(int64(6) + int32(-1) + b"\0")
+    coordinator.request(request(OFFSET_COMMIT, 10, 3, body, tags=b"\0"))
+    produce(leader, "a")
+    fetch(leader, 1)
+    coordinator.response(response(3, int32(0) + topics(int16(0)), b"\0"))
+    assert pick(table(pcap.write(scratch / "commit.pcap"), "topics")[-1], "topic", "lag") == ("a", 894)
+
+
+@pytest.mark.parametrize(("directory", "is_inferred"), [("INC-4711", True), ("copies", False)])
+def test_topic_from_a_directory_is_marked(scratch: Path, directory: str, is_inferred: bool) -> None:
+    log = scratch / directory / "00000000000000000000.log"
+    log.parent.mkdir()
+    log.write_bytes(sample_batch(0, 1))
+    assert ("inferred from the directory name" in run_table(log, "topics").stderr) == is_inferred

@@ -1,0 +1,98 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The tables do not depend on how the traffic is divided into hosts, files and chunks."""
+
+from pathlib import Path
+
+import duckdb
+import pytest
+
+from kafka_pcap.cli import main
+from tests.common import messages
+from tests.common.cases import CASES, case
+from tests.common.pcap_writer import Capture, Connection
+from tests.common.tshark import REPO, scratch_dir
+
+pytestmark = pytest.mark.usefixtures("installed")
+
+# A chunk may lack the history for these columns.
+HISTORY = {"queued", "throttled", "waiting", "processing", "network", "transfer", "fetch_offset", "lag"}
+
+
+def ingest(path: Path, *options: str) -> duckdb.DuckDBPyConnection:
+    out, db = scratch_dir(), duckdb.connect()
+    assert main(["ingest", str(path), "-o", str(out), "--workers=2", *options]) == 0
+    for table in out.glob("tables/*.parquet"):
+        db.execute(f"CREATE VIEW {table.stem} AS FROM '{table}'")
+    return db
+
+
+def rows(db: duckdb.DuckDBPyConnection, table: str) -> list[dict[str, str | None]]:
+    key = "response_key, request_key" if table == "messages" else "message_key, message_index"
+    db.execute(f"SELECT COLUMNS(*)::VARCHAR FROM {table} ORDER BY file, frame, {key}")
+    names = [column[0] for column in db.description]
+    return [dict(zip(names, row, strict=True)) for row in db.fetchall()]
+
+
+def test_rings_of_four_hosts_count_each_record_once(capsys):
+    """Three brokers and a client each ran tcpdump -C 1. The client produced 600 records and fetched 11 twice."""
+    db = ingest(CASES / "incidents" / "ring", "--chunk-size=12M", "--overlap=2M")
+    stderr = capsys.readouterr().err
+    assert "files: 26, chunks: 7," in stderr
+    assert "not read" not in stderr
+    for table in "batches", "partitions":
+        db.execute(
+            f"SELECT api, sum(records) FROM {table} WHERE topic = 'documents' AND NOT follower AND records > 0 "
+            "GROUP BY api, partition ORDER BY api, partition"
+        )
+        assert db.fetchall() == [("Fetch", n) for n in (181, 223, 207)] + [("Produce", n) for n in (178, 223, 199)]
+
+
+@pytest.mark.parametrize(
+    ("name", "size", "overlap"), [("hard-loss2pct", "150K", "60K"), ("incidents/drill-18", "2M", "1M")]
+)
+def test_many_chunks_equal_one(name, size, overlap, capsys):
+    path = case(name) if "/" in name else REPO / "captures" / f"{name}.pcapng"
+    divided = ingest(path, "--records", f"--chunk-size={size}", f"--overlap={overlap}")
+    assert "chunks: 1," not in capsys.readouterr().err
+    whole = ingest(path, "--records")
+    for table in "messages", "partitions", "batches", "records":
+        found = rows(divided, table)
+        assert found
+        for row, expected in zip(found, rows(whole, table), strict=True):
+            nullable = HISTORY | {"topic"} if expected.get("topic_id") else HISTORY  # The name was inferred.
+            if row.get("status_inferred") == "true":
+                expected["status_inferred"] = "true"
+            assert row == expected | {name: None for name in nullable & row.keys() if row[name] is None}
+
+
+def test_what_exceeds_the_overlap_is_counted(scratch, capsys):
+    capture = Capture()
+    slow, large = Connection(capture, 50000).open(), Connection(capture, 50001).open()
+    slow.request(messages.heartbeat_request(1))
+    large.request(messages.produce_request(1, b"x" * 50_000, acks=0))
+    large.request(messages.heartbeat_request(2))
+    slow.response(messages.heartbeat_response(1))
+    db = ingest(capture.write(scratch / "a.pcap"), "--chunk-size=60K", "--overlap=10K")
+    db.execute("SELECT client_port, api, status, latency FROM messages ORDER BY ALL")
+    assert db.fetchall() == [(50000, "Heartbeat", "answered", None), (50001, "Heartbeat", "unanswered", None)]
+    stderr = capsys.readouterr().err
+    assert "at least 1 message was not read because the overlap" in stderr
+    assert "request precedes the overlap" in stderr
+
+
+def test_partitions_that_need_an_old_request_are_counted(scratch, capsys):
+    capture = Capture()
+    slow, other = Connection(capture, 50000).open(), Connection(capture, 50001).open()
+    topic = messages.int32(1) + messages.string("orders") + messages.int32(1) + messages.int32(0)
+    slow.request(messages.request(24, 0, 1, messages.string("txn") + bytes(10) + topic))
+    for number in range(15):
+        other.request(messages.heartbeat_request(number))
+        other.response(messages.heartbeat_response(number))
+    slow.response(messages.response(1, messages.int32(0) + topic + messages.int16(27)))
+    slow.request(messages.heartbeat_request(2))
+    slow.response(messages.heartbeat_response(2))
+    db = ingest(capture.write(scratch / "a.pcap"), "--chunk-size=30K", "--overlap=4K")
+    db.execute("SELECT api, status, errors FROM messages WHERE client_port = 50000 AND correlation_id = 1")
+    assert db.fetchall() == [("AddPartitionsToTxn", "answered", None)]
+    assert db.execute("FROM partitions").fetchall() == []
+    assert "partitions, batches and errors may be missing: 1\n" in capsys.readouterr().err

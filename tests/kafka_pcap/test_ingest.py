@@ -1,0 +1,135 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Options, errors and reruns of kafka-pcap ingest."""
+
+import shlex
+import shutil
+from pathlib import Path
+
+import duckdb
+import filelock
+import pytest
+
+from kafka_pcap import convert, plugin, workers
+from kafka_pcap.captures import Span
+from kafka_pcap.chunks import Chunk
+from kafka_pcap.cli import main
+from kafka_pcap.summary import summarize
+from tests.common.tshark import REPO
+
+CAPTURE = REPO / "captures" / "java-4.4-produce-fetch-gzip.pcapng"
+TLS = REPO / "captures" / "go-franz-4.4-tls13.pcapng"
+
+
+@pytest.fixture
+def out(scratch: Path) -> Path:
+    return scratch / 'it\'s, "ü" [1]' / "api=x"
+
+
+@pytest.fixture
+def ingest(installed, out, capsys):
+    def run(*arguments: str | Path, status: int = 0) -> str:
+        result = main(["ingest", "-o", str(out), "--workers=1", *map(str, arguments)])
+        stderr = capsys.readouterr().err
+        assert result == status, stderr
+        return stderr
+
+    return run
+
+
+@pytest.fixture
+def query(out, capsys):
+    def run(text: str) -> str:
+        assert main(["sql", "--format=csv", str(out), text]) == 0
+        return capsys.readouterr().out.splitlines()[1]
+
+    return run
+
+
+def test_reruns_follow_the_inputs_and_options(ingest, query, scratch, out) -> None:
+    capture = Path(shutil.copy(CAPTURE, scratch))
+    assert "already done: 0" in ingest(capture, "--records")
+    assert query("SELECT count(*) FROM records WHERE api = 'Produce'") == "40"
+    assert "already done: 0" in ingest(capture)
+    assert not list(out.rglob("records*"))
+    (report,) = out.rglob("chunk.json")
+    written = report.stat().st_mtime_ns
+    assert "already done: 1" in ingest(capture)
+    assert report.stat().st_mtime_ns == written
+
+    capture.write_bytes(CAPTURE.read_bytes()[:-10])
+    garbage = scratch / "garbage.pcap"
+    garbage.write_bytes(b"not a capture" * 100)
+    for done in 0, 1:
+        stderr = ingest(capture, garbage, status=1)
+        assert f"already done: {done}" in stderr
+        assert f"error: {capture}: cut short" in stderr
+        assert f"error: {garbage}: not read" in stderr
+    assert query("SELECT sum(records) FROM batches WHERE api = 'Produce'") == "40"
+
+
+def test_tls(ingest, query) -> None:
+    assert ingest(TLS).count("--keylog FILE") == 1
+    assert query("SELECT count(*) FROM messages") == "0"
+    stderr = ingest(TLS, "--keylog", TLS.with_suffix(".keylog"))
+    assert "processed whole" in stderr
+    assert "not decrypted" not in stderr
+    assert query("SELECT count(*) FROM messages") == "27"
+
+
+def test_setup_errors(ingest, builtin, scratch, out) -> None:
+    plain = scratch / "plain"
+    plain.write_text(f'#!/bin/sh\nexec {shlex.join(builtin.command([]))} "$@"\n')
+    plain.chmod(0o755)
+    assert "plugin is missing" in ingest(CAPTURE, "--tshark", plain, status=1)
+    assert "no-tshark was not found" in ingest(CAPTURE, "--tshark=no-tshark", status=1)
+    assert "kafka.tcp.ports:many" in ingest(CAPTURE, "--ports=many", status=1)
+    assert "absent.keys" in ingest(CAPTURE, "--keylog=absent.keys", status=1)
+    assert "absent.pcap" in ingest("absent.pcap", status=1)
+    assert "no captures" in ingest(scratch, status=1)
+    assert not out.exists()
+
+
+def test_leaves_foreign_and_busy_folders_alone(ingest, out) -> None:
+    (out / "scratch").mkdir(parents=True)
+    assert "contains other files" in ingest(CAPTURE, status=1)
+    (out / ".kafka-pcap").touch()
+    with filelock.FileLock(out / ".lock"):
+        assert "another ingest" in ingest(CAPTURE, status=1)
+    assert (out / "scratch").exists()
+
+
+def test_values_survive_the_conversion(scratch) -> None:
+    large = "a\r\nb\nc\r\\," * 500_000
+    source = scratch / "records.csv"
+    source.write_bytes(
+        b'frame,request_frame,time,text\r\n2,1,1.0,"overlap"\r\n3,2,1795993488.579241,""\r\n4,,,\r\n'
+        + f'5,5,{1 << 60}.0,"{large}"""\r\n'.encode()
+    )
+    kinds = {"frame": "integer", "request_frame": "integer", "time": "Unix time", "text": "string"}
+    chunk = Chunk((Span(Path("a"), (0, 0), first_frame=8, packets=2),), (Span(Path("b"), (0, 0)),), False, True)
+    convert.to_parquet(source, [plugin.Column(name, kind, "", "") for name, kind in kinds.items()], chunk)
+    rows = duckdb.sql(f"SELECT * REPLACE epoch_us(time) AS time FROM '{scratch}/records.parquet' ORDER BY frame")
+    assert rows.fetchall() == [
+        ("b", 1, "a", 9, 1795993488579241, ""),
+        ("b", 2, None, None, None, None),
+        ("b", 3, "b", 3, None, large + '"'),
+    ]
+
+
+def test_default_workers_fit_in_memory(scratch: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("os.sched_getaffinity", lambda _: range(8), raising=False)
+    monkeypatch.setattr(workers, "BASE_MEMORY", 0)
+    monkeypatch.setattr(workers, "CONTAINER_LIMITS", [scratch / "memory.max"])
+    for limit, cost, expected in ("max", 1000, 8), ("3500", 1000, 3), ("max", 1 << 60, 1):
+        (scratch / "memory.max").write_text(limit + "\n")
+        assert workers.default_count(cost) == expected
+
+
+def test_warnings_are_condensed() -> None:
+    empty = "no Kafka messages were found"
+    assert summarize([[empty], [empty]]) == [empty]
+    assert summarize([["at least 1 message was lost"], [empty], ["at least 12 messages were lost"]]) == [
+        "at least 13 messages were lost"
+    ]
+    assert summarize([["1 connection was lost"], ["3 connections were lost"]]) == ["at least 3 connections were lost"]
+    assert "counts in each" in summarize([["at least 1 message was not read; increase --overlap"]] * 2)[0]

@@ -1,0 +1,92 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""packaging/install.sh, in an archive assembled from the native build."""
+
+import platform
+import shutil
+from pathlib import Path
+
+import pytest
+
+from tests.common.tshark import REPO, Result, Tshark, plugin_dir
+
+TARGET = {"x86_64": "linux-amd64", "aarch64": "linux-arm64"}.get(platform.machine())
+pytestmark = pytest.mark.skipif(not TARGET, reason="there is no archive for this processor")
+
+
+class Archive:
+    """An extracted archive and a user with an empty home directory."""
+
+    def __init__(self, directory: Path, series: str) -> None:
+        self.series = series
+        self.path = directory / "archive (1)"
+        self.home = directory / "home directory"
+        self.profile = self.home / ".config/wireshark/profiles/Kafka"
+        self.environment = {"HOME": str(self.home), "XDG_CONFIG_HOME": str(self.home / ".config")}
+        # The sanitizer runtime is also preloaded into the shell utilities, which leak.
+        self.environment["ASAN_OPTIONS"] = "detect_leaks=0"
+        shutil.copytree(plugin_dir(), self.path / "plugins")
+        shutil.copytree(REPO / "profile", self.path / "profile")
+
+    def user(self) -> Tshark:
+        return Tshark(plugin=False, extra_env=tuple(self.environment.items()))
+
+    def install(self, *args: str, series: str = "", target: str = TARGET) -> Result:
+        template = (REPO / "packaging/install.sh").read_text()
+        script = self.path / "install.sh"
+        script.write_text(template.replace("@SERIES@", series or self.series).replace("@TARGET@", target))
+        return self.user().run([script, *args], program="sh", check_status=False, check_stderr=False)
+
+    def assert_refused(self, result: Result, reason: str) -> None:
+        assert result.returncode == 1
+        assert reason in result.stderr
+        assert self.installed_files() == []
+
+    def installed_files(self) -> list[Path]:
+        return [path for path in self.home.rglob("*") if path.is_file()]
+
+
+@pytest.fixture
+def archive(tshark: Tshark, scratch: Path) -> Archive:
+    major, minor, _ = tshark.version()
+    return Archive(scratch, f"{major}.{minor}")
+
+
+def test_install_decode_and_remove(archive: Archive) -> None:
+    assert archive.install().returncode == 0
+    capture = REPO / "captures/java-4.4-produce-fetch-none.pcapng"
+    assert '"payload":' in archive.user().read(capture, ["-C", "Kafka", "-q", "-z", "kafka,records"]).text
+    assert archive.install("--remove").returncode == 0
+    assert archive.installed_files() == []
+
+
+def test_a_modified_profile_is_neither_replaced_nor_removed(archive: Archive) -> None:
+    archive.profile.mkdir(parents=True)
+    preferences = archive.profile / "preferences"
+    preferences.write_text("# mine\n")
+    assert archive.install().returncode == 0
+    assert "Kept the profile" in archive.install("--remove").text
+    assert archive.installed_files() == [preferences]
+    assert preferences.read_text() == "# mine\n"
+
+
+def test_another_series_is_refused(archive: Archive) -> None:
+    archive.assert_refused(archive.install(series="3.6"), f"is version {archive.series}")
+
+
+def test_another_system_is_refused(archive: Archive) -> None:
+    archive.assert_refused(archive.install(target="macos-arm64"), "this archive is for macos-arm64")
+
+
+def test_missing_wireshark_is_reported(archive: Archive) -> None:
+    archive.environment["TSHARK"] = "/nonexistent/tshark"
+    archive.assert_refused(archive.install(), "Wireshark was not found")
+
+
+def test_a_second_copy_is_refused(archive: Archive) -> None:
+    archive.environment["WIRESHARK_PLUGIN_DIR"] = str(plugin_dir())
+    archive.assert_refused(archive.install(), "already installed for all users")
+
+
+def test_a_plugin_that_does_not_load_is_removed(archive: Archive) -> None:
+    (archive.path / "plugins" / archive.series / "epan/kafka.so").write_bytes(b"not a library")
+    archive.assert_refused(archive.install(), "could not load the plugin")

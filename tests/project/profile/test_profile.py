@@ -1,0 +1,121 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The "Kafka" profile has valid filters, colors problems, and leaves healthy Kafka messages uncolored."""
+
+import csv
+import re
+import shutil
+from pathlib import Path
+
+import pytest
+
+from tests.common.cases import case
+from tests.common.manifest import capture
+from tests.common.tshark import REPO, Tshark
+
+PROFILE = REPO / "profile" / "Kafka"
+SAMPLE = capture("kcat-4.4-acks0")
+
+
+def lines(name: str) -> list[str]:
+    text = (PROFILE / name).read_text(encoding="utf-8").splitlines()
+    return [line for line in text if line and not line.startswith("#")]
+
+
+def rules() -> dict[str, str]:
+    """Maps the name of each coloring rule to its filter."""
+    return {name: expression for _, name, expression, _ in (line.split("@", 3) for line in lines("colorfilters"))}
+
+
+def buttons() -> dict[str, str]:
+    """Maps the label of each enabled filter button to its filter."""
+    return {
+        label: expression for enabled, label, expression, _ in csv.reader(lines("dfilter_buttons")) if enabled == "TRUE"
+    }
+
+
+def columns() -> list[str]:
+    """Returns the expression of each custom column: field names joined by "or"."""
+    return re.findall(r'"%Cus:([^:"]*)', (PROFILE / "preferences").read_text(encoding="utf-8"))
+
+
+def test_filters_are_valid(tshark: Tshark) -> None:
+    """tshark rejects unknown field names and warns about deprecated syntax."""
+    assert len(rules()) == len(lines("colorfilters")) and len(buttons()) == 12
+    expressions = [*rules().values(), *buttons().values(), *columns()]
+    tshark.read(SAMPLE.path, ["-Y", " || ".join(f"({expression})" for expression in expressions)])
+
+
+def test_columns(tshark: Tshark) -> None:
+    assert len(columns()) == 3
+    assert re.findall(r'"%Cus:([^"]*)"', "".join(lines("recent"))) == columns()
+
+
+def test_columns_fit_a_laptop_screen() -> None:
+    widths = [int(width) for width in re.findall(r'"(\d+)"', "".join(lines("recent")))]
+    assert widths[0] >= 90  # seven digits and the related-packet marks
+    assert sum(widths) <= 1440 // 2  # the other half is for Info
+
+
+@pytest.fixture
+def profile_tshark(scratch: Path) -> Tshark:
+    """tshark with the profile installed in its personal configuration directory."""
+    directory = scratch / "wireshark" / "profiles"
+    directory.mkdir(parents=True, mode=0o755)
+    shutil.copytree(PROFILE, directory / "Kafka")
+    return Tshark(extra_env=(("XDG_CONFIG_HOME", str(scratch)),))
+
+
+def frame_colors(tshark: Tshark, name: str) -> dict[int, str]:
+    """Maps the number of each frame that a Kafka rule colors to the name of the rule."""
+    sample = capture(name)
+    rows = tshark.fields(
+        sample.path, ["frame.number", "frame.coloring_rule.name"], ["-C", "Kafka", "--color", *sample.options]
+    )
+    return {
+        int(row["frame.number"][0]): row["frame.coloring_rule.name"][0]
+        for row in rows
+        if any(rule.startswith("Kafka") for rule in row["frame.coloring_rule.name"])
+    }
+
+
+@pytest.mark.parametrize(
+    "name",
+    [
+        "java-4.4-produce-fetch-none",
+        "java-4.4-transactions",
+        "java-4.4-streams-kip1071",
+        "broker-0.10.2-kcat",
+        "python-confluent-4.4",
+        "node-kafkajs-4.4",
+    ],
+)
+def test_healthy_traffic_is_not_colored(profile_tshark: Tshark, name: str) -> None:
+    assert frame_colors(profile_tshark, name) == {}
+
+
+MALFORMED = "Kafka: malformed message"
+ERROR = "Kafka: error"
+SEQUENCE = "Kafka: retried or out-of-order batch"
+THROTTLED, SLOW = "Kafka: throttled", "Kafka: slow"
+
+
+@pytest.mark.parametrize(
+    ("name", "expected"),
+    [
+        ("java-4.4-errors", {24: ERROR, 26: ERROR, 29: ERROR, 55: ERROR}),
+        ("err-4.4-duplicate-batch", {24: SEQUENCE, 33: SEQUENCE, 51: SEQUENCE, 57: ERROR}),
+        ("raw-4.4-apiversions-v99", {32: MALFORMED, 51: MALFORMED, 58: MALFORMED, 43: ERROR}),
+        ("java-4.4-classic-two-members", {}),
+        ("raw-4.4-slow-responses", {187: SLOW, 201: THROTTLED, 210: THROTTLED, 213: THROTTLED, 216: THROTTLED}),
+    ],
+)
+def test_problems_are_colored(profile_tshark: Tshark, name: str, expected: dict[int, str]) -> None:
+    assert frame_colors(profile_tshark, name) == expected
+
+
+def test_dying_broker_is_colored(profile_tshark: Tshark) -> None:
+    fields = ["frame.number", "frame.coloring_rule.name", "tcp.connection.rst"]
+    rows = profile_tshark.fields(case("incidents/drill-08"), fields, ["-C", "Kafka", "--color", "-c", "3500"])
+    colors = {int(row["frame.number"][0]): "".join(row["frame.coloring_rule.name"]) for row in rows}
+    assert (colors[3103], colors[3105]) == ("Bad TCP", "TCP SYN/FIN")
+    assert {row["frame.coloring_rule.name"][0] for row in rows if row["tcp.connection.rst"]} == {"TCP RST"}

@@ -1,0 +1,44 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Incidents and healthy traffic of franz-go, sarama, KafkaJS and aiokafka, each captured at one host."""
+
+import csv
+
+import pytest
+
+from tests.common.cases import CASES, case
+from tests.common.tables import table
+from tests.common.tshark import Tshark, scratch_dir
+
+ROWS = csv.DictReader((CASES / "staged/truth.tsv").read_text(encoding="utf-8").splitlines(), delimiter="\t")
+TRUTH = {row["file"].split(".")[0]: row for row in ROWS}
+HEALTHY = [name for name, row in TRUTH.items() if row["kind"] == "none"]
+SLICES = [(0, 10), (0, 20), (0, 35), (5, 25), (10, 30), (10, 99), (15, 45), (20, 40), (25, 99)]  # seconds
+
+# Where a finding's subject differs from the applications' logs. As in truth.tsv, "-" is not checked.
+DIFFERENCES = {
+    "lag-growing": {"topic": "s1x9uWs1SBC4p6bIExCH0g"},  # the name is not in the capture
+    "open-transaction": {"client_id": "clearer"},  # the blocked consumer; the summary names the producer
+    "commit-per-record": {"partition": "-"},  # reported for the group
+    "broker-down": {"broker": "2", "topic": "-", "partition": "-", "client_id": "-"},
+}
+
+
+@pytest.mark.parametrize("name", [name for name in TRUTH if name not in HEALTHY])
+def test_incident(name: str) -> None:
+    truth = {"broker": "-"} | TRUTH[name] | DIFFERENCES.get(name, {})
+    (row,) = table(case(f"staged/{name}"), "findings", check_stderr=False)
+    row["topic"] = row["topic"] or row["topic_id"]
+    columns = ("kind", "topic", "partition", "group", "client_id", "broker", "offset", "count")
+    accepted = {column: truth[column].split(",") for column in columns if truth[column] != "-"}
+    assert {column: row[column] for column, values in accepted.items() if str(row[column]) not in values} == {}
+
+
+@pytest.mark.parametrize("name", HEALTHY)
+def test_healthy(name: str) -> None:
+    path, part = case(f"staged/{name}"), scratch_dir() / "slice.pcapng"
+    assert table(path, "findings", check_stderr=False) == []
+    for start, end in SLICES:
+        frames = f"frame.time_relative >= {start} && frame.time_relative < {end}"
+        Tshark().read(path, ["--disable-protocol", "tcp", "-Y", frames, "-w", str(part)])
+        assert part.stat().st_size > 1000, frames
+        assert table(part, "findings", check_stderr=False) == [], frames

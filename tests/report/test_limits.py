@@ -1,0 +1,46 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Tables on packets with very many messages or records, and on clients with very many groups."""
+
+import re
+from pathlib import Path
+
+import pytest
+
+from tests.common.fetch import fetch_request, fetch_response
+from tests.common.messages import heartbeat_request, heartbeat_response, produce_request
+from tests.common.pcap_writer import Capture, Connection
+from tests.common.records import sample_batch
+from tests.common.tables import pick, table
+from tests.common.tshark import Tshark
+
+
+def test_more_messages_in_a_packet_than_the_tap_queue_holds(tshark: Tshark, scratch: Path) -> None:
+    count = 5100
+    connection = Connection(Capture()).open()
+    connection.request(b"".join(heartbeat_request(i) for i in range(count)), 60000)
+    connection.response(b"".join(heartbeat_response(i, 27) for i in range(count)), 60000)
+    path = connection.capture.write(scratch / "many.pcap")
+    assert len(table(path, "errors")) == count
+    assert re.search(rf"Heartbeat +{count} ", tshark.read(path, ["-q", "-z", "kafka,srt"]).text)
+    assert re.search(rf"Responses +{count} ", tshark.read(path, ["-q", "-z", "kafka,tree"]).text)
+
+
+def test_small_message_after_many_records_in_one_packet(tshark: Tshark, scratch: Path) -> None:
+    connection = Connection(Capture()).open()
+    connection.request(produce_request(1, sample_batch(0, 300), 0) + produce_request(2, sample_batch(0, 1), 0), 60000)
+    path, options = connection.capture.write(scratch / "two.pcap"), ["-o", "kafka.max_items:100"]
+    assert len(table(path, "records", options)) == 301
+    tshark.read(path, [*options, "-q", "--export-objects", f"kafka,{scratch}"])
+    assert len({file.name for file in scratch.glob("topic-0-sent-*[0-9]")}) == 301
+
+
+@pytest.mark.parametrize(("count", "is_listed"), [(100, True), (101, False)])
+def test_client_id_shared_by_many_groups(scratch: Path, count: int, is_listed: bool) -> None:
+    groups = [f"group-{i:03}" for i in range(count)]
+    connection = Connection(Capture()).open()
+    for i in range(2):
+        connection.request(fetch_request(i, 0, -1, [("orders", [0])]))
+        connection.response(fetch_response(i, 0, [("orders", [(0, 3, sample_batch(0, 3))])]))
+    connection.request(b"".join(heartbeat_request(i, group) for i, group in enumerate(groups, 2)))
+    (row,) = table(connection.capture.write(scratch / "groups.pcap"), "topics")
+    assert pick(row, "group", "records", "refetched") == (groups if is_listed else None, 6, None)
