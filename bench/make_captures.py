@@ -1,9 +1,8 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Makes the captures of the benchmark: a real client's traffic with a real broker, recorded on loopback.
+"""Records the benchmark captures: loopback traffic between a real client and a real broker.
 
-Broker, client and capture run in a network namespace of their own, so that no port can be taken and nothing else is in
-the capture. README.md beside this file says what the captures hold and what is needed to make them.
+Everything runs in a private network namespace, which avoids port conflicts and unrelated traffic. See README.md for the
+workloads and prerequisites.
 """
 
 from __future__ import annotations
@@ -25,29 +24,28 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 LOAD = HERE / "load"
 PORT = 9092
-LOADS = {"large": 48, "small": 250_000}  # MiB of records for each codec; requests
-# Large messages in the segments of 64 KiB that loopback and network cards with offloading hand to a capture; small ones
-# one packet a segment, of the size that a network has. (Wireshark's reassembly takes time by the square of the segments
-# of a message: thousands of them would hide everything else.)
+LOADS = {"large": 48, "small": 250_000}  # large: MiB of records per codec; small: number of requests
+# "large" uses 64 KiB segments, as captured on loopback or with segmentation offload. Reassembly in Wireshark 4.0 is
+# quadratic in the segments per message and would otherwise dominate. "small" uses Ethernet-sized segments.
 LINKS = {
     "large": ["mtu", "65536"],
     "small": ["mtu", "1500", "gso_max_size", "1514", "gso_max_segs", "1"],
 }
-PROCESSORS = sorted(os.sched_getaffinity(0))
+CPUS = sorted(os.sched_getaffinity(0))
 TOOLS = ("java", "mvn", "dumpcap", "unshare", "ip")
 
 
-def cache_folder() -> Path:
-    """Where jars and captures are kept: never in the repository."""
-    if folder := os.environ.get("BENCH_DIR"):
-        return Path(folder).absolute()
+def cache_dir() -> Path:
+    """Returns the cache directory for jars and captures, which is outside the repository."""
+    if directory := os.environ.get("BENCH_DIR"):
+        return Path(directory).absolute()
     cache = os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache"
     return Path(cache).absolute() / "kafka-wireshark-bench"
 
 
-def fetch_jars(part: str, folder: Path) -> None:
-    """Resolves the jars of the client or the broker once; only complete folders get their final name."""
-    target = folder / "libs" / part
+def fetch_jars(part: str, directory: Path) -> None:
+    """Downloads the "client" or "broker" jars unless cached. The directory is renamed only once it is complete."""
+    target = directory / "libs" / part
     if target.is_dir():
         return
     unfinished = target.with_name(part + ".part")
@@ -66,7 +64,7 @@ def wait_for_port(process: subprocess.Popen[bytes], seconds: float) -> None:
     deadline = time.monotonic() + seconds
     while time.monotonic() < deadline:
         if process.poll() is not None:
-            raise SystemExit(f"the broker ended with status {process.returncode}")
+            raise SystemExit(f"the broker exited with status {process.returncode}")
         try:
             socket.create_connection(("127.0.0.1", PORT), timeout=1).close()
             return
@@ -76,8 +74,8 @@ def wait_for_port(process: subprocess.Popen[bytes], seconds: float) -> None:
 
 
 @contextmanager
-def on_processor(number: int) -> Iterator[None]:
-    """Processes started meanwhile stay on one processor."""
+def pinned_to_cpu(number: int) -> Iterator[None]:
+    """Pins the processes started in this context to one CPU."""
     before = os.sched_getaffinity(0)
     os.sched_setaffinity(0, {number})
     try:
@@ -106,21 +104,21 @@ def broker(libs: Path, scratch: Path) -> Iterator[None]:
 
 @contextmanager
 def capture(path: Path, scratch: Path) -> Iterator[None]:
-    """Records the port into the file, and refuses a capture that lost a packet."""
+    """Captures the broker's port to `path`. Exits if any packet was dropped."""
     report = scratch / "dumpcap.log"
     with open(report, "wb") as log:
-        # -B: MiB of kernel buffer, far more than dumpcap ever falls behind.
+        # -B sets the kernel buffer size in MiB, large enough to prevent drops.
         command = ["dumpcap", "-q", "-i", "lo", "-f", f"tcp port {PORT}", "-B", "512", "-w", str(path)]
-        with on_processor(PROCESSORS[-1]):
+        with pinned_to_cpu(CPUS[-1]):
             process = subprocess.Popen(command, stdout=log, stderr=subprocess.STDOUT)
         try:
             while not (path.exists() and path.stat().st_size):
                 if process.poll() is not None:
                     raise SystemExit(report.read_text())
                 time.sleep(0.1)
-            time.sleep(1)  # the file's header is there slightly before the first packet would be taken
+            time.sleep(1)  # dumpcap writes the file header shortly before it starts capturing
             yield
-            time.sleep(2)  # what is still in the kernel's buffer
+            time.sleep(2)  # let the kernel buffer drain
         finally:
             process.send_signal(signal.SIGINT)
             process.wait()
@@ -130,15 +128,15 @@ def capture(path: Path, scratch: Path) -> Iterator[None]:
     print(f"{path.name}: {dropped[1]} packets, {path.stat().st_size / 1e6:.0f} MB", flush=True)
 
 
-def record(name: str, amount: int, folder: Path) -> None:
-    """Makes one capture; runs inside the network namespace."""
+def record(name: str, amount: int, directory: Path) -> None:
+    """Records one capture. Must run inside the network namespace."""
     subprocess.run(["ip", "link", "set", "lo", *LINKS[name], "up"], check=True)
-    with tempfile.TemporaryDirectory(dir=folder) as scratch_name:
+    with tempfile.TemporaryDirectory(dir=directory) as scratch_name:
         scratch = Path(scratch_name)
         unfinished = scratch / f"{name}.pcapng"
-        # Loopback hands packets over on the sender's processor: with several the capture would be out of order.
-        libs = folder / "libs"
-        with on_processor(PROCESSORS[0]), broker(libs / "broker", scratch), capture(unfinished, scratch):
+        # Loopback delivers packets on the sender's CPU, so using several CPUs would reorder the capture.
+        libs = directory / "libs"
+        with pinned_to_cpu(CPUS[0]), broker(libs / "broker", scratch), capture(unfinished, scratch):
             # fmt: off
             subprocess.run(
                 ["java", "-Xmx1g", "-cp", f"{libs / 'client'}/*", str(LOAD / "Load.java"),
@@ -147,37 +145,37 @@ def record(name: str, amount: int, folder: Path) -> None:
             )
             # fmt: on
         unfinished.chmod(0o644)
-        unfinished.rename(folder / f"{name}.pcapng")
+        unfinished.rename(directory / f"{name}.pcapng")
 
 
-def record_in_namespace(name: str, amount: int, folder: Path) -> None:
+def record_in_namespace(name: str, amount: int, directory: Path) -> None:
     user = [] if os.geteuid() == 0 else ["--user", "--map-root-user"]
-    inside = [sys.executable, __file__, "--inside", f"--{name}", str(amount), name]
-    subprocess.run(["unshare", *user, "--net", *inside], check=True, env={**os.environ, "BENCH_DIR": str(folder)})
+    inside = [sys.executable, "-m", "bench.make_captures", "--inside", f"--{name}", str(amount), name]
+    subprocess.run(["unshare", *user, "--net", *inside], check=True, env={**os.environ, "BENCH_DIR": str(directory)})
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description="Makes the benchmark's captures in $BENCH_DIR.")
-    parser.add_argument("names", nargs="*", help="which to make, of large and small (default: those that are missing)")
+    parser = argparse.ArgumentParser(description="Records the benchmark captures in $BENCH_DIR.")
+    parser.add_argument("names", nargs="*", help="captures to record: large, small (default: the missing ones)")
     parser.add_argument("--large", type=int, default=LOADS["large"], help="MiB of records for each codec")
-    parser.add_argument("--small", type=int, default=LOADS["small"], help="requests of one record")
+    parser.add_argument("--small", type=int, default=LOADS["small"], help="number of single-record requests")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     arguments = parser.parse_args()
-    folder = cache_folder()
+    directory = cache_dir()
     if unknown := set(arguments.names) - LOADS.keys():
         parser.error(f"no such capture: {', '.join(sorted(unknown))}")
     if missing := [tool for tool in TOOLS if not shutil.which(tool)]:
-        raise SystemExit(f"needed and not found: {', '.join(missing)}")
+        raise SystemExit(f"required tools not found: {', '.join(missing)}")
     amounts = {"large": arguments.large, "small": arguments.small}
-    names = arguments.names or [name for name in LOADS if not (folder / f"{name}.pcapng").exists()]
+    names = arguments.names or [name for name in LOADS if not (directory / f"{name}.pcapng").exists()]
     if arguments.inside:
-        record(names[0], amounts[names[0]], folder)
+        record(names[0], amounts[names[0]], directory)
         return
     for part in ("client", "broker"):
-        fetch_jars(part, folder)
+        fetch_jars(part, directory)
     for name in names:
-        record_in_namespace(name, amounts[name], folder)
-    print(f"captures are in {folder}")
+        record_in_namespace(name, amounts[name], directory)
+    print(f"captures are in {directory}")
 
 
 if __name__ == "__main__":

@@ -1,8 +1,7 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Reads captures of N, 2N and 4N of one kind, and prints how much more CPU time twice as many take.
+"""Measures how CPU time scales on synthetic captures of size N, 2N and 4N.
 
-README.md beside this file says what is measured and how. The result is a Markdown table on standard output.
+Prints a Markdown table. See README.md for the method.
 """
 
 from __future__ import annotations
@@ -12,16 +11,13 @@ import gzip
 import itertools
 import random
 import subprocess
-import sys
 from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-TESTS = Path(__file__).resolve().parent.parent / "tests"
-sys.path[:0] = [str(TESTS), str(TESTS / "records"), str(TESTS / "state")]
-
-from common.copied_start import CopiedStart
-from common.messages import (
+from tests.common.fetch import fetch_request, fetch_response
+from tests.common.fork_server import ForkServer
+from tests.common.messages import (
     METADATA,
     array,
     compact,
@@ -38,45 +34,44 @@ from common.messages import (
     response,
     string,
 )
-from common.pcap import CLIENT, SERVER, Capture, cut
-from common.pcap import Connection as Segments
-from common.tshark import Tshark, copied_start_library, scratch_dir
-from fetches import fetch_request, fetch_response
-from record_builder import BOMBS, GZIP, ZSTD, Batch, OldMessage, Record, packed_batch
+from tests.common.pcap_writer import CLIENT, SERVER, Capture, split_payload
+from tests.common.pcap_writer import Connection as BaseConnection
+from tests.common.records import BOMBS, GZIP, ZSTD, Batch, LegacyRecord, Record, compressed_batch
+from tests.common.tshark import Tshark, fork_server_library, scratch_dir
 
 INIT_PRODUCER_ID, ADD_PARTITIONS_TO_TXN, END_TXN = 22, 24, 26
 MTU = 1448
-WHOLE = 60000  # bytes in a segment, as cards with offloading hand them to a capture
+LARGE_SEGMENT = 60000  # bytes per segment, as captured with segmentation offload
 
 
-class Connection(Segments):
-    """Each side acknowledges what it gets: Wireshark's TCP goes through all that nobody acknowledged, again and again."""
+class Connection(BaseConnection):
+    """A connection that sends ACKs, because the TCP dissector rescans all unacknowledged segments per packet."""
 
-    def send(self, side: str, payload: bytes, sizes: Iterable[int] | int = WHOLE) -> list[int]:
+    def send(self, side: str, payload: bytes, sizes: Iterable[int] | int = LARGE_SEGMENT) -> list[int]:
         other = SERVER if side == CLIENT else CLIENT
         frames = []
-        for piece in cut(payload, sizes):
-            frames.append(self.segment(side, self.sent[side], piece))
+        for part in split_payload(payload, sizes):
+            frames.append(self.segment(side, self.sent[side], part))
             if len(frames) % 4 == 1:
                 self.segment(other, self.sent[other], b"")
         return frames
 
-    def request(self, payload: bytes, sizes: Iterable[int] | int = WHOLE) -> list[int]:
+    def request(self, payload: bytes, sizes: Iterable[int] | int = LARGE_SEGMENT) -> list[int]:
         return self.send(CLIENT, payload, sizes)
 
-    def response(self, payload: bytes, sizes: Iterable[int] | int = WHOLE) -> list[int]:
+    def response(self, payload: bytes, sizes: Iterable[int] | int = LARGE_SEGMENT) -> list[int]:
         return self.send(SERVER, payload, sizes)
 
 
 def connections(count: int) -> Capture:
-    made = Capture()
+    capture = Capture()
     for i in range(count):
         address = f"10.1.{i >> 14}.1"
-        connection = Connection(made, client_port=1024 + (i & 0x3FFF), client_address=address).open()
+        connection = Connection(capture, client_port=1024 + (i & 0x3FFF), client_address=address).open()
         exchange(connection, 0)
         exchange(connection, 1)
         connection.close()
-    return made
+    return capture
 
 
 def exchange(connection: Connection, number: int) -> None:
@@ -85,105 +80,108 @@ def exchange(connection: Connection, number: int) -> None:
 
 
 def exchanges(count: int) -> Capture:
-    made = Capture()
-    connection = Connection(made).open()
+    capture = Capture()
+    connection = Connection(capture).open()
     for number in range(count):
         exchange(connection, number)
-    return made
+    return capture
 
 
-def requests_alone(count: int, opened: bool = True) -> Capture:
-    made = Capture()
-    connection = Connection(made)
+def requests_only(count: int, opened: bool = True) -> Capture:
+    capture = Capture()
+    connection = Connection(capture)
     if opened:
         connection.open()
     for number in range(count):
         connection.request(heartbeat_request(number))
-    return made
+    return capture
 
 
-def responses_alone(count: int) -> Capture:
-    made = Capture()
-    connection = Connection(made)
+def responses_only(count: int) -> Capture:
+    capture = Capture()
+    connection = Connection(capture)
     for number in range(count):
         connection.response(fetch_response(number, 0, [("orders", [(1, number, None)])]))
-    return made
+    return capture
 
 
-def answered_later(numbers: list[int]) -> Capture:
-    """All requests with these correlation ids first, then the responses in any order."""
-    made = Capture()
-    connection = Connection(made).open()
+def shuffled_responses(numbers: list[int]) -> Capture:
+    """Sends requests with the given correlation IDs, then all responses in random order."""
+    capture = Capture()
+    connection = Connection(capture).open()
     for number in numbers:
         connection.request(heartbeat_request(number))
     random.Random(1).shuffle(numbers)
     for number in numbers:
         connection.response(heartbeat_response(number))
-    return made
+    return capture
 
 
-def unanswered_in_parts(count: int) -> Capture:
-    """Produce requests that want no response, known from their second segment, behind as many of the same id that do."""
-    made = Capture()
-    connection = Connection(made).open()
+def split_acks0_requests(count: int) -> Capture:
+    """Sends `count` unanswered requests, then `count` acks=0 Produce requests, all with one correlation ID.
+
+    Each Produce request is split so that acks is in its second segment.
+    """
+    capture = Capture()
+    connection = Connection(capture).open()
     for _ in range(count):
         connection.request(heartbeat_request(7))
     message = produce_request(7, bytes(Batch()), acks=0)
     for _ in range(count):
         connection.request(message, [16, MTU])
-    return made
+    return capture
 
 
 def topics(count: int) -> Capture:
-    """Responses with the same topics and their ids, again and again."""
-    made = Capture()
-    connection = Connection(made).open()
+    """Sends four Metadata responses that list the same `count` topics with their IDs."""
+    capture = Capture()
+    connection = Connection(capture).open()
     rows = random.Random(1)
     ids = [rows.randbytes(16) for _ in range(count)]
     partition = int16(0) + int32(0) + int32(1) + int32(1) + compact_array([int32(1)]) * 2 + b"\1\0"
-    shown = [
+    entries = [
         int16(0) + compact(f"topic-{i}") + ids[i] + b"\0" + compact_array([partition]) + int32(-(1 << 31)) + b"\0"
         for i in range(count)
     ]
     for number in range(4):
         connection.request(request(METADATA, 12, number, b"\0" + b"\0" * 3, tags=b"\0"))
-        body = int32(0) + b"\1" + b"\0" + int32(1) + compact_array(shown) + b"\0"
+        body = int32(0) + b"\1" + b"\0" + int32(1) + compact_array(entries) + b"\0"
         connection.response(response(number, body, tags=b"\0"))
-    return made
+    return capture
 
 
 def session(partitions: int, fetches: int) -> Capture:
-    made = Capture()
-    connection = Connection(made).open()
+    capture = Capture()
+    connection = Connection(capture).open()
     connection.request(fetch_request(0, 0, 0, [("orders", range(partitions))]))
     connection.response(fetch_response(0, 9))
     for number in range(1, fetches + 1):
         connection.request(fetch_request(number, 9, number))
         connection.response(fetch_response(number, 9))
-    return made
+    return capture
 
 
 def sessions(count: int) -> Capture:
-    """Opened again and again."""
-    made = Capture()
-    connection = Connection(made).open()
+    """Opens a new fetch session with every request."""
+    capture = Capture()
+    connection = Connection(capture).open()
     for number in range(count):
         connection.request(fetch_request(number, 0, 0, [("orders", range(200))]))
         connection.response(fetch_response(number, 9 + number))
-    return made
+    return capture
 
 
 def changing_session(count: int) -> Capture:
-    """Each request takes one partition out and another one in."""
-    made = Capture()
-    connection = Connection(made).open()
+    """Replaces one partition of a fetch session with every request."""
+    capture = Capture()
+    connection = Connection(capture).open()
     connection.request(fetch_request(0, 0, 0, [("orders", range(1000))]))
     connection.response(fetch_response(0, 9))
     for number in range(1, count + 1):
         listed = [("orders", [999 + number])], [("orders", [number - 1])]
         connection.request(fetch_request(number, 9, number, *listed))
         connection.response(fetch_response(number, 9))
-    return made
+    return capture
 
 
 def producer_batch(producer_id: int, sequence: int, attributes: int = 0) -> bytes:
@@ -191,84 +189,86 @@ def producer_batch(producer_id: int, sequence: int, attributes: int = 0) -> byte
 
 
 def producers(count: int) -> Capture:
-    made = Capture()
-    connection = Connection(made).open()
+    capture = Capture()
+    connection = Connection(capture).open()
     for i in range(count):
         connection.request(request(INIT_PRODUCER_ID, 0, 2 * i, string(None) + int32(0)))
         connection.response(response(2 * i, int32(0) + int16(0) + int64(1000 + i) + int16(0)))
         connection.request(produce_request(2 * i + 1, producer_batch(1000 + i, 0)))
         connection.response(produce_response(2 * i + 1))
-    return made
+    return capture
 
 
 def transactions(count: int) -> Capture:
-    """Of one producer, three requests each."""
-    made = Capture()
-    connection = Connection(made).open()
-    who = string("tx-1") + int64(4711) + int16(0)
+    """Runs `count` transactions of three requests each from one producer."""
+    capture = Capture()
+    connection = Connection(capture).open()
+    identity = string("tx-1") + int64(4711) + int16(0)
     connection.request(request(INIT_PRODUCER_ID, 0, 0, string("tx-1") + int32(60000)))
     connection.response(response(0, int32(0) + int16(0) + int64(4711) + int16(0)))
     for i in range(count):
         connection.request(
-            request(ADD_PARTITIONS_TO_TXN, 0, 3 * i + 1, who + array([string("topic") + array([int32(0)])]))
+            request(ADD_PARTITIONS_TO_TXN, 0, 3 * i + 1, identity + array([string("topic") + array([int32(0)])]))
         )
         added = array([string("topic") + array([int32(0) + int16(0)])])
         connection.response(response(3 * i + 1, int32(0) + added))
         connection.request(produce_request(3 * i + 2, producer_batch(4711, i, 0x10), acks=-1))
         connection.response(produce_response(3 * i + 2))
-        connection.request(request(END_TXN, 0, 3 * i + 3, who + int8(1)))
+        connection.request(request(END_TXN, 0, 3 * i + 3, identity + int8(1)))
         connection.response(response(3 * i + 3, int32(0) + int16(0)))
-    return made
+    return capture
 
 
 def records(count: int) -> Capture:
-    """Responses of a batch with 100 records."""
-    made = Capture()
-    connection = Connection(made).open()
+    """Sends Fetch responses that each contain a batch of 100 records."""
+    capture = Capture()
+    connection = Connection(capture).open()
     batch = bytes(Batch([Record(i, b"key-%d" % i, bytes(100)) for i in range(100)]))
     for number in range(count):
         connection.request(fetch_request(number, 0, -1, [("orders", [1])]))
         connection.response(fetch_response(number, 0, [("orders", [(1, 9, batch)])]))
-    return made
+    return capture
 
 
 def bombs(count: int) -> Capture:
-    """Batches of all codecs, and messages of magic 1, that unpack to as much as they may: 60 MiB of one record each."""
-    made = Capture()
-    connection = Connection(made).open()
+    """Sends batches and magic 1 wrappers that each decompress to 60 MiB, cycling through the codecs."""
+    capture = Capture()
+    connection = Connection(capture).open()
     data = {codec: bomb(60 << 20) for codec, bomb in BOMBS.items()}
     for i in range(count):
         codec = 1 + i % len(data)
-        batch = packed_batch([Record()], codec, data[codec], crc=0)
-        old = OldMessage(attributes=codec, key=None, value=data[codec]) if codec != ZSTD else b""
-        connection.request(produce_request(i, bytes(batch) + bytes(old)))
+        batch = compressed_batch([Record()], codec, data[codec], crc=0)
+        legacy = LegacyRecord(attributes=codec, key=None, value=data[codec]) if codec != ZSTD else b""
+        connection.request(produce_request(i, bytes(batch) + bytes(legacy)))
         connection.response(produce_response(i))
-    return made
+    return capture
 
 
 def small_records(count: int) -> Capture:
-    """Batches of millions of records that pack to nearly nothing."""
-    made = Capture()
-    connection = Connection(made).open()
+    """Sends highly compressible batches of millions of empty records."""
+    capture = Capture()
+    connection = Connection(capture).open()
     record = bytes(Record(key=None, value=None))
     records_in_batch = (60 << 20) // len(record)
-    packed = gzip.compress(record * records_in_batch)
-    batch = bytes(packed_batch([], GZIP, packed, crc=0, count=records_in_batch, last_offset_delta=records_in_batch - 1))
+    compressed = gzip.compress(record * records_in_batch)
+    batch = bytes(
+        compressed_batch([], GZIP, compressed, crc=0, count=records_in_batch, last_offset_delta=records_in_batch - 1)
+    )
     for i in range(count):
         connection.request(produce_request(i, batch * 4))
         connection.response(produce_response(i))
-    return made
+    return capture
 
 
 def large_response(megabytes: int) -> Capture:
-    """One Fetch response, in segments as they are on a network."""
-    made = Capture()
-    connection = Connection(made).open()
+    """Sends one Fetch response in Ethernet-sized segments."""
+    capture = Capture()
+    connection = Connection(capture).open()
     connection.request(fetch_request(0, 0, -1, [("orders", [1])]))
     batch = bytes(Batch([Record(value=bytes(1000000))], crc=0))
     connection.response(fetch_response(0, 0, [("orders", [(1, 9, batch * megabytes)])]), MTU)
     exchange(connection, 1)
-    return made
+    return capture
 
 
 class Kind(NamedTuple):
@@ -280,22 +280,22 @@ class Kind(NamedTuple):
 KINDS = {
     "connections": Kind("connections, two requests each", connections, 1000),
     "exchanges": Kind("requests and responses", exchanges, 4000),
-    "requests": Kind("requests without response", requests_alone, 5000),
-    "unopened": Kind("requests alone, capture begun later", lambda n: requests_alone(n, opened=False), 5000),
-    "responses": Kind("responses alone", responses_alone, 3000),
-    "later": Kind("requests, all answered later in any order", lambda n: answered_later(list(range(n))), 3000),
-    "same-id": Kind("the same, all with one correlation id", lambda n: answered_later([7] * n), 3000),
-    "no-acks": Kind("requests in two segments that want no response, with one correlation id", unanswered_in_parts, 2500),
-    "topics": Kind("topics with ids, in four responses", topics, 3000),
+    "requests": Kind("requests without response", requests_only, 5000),
+    "unopened": Kind("requests only, capture started mid-connection", lambda n: requests_only(n, opened=False), 5000),
+    "responses": Kind("responses only", responses_only, 3000),
+    "later": Kind("requests with shuffled responses", lambda n: shuffled_responses(list(range(n))), 3000),
+    "same-id": Kind("in-flight requests with one correlation ID", lambda n: shuffled_responses([7] * n), 3000),
+    "no-acks": Kind("two-segment acks=0 requests with one correlation ID", split_acks0_requests, 2500),
+    "topics": Kind("topics with IDs, in four responses", topics, 3000),
     "partitions": Kind("partitions of a session, 500 Fetches", lambda n: session(n, 500), 2000),
     "fetches": Kind("Fetches of a session of 5,000 partitions", lambda n: session(5000, n), 1500),
-    "sessions": Kind("sessions of 200 partitions, opened again and again", sessions, 300),
+    "sessions": Kind("new fetch sessions of 200 partitions", sessions, 300),
     "changes": Kind("changes of a session of 1,000 partitions", changing_session, 1500),
     "producers": Kind("producers", producers, 1500),
     "transactions": Kind("transactions of one producer", transactions, 1000),
     "records": Kind("responses with 100 records each", records, 300),
-    "bombs": Kind("batches that unpack to 60 MiB, a record each", bombs, 2),
-    "small-records": Kind("packets with four batches that unpack to 9 million records each", small_records, 1),
+    "bombs": Kind("batches that decompress to 60 MiB, one record each", bombs, 2),
+    "small-records": Kind("packets with four batches that decompress to 9 million records each", small_records, 1),
     "large": Kind("MB of one response, in segments of 1,448 bytes", large_response, 10),
 }
 
@@ -303,57 +303,61 @@ FILTER = " || ".join(
     (
         'kafka.session.topic_name == "-"',
         'kafka.transaction.id == "-"',
-        "kafka.producer.repeated",
+        "kafka.producer.duplicate",
         "kafka.commit_lag == -1",
         "kafka.header_key",
         "kafka.message_key == 00",
     )
 )
-TABLES = "batches changes clients errors groups latency,by=topic records slow topics transactions tree unanswered".split()
+TABLES = (
+    "batches changes clients errors groups latency,by=topic records slow topics transactions tree unanswered".split()
+)
 MODES = {
     "first pass": ["-q", "-z", "io,phs"],
     "`-2`": ["-2", "-q", "-z", "io,phs"],
     "filter": ["-Y", FILTER],
     "`-V`": ["-V", "-O", "kafka"],
+    "findings": ["-q", "-z", "kafka,findings"],
     "tables": ["-q", *(word for table in TABLES for word in ("-z", f"kafka,{table}"))],
 }
 
 
-def seconds(start: CopiedStart, path: Path, mode: list[str], limit: float) -> float:
-    """CPU time, user and system, of one run."""
+def seconds(server: ForkServer, path: Path, mode: list[str], limit: float) -> float:
+    """Returns the user plus system time of one run, or infinity if it times out."""
     try:
-        done = start.run(["-n", "-r", str(path), *mode], limit)
+        result = server.run(["-n", "-r", str(path), *mode], limit)
     except subprocess.TimeoutExpired:
         return float("inf")
-    if done.returncode:
-        raise SystemExit(f"tshark {mode} ended with {done.returncode}: {done.stderr.decode()}")
-    return start.seconds
+    if result.returncode:
+        raise SystemExit(f"tshark {mode} exited with status {result.returncode}: {result.stderr.decode()}")
+    return server.seconds
 
 
-def least(start: CopiedStart, paths: list[Path], mode: list[str], runs: int, limit: float) -> list[float]:
-    """Of several runs in turns, the least time of each capture: what else the machine does can only add."""
-    times = [[seconds(start, path, mode, limit) for path in paths] for _ in range(runs)]
-    return [min(column) for column in zip(*times)]
+def min_times(server: ForkServer, paths: list[Path], mode: list[str], runs: int, limit: float) -> list[float]:
+    """Returns the minimum time per capture over interleaved runs. System load can only increase a time."""
+    times = [[seconds(server, path, mode, limit) for path in paths] for _ in range(runs)]
+    return [min(column) for column in zip(*times, strict=False)]
 
 
 def factor(once: float, twice: float) -> str:
-    """Of what hardly takes time the factor says nothing."""
+    """Formats a growth factor, or a dash if the time is too short to be meaningful."""
     return f"×{twice / once:.1f}" if once >= 0.03 else "–"
 
 
-def rows(start: CopiedStart, folder: Path, kinds: list[str], modes: list[str], runs: int, limit: float) -> Iterator[list[str]]:
-    """Of each kind and mode the time of N, without that of a capture that has hardly anything, and how much more 2N and
-    4N take."""
-    empty = exchanges(1).write(folder / "empty.pcap")
-    yield ["N", "of", *modes]
+def rows(
+    server: ForkServer, directory: Path, kinds: list[str], modes: list[str], runs: int, limit: float
+) -> Iterator[list[str]]:
+    """Yields table rows with the time for N and the growth factors for 2N and 4N, net of an almost empty capture."""
+    empty = exchanges(1).write(directory / "empty.pcap")
+    yield ["N", "workload", *modes]
     yield ["--:", "---", *["---"] * len(modes)]
     for name in kinds:
         kind = KINDS[name]
-        paths = [kind.make(times * kind.count).write(folder / f"{name}{times}.pcap") for times in (1, 2, 4)]
+        paths = [kind.make(times * kind.count).write(directory / f"{name}{times}.pcap") for times in (1, 2, 4)]
         cells = []
         for mode in modes:
-            nothing, *whole = least(start, [empty, *paths], MODES[mode], runs, limit)
-            times = [time - nothing for time in whole]
+            baseline, *totals = min_times(server, [empty, *paths], MODES[mode], runs, limit)
+            times = [time - baseline for time in totals]
             cells.append(", ".join([f"{times[0]:.2f} s", *(factor(*pair) for pair in itertools.pairwise(times))]))
         for path in paths:
             path.unlink()
@@ -362,21 +366,21 @@ def rows(start: CopiedStart, folder: Path, kinds: list[str], modes: list[str], r
 
 def main() -> None:
     parser = argparse.ArgumentParser(description="Prints how time grows with the capture.")
-    parser.add_argument("--kinds", default=",".join(KINDS), help="which of the kinds (%(default)s)")
-    parser.add_argument("--modes", default=",".join(MODES), help="which of the modes (%(default)s)")
-    parser.add_argument("--runs", type=int, default=5, help="runs of each, of which the least counts (%(default)s)")
-    parser.add_argument("--limit", type=float, default=300, help="seconds that a run may take (%(default)s)")
-    parser.add_argument("--builtin", action="store_true", help="measure Wireshark's own dissector")
+    parser.add_argument("--kinds", default=",".join(KINDS), help="comma-separated kinds (%(default)s)")
+    parser.add_argument("--modes", default=",".join(MODES), help="comma-separated modes (%(default)s)")
+    parser.add_argument("--runs", type=int, default=5, help="number of runs; the minimum is reported (%(default)s)")
+    parser.add_argument("--limit", type=float, default=300, help="timeout per run in seconds (%(default)s)")
+    parser.add_argument("--builtin", action="store_true", help="measure the built-in dissector")
     arguments = parser.parse_args()
-    library = copied_start_library()
+    library = fork_server_library()
     if library is None:
-        raise SystemExit("The tests' library copied_start.so has to be built")
-    folder = scratch_dir()
-    start = CopiedStart(Tshark(plugin=not arguments.builtin).command([], preload=(library,)), folder)
-    if not start.is_ready:
-        raise SystemExit(f"tshark did not start: {start.said.decode()}")
+        raise SystemExit("fork_server.so not found; build the tests first")
+    directory = scratch_dir()
+    server = ForkServer(Tshark(plugin=not arguments.builtin).command([], preload=(library,)), directory)
+    if not server.is_ready:
+        raise SystemExit(f"tshark did not start: {server.startup_stderr.decode()}")
     kinds, modes = arguments.kinds.split(","), arguments.modes.split(",")
-    for cells in rows(start, folder, kinds, modes, arguments.runs, arguments.limit):
+    for cells in rows(server, directory, kinds, modes, arguments.runs, arguments.limit):
         print(f"| {' | '.join(cells)} |", flush=True)
 
 

@@ -1,36 +1,31 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Compares tshark with Kafka's dump tool on a segment of 1 GiB: CPU time, in turns.
+"""Compares the CPU time of tshark and Kafka's DumpLogSegments on a 1 GiB log segment.
 
-The result is a Markdown table on standard output. The jars are those of make_captures.py.
+Prints a Markdown table. Uses the same jars as make_captures.py.
 """
 
 import argparse
 import statistics
 import struct
-import sys
 from pathlib import Path
 
-from make_captures import cache_folder, fetch_jars
-
-sys.path[:0] = [str(Path(__file__).resolve().parent.parent / "tests" / part) for part in ("", "records")]
-
-from common.tshark import Tshark, scratch_dir
-from common.usage import usage_of
-from record_builder import Batch, Record
+from bench.make_captures import cache_dir, fetch_jars
+from tests.common.records import Batch, Record
+from tests.common.resource_usage import measure_command
+from tests.common.tshark import Tshark, scratch_dir
 
 SIZE = 1 << 30
-RECORDS = 100  # a batch of 16 KiB
+RECORDS = 100  # per batch, about 16 KiB
 TASKS = {
-    "wrong checksums, or a line a batch": (["-Y", "kafka.batch_crc.bad"], []),
-    "records": (["-q", "-z", "kafka,records"], ["--print-data-log"]),
+    "verify checksums": (["-Y", "kafka.batch_crc.bad"], []),
+    "print records": (["-q", "-z", "kafka,records"], ["--print-data-log"]),
 }
 
 
-def make_segment(folder: Path) -> Path:
-    """The checksum leaves the base offset out: one batch serves for all."""
+def make_segment(directory: Path) -> Path:
+    """Writes a segment by repeating one batch. The CRC does not cover the base offset, so it stays valid."""
     batch = bytes(Batch([Record(i, b"key-%06d" % i, bytes([65 + i % 26]) * 150) for i in range(RECORDS)]))
-    path = folder / f"{0:020}.log"
+    path = directory / f"{0:020}.log"
     with path.open("wb") as file:
         for i in range(SIZE // len(batch)):
             file.write(struct.pack(">q", i * RECORDS) + batch[8:])
@@ -39,20 +34,23 @@ def make_segment(folder: Path) -> Path:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description="Compares tshark with Kafka's dump tool.")
-    parser.add_argument("--runs", type=int, default=5, help="of each, in turns (%(default)s)")
+    parser.add_argument("--runs", type=int, default=5, help="interleaved runs per tool (%(default)s)")
     runs = parser.parse_args().runs
-    fetch_jars("broker", cache_folder())
-    dump = ["java", "-cp", f"{cache_folder()}/libs/broker/*", "kafka.tools.DumpLogSegments", "--files"]
-    folder = scratch_dir() / "orders-0"
-    folder.mkdir()
-    segment = make_segment(folder)
-    print("| | tshark | dump tool | times as fast |\n|---|--:|--:|--:|")
-    for name, (ours, theirs) in TASKS.items():
+    fetch_jars("broker", cache_dir())
+    dump = ["java", "-cp", f"{cache_dir()}/libs/broker/*", "kafka.tools.DumpLogSegments", "--files"]
+    directory = scratch_dir() / "orders-0"
+    directory.mkdir()
+    segment = make_segment(directory)
+    print("| | tshark | dump tool | speedup |\n|---|--:|--:|--:|")
+    for name, (tshark_args, dump_args) in TASKS.items():
         pairs = [
-            (usage_of(Tshark().command(["-n", "-r", segment, *ours])).seconds, usage_of([*dump, str(segment), *theirs]).seconds)
+            (
+                measure_command(Tshark().command(["-n", "-r", segment, *tshark_args])).seconds,
+                measure_command([*dump, str(segment), *dump_args]).seconds,
+            )
             for _ in range(runs)
         ]
-        times = [statistics.median(column) for column in zip(*pairs)]
+        times = [statistics.median(column) for column in zip(*pairs, strict=False)]
         ratios = [tool / tshark for tshark, tool in pairs]
         ratio = f"{statistics.median(ratios):.1f} ({min(ratios):.1f} to {max(ratios):.1f})"
         print(f"| {name} | {times[0]:.2f} s | {times[1]:.2f} s | {ratio} |", flush=True)

@@ -1,42 +1,39 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Compares what tables take with a bare pass over the same capture: CPU time and peak memory, in turns.
+"""Measures the CPU time and peak memory of the statistics tables relative to a bare first pass.
 
-    python3 bench/tables.py [CAPTURE…]
+    python3 -m bench.tables [CAPTURE…]
 
-Without captures, those of make_captures.py. The result is a Markdown table on standard output.
+Prints a Markdown table. Defaults to the captures from make_captures.py.
 """
 
 import statistics
 import sys
 from pathlib import Path
 
-from make_captures import cache_folder
-
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "tests"))
-
-from common.tshark import Tshark
-from common.usage import Usage, usage_of
+from bench.make_captures import cache_dir
+from tests.common.resource_usage import ResourceUsage, measure_command
+from tests.common.tables import TABLES
+from tests.common.tshark import Tshark
 
 RUNS = 5
-BARE = "io,phs"
-TABLES = ["kafka,topics", "kafka,clients", "kafka,groups", "kafka,latency", "kafka,slow", "kafka,errors", "kafka,batches", "kafka,records"]
-VALUES = "`-T fields -e kafka.message_value`"
+# With -q alone, tshark dissects nothing. This tap forces dissection, but needs no tree and receives no Kafka packets.
+BASELINE = "-q -z icmp,srt"
+COMMANDS = [*(f"-q -z kafka,{table}" for table in [*TABLES, "srt", "tree"]), "-T fields -e kafka.message_value"]
 
 
-def measure(capture: Path, table: str) -> Usage:
-    how = ["-T", "fields", "-e", "kafka.message_value"] if table == VALUES else ["-q", "-z", table]
-    return usage_of(Tshark().command(["-r", capture, *how]))
+def measure(capture: Path, options: str) -> ResourceUsage:
+    return measure_command(Tshark().command(["-n", "-r", capture, *options.split()]))
 
 
 def main() -> None:
-    captures = [Path(name) for name in sys.argv[1:]] or sorted(cache_folder().glob("*.pcap*"))
+    captures = [Path(name) for name in sys.argv[1:]] or sorted(cache_dir().glob("*.pcap*"))
     for capture in captures:
-        print(f"\n| {capture.name} | time | memory |\n|---|--:|--:|")
-        runs = [{table: measure(capture, table) for table in [BARE, *TABLES, VALUES]} for _ in range(RUNS)]
-        for table in [*TABLES, VALUES]:
-            ratios = [statistics.median(run[table][i] / run[BARE][i] for run in runs) for i in (0, 1)]
-            print(f"| {table} | {ratios[0]:.2f} | {ratios[1]:.2f} |")
+        runs = [{options: measure(capture, options) for options in [BASELINE, *COMMANDS]} for _ in range(RUNS)]
+        seconds = statistics.median(run[BASELINE][0] for run in runs)
+        print(f"\n| {capture.name} (bare pass: {seconds:.2f} s) | time | memory |\n|---|--:|--:|")
+        for options in COMMANDS:
+            ratios = [statistics.median(run[options][i] / run[BASELINE][i] for run in runs) for i in (0, 1)]
+            print(f"| `{options}` | {ratios[0]:.2f} | {ratios[1]:.2f} |")
 
 
 if __name__ == "__main__":

@@ -18,15 +18,15 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
- * The traffic of the two benchmark captures.
+ * Generates the traffic for the two benchmark captures.
  *
  * <pre>
- * java -cp 'libs/*' Load.java BOOTSTRAP large MEGABYTES   that many megabytes of records for each codec
- * java -cp 'libs/*' Load.java BOOTSTRAP small RECORDS     that many requests of one record
+ * java -cp 'libs/*' Load.java BOOTSTRAP large MEGABYTES   MiB of records per codec
+ * java -cp 'libs/*' Load.java BOOTSTRAP small RECORDS     number of single-record requests
  * </pre>
  */
 public class Load {
-    /** Not zstd: the built-in dissector of Wireshark 4.0 loses most records of it, and what it skips costs nothing. */
+    /** Excludes zstd: the built-in dissector of Wireshark 4.0 skips most such records, which would skew timings. */
     private static final String[] CODECS = {"none", "gzip", "snappy", "lz4"};
     private static final String[] SMALL_TOPICS = {"orders", "payments", "clicks"};
     private static final int LARGE_PARTITIONS = 4;
@@ -51,8 +51,8 @@ public class Load {
         }
     }
 
-    /** Batches of up to a quarter of a MiB in requests of several partitions, then a consumer that reads it all. */
-    private void large(long bytesOfACodec) throws Exception {
+    /** Produces batches of up to 256 KiB in multi-partition requests, then consumes all records. */
+    private void large(long bytesPerCodec) throws Exception {
         List<String> topics = new ArrayList<>();
         for (String codec : CODECS) {
             topics.add("events-" + codec);
@@ -60,11 +60,11 @@ public class Load {
         createTopics(topics, LARGE_PARTITIONS);
         long records = 0;
         for (String codec : CODECS) {
-            records += produceLarge("events-" + codec, codec, bytesOfACodec);
+            records += produceLarge("events-" + codec, codec, bytesPerCodec);
         }
         Properties config = consumerConfig("large-consumer", "large-group");
         config.put("max.poll.records", "20000");
-        // A response then has less than the 40,000 records that the plugin shows of a packet.
+        // Keep each response below the plugin's limit of 40,000 displayed records per packet.
         config.put("fetch.max.bytes", Integer.toString(4 * MEBIBYTE));
         config.put("fetch.min.bytes", Integer.toString(MEBIBYTE));
         consume(config, topics, new AtomicLong(records));
@@ -74,7 +74,7 @@ public class Load {
         Properties config = producerConfig("large-" + codec);
         config.put("acks", "all");
         config.put("compression.type", codec);
-        // As compressed. At more than 3 MiB of records, a hundred blocks of snappy, the built-in dissector gives up.
+        // This is the compressed size. The built-in dissector fails beyond 100 snappy blocks (3 MiB of records).
         config.put("batch.size", Integer.toString(MEBIBYTE / 4));
         config.put("buffer.memory", Integer.toString(64 * MEBIBYTE));
         config.put("linger.ms", "500");
@@ -91,7 +91,7 @@ public class Load {
         return count;
     }
 
-    /** One record a request from several producers, while a group of consumers reads along. */
+    /** Sends single-record requests from several producers while a consumer group reads them. */
     private void small(long records) throws Exception {
         createTopics(List.of(SMALL_TOPICS), SMALL_PRODUCERS / SMALL_TOPICS.length);
         AtomicLong unread = new AtomicLong(records);
@@ -119,7 +119,7 @@ public class Load {
     }
 
     private void produceSmall(int number, long count) {
-        // A partition of its own for each producer: with several, one request would carry several batches.
+        // Use one partition per producer, so that each request carries a single batch.
         String topic = SMALL_TOPICS[number % SMALL_TOPICS.length];
         int partition = number / SMALL_TOPICS.length;
         Properties config = producerConfig("small-producer-" + number);
@@ -137,7 +137,7 @@ public class Load {
         }
     }
 
-    /** A record that was not written would leave the consumers waiting for ever. */
+    /** Exits if a send fails, because the consumers would wait forever for the missing record. */
     private static void stopOnFailure(RecordMetadata metadata, Exception failure) {
         if (failure != null) {
             failure.printStackTrace();
@@ -159,7 +159,7 @@ public class Load {
         Properties config = new Properties();
         config.put("bootstrap.servers", bootstrap);
         config.put("client.id", clientId);
-        // What waits longer than this fails, so a slow machine must not have a long queue.
+        // Allow for records that stay queued for a long time on a slow machine.
         config.put("delivery.timeout.ms", "600000");
         config.put("key.serializer", ByteArraySerializer.class.getName());
         config.put("value.serializer", ByteArraySerializer.class.getName());
@@ -177,7 +177,7 @@ public class Load {
         return config;
     }
 
-    /** Reads until the members of the group have read everything between them. */
+    /** Polls until the group as a whole has consumed all records. */
     private static void consume(Properties config, List<String> topics, AtomicLong unread) {
         try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(config)) {
             consumer.subscribe(topics);
@@ -187,7 +187,7 @@ public class Load {
         }
     }
 
-    /** Keys of a fixed set, and JSON values that compress like real ones. */
+    /** Generates keys from a fixed set, and JSON values with a realistic compression ratio. */
     private static final class Records {
         private final Random random;
         private final String[] words = new String[800];
@@ -208,9 +208,9 @@ public class Load {
             return bytes(String.format("user-%06d", random.nextInt(KEYS)));
         }
 
-        byte[] value(int least, int most) {
-            int length = least + random.nextInt(most - least);
-            StringBuilder json = new StringBuilder(most + 100);
+        byte[] value(int minLength, int maxLength) {
+            int length = minLength + random.nextInt(maxLength - minLength);
+            StringBuilder json = new StringBuilder(maxLength + 100);
             json.append("{\"id\":").append(serial++);
             json.append(",\"session\":\"").append(Long.toHexString(random.nextLong())).append("\",\"items\":[");
             do {

@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- SPDX-License-Identifier: GPL-2.0-or-later -->
-<!-- The client that makes the load: the last one whose versions the built-in dissector of Wireshark 4.0 knows. -->
+<!-- The newest client whose API versions the built-in dissector of Wireshark 4.0 supports. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>bench</groupId>
