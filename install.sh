@@ -1,7 +1,10 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Installs what is missing, builds the plugin, installs it for the Wireshark that is there, and decodes a sample capture.
+# Installs missing packages, builds and installs the plugin, and verifies it on a sample capture.
+# Code that runs without apt must also suit macOS: bash 3.2 (no mapfile or empty arrays) and BSD tools.
+[ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
 set -euo pipefail
+umask 022 # installed files must be readable by all users
 
 cd "$(dirname "$0")"
 . scripts/system.sh
@@ -10,19 +13,20 @@ usage() {
     cat <<'END'
 Usage: ./install.sh [--user | --package | --remove]
 
-Builds the Kafka plugin and installs it, with a profile, for the Wireshark of this machine; when there is none, it installs
-tshark. Missing packages are installed with apt-get. Run it again after an upgrade of Wireshark, or for a newer plugin.
+Builds the Kafka plugin and installs it, along with a Wireshark profile. Missing packages, including tshark, are
+installed with apt-get; on systems without it, they are listed. Rerun this script after upgrading Wireshark or
+updating the plugin.
 
-  --user      install into your own plugin folder (~/.local/lib/wireshark/plugins) and not for all users
-  --package   install nothing but make a package (.deb) for other machines with this version of Wireshark
-  --remove    remove the plugin and its profile again, and, after asking, the packages that this script installed
-  --help      show this
+  --user      install for the current user only (~/.local/lib/wireshark/plugins); the default on macOS
+  --package   build a .deb for machines with the same Wireshark version instead of installing the plugin
+  --remove    uninstall the plugin and profile, and offer to remove the packages this script installed
+  --help      show this help
 END
 }
 
 mode=system
 case ${1:-} in
-    '') ;;
+    '') [ "$(uname -s)" != Darwin ] || mode=user ;;
     --user) mode=user ;;
     --package) mode=package ;;
     --remove) mode=remove ;;
@@ -33,13 +37,17 @@ esac
 
 log=$PWD/build/install.log
 sample=captures/java-4.4-produce-fetch-none.pcapng
-# The packages that this script installed, those that they need among them.
+# Lists the packages that this script installed, including their dependencies.
 installed_packages=/var/lib/wireshark-kafka/packages
-own_plugins=$HOME/.local/lib/wireshark/plugins
-own_config=${XDG_CONFIG_HOME:-$HOME/.config}/wireshark
+user_home=$HOME
+if [ "$(id -u)" = 0 ] && [ -n "${SUDO_USER:-}" ]; then
+    user_home=$(getent passwd "$SUDO_USER" 2>/dev/null | cut -d: -f6) || user_home=$HOME
+fi
+user_plugins=$user_home/.local/lib/wireshark/plugins
+user_config=${XDG_CONFIG_HOME:-$user_home/.config}/wireshark
 remove_package="$([ "$(id -u)" = 0 ] || echo "sudo ")apt-get remove wireshark-kafka"
 
-# step TEXT COMMAND...: says what is done, and does it. What the command prints goes to the log; its end is shown when it fails.
+# step TEXT COMMAND...: prints TEXT and runs COMMAND, logging its output. On failure, prints the last lines and exits.
 step() {
     local before=0
     echo "$1"
@@ -48,7 +56,7 @@ step() {
     shift
     if ! ("$@") >>"$log" 2>&1; then
         tail -n "+$((before + 1))" "$log" | tail -n 20 >&2
-        echo "All of it is in $log" >&2
+        echo "Full log: $log" >&2
         exit 1
     fi
 }
@@ -57,7 +65,7 @@ list_packages() {
     dpkg-query -W -f '${db:Status-Status} ${Package}\n' | sed -n 's/^installed //p' | sort -u
 }
 
-install_and_remember() {
+install_and_record() {
     local before
     before=$(list_packages)
     install_packages "$@"
@@ -65,41 +73,77 @@ install_and_remember() {
     comm -13 <(echo "$before") <(list_packages) | as_root tee -a $installed_packages >/dev/null
 }
 
-# Prints the plugins of all users, or of this one, with their versions of Wireshark: below lib/*/wireshark/plugins or the like.
-plugins_below() {
+# Installs the missing Debian packages.
+install_dependencies() {
+    local packages=("${BUILD_PACKAGES[@]}") missing
+    check_system
+    [ $mode != package ] || packages+=(dpkg-dev file)
+    # The distribution's development packages would not match a Wireshark from elsewhere.
+    [ -z "$prefix" ] || mapfile -t packages < <(printf '%s\n' "${packages[@]}" | grep -v -e '^tshark$' -e wireshark)
+    mapfile -t missing < <(missing_packages "${packages[@]}")
+    if [ ${#missing[@]} -gt 0 ]; then
+        step "Installing packages: ${missing[*]}" install_and_record "${missing[@]}"
+    fi
+}
+
+# has_header NAME: succeeds if the header is installed next to Wireshark or where the compiler looks.
+has_header() {
+    [ -e "$prefix/include/$1" ] ||
+        printf '#if !__has_include(<%s>)\n#error\n#endif\n' "$1" | ${CC:-cc} -E - >/dev/null 2>&1
+}
+
+# Exits with a list of the missing programs and libraries, if there are any.
+check_dependencies() {
+    local name programs='' libraries='' compiler=${CC:-cc}
+    for name in "${compiler%% *}" cmake ninja pkg-config python3 tshark; do
+        command -v "$name" >/dev/null || programs+=" $name"
+    done
+    for name in glib-2.0 libzstd liblz4 libisal jansson; do
+        pkg-config --exists $name 2>/dev/null || libraries+=" $name"
+    done
+    has_header snappy-c.h || libraries+=" snappy"
+    has_header wireshark/epan/packet.h || libraries+=" wireshark"
+    [ -z "$programs" ] || echo "Programs not found:$programs" >&2
+    [ -z "$libraries" ] || echo "Development files not found:$libraries" >&2
+    [ -z "$programs$libraries" ] || fail "install these with your package manager and try again. See docs/install.md."
+}
+
+# find_plugins DIR...: prints the plugin files under each DIR, for any Wireshark version.
+find_plugins() {
     find "$@" -path '*/epan/kafka.so' -o -path '*/wiretap/kafka_segment.so' 2>/dev/null || true
 }
 
-# Prints one of the folders of the Wireshark that is there.
-folder() {
+# wireshark_dir NAME: prints the directory that "tshark -G folders" lists as NAME.
+wireshark_dir() {
     "$tshark" -G folders 2>/dev/null | sed -n "s/^$1:[[:space:]]*//p" | head -n 1
 }
 
-# Prints what the Wireshark that is there says about preferences of the plugin that this user has saved.
-complaints() {
+# Prints Wireshark's warnings about unknown kafka.* preferences in the user's profiles.
+preference_warnings() {
     local profile
     [ -n "$tshark" ] || return 0
     {
-        # Not "-C Default": where the user has no settings, newer ones copy all of Wireshark's own files for that.
+        # Avoid "-C Default": if the user has no settings, newer versions copy all of Wireshark's data files.
         "$tshark" -r "$sample" -c 1 || true
-        for profile in "$own_config"/profiles/*/; do
+        for profile in "$user_config"/profiles/*/; do
             [ ! -d "$profile" ] || "$tshark" -C "$(basename "$profile")" -r "$sample" -c 1 || true
         done
     } 2>&1 >/dev/null | tr '\n' ' ' | { grep -o 'No such preference "kafka\.[^"]*" at line [0-9]* of *[^ ]*' || true; }
 }
 
-# Removes those packages that install_and_remember brought, and that nothing else needs by now.
+# Offers to remove the packages that install_and_record installed and that nothing else depends on.
 remove_packages() {
-    local ours unneeded states answer=''
+    local recorded unneeded states answer=''
     [ -r $installed_packages ] || return 0
     [ "$(id -u)" = 0 ] || command -v sudo >/dev/null || return 0
-    mapfile -t ours < <(comm -12 <(sort -u $installed_packages) <(list_packages))
-    if [ ${#ours[@]} -gt 0 ]; then
-        # What would go if nobody had asked for any of them, by a copy of what apt knows: so nothing has changed yet.
+    mapfile -t recorded < <(comm -12 <(sort -u $installed_packages) <(list_packages))
+    if [ ${#recorded[@]} -gt 0 ]; then
+        # Simulate autoremove with these packages marked as automatic. Use a copy of apt's state, so that nothing
+        # changes before the user confirms.
         states=$(mktemp)
         cp /var/lib/apt/extended_states "$states"
-        apt-mark -o Dir::State::extended_states="$states" auto "${ours[@]}" >/dev/null
-        mapfile -t unneeded < <(comm -12 <(printf '%s\n' "${ours[@]}") <(
+        apt-mark -o Dir::State::extended_states="$states" auto "${recorded[@]}" >/dev/null
+        mapfile -t unneeded < <(comm -12 <(printf '%s\n' "${recorded[@]}") <(
             apt-get -s -o Dir::State::extended_states="$states" -o APT::AutoRemove::RecommendsImportant=false \
                 -o APT::AutoRemove::SuggestsImportant=false autoremove | sed -n 's/^Remv \([^ :]*\).*/\1/p' | sort -u))
         rm "$states"
@@ -111,37 +155,37 @@ remove_packages() {
             echo
         fi
         [[ $answer = [yY]* ]] || return 0
-        as_root apt-mark auto "${ours[@]}" >/dev/null
+        as_root apt-mark auto "${recorded[@]}" >/dev/null
         step "Removing ${#unneeded[@]} packages" as_root env DEBIAN_FRONTEND=noninteractive \
             apt-get purge -q -y -o DPkg::Lock::Timeout=600 "${unneeded[@]}"
     fi
     as_root rm -r "$(dirname $installed_packages)"
 }
 
-# remove_file FILE: removes a file or folder, and the folders that are empty then, as root where that is needed.
+# remove_file PATH: removes a file or directory and any parents left empty, as root if necessary.
 remove_file() {
-    local folder as=(as_root)
-    folder=$(dirname "$1")
-    [ ! -w "$folder" ] || as=()
-    ("${as[@]}" rm -r "$1") || return 0
-    ("${as[@]}" rmdir -p --ignore-fail-on-non-empty "$folder" 2>/dev/null) || true
+    local directory as=as_root
+    directory=$(dirname "$1")
+    [ ! -w "$directory" ] || as='command'
+    ($as rm -r "$1") || return 0
+    ($as rmdir -p "$directory" 2>/dev/null) || true
     echo "Removed $1"
 }
 
 remove() {
-    local plugins=(/usr/lib/*/wireshark/plugins) profile=/usr/share/wireshark/profiles/Kafka
-    local own_profile=$own_config/profiles/Kafka files file packaged='' complaints
-    if [ -n "$tshark" ]; then
-        plugins=("$(dirname "$(folder "Global Plugins")")")
-        profile=$(folder "Global configuration")/profiles/Kafka
+    local plugins=(/usr/lib*/wireshark/plugins /usr/lib/*/wireshark/plugins) profile=/usr/share/wireshark/profiles/Kafka
+    local user_profile=$user_config/profiles/Kafka files file packaged='' preference_warnings
+    if [ -n "$(wireshark_dir "Global Plugins")" ]; then
+        plugins=("$(dirname "$(wireshark_dir "Global Plugins")")")
+        profile=$(wireshark_dir "Global configuration")/profiles/Kafka
     fi
-    files=$(plugins_below "$own_plugins" "${plugins[@]}")
+    files=$(find_plugins "$user_plugins" "${plugins[@]}")
     [ ! -d "$profile" ] || files+=$'\n'$profile
-    # What Wireshark copied for this user, and the user has not changed.
-    if diff -r -x recent profile/Kafka "$own_profile" >/dev/null 2>&1; then
-        files+=$'\n'$own_profile
-    elif [ -d "$own_profile" ]; then
-        echo "You have changed your copy of the profile. To remove it: rm -r $own_profile"
+    # Remove the user's copy of the profile only if it is unmodified.
+    if diff -r -x recent profile/Kafka "$user_profile" >/dev/null 2>&1; then
+        files+=$'\n'$user_profile
+    elif [ -d "$user_profile" ]; then
+        echo "You have changed your copy of the profile. To remove it: rm -r $user_profile"
     fi
     while IFS= read -r file; do
         if [ -z "$file" ]; then
@@ -152,32 +196,34 @@ remove() {
             remove_file "$file"
         fi
     done <<<"$files"
-    [ -z "$packaged" ] || echo "The plugin is installed by a package. To remove that: $remove_package"
-    complaints=$(complaints)
-    if [ -n "$complaints" ]; then
-        echo "Wireshark will complain about preferences that only the plugin knows. Delete these lines:"
-        echo "$complaints"
+    [ -z "$packaged" ] || echo "The plugin is installed by a package. To remove it: $remove_package"
+    preference_warnings=$(preference_warnings)
+    if [ -n "$preference_warnings" ]; then
+        echo "Wireshark will warn about the plugin's saved preferences. Delete these lines:"
+        echo "$preference_warnings"
     fi
     remove_packages
 }
 
-# Says how to capture on this machine, as this user.
+# Prints a live capture command that works with the current user's privileges.
 capture_hint() {
-    local filter="-f 'tcp port 9092'"
-    # Opens the interface, which needs what capturing needs.
-    if dumpcap -L -i lo >/dev/null 2>&1; then
-        echo "  - watch a broker on this machine: tshark -i lo $filter -Y kafka"
+    local filter="-f 'tcp port 9092'" loopback=lo
+    [ "$(uname -s)" != Darwin ] || loopback=lo0
+    # dumpcap -L opens the interface, so it needs the same privileges as capturing.
+    if dumpcap -L -i $loopback >/dev/null 2>&1; then
+        echo "  - watch a broker on this machine: tshark -i $loopback $filter -Y kafka"
     elif [ "$(id -u)" != 0 ] && command -v sudo >/dev/null; then
-        echo "  - watch a broker on this machine: sudo dumpcap -q -i lo $filter -w - | tshark -r - -Y kafka"
+        echo "  - watch a broker on this machine: sudo dumpcap -q -i $loopback $filter -w - | tshark -r - -Y kafka"
     fi
 }
 
 if [ "$(id -u)" = 0 ] && [ $mode = user ]; then
-    fail "as root, Wireshark does not read plugins from root's own folder. Run this without --user, or as another user."
+    fail "Wireshark ignores personal plugins when run as root. Omit --user, or run as another user."
 fi
-check_system
+[ $mode != package ] || has_apt || fail "--package builds a .deb, which requires Debian or Ubuntu."
 [ ! -e build ] || [ -w build ] || fail "$PWD/build belongs to another user; remove it first."
 mkdir -p build
+rm -f "$log" build/install_manifest.txt # an earlier run may have written them as root
 : >"$log"
 
 tshark=$(command -v tshark || true)
@@ -186,70 +232,72 @@ if [ $mode = remove ]; then
     exit
 fi
 
-packages=("${BUILD_PACKAGES[@]}")
-[ $mode != package ] || packages+=(dpkg-dev file)
+prefix=''
 options=(-DKAFKA_INSTALL_USER_PLUGIN=OFF)
 [ $mode != user ] || options=(-DKAFKA_INSTALL_USER_PLUGIN=ON)
-if [ -n "$tshark" ] && ! dpkg-query -S "$(readlink -f "$tshark")" >/dev/null 2>&1; then
-    # Somebody built this Wireshark: the packages' development files would be those of another one.
+if [ -n "$tshark" ] && ! dpkg-query -S "$(readlink -f "$tshark" 2>/dev/null)" >/dev/null 2>&1; then
     echo "Using the Wireshark that $tshark belongs to"
-    mapfile -t packages < <(printf '%s\n' "${packages[@]}" | grep -v -e '^tshark$' -e wireshark)
-    options+=("-DCMAKE_PREFIX_PATH=$(dirname "$(dirname "$tshark")")")
+    prefix=$(dirname "$(dirname "$tshark")")
+    options+=("-DCMAKE_PREFIX_PATH=$prefix")
 fi
-mapfile -t missing < <(missing_packages "${packages[@]}")
-if [ ${#missing[@]} -gt 0 ]; then
-    step "Installing packages: ${missing[*]}" install_and_remember "${missing[@]}"
+if has_apt; then
+    install_dependencies
+else
+    check_dependencies
 fi
 tshark=$(command -v tshark) || fail "tshark was installed, but is not in PATH ($PATH)."
 series=$("$tshark" --version 2>/dev/null | sed -n '1s/^[^0-9]*\([0-9]*\.[0-9]*\)\..*/\1/p')
+series_dir=$series
+[ "$(uname -s)" != Darwin ] || series_dir=${series/./-}
 
 if [ $mode != package ]; then
-    system_copy=$(folder "Global Plugins")/epan/kafka.so
+    system_copy=$(wireshark_dir "Global Plugins")/epan/kafka.so
     if dpkg-query -S "$system_copy" >/dev/null 2>&1; then
-        fail "the plugin is already installed by a package. Remove that first: $remove_package"
+        fail "the plugin is already installed by a package. Remove it first: $remove_package"
     fi
-    # Wireshark complains at each start when it finds a plugin twice.
+    # Wireshark warns at every start if a plugin is installed twice.
     [ $mode != user ] || [ ! -e "$system_copy" ] ||
-        fail "the plugin is already installed for all users. Remove that first: ./install.sh --remove"
+        fail "the plugin is already installed for all users. Remove it first: ./install.sh --remove"
 fi
 
-make_plugin() {
+build_plugin() {
     configure build -DCMAKE_BUILD_TYPE=RelWithDebInfo -DKAFKA_SANITIZE=OFF -DKAFKA_WARNINGS_AS_ERRORS=OFF \
         -DKAFKA_TESTS=OFF "${options[@]}"
     build build
 }
-step "Building for Wireshark $series, which takes a minute or two" make_plugin
-[ -f "build/plugins/$series/epan/kafka.so" ] ||
-    fail "$tshark is Wireshark $series, but the development files found are those of $(ls build/plugins);" \
-        "install those of $series and remove build/."
+step "Building for Wireshark $series, which takes a minute or two" build_plugin
+sed -n '/^CMake Warning at .*KafkaWireshark/,/^Call Stack/s/^  //p' "$log" >&2
+[ -f "build/plugins/$series_dir/epan/kafka.so" ] ||
+    fail "$tshark is Wireshark $series, but the development files found are for $(ls build/plugins);" \
+        "install those for $series and remove build/."
 
 if [ $mode = package ]; then
     rm -f build/*.deb
-    step "Packing" cmake -E chdir build cpack
+    step "Building the package" cmake -E chdir build cpack
     package=$(ls "$PWD"/build/*.deb)
     cat <<END
 
 $package
 
-On another machine with Wireshark $series, or with none: apt-get install ./$(basename "$package")
+To install it on a machine with Wireshark $series or without Wireshark: apt-get install ./$(basename "$package")
 END
     exit
 fi
 
 if [ $mode = user ]; then
-    step "Installing into $own_plugins" cmake --install build
-    installed=$own_plugins/$series/epan/kafka.so
-    if [ ! -e "$own_config/profiles/Kafka" ]; then
-        mkdir -p "$own_config/profiles"
-        cp -r profile/Kafka "$own_config/profiles/"
+    step "Installing into $user_plugins" cmake --install build
+    installed=$user_plugins/$series_dir/epan/kafka.so
+    if [ ! -e "$user_config/profiles/Kafka" ]; then
+        mkdir -p "$user_config/profiles"
+        cp -r profile/Kafka "$user_config/profiles/"
     fi
-    old=$(plugins_below "$own_plugins")
+    old=$(find_plugins "$user_plugins")
 else
     step "Installing for all users" as_root cmake --install build
     installed=$system_copy
-    old=$(plugins_below "$own_plugins" "${system_copy%/*/epan/kafka.so}")
+    old=$(find_plugins "$user_plugins" "${system_copy%/*/epan/kafka.so}")
 fi
-# What other versions of Wireshark looked for, and what this one would find a second time.
+# Remove copies built for other Wireshark versions, and duplicates that this version would load.
 while IFS= read -r file; do
     if [ -n "$file" ] && [[ $file != "${installed%/epan/*}"/* ]] && ! dpkg-query -S "$file" >/dev/null 2>&1; then
         remove_file "$file"
@@ -257,27 +305,27 @@ while IFS= read -r file; do
 done <<<"$old"
 
 echo "Decoding a sample: tshark -r $sample -Y kafka"
-# As root, tshark says on stderr that this is dangerous; a failure shows in what it prints.
+# Discard stderr, where tshark warns about running as root. The output is validated below.
 messages=$("$tshark" -r "$sample" -Y kafka 2>/dev/null) || fail "tshark could not read $sample."
 for plugin in "$installed" "${installed%/epan/*}/wiretap/kafka_segment.so"; do
     "$tshark" -G plugins 2>/dev/null | grep -q "[[:space:]]$plugin\$" ||
         fail "$tshark did not load $plugin. (Help → About Wireshark → Plugins lists what it loads.)"
 done
 case $messages in
-    '' | *Malformed* | *"Unsupported API"*) fail "the sample was not decoded as it should be: $messages" ;;
+    '' | *Malformed* | *"Unsupported API"*) fail "the sample was not decoded correctly: $messages" ;;
 esac
 lines=$(wc -l <<<"$messages")
 head -n 4 <<<"$messages" | cut -c1-120
-echo "… and $((lines - 4)) lines more"
+echo "… and $((lines - 4)) more lines"
 
 printf '\nThe Kafka plugin is installed: %s\n\nNow you can\n' "$installed"
 if command -v wireshark >/dev/null; then
     echo "  - open the sample:                wireshark -C Kafka $sample"
-    echo "    (the profile \"Kafka\" is in the menu, too: Edit → Configuration Profiles)"
+    echo "    (or select the \"Kafka\" profile under Edit → Configuration Profiles)"
 fi
 capture_hint
 cat <<END
   - see the errors in a capture:    tshark -r captures/java-4.4-errors.pcapng -Y 'kafka.error !== 0'
   - decode another port:            tshark -r captures/java-4.4-nonstd-port-19092.pcapng -d tcp.port==19092,kafka
-  - remove it again:                ./install.sh --remove
+  - uninstall:                      ./install.sh --remove
 END

@@ -1,0 +1,105 @@
+#!/bin/sh
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Installs the prebuilt Kafka plugin and its profile for the current user, on Linux or macOS.
+set -eu
+
+series='@SERIES@'
+target='@TARGET@'
+archive=$(dirname "$0")
+
+usage() {
+    cat <<END
+Usage: ./install.sh [--remove]
+
+Installs the Kafka plugin for Wireshark $series ($target) for the current user, or removes it.
+If Wireshark is not found, or you have several, set TSHARK to the path of its tshark.
+END
+}
+
+fail() {
+    printf 'install.sh: %s\n' "$*" >&2
+    exit 1
+}
+
+# These are Wireshark's own rules. Asking tshark would not work after Wireshark has been upgraded or removed.
+case $target in
+    macos-*) plugins=$HOME/.local/lib/wireshark/plugins/${series%.*}-${series#*.} ;;
+    *) plugins=$HOME/.local/lib/wireshark/plugins/$series ;;
+esac
+config=${XDG_CONFIG_HOME:-$HOME/.config}/wireshark
+[ -d "$config" ] || [ ! -d "$HOME/.wireshark" ] || config=$HOME/.wireshark
+profile=${WIRESHARK_CONFIG_DIR:-$config}/profiles/Kafka
+
+remove_plugins() {
+    rm -f "$plugins/epan/kafka.so" "$plugins/wiretap/kafka_segment.so"
+}
+
+remove() {
+    result="Removed the Kafka plugin from"
+    [ -e "$plugins/epan/kafka.so" ] || result="The Kafka plugin is not installed in"
+    remove_plugins
+    echo "$result $plugins"
+    if diff -r -x recent "$archive/profile/Kafka" "$profile" >/dev/null 2>&1; then
+        rm -r "$profile"
+    elif [ -d "$profile" ]; then
+        echo "Kept the profile, which differs from the one in this archive: $profile"
+        echo "Delete it or select another profile, or Wireshark will report its filters as invalid."
+    fi
+}
+
+case $* in
+    '') ;;
+    --remove) remove; exit ;;
+    --help | -h) usage; exit ;;
+    *) usage >&2; exit 2 ;;
+esac
+
+# On macOS the processor is not checked, because Wireshark or this shell may be running under Rosetta.
+case $target/$(uname -sm) in
+    'linux-amd64/Linux x86_64' | 'linux-arm64/Linux aarch64' | macos-*/Darwin*) ;;
+    *) fail "this archive is for $target, but this system is $(uname -sm)." ;;
+esac
+
+app=Applications/Wireshark.app/Contents/MacOS
+PATH=$PATH:/$app:$HOME/$app
+tshark=${TSHARK:-$(command -v tshark || true)}
+# Some distributions package the GUI without tshark.
+program=${tshark:-wireshark}
+found=$("$program" --version 2>/dev/null | sed -n '1s/^[^0-9]*\([0-9]*\.[0-9]*\)\..*/\1/p')
+[ -n "$found" ] || fail "Wireshark was not found. Install Wireshark $series, or set TSHARK to the path of its tshark."
+[ "$found" = "$series" ] ||
+    fail "this archive is for Wireshark $series, but $program is version $found." \
+        "Use an archive for $found, or build the plugin from source."
+
+global=
+[ -z "$tshark" ] || global=$("$tshark" -G folders 2>/dev/null | sed -n 's/^Global Plugins:[[:space:]]*//p')
+[ "$(id -u)" != 0 ] ||
+    fail "Wireshark ignores personal plugins when run as root. Run this script as another user, or copy the" \
+        "folders in plugins/$series/ to ${global:-the global plugin folder} to install for all users."
+# Wireshark warns at every start if a plugin is installed twice.
+[ ! -e "$global/epan/kafka.so" ] || fail "the plugin is already installed for all users in $global. Remove it first."
+
+# Overwriting the files in place would crash a running Wireshark.
+remove_plugins
+mkdir -p "$plugins/epan" "$plugins/wiretap"
+for file in epan/kafka.so wiretap/kafka_segment.so; do
+    cp "$archive/plugins/$series/$file" "$plugins/$file"
+    # macOS does not load downloaded libraries while they have this attribute.
+    xattr -d com.apple.quarantine "$plugins/$file" 2>/dev/null || true
+done
+if [ -n "$tshark" ] && [ "$("$tshark" -G plugins | grep -cE '^kafka(_segment)?\.so')" != 2 ]; then
+    remove_plugins
+    fail "$tshark could not load the plugin, so it was removed. Is this Wireshark built for $target?"
+fi
+if [ ! -e "$profile" ]; then
+    mkdir -p "$(dirname "$profile")"
+    cp -R "$archive/profile/Kafka" "$profile"
+elif ! diff -r -x recent "$archive/profile/Kafka" "$profile" >/dev/null; then
+    echo "Kept your Kafka profile. To get the one in this archive, delete $profile and install again."
+fi
+
+cat <<END
+Installed the Kafka plugin in $plugins
+Restart Wireshark, open sample.pcapng and select "Kafka" under Edit > Configuration Profiles, or run:
+    $program -r "$archive/sample.pcapng" -Y kafka
+END

@@ -1,0 +1,108 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Slow or randomized checks that complement .ci/run. Run them before a release.
+set -euo pipefail
+
+cd "$(dirname "$0")/.."
+. scripts/system.sh
+
+CHECKS=(schema conformance avro protobuf transport tls fuzz bookworm trixie forky)
+
+usage() {
+    cat <<'END'
+Usage: scripts/extended-tests.sh [CHECK]...
+
+Runs the given checks (default: all) and stops at the first failure. Missing packages are installed with apt-get.
+
+  schema        regenerate the schema from Kafka's released jars and compare it with schema/
+  conformance   the conformance suite on a new corpus (KAFKA_CONFORMANCE_SEED, default random)
+  avro          the Avro decoder against fastavro on new schemas (KAFKA_AVRO_SEED, default random)
+  protobuf      the Protobuf decoder against protoc on new schemas (KAFKA_PROTOBUF_SEED, default random)
+  transport     the transport suite with more captures
+  tls           the key logging recipes of docs/tls.md, against a real broker
+  fuzz          every fuzz target with a random seed (KAFKA_FUZZ_SECONDS per target, default 120)
+  bookworm      install, unit tests and removal on a minimal Debian bookworm (Wireshark 4.0); needs root
+  trixie        install and all tests on a minimal Debian trixie (Wireshark 4.4); needs root
+  forky         install and all tests on a minimal Debian forky (Wireshark 4.6); needs root
+END
+}
+
+install_java() {
+    command -v javac >/dev/null || install_packages default-jdk-headless
+    command -v mvn >/dev/null || install_packages maven
+}
+
+run_check() {
+    case $1 in
+        schema)
+            install_java
+            tools/schema/update.sh --check
+            ;;
+        conformance)
+            install_java
+            local seed=${KAFKA_CONFORMANCE_SEED:-$((SRANDOM % 1000000000))}
+            echo "To reproduce: KAFKA_CONFORMANCE_SEED=$seed scripts/extended-tests.sh conformance"
+            tests/wire/conformance/regenerate.sh "$seed" "$corpus"
+            KAFKA_CONFORMANCE_CORPUS=$corpus ./test.sh -R '^pytest-wire-conformance$'
+            ;;
+        avro)
+            install_packages python3-pip
+            local seed=${KAFKA_AVRO_SEED:-$SRANDOM}
+            echo "To reproduce: KAFKA_AVRO_SEED=$seed scripts/extended-tests.sh avro"
+            python3 -m pip install --quiet --target "$corpus/fastavro" fastavro
+            PYTHONPATH=$corpus/fastavro python3 -m tests.wire.avro.regenerate \
+                --seed "$seed" --count 20000 --output "$corpus/avro.gz"
+            KAFKA_AVRO_CORPUS=$corpus/avro.gz ./test.sh -R '^pytest-wire-avro$'
+            ;;
+        protobuf)
+            install_packages python3-pip
+            local seed=${KAFKA_PROTOBUF_SEED:-$SRANDOM}
+            echo "To reproduce: KAFKA_PROTOBUF_SEED=$seed scripts/extended-tests.sh protobuf"
+            python3 -m pip install --quiet --target "$corpus/protoc" grpcio-tools protobuf
+            PYTHONPATH=$corpus/protoc python3 -m tests.wire.protobuf.regenerate \
+                --seed "$seed" --count 2000 --output "$corpus/protobuf.gz"
+            KAFKA_PROTOBUF_CORPUS=$corpus/protobuf.gz ./test.sh -R '^pytest-wire-protobuf$'
+            ;;
+        transport)
+            KAFKA_TRANSPORT="more" ./test.sh -R '^pytest-stream-transport$'
+            ;;
+        tls)
+            install_java
+            install_packages python3-pip iproute2
+            cmake --preset release
+            cmake --build --preset release --target kafka
+            python3 -m tests.stream.tls_recipes.check
+            ;;
+        fuzz)
+            install_packages "${FUZZ_PACKAGES[@]}"
+            tests/fuzz/run.sh "${KAFKA_FUZZ_SECONDS:-120}"
+            ;;
+        bookworm)
+            install_packages "${BOOTSTRAP_PACKAGES[@]}"
+            scripts/run-in-chroot.sh bookworm ./install.sh "./test.sh -L unit" \
+                "./install.sh --remove && ! find /usr -iname 'kafka*' | grep ." tests/project/install-with-sudo.sh
+            ;;
+        trixie | forky)
+            install_packages "${BOOTSTRAP_PACKAGES[@]}"
+            scripts/run-in-chroot.sh "$1" ./install.sh "KAFKA_SKIP_PCAP=0 ./test.sh"
+            ;;
+    esac
+}
+
+case ${1:-} in
+    --help | -h) usage && exit ;;
+    '') set -- "${CHECKS[@]}" ;;
+esac
+for check in "$@"; do
+    [[ $check != *" "* && " ${CHECKS[*]} " == *" $check "* ]] || fail "unknown check '$check'; see --help."
+done
+
+check_system
+install_packages "${BUILD_PACKAGES[@]}"
+corpus=$(mktemp -d)
+trap 'rm -rf "$corpus"; end_steps' EXIT
+for check in "$@"; do
+    step "$check"
+    run_check "$check"
+done
+announce "Passed: $*"
