@@ -1,60 +1,98 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Takes the README's picture: the real Wireshark, in a display that exists only in memory, with a sample capture open.
+# Takes the screenshots in docs/ by running Wireshark on a virtual X display.
 set -euo pipefail
 
 cd "$(dirname "$0")/.."
 . scripts/system.sh
 
-# What the picture shows: a producer whose place another one has taken. Patterns for awk say which lines of the tree are opened,
-# and which one is selected.
-capture=captures/java-4.4-fenced-producer.pcapng
-frame=70
-open='^Kafka|Responses|Topic: |Partition|Error: INVALID'
-select='Error: INVALID_PRODUCER_EPOCH'
-
+all_names=(screenshot errors payloads segments records slow-responses)
 plugins=build/plugins
-output=docs/screenshot.png
-width=1500
-height=950
-list_height=364
-list_scroll=3
-tree_width=880
 
 usage() {
     cat <<END
-Usage: tools/screenshot.sh [OPTION]...
+Usage: tools/screenshot.sh [--plugins DIR] [NAME]
 
-Takes a picture of Wireshark with a capture open, and writes it to $output. Missing packages are installed with apt-get.
+Retakes docs/NAME.png, or all screenshots: ${all_names[*]}.
+Missing packages are installed with apt-get. Layouts are tuned for Wireshark 4.0; inspect the results.
 
-  --plugins DIR      the folder with the plugin, as WIRESHARK_PLUGIN_DIR takes it (default: $plugins)
-  --capture FILE     the capture to open (default: $capture)
-  --frame N          the frame to select (default: $frame)
-  --open PATTERN     which lines of the tree to open, as awk's pattern (default: $open)
-  --select PATTERN   which line of the tree to select (default: $select)
-  --output FILE      where to write the picture (default: $output)
-  --help             show this
+  --plugins DIR   the value of WIRESHARK_PLUGIN_DIR (default: $plugins)
+  --help          show this help
 END
 }
 
+name=
 while [ $# -gt 0 ]; do
     case $1 in
         --help | -h) usage && exit ;;
-        --plugins | --capture | --frame | --open | --select | --output) [ $# -gt 1 ] || fail "$1 needs a value." ;;
-        *) usage >&2 && exit 2 ;;
+        --plugins)
+            [ $# -gt 1 ] || fail "$1 needs a value."
+            plugins=$(cd "$OLDPWD" && realpath -m "$2")
+            shift
+            ;;
+        *)
+            [ -z "$name" ] || { usage >&2 && exit 2; }
+            name=$1
+            ;;
     esac
-    value=$2
-    case $1 in
-        # A file is meant from where the caller is.
-        --plugins | --capture | --output) value=$(cd "$OLDPWD" && realpath -m "$value") ;;
-    esac
-    declare "${1#--}=$value"
-    shift 2
+    shift
 done
+
+width=1440 height=900 list_height=364 tree_width=820 # pixels
+list_scroll=1 tree_scroll=1                          # mouse wheel steps after selecting the frame and the tree line
+archive=                                             # tar file that contains $capture
+columns=                                             # replaces the profile's columns
+schemas=                                             # value of kafka.schema_path
+table=                                               # statistics dialog to show instead of the main window
+
+# "open" and "select" are awk patterns for the tree lines to expand and select.
+case $name in
+    '')
+        for name in "${all_names[@]}"; do tools/screenshot.sh --plugins "$plugins" "$name"; done
+        exit
+        ;;
+    screenshot)
+        capture=captures/java-4.4-produce-fetch-gzip.pcapng frame=75
+        open='^Kafka|Responses|  Topic: |Partitions [(]|  Partition: 0|Records [(]|offsets 0 to 12|Record: offset 1,'
+        select='Value: '
+        height=1000 list_height=180 tree_scroll=2
+        columns='"No.", "%m", "Time", "%t", "Client", "%Cus:kafka.client_id:0:R", "Info", "%i"'
+        ;;
+    errors)
+        capture=captures/java-4.4-fenced-producer.pcapng frame=70
+        open='^Kafka|Responses|Topic: |Partition|Error: INVALID'
+        select='Error: INVALID_PRODUCER_EPOCH'
+        list_scroll=3
+        ;;
+    payloads)
+        capture=captures/payloads/shop.pcap.gz schemas=captures/payloads/schemas frame=30
+        open='^Kafka|Topic Data|Topic: |Partition Data|Partition: 0|Records [(]|Record batch|Record: offset 0,|Value: '
+        open+='|Schema ID|items [(]|#0'
+        select='amount: '
+        height=800 list_height=130 tree_scroll=3
+        ;;
+    segments)
+        archive=tests/cases/segments/java-4.4-single.tar.xz
+        capture=java-4.4-single/__consumer_offsets-2/00000000000000000000.log frame=9
+        open='^Kafka|Records [(]|Record batch|Record: offset 11,|Key: |Value: '
+        select='Committed Offset'
+        columns='"No.", "%m", "Time", "%t", "Source", "%us", "Info", "%i"'
+        ;;
+    records)
+        capture=captures/java-4.4-produce-fetch-gzip.pcapng table=kafka,records
+        height=420
+        ;;
+    slow-responses)
+        capture=captures/raw-4.4-slow-responses.pcapng table=kafka,slow
+        width=900 height=420
+        ;;
+    *) usage >&2 && exit 2 ;;
+esac
+output=docs/$name.png
 
 check_system
 install_packages wireshark tshark xvfb xdotool imagemagick pngquant optipng fonts-dejavu-core
-[ -d "$plugins" ] || fail "there is no $plugins: build the plugin first (./test.sh), or name another folder by --plugins."
+[ -d "$plugins" ] || fail "$plugins not found: build the plugin first (./test.sh) or pass --plugins."
 
 scratch=$(mktemp -d)
 processes=()
@@ -65,7 +103,7 @@ cleanup() {
 }
 trap cleanup EXIT
 
-# Wireshark starts with the plugin's profile and a home of its own, so that the picture does not depend on who takes it.
+# Use the Kafka profile and a temporary home directory, so that personal settings do not affect the screenshot.
 home=$scratch/home
 config=$home/.config/wireshark
 mkdir -p "$config/profiles"
@@ -77,6 +115,7 @@ gui.layout_content_1: PLIST
 gui.layout_content_2: PDETAILS
 gui.layout_content_3: PBYTES
 END
+[ -z "$columns" ] || echo "gui.column.format: $columns" >>"$config/profiles/Kafka/preferences"
 cat >>"$config/profiles/Kafka/recent" <<END
 gui.geometry_main_upper_pane: $list_height
 gui.geometry_main_lower_pane: $tree_width
@@ -91,8 +130,12 @@ gui.geometry_main_maximized: FALSE
 END
 
 cp -r "$plugins" "$scratch/plugins"
-cp "$capture" "$scratch/"
-capture=$scratch/$(basename "$capture")
+if [ -n "$archive" ]; then tar -xf "$archive" -C "$scratch" "$capture"; else cp --parents "$capture" "$scratch/"; fi
+capture=$scratch/$capture
+if [ -n "$schemas" ]; then
+    cp -r "$schemas" "$scratch/schemas"
+    echo "kafka.schema_path: $scratch/schemas" | tee "$config/preferences" >>"$config/profiles/Kafka/preferences"
+fi
 
 mkfifo "$scratch/display"
 Xvfb -displayfd 3 -screen 0 "${width}x${height}x24" -dpi 96 -nolisten tcp 3>"$scratch/display" 2>"$scratch/xvfb.log" &
@@ -100,7 +143,7 @@ processes+=($!)
 read -r -t 30 display <"$scratch/display" || fail "Xvfb did not start: $(cat "$scratch/xvfb.log")"
 export DISPLAY=:$display
 
-# Nothing of the caller's environment gets through: it may know another display, another language, another look.
+# Clear the environment, which could select a different display, locale or theme.
 as_user=(env -i PATH="$PATH" HOME="$home" LC_ALL=C.UTF-8 TZ=UTC DISPLAY="$DISPLAY" WIRESHARK_PLUGIN_DIR="$scratch/plugins")
 # For root, Wireshark ignores WIRESHARK_PLUGIN_DIR.
 if [ "$(id -u)" = 0 ]; then
@@ -108,8 +151,8 @@ if [ "$(id -u)" = 0 ]; then
     as_user=(setpriv --reuid=65534 --regid=65534 --clear-groups "${as_user[@]}")
 fi
 
-# Prints the keys that walk down the tree from its first line, opening lines on the way. The wanted lines are found in tshark's
-# text of the same tree, where a line counts when all that it lies in are open.
+# Prints the keystrokes that expand and select the requested tree lines. Row numbers are computed from tshark -V output,
+# counting only lines whose ancestors are all expanded.
 keys() {
     "${as_user[@]}" tshark -2 -r "$capture" -Y "frame.number == $frame" -V 2>"$scratch/tshark.log" |
         open=$open select=$select awk '
@@ -128,12 +171,10 @@ keys() {
                 if (!selected && $0 ~ ENVIRON["select"]) selected = row
                 if ($0 ~ ENVIRON["open"]) { move(row); print "Right"; opened++ }
             }
-            END { if (!selected) exit 1; move(selected) }' || fail "frame $frame has no line that matches \"$select\" in what is opened."
+            END { if (!selected) exit 1; move(selected) }' || fail "frame $frame has no visible line that matches \"$select\"."
 }
-keys=$(keys)
-mapfile -t keys <<<"$keys"
 
-# Waits until the picture has not changed for two seconds, and leaves it in picture.png.
+# Waits until the screen has been unchanged for two seconds and saves it as picture.png.
 settle() {
     local same=0 tries before='' now
     for ((tries = 0; tries < 120 && same < 8; tries++)); do
@@ -143,26 +184,39 @@ settle() {
         if [ "$now" = "$before" ]; then same=$((same + 1)); else same=0; fi
         before=$now
     done
-    [ $same -ge 8 ] || fail "the picture did not come to rest."
+    [ $same -ge 8 ] || fail "timed out waiting for the screen to stop changing."
 }
 
-"${as_user[@]}" wireshark -C Kafka -r "$capture" -Y kafka -g "$frame" >"$scratch/wireshark.log" 2>&1 &
-processes+=($!)
-window=$(timeout 60 xdotool search --sync --onlyvisible --limit 1 --name "^$(basename "$capture")") ||
-    fail "Wireshark did not open the capture: $(cat "$scratch/wireshark.log")"
-settle
-# A click on the empty end of the tree gives it the keyboard, and the wheel shows what follows the selected frame in the list.
-# Where opened lines are long the tree moves to their ends: the sideways wheel (button 6) brings it back. At last the pointer
-# goes where it lights up nothing.
-xdotool windowfocus --sync "$window" \
-    mousemove $((tree_width / 2)) $((list_height / 2)) click --repeat "$list_scroll" 5 \
-    mousemove $((tree_width / 2)) $((height - 60)) click 1 \
-    key --delay 50 "${keys[@]}" \
-    click --repeat 50 --delay 20 6 \
-    mousemove "$width" "$height"
+# Starts Wireshark with the arguments after $1, and sets $window to the window whose title matches $1.
+start_wireshark() {
+    "${as_user[@]}" wireshark -C Kafka -r "$capture" "${@:2}" >"$scratch/wireshark.log" 2>&1 &
+    processes+=($!)
+    window=$(timeout 120 xdotool search --sync --onlyvisible --limit 1 --name "$1") ||
+        fail "Wireshark did not open the capture: $(cat "$scratch/wireshark.log")"
+    settle
+}
+
+if [ -n "$table" ]; then
+    start_wireshark 'Wireshark.*Kafka/' -z "$table"
+    xdotool windowmove "$window" 0 0 windowsize "$window" "$width" "$height" windowraise "$window"
+else
+    keys=$(keys)
+    mapfile -t keys <<<"$keys"
+    start_wireshark "^$(basename "$capture")" -Y kafka -g "$frame"
+    # Scroll the packet list (button 5), click the empty part of the tree to focus it, and send the keys. Long lines
+    # scroll the tree to the right, so scroll back (button 6).
+    xdotool windowfocus --sync "$window" \
+        mousemove $((tree_width / 2)) $((list_height / 2 + 80)) click --repeat "$list_scroll" 5 \
+        mousemove $((tree_width / 2)) $((height - 60)) click 1 \
+        key --delay 50 "${keys[@]}" \
+        click --repeat "$tree_scroll" 5 \
+        click --repeat 50 --delay 20 6
+fi
+# Park the pointer where it highlights nothing.
+xdotool mousemove "$width" "$height"
 settle
 
 pngquant --force --output "$scratch/small.png" 256 "$scratch/picture.png"
 optipng -quiet -strip all "$scratch/small.png"
 cat "$scratch/small.png" >"$output"
-say "$output: $(stat -c %s "$output") bytes"
+announce "$output: $(stat -c %s "$output") bytes"
