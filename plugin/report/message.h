@@ -12,6 +12,7 @@
 #include "history/history.h"
 #include "wire/body.h"
 #include "wire/partitions.h"
+#include "wire/segment/pseudo_header.h"
 #include "history/inference.h"
 #include "history/errors.h"
 #include "history/state.h"
@@ -28,6 +29,7 @@ struct kafka_tapped {
     const struct kafka_partition_ref *stored;    /* the partition of a log file; NULL in a capture */
     int64_t position;                            /* file offset of the chunk */
     bool is_corrupt;                             /* the chunk contains no recognizable entry */
+    struct kafka_chunk_problems problems;        /* of the chunk */
     wmem_array_t *sets;                          /* the chunk as a struct kafka_record_set; use kafka_scan_sets() */
     const struct kafka_tls_failure *tls_failure; /* if not NULL, only pinfo and an empty pdu are set too */
     /* Set by kafka_tap_message(). */

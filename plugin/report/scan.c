@@ -26,6 +26,12 @@ void kafka_scan_begin(struct kafka_scan *scan, const struct kafka_tapped *messag
     if (message->is_malformed) {
         count(&scan->messages, scan->frame);
     }
+    if (message->problems.has_bad_offset) {
+        count(&scan->bad_offsets, scan->frame);
+    }
+    if (message->problems.has_bad_index) {
+        count(&scan->bad_indexes, scan->frame);
+    }
 }
 
 void kafka_scan_check_abort(struct kafka_scan *scan, const struct kafka_tapped *message)
@@ -83,15 +89,29 @@ static void warn(struct kafka_warnings *warnings, struct kafka_omission *omissio
     omission->count = 0;
 }
 
+/* `subject` is "offset" or "index", as in the name of the expert info. */
+static void warn_about_log(struct kafka_warnings *warnings, struct kafka_omission *chunks, const char *subject)
+{
+    if (chunks->count > 0) {
+        kafka_warn(warnings,
+                   "the log file has a bad %s in %" PRIu64 " frame%s (first in frame %u); see the expert information "
+                   "(-z expert) or filter on kafka.segment.bad_%s",
+                   subject, chunks->count, chunks->count == 1 ? "" : "s", chunks->first_frame, subject);
+    }
+    chunks->count = 0;
+}
+
 void kafka_scan_warn(struct kafka_scan *scan, struct kafka_warnings *warnings)
 {
     warn(warnings, &scan->messages, "malformed message", "s", "see the expert information (-z expert)");
     warn(warnings, &scan->entries[KAFKA_READ_CORRUPT], "corrupt batch", "es",
-         "see -z kafka,batches, or ignore bad checksums with -o kafka.verify_checksums:FALSE");
+         "see the expert information (-z expert), or ignore bad checksums with -o kafka.verify_checksums:FALSE");
     warn(warnings, &scan->entries[KAFKA_READ_TRUNCATED], "truncated batch", "es",
          "capture whole packets, or copy the whole log file");
     warn(warnings, &scan->entries[KAFKA_READ_OVERSIZED], "oversized batch", "es",
          "raise kafka.max_decompressed_batch, kafka.max_decompressed_packet or kafka.max_items");
+    warn_about_log(warnings, &scan->bad_offsets, "offset");
+    warn_about_log(warnings, &scan->bad_indexes, "index");
     if (scan->late_aborts > 0) {
         kafka_warn(
             warnings,

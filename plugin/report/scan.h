@@ -20,6 +20,8 @@ struct kafka_scan {
     size_t bytes;                                      /* of the frame's messages so far */
     struct kafka_omission messages;                    /* malformed */
     struct kafka_omission entries[KAFKA_READ_RESULTS]; /* by the reason why their records are missing */
+    struct kafka_omission bad_offsets;                 /* chunks of a log file */
+    struct kafka_omission bad_indexes;                 /* chunks of a log file */
     uint64_t late_aborts;                              /* see kafka_scan_check_abort() */
 };
 
@@ -46,7 +48,7 @@ void kafka_scan_entries(struct kafka_scan *scan, const struct kafka_tapped *mess
 void kafka_scan_records(const struct kafka_tapped *message, struct kafka_entries *entries,
                         kafka_data_record_cb *callback, void *context);
 
-/* Adds a warning for each kind of omission since the last call. */
+/* Adds a warning for each kind of omission and log file problem since the last call. */
 void kafka_scan_warn(struct kafka_scan *scan, struct kafka_warnings *warnings);
 
 void kafka_scan_clear(struct kafka_scan *scan);

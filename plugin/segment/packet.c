@@ -123,6 +123,9 @@ static void set_columns(struct chunk_view *chunk, packet_info *pinfo, bool wants
     if (wants_summary) {
         kafka_text_init(&text, chunk->summary, sizeof chunk->summary);
         chunk->is_verified = kafka_chunk_summarize(&text, header, &chunk->cursor);
+        const struct kafka_chunk_problems problems = kafka_pseudo_header_problems(header);
+        kafka_text_string(&text, problems.has_bad_offset ? " [bad offset]" : "");
+        kafka_text_string(&text, problems.has_bad_index ? " [bad index]" : "");
         kafka_status_summarize(&text, pinfo, wmem_array_index(chunk->sets, 0));
         append_record_summary(&text, chunk);
         col_add_str(pinfo->cinfo, COL_INFO, chunk->summary);
@@ -226,7 +229,8 @@ static void tap_chunk(const struct chunk_view *chunk, packet_info *pinfo)
                                          .stored = topic_partition,
                                          .sets = chunk->sets,
                                          .position = chunk->header.position,
-                                         .is_corrupt = chunk->is_corrupt};
+                                         .is_corrupt = chunk->is_corrupt,
+                                         .problems = kafka_pseudo_header_problems(&chunk->header)};
 
     kafka_tap_message(pinfo, &message);
 }

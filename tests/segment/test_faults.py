@@ -8,6 +8,7 @@ import pytest
 
 from tests.common.marks import PASSES
 from tests.common.records import TIME, Batch, LegacyRecord, Record, sample_records
+from tests.common.tables import table, table_with_warnings
 from tests.common.tshark import Tshark
 
 STEM = f"{100:020}"
@@ -25,6 +26,18 @@ def index(*entries: tuple[int, int]) -> bytes:
 def messages(tshark: Tshark, path: Path, *options: str) -> list[str]:
     rows = tshark.fields(path, ["_ws.expert.message"], options)
     return [f"{frame}: {text}" for frame, row in enumerate(rows, 1) for text in row["_ws.expert.message"]]
+
+
+def check_reported(tshark: Tshark, path: Path, subject: str, expected: list[str]) -> None:
+    """Checks that the Info column and the tables report the frames that have the `expected` expert infos."""
+    frames = [int(message.partition(":")[0]) for message in expected]
+    lines = tshark.read(path, []).stdout.decode().splitlines()
+    assert [frame for frame, line in enumerate(lines, 1) if f"[bad {subject}]" in line] == frames
+    for name in ("findings", "batches", "records"):
+        warnings = table_with_warnings(path, name)[1]
+        assert len(warnings) == bool(frames)
+        for warning in warnings:
+            assert f"bad {subject} in {len(frames)} frame" in warning and f"(first in frame {frames[0]})" in warning
 
 
 OFFSETS = {
@@ -49,6 +62,7 @@ def test_offsets(tshark: Tshark, scratch: Path, name: str, passes: tuple[str, ..
     path = scratch / f"{STEM}.log"
     path.write_bytes(data)
     assert messages(tshark, path, *passes) == expected
+    check_reported(tshark, path, "offset", expected)
 
 
 INDEXES = {
@@ -77,6 +91,7 @@ def test_index_files(tshark: Tshark, scratch: Path, name: str, suffix: str) -> N
     path.write_bytes(log(100, 102, 104))
     (scratch / f"{STEM}.{extension}{suffix}").write_bytes(data)
     assert messages(tshark, path) == expected
+    check_reported(tshark, path, "index", expected)
 
 
 def test_unreadable_index(tshark: Tshark, scratch: Path) -> None:
@@ -93,6 +108,13 @@ def test_corrupt_start_under_other_names(tshark: Tshark, scratch: Path, ending: 
     path = scratch / (STEM + ending)
     path.write_bytes(b"x" * 50 + log(100))
     assert messages(tshark, path) == ["1: No batch found in these 50 bytes"]
+
+
+def test_corrupt_bytes_have_no_time(scratch: Path) -> None:
+    path = scratch / f"{STEM}.log"
+    path.write_bytes(log(100) + b"x" * 50 + log(102))
+    (finding,) = table(path, "findings")
+    assert (finding["kind"], finding["first_time"], finding["last_time"]) == ("corrupt-batch", None, None)
 
 
 def test_one_lookalike_is_not_a_metadata_log(tshark: Tshark, scratch: Path) -> None:

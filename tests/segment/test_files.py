@@ -245,7 +245,7 @@ def test_large_entry_and_long_resynchronization(tshark: Tshark) -> None:
     path = write(large + b"x" * 2_500_000 + GOOD)
     shown = infos(tshark, path)
     assert shown[0] == "0: legacy record, magic 1"
-    assert shown[-4:] == GOOD_INFOS
+    assert shown[-4:] == [GOOD_INFOS[0] + " [bad offset]", *GOOD_INFOS[1:]]
     assert sum(int(info.split()[1]) for info in shown[1:-4]) == 2_500_000
     assert infos(tshark, path, "-2") == shown
 

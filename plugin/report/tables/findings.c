@@ -107,7 +107,8 @@ static void write_paragraph(struct kafka_writer *writer, const struct kafka_cell
     append_cell(writer, ")\n  ", &row[COLUMN_SUMMARY]);
     append_cell(writer, "\n  Symptoms: ", &row[COLUMN_SYMPTOMS]);
     append_cell(writer, "\n  Time:     ", &row[COLUMN_FIRST_TIME]);
-    if (row[COLUMN_LAST_TIME].integer != row[COLUMN_FIRST_TIME].integer) {
+    if (row[COLUMN_FIRST_TIME].type != KAFKA_CELL_NULL &&
+        row[COLUMN_LAST_TIME].integer != row[COLUMN_FIRST_TIME].integer) {
         append_cell(writer, " to ", &row[COLUMN_LAST_TIME]);
     }
     append_cell(writer, "\n  Evidence: ", &row[COLUMN_FILTER]);
@@ -117,6 +118,12 @@ static void write_paragraph(struct kafka_writer *writer, const struct kafka_cell
 }
 
 static const struct kafka_format paragraph_format = {.write_row = write_paragraph};
+
+/* A frame without a timestamp, such as a corrupt chunk of a log file, has time zero. */
+static struct kafka_cell time_cell(const struct kafka_frame_time *at)
+{
+    return kafka_cell_if(at->time.secs != 0 || at->time.nsecs != 0, kafka_cell_time(&at->time));
+}
 
 static struct kafka_cell *make_row(wmem_allocator_t *scope, const struct kafka_finding *finding)
 {
@@ -151,8 +158,8 @@ static struct kafka_cell *make_row(wmem_allocator_t *scope, const struct kafka_f
         [COLUMN_BROKER] = kafka_cell_nonnegative(finding->broker),
         [COLUMN_OFFSET] = kafka_cell_nonnegative(finding->offset),
         [COLUMN_COUNT] = kafka_cell_nonnegative(finding->count),
-        [COLUMN_FIRST_TIME] = kafka_cell_if(evidence->first.frame != 0, kafka_cell_time(&evidence->first.time)),
-        [COLUMN_LAST_TIME] = kafka_cell_if(evidence->last.frame != 0, kafka_cell_time(&evidence->last.time)),
+        [COLUMN_FIRST_TIME] = time_cell(&evidence->first),
+        [COLUMN_LAST_TIME] = time_cell(&evidence->last),
         [COLUMN_FRAMES] = kafka_cell_integers(&frames),
         [COLUMN_FILTER] = kafka_cell_string(evidence->count > 0 ? filter->str : NULL),
         [COLUMN_SETTINGS] = kafka_cell_strings(&settings),

@@ -51,3 +51,21 @@ size_t kafka_pseudo_header_read(const uint8_t *bytes, size_t size, struct kafka_
     header->index = bytes + topic_end;
     return header_size;
 }
+
+struct kafka_chunk_problems kafka_pseudo_header_problems(const struct kafka_pseudo_header *header)
+{
+    const uint8_t *next = header->index;
+    const uint8_t *end = next + header->index_size;
+    struct kafka_chunk_problems problems = {0};
+    struct kafka_index_entry entry;
+    struct kafka_log_note note;
+
+    while (kafka_index_entry_next(&next, end, header->base_offset, &entry)) {
+        problems.has_bad_index |= entry.is_invalid;
+    }
+    while (kafka_log_note_next(&next, end, &note)) {
+        problems.has_bad_offset |= note.kind <= KAFKA_NOTE_OFFSET_OVERFLOW;
+        problems.has_bad_index |= note.kind >= KAFKA_NOTE_INDEX_UNORDERED && note.kind <= KAFKA_NOTE_INDEX_UNREADABLE;
+    }
+    return problems;
+}
