@@ -113,6 +113,11 @@ def test_problems_are_colored(profile_tshark: Tshark, name: str, expected: dict[
     assert frame_colors(profile_tshark, name) == expected
 
 
+def test_bad_checksum_is_colored(profile_tshark: Tshark) -> None:
+    rows = profile_tshark.fields(case("bad-crc"), ["frame.coloring_rule.name"], ["-C", "Kafka", "--color"])
+    assert sum(row["frame.coloring_rule.name"] == [MALFORMED] for row in rows) == 1
+
+
 def test_dying_broker_is_colored(profile_tshark: Tshark) -> None:
     fields = ["frame.number", "frame.coloring_rule.name", "tcp.connection.rst"]
     rows = profile_tshark.fields(case("incidents/drill-08"), fields, ["-C", "Kafka", "--color", "-c", "3500"])
