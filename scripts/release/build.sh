@@ -33,10 +33,17 @@ download() {
         fail "Debian $suite no longer has Wireshark $series."
     # Macros in newer GLib headers call functions that an older GLib lacks.
     cached glib unpack_packages bookworm libglib2.0-dev libglib2.0-0
-    # The ISA-L of bookworm does not support macOS on arm64.
-    for name in jansson libisal libzstd lz4 snappy; do
+    for name in jansson libzstd lz4 snappy; do
         cached sources/$name unpack_source trixie $name
     done
+    cached sources/libisal download_isal
+}
+
+# The ISA-L of bookworm does not support macOS on arm64. Before 2.32, the arm64 decoder loads 64 bits for a 32-bit flag,
+# and can take any deflate block for the last one (https://github.com/intel/isa-l/issues/316).
+download_isal() {
+    unpack_source trixie libisal
+    sed -i 's/\(bfinal,\t\t22,\)x/\1w/; s/w_bfinal/bfinal/' igzip/aarch64/igzip_decode_huffman_code_block_aarch64.S
 }
 
 # update FILE: writes standard input to FILE, unless that would only trigger a rebuild.

@@ -11,6 +11,7 @@ import re
 import shutil
 import subprocess
 import sys
+import zlib
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -20,6 +21,7 @@ from tests.common.cases import CASES, case
 from tests.common.fork_server import ForkServer
 from tests.common.manifest import CAPTURES_DIR, capture, captures
 from tests.common.mutations import CaptureMutator, random_capture, random_entries
+from tests.common.records import GZIP, Record, compressed_batch, encode_records
 from tests.common.tables import TABLES
 from tests.common.tshark import REPO, Tshark, scratch_dir
 from tests.compare.outputs import first_difference, format_line
@@ -74,6 +76,21 @@ def log_runs() -> Iterator[Run]:
     for path in sorted([*logs.rglob("*.log"), *logs.rglob("*.checkpoint")]):
         if path.stat().st_size > 0:
             yield all_outputs(str(path.relative_to(WORK)), path)
+
+
+def gzip_run() -> Run:
+    """Returns batches with a deflate block that ends near the end of the first output buffer, at 64 KiB."""
+    records = [Record(value=bytes(Random(0).choices(b"aaaabbcd", k=100_000)))]
+    data, batches = encode_records(records), []
+    for end in range(65536, 65540):
+        for start in range(end - 312, end - 300):
+            stream = zlib.compressobj(wbits=31, memLevel=9, strategy=zlib.Z_HUFFMAN_ONLY)
+            blocks = [stream.compress(part) + stream.flush(zlib.Z_BLOCK) for part in (data[:start], data[start:end])]
+            payload = b"".join([*blocks, stream.compress(data[end:]), stream.flush()])
+            batches.append(bytes(compressed_batch(records, GZIP, payload, base_offset=len(batches))))
+    path = WORK / "gzip.log"
+    path.write_bytes(b"".join(batches))
+    return Run("gzip-blocks", path, ["-q", "-zkafka,findings"], b"No findings (")
 
 
 def extreme_runs() -> Iterator[Run]:
@@ -182,7 +199,7 @@ def main() -> int:
     parser.add_argument("--only", default="", metavar="REGEX", help="select runs by name")
     args = parser.parse_args()
     WORK.mkdir()
-    runs = [*option_runs(), *extreme_runs(), *capture_runs(), *log_runs()]
+    runs = [*option_runs(), gzip_run(), *extreme_runs(), *capture_runs(), *log_runs()]
     runs = [run for run in runs if re.search(args.only, run.name)]
     if not runs:
         parser.error(f"no run matches {args.only}")
