@@ -44,7 +44,10 @@ if [ "$(id -u)" = 0 ] && [ -n "${SUDO_USER:-}" ]; then
     user_home=$(getent passwd "$SUDO_USER" 2>/dev/null | cut -d: -f6) || user_home=$HOME
 fi
 user_plugins=$user_home/.local/lib/wireshark/plugins
+# Wireshark uses ~/.wireshark only while the newer directory does not exist, so creating that would hide its settings.
 user_config=${XDG_CONFIG_HOME:-$user_home/.config}/wireshark
+[ -d "$user_config" ] || [ ! -d "$user_home/.wireshark" ] || user_config=$user_home/.wireshark
+user_config=${WIRESHARK_CONFIG_DIR:-$user_config}
 remove_package="$([ "$(id -u)" = 0 ] || echo "sudo ")apt-get remove wireshark-kafka"
 
 # step TEXT COMMAND...: prints TEXT and runs COMMAND, logging its output. On failure, prints the last lines and exits.

@@ -2,11 +2,11 @@
 # The target kafka_schema compiles the schema to KAFKA_GENERATED_WIRE_SOURCES, KAFKA_GENERATED_VIEW_SOURCES and the
 # header schema/keys.h in KAFKA_GENERATED_DIR.
 
-# Prefer the system Python, for which Debian's pytest package is installed.
-if(NOT DEFINED Python3_EXECUTABLE AND EXISTS /usr/bin/python3)
+# The tests prefer the system Python, for which Debian's pytest package is installed.
+if(KAFKA_TESTS AND NOT DEFINED Python3_EXECUTABLE AND EXISTS /usr/bin/python3)
     set(Python3_EXECUTABLE /usr/bin/python3)
 endif()
-find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
+find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
 
 set(KAFKA_GENERATED_DIR "${CMAKE_BINARY_DIR}/generated")
 set(

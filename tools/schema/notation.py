@@ -86,7 +86,7 @@ def read_field(line: str) -> Field:
     is_array = kind.startswith("[]")
     kind = kind[2:] if is_array else kind
     field = Field(name, kind, is_array, Versions.parse(versions), members=None if kind in SCALARS else [])
-    for attribute, value in zip(words[3::2], words[4::2], strict=False):
+    for attribute, value in zip(words[3::2], words[4::2]):
         if attribute not in ATTRIBUTES:
             raise SchemaError(f"unknown attribute {attribute}")
         if attribute in ("nullable", "tagged"):
