@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "wire/secret.h"
 
+#include <string.h>
+
+#include <glib.h>
+
 #include "wire/schema/password_configs.h"
 
 /* In a response, the read-only flag and the config source lie between a config's value and its sensitive flag. */
@@ -14,16 +18,36 @@ static bool has_sensitive_flag(const uint8_t *data, const struct kafka_leaf *lea
     return offset >= captured || data[offset] != 0;
 }
 
+/* Recognizes a short number, version, boolean or log level, so that loggers and mistyped settings stay readable. */
+static bool is_harmless(const uint8_t *data, const struct kafka_span *value, size_t captured)
+{
+    static const char *const words[] = {"true", "false", "TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL", NULL};
+    char text[sizeof "-9223372036854775808"] = "";
+
+    if (value->length >= sizeof text || value->offset + value->length > captured) {
+        return false;
+    }
+    memcpy(text, data + value->offset, value->length);
+    return strspn(text, "0123456789.-") == value->length ||
+           (strlen(text) == value->length && g_strv_contains(words, text));
+}
+
 bool kafka_is_secret(struct kafka_config *config, const uint8_t *data, const struct kafka_leaf *leaf, size_t captured)
 {
     if (leaf->field->meaning == KAFKA_MEANING_DESCRIBED_CONFIG_VALUE) {
+        config->is_described = true;
         config->is_sensitive = has_sensitive_flag(data, leaf, captured);
     }
     if (leaf->value.is_null || leaf->value.length == 0) {
         return false;
     }
-    return leaf->field->meaning == KAFKA_MEANING_SECRET || config->is_sensitive ||
-           kafka_is_password_config((const char *)data + config->name.offset, config->name.length);
+    const char *name = (const char *)data + config->name.offset;
+    if (leaf->field->meaning == KAFKA_MEANING_SECRET || config->is_sensitive ||
+        kafka_is_password_config(name, config->name.length)) {
+        return true;
+    }
+    return !config->is_described && !kafka_is_plain_config(name, config->name.length) &&
+           !is_harmless(data, &leaf->value, captured);
 }
 
 bool kafka_has_secrets(const struct kafka_struct *structure)

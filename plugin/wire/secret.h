@@ -8,6 +8,7 @@
 /* The current config entry during a walk. Must initially be zeroed. */
 struct kafka_config {
     struct kafka_span name; /* the captured part of the name */
+    bool is_described;      /* the message has the broker's sensitive flags, which also cover unknown configs */
     bool is_sensitive;      /* the broker flagged the config as sensitive */
 };
 

@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Regenerates messages/, records/, errors.tsv, removed.tsv and password-configs.txt in schema/ from Kafka's jars.
+# Regenerates messages/, records/, errors.tsv, removed.tsv and configs.tsv in schema/ from Kafka's jars.
 #   tools/schema/update.sh           use the releases in schema/releases.tsv
 #   tools/schema/update.sh 4.5.0     add a release, then regenerate
 #   tools/schema/update.sh --check   change nothing; fail if the files are out of date
@@ -82,28 +82,28 @@ fi
 # shellcheck disable=SC2046
 python3 -m tools.schema.removed $(jars_of) >"$work/removed.tsv"
 
-# Collect the password configs of brokers, Connect and clients, retaining those of earlier releases.
-if ! java -cp "$servers/*" "$tools/PasswordConfigs.java" >"$work/passwords" 2>"$work/java.log"; then
+# Collect the configs of brokers, Connect and clients, retaining those of earlier releases.
+if ! java -cp "$servers/*" "$tools/Configs.java" >"$work/configs" 2>"$work/java.log"; then
     cat "$work/java.log" >&2
     exit 1
 fi
 {
-    grep '^#' "$schema/password-configs.txt"
-    grep -v '^#' "$schema/password-configs.txt" | LC_ALL=C sort -u - "$work/passwords"
-} >"$work/password-configs.txt"
+    grep '^#' "$schema/configs.tsv"
+    grep -v '^#' "$schema/configs.tsv" | LC_ALL=C sort -u - "$work/configs"
+} >"$work/configs.tsv"
 
 if [ $check = yes ]; then
     diff -r "$work/messages" "$schema/messages"
     diff -r "$work/records" "$schema/records"
     diff "$work/errors.tsv" "$schema/errors.tsv"
-    diff "$work/password-configs.txt" "$schema/password-configs.txt"
+    diff "$work/configs.tsv" "$schema/configs.tsv"
     diff "$work/removed.tsv" "$schema/removed.tsv"
     echo "schema/ is up to date"
     exit
 fi
 rm -rf "$schema/messages" "$schema/records"
 cp -R "$work/messages" "$work/records" "$schema"
-cp "$work/errors.tsv" "$work/removed.tsv" "$work/password-configs.txt" "$work/releases.tsv" "$schema"
+cp "$work/errors.tsv" "$work/removed.tsv" "$work/configs.tsv" "$work/releases.tsv" "$schema"
 # The compiler reports what must be added by hand, such as a filter name or the description of a new error code.
 python3 -m tools.schema.compile --schema "$schema" --schema-out "$work/schema_data.c" --display-out "$work/display_data.c" \
     --errors-out "$work/errors_data.c" --removed-out "$work/removed_data.c"

@@ -104,6 +104,12 @@ CONFIGS = [
     "ssl.truststore.certificates",
     "my.plugin.ldap.password",
 ]
+# Kafka treats configs that it does not define as sensitive, whatever their names.
+PLUGIN_CONFIGS = [
+    "rsm.config.storage.azure.account.key",
+    "my.plugin.name",
+    "listener.name.outside.basic.auth.user.info",
+]
 
 
 def rejected_configs(correlation_id: int = 5) -> list[Messages]:
@@ -112,9 +118,9 @@ def rejected_configs(correlation_id: int = 5) -> list[Messages]:
     The echo comes late in the message so that truncation removes it: the plugin cannot mask an echo of a secret that
     was truncated from the request.
     """
-    set_all = array([string(name) + string(SECRET) for name in CONFIGS])
+    set_all = array([string(name) + string(SECRET) for name in CONFIGS + PLUGIN_CONFIGS])
     resource = int8(4) + string("1")
-    operations = array([string(name) + int8(0) + string(SECRET) for name in CONFIGS])
+    operations = array([string(name) + int8(0) + string(SECRET) for name in CONFIGS + PLUGIN_CONFIGS])
     topic = string("orders") + int32(1) + int16(1) + array([]) + set_all
     rejection = int16(40) + string(REJECTION + SECRET)
     rejected = response(correlation_id, int32(0) + array([rejection + resource]))
@@ -186,7 +192,7 @@ def secret_records() -> list[Record]:
     def record(kind: int, body: bytes) -> Record:
         return Record(0, None, bytes([1, kind, 0]) + body + b"\0")
 
-    configs = [record(4, int8(4) + compact("1") + compact(name) + compact(SECRET)) for name in CONFIGS]
+    configs = [record(4, int8(4) + compact("1") + compact(name) + compact(SECRET)) for name in CONFIGS + PLUGIN_CONFIGS]
     credential = compact("alice") + int8(1) + compact(b"salt") + compact(RAW) + compact(RAW) + int32(4096)
     return [*configs, record(11, credential)]
 

@@ -11,6 +11,8 @@ from pathlib import Path
 
 import pytest
 
+from tests.common.messages import array, request, string
+from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import Batch, sample_records
 from tests.common.tshark import Item, Tshark, scratch_dir
 from tests.view.masking.scenarios import HARMLESS, RAW, REJECTION, SECRET, UNIT, build_capture, secret_records
@@ -123,7 +125,7 @@ def test_no_rule_reveals_a_secret(tshark: Tshark, capture: Path) -> None:
     """The rule for windowed keys decodes any bytes."""
     rule = ["-o", 'uat:kafka_payload_rules:"*","value","time-window","",""']
     copy = scratch_dir() / "copied.log"
-    copy.write_bytes(bytes(Batch(sample_records(40))) + bytes(Batch(secret_records())))
+    copy.write_bytes(bytes(Batch(sample_records(40))) + bytes(Batch(secret_records(), base_offset=40)))
     for path in capture, copy:
         options = [*rule, "-O", "kafka", "-z", "kafka,records,decode=yes", "-z", "kafka,schemas"]
         assert not LEAK.search(tshark.read(path, options, check_stderr=False).text)
@@ -137,12 +139,27 @@ def test_no_copied_log_has_a_secret(tshark: Tshark, names: list[str], directory:
     """A metadata log is masked regardless of the name of its directory."""
     path = scratch_dir() / directory / "copied.log"
     path.parent.mkdir()
-    path.write_bytes(bytes(Batch(secret_records())) * 2)
+    path.write_bytes(bytes(Batch(secret_records())) + bytes(Batch(secret_records(), base_offset=100)))
     path.chmod(0o644)
     assert leaking_fields(tshark, path, names, "-o", "kafka.show_passwords:TRUE") >= {"kafka.config_value"}
     assert leaking_fields(tshark, path, names) == set()
     for options in ["-V"], ["-q", "-z", "kafka,records"]:
         assert not LEAK.search(tshark.read(path, options).text)
+
+
+def test_ordinary_configs_stay_readable(tshark: Tshark, scratch: Path) -> None:
+    configs = {
+        "cleanup.policy": "compact",
+        "listener.name.outside.ssl.protocol": "TLSv1.3",
+        "listener.name.outside.plain.sasl.server.callback.handler.class": "com.example.Handler",
+        "retention.mss": "-1000",
+        "kafka.server.ReplicaManager": "DEBUG",
+    }
+    entries = array([string(name) + string(value) for name, value in configs.items()])
+    pcap = Capture()
+    Connection(pcap).open().request(request(33, 1, 1, array([b"\4" + string("1") + entries]) + b"\0"))
+    rows = tshark.fields(pcap.write(scratch / "configs.pcap"), ["kafka.config_value"])
+    assert rows[-1]["kafka.config_value"] == list(configs.values())
 
 
 METADATA = bytes(Batch(secret_records()))

@@ -9,8 +9,8 @@ import java.util.TreeSet;
 import java.util.jar.JarFile;
 import org.apache.kafka.common.config.ConfigDef;
 
-/** Prints the names of all configs of type PASSWORD that the Kafka jars on the class path define. */
-public class PasswordConfigs {
+/** Prints each config that the Kafka jars on the class path define, followed by a tab and "password" or "plain". */
+public class Configs {
     private static final TreeSet<String> names = new TreeSet<>();
 
     public static void main(String[] args) throws Exception {
@@ -31,18 +31,18 @@ public class PasswordConfigs {
         }
         try {
             Class<?> type = Class.forName(file.replace('/', '.').replace(".class", ""), false,
-                    PasswordConfigs.class.getClassLoader());
+                    Configs.class.getClassLoader());
             for (Field field : type.getDeclaredFields()) {
-                if (field.getType() == ConfigDef.class && Modifier.isStatic(field.getModifiers())) {
+                if (ConfigDef.class.isAssignableFrom(field.getType()) && Modifier.isStatic(field.getModifiers())) {
                     field.setAccessible(true);
-                    collectPasswords((ConfigDef) field.get(null));
+                    collect((ConfigDef) field.get(null));
                 }
             }
             for (Method method : type.getDeclaredMethods()) {
                 if (method.getReturnType() == ConfigDef.class && method.getParameterCount() == 0
                         && Modifier.isStatic(method.getModifiers())) {
                     method.setAccessible(true);
-                    collectPasswords((ConfigDef) method.invoke(null));
+                    collect((ConfigDef) method.invoke(null));
                 }
             }
         } catch (ReflectiveOperationException | LinkageError | RuntimeException e) {
@@ -50,10 +50,10 @@ public class PasswordConfigs {
         }
     }
 
-    private static void collectPasswords(ConfigDef definition) {
+    private static void collect(ConfigDef definition) {
         if (definition != null) {
-            definition.configKeys().values().stream().filter(key -> key.type == ConfigDef.Type.PASSWORD)
-                    .forEach(key -> names.add(key.name));
+            definition.configKeys().values()
+                    .forEach(key -> names.add(key.name + (key.type == ConfigDef.Type.PASSWORD ? "\tpassword" : "\tplain")));
         }
     }
 }
