@@ -14,6 +14,7 @@ from kafka_pcap.captures import Span
 from kafka_pcap.chunks import Chunk
 from kafka_pcap.cli import main
 from kafka_pcap.summary import summarize
+from tests.common.records import sample_batch
 from tests.common.tshark import REPO
 
 CAPTURE = REPO / "captures" / "java-4.4-produce-fetch-gzip.pcapng"
@@ -74,6 +75,15 @@ def test_tls(ingest, query) -> None:
     assert "processed whole" in stderr
     assert "not decrypted" not in stderr
     assert query("SELECT count(*) FROM messages") == "27"
+
+
+def test_log_file_beside_a_capture(ingest, query, scratch) -> None:
+    log = scratch / f"{0:020}.log"
+    log.write_bytes(sample_batch(0, 3) + sample_batch(3, 2))
+    ingest(log)
+    assert query("SELECT sum(records), (SELECT count(*) FROM messages) FROM batches") == "5,0"
+    ingest(log, REPO / "captures/java-4.4-produce-fetch-gzip.pcapng")
+    assert query("SELECT sum(records) FROM batches") == "85"
 
 
 def test_setup_errors(ingest, builtin, scratch, out) -> None:

@@ -70,6 +70,8 @@ def _select(name: str, kind: str) -> str:
 
 def to_parquet(source: Path, columns: list[plugin.Column], chunk: Chunk) -> None:
     """Replaces a CSV file with a Parquet file, without the rows of the overlap."""
+    if source.stat().st_size == 0:  # The table does not apply to log files.
+        source.write_bytes(",".join(column.name for column in columns).encode() + b"\r\n")
     with source.open("rb") as file:
         names = file.readline().decode().strip().split(",")
         longest = size = 0

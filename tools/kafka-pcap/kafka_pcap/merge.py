@@ -64,8 +64,8 @@ FROM kept t LEFT JOIN rejoined request USING ({CONNECTION}, response_key) LEFT J
 GAPS = {
     "responses without a request, so with null latency and client_id": "messages WHERE status = 'request_missing'",
     "responses whose request precedes the overlap, so with null latency (try a larger --overlap)": "rejoined",
-    "responses with null processing time because a wait cannot be ruled out, which is normal for a first Fetch, "
-    "after acks=0 or packet loss, and where a capture or chunk begins": (
+    "responses with null processing time because the broker may have waited for data or an earlier request, "
+    "which is normal for a first Fetch, after acks=0 or packet loss, and where a capture or chunk begins": (
         "messages WHERE latency IS NOT NULL AND processing IS NULL"
     ),
     "responses that were not decoded completely, so their partitions, batches and errors may be missing": (
