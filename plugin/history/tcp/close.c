@@ -109,3 +109,14 @@ int64_t kafka_unanswered_age(const struct kafka_exchange *exchange, const struct
                                      closed.frame != 0 ? &closed.time : &connection->tcp->all->last_time);
     return MAX(age, 0);
 }
+
+bool kafka_is_first_without_sasl(const struct kafka_connection *connection, const struct kafka_exchange *exchange)
+{
+    bool is_first = connection->authentications == NULL && exchange->api_key != KAFKA_API_API_VERSIONS;
+
+    for (int16_t key = 0; is_first && key < (int16_t)kafka_api_count; key++) {
+        bool was_used = kafka_connection_versions(connection, key, exchange->request_frame) != 0;
+        is_first = was_used == (key == KAFKA_API_API_VERSIONS);
+    }
+    return is_first;
+}

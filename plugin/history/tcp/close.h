@@ -42,6 +42,12 @@ enum kafka_unanswered_reason kafka_find_unanswered_reason(const struct kafka_exc
  */
 int64_t kafka_unanswered_age(const struct kafka_exchange *exchange, const struct kafka_connection *connection);
 
+/*
+ * Returns whether this is the first request after ApiVersions on a connection that has not used SASL. A SASL listener
+ * closes the connection at such a request.
+ */
+bool kafka_is_first_without_sasl(const struct kafka_connection *connection, const struct kafka_exchange *exchange);
+
 /* Returns "client", "broker" or "broker or a middlebox". */
 const char *kafka_close_side(const struct kafka_close_info *info);
 

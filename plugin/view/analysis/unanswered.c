@@ -26,19 +26,6 @@ static expert_field ei_closed_by_client = EI_INIT;
 static expert_field ei_not_yet = EI_INIT;
 static expert_field ei_partial = EI_INIT;
 
-/* Returns whether this is the connection's first request after ApiVersions. */
-static bool is_first_after_api_versions(const struct kafka_connection *connection,
-                                        const struct kafka_exchange *exchange)
-{
-    bool is_first = exchange->api_key != KAFKA_API_API_VERSIONS;
-
-    for (int16_t key = 0; is_first && key < (int16_t)kafka_api_count; key++) {
-        bool was_used = kafka_connection_versions(connection, key, exchange->request_frame) != 0;
-        is_first = was_used == (key == KAFKA_API_API_VERSIONS);
-    }
-    return is_first;
-}
-
 static nstime_t time_until(const packet_info *pinfo, const nstime_t *then)
 {
     nstime_t elapsed;
@@ -97,8 +84,7 @@ void kafka_unanswered_show(struct kafka_show *show)
     case KAFKA_UNANSWERED_CLOSED_BY_BROKER:
         kafka_expert_add_format(show->pinfo, item, &ei_closed_by_broker, "%s, without a response%s",
                                 describe_close(show->pinfo, &ending),
-                                !ending.may_be_middlebox && connection->authentications == NULL &&
-                                        is_first_after_api_versions(connection, exchange)
+                                !ending.may_be_middlebox && kafka_is_first_without_sasl(connection, exchange)
                                     ? "; the listener may require SASL authentication"
                                     : "");
         break;

@@ -9,7 +9,7 @@ from tests.common import messages
 from tests.common.cases import case
 from tests.common.manifest import capture
 from tests.common.messages import array, int16, int32, request, response, string
-from tests.common.pcap_writer import ACK, CLIENT, RST, SERVER, SYN, Capture, Connection
+from tests.common.pcap_writer import ACK, CLIENT, FIN, RST, SERVER, SYN, Capture, Connection
 from tests.common.tables import pick, run_table, table
 from tests.common.tshark import Tshark, scratch_dir
 
@@ -127,6 +127,7 @@ def test_clusters_conflict_only_if_they_share_a_listener(cluster, hosts, is_mism
     ("error", "count", "pause", "kind"),
     [
         (29, 1, 0, "persistent-error"),  # TOPIC_AUTHORIZATION_FAILED
+        (47, 1, 0, "persistent-error"),  # INVALID_PRODUCER_EPOCH
         (32, 1, 0, None),  # INVALID_TIMESTAMP
         (32, 3, 3, "persistent-error"),
         (87, 1, 0, None),  # INVALID_RECORD
@@ -146,6 +147,36 @@ def test_error_thresholds(cluster, error, count, pause, kind):
         cluster.produce(error)
         cluster.wait(pause)
     assert cluster.found("topic", "partition", "count") == ([(kind, "topic", 0, count)] if kind else [])
+
+
+@pytest.mark.parametrize(("attempts", "is_down"), [(7, True), (4, False)])
+def test_the_capture_starts_during_an_outage(cluster, attempts, is_down):
+    cluster.fail_to_connect(attempts)
+    expected = [("broker-down", "likely", attempts)] * is_down
+    assert cluster.found("confidence", "count") == expected
+    cluster.metadata(cluster.connection(SECOND).open(), (SECOND,), leader=0)
+    assert cluster.found("confidence", "count") == expected
+
+
+def test_a_stale_bootstrap_address_is_no_outage(cluster):
+    cluster.fail_to_connect(20)
+    cluster.metadata(cluster.first, (FIRST,), leader=0)
+    assert cluster.found() == []
+
+
+@pytest.mark.parametrize(
+    ("count", "pause", "closer", "is_found"),
+    [(3, 0.3, SERVER, True), (2, 1, SERVER, False), (5, 0.01, SERVER, False), (5, 1, CLIENT, False)],
+)
+def test_a_client_omits_sasl(cluster, count, pause, closer, is_found):
+    for _ in range(count):
+        connection = cluster.connection(FIRST).open()
+        connection.request(messages.api_versions_request(1))
+        connection.response(messages.api_versions_response(1))
+        connection.request(messages.metadata_request(2, ["topic"]))
+        connection.flags(closer, FIN | ACK)
+        cluster.wait(pause)
+    assert cluster.found("confidence", "count") == [("authentication-failing", "likely", count)] * is_found
 
 
 def test_an_unreachable_broker_may_have_just_died(cluster):

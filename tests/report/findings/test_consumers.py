@@ -18,7 +18,7 @@ UNKNOWN_MEMBER, REBALANCE = 25, 27
 EXPECTED = [
     (2, "poll-interval", "pdf", "certain", "left 8 times"),
     (6, "open-transaction", "settlement", "certain", "an unknown producer at offset 139"),
-    (10, "lag-growing", "search", "likely", "to 3797 offsets"),
+    (10, "lag-growing", "search", "likely", "reaching 3797,"),
     (14, "restart-loop", "labels", "likely", "at offset 36 of shipments-1 and received"),
     (19, "open-transaction", "settlement", "certain", "pay-b-tx at offset 139"),
     (20, "poll-interval", "encoding", "likely", "rejoined 4 times"),

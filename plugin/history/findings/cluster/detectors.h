@@ -8,6 +8,7 @@
 extern const struct kafka_detector kafka_outage_detector;
 extern const struct kafka_detector kafka_cluster_mismatch_detector;
 extern const struct kafka_detector kafka_authentication_detector;
+extern const struct kafka_detector kafka_missing_sasl_detector;
 extern const struct kafka_detector kafka_not_enough_replicas_detector;
 extern const struct kafka_detector kafka_persistent_error_detector;
 extern const struct kafka_detector kafka_follower_stalled_detector;

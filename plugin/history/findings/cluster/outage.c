@@ -8,7 +8,7 @@
 #include "history/findings/cluster/detectors.h"
 #include "history/findings/cluster/listeners.h"
 #include "history/tcp/close.h"
-#include "history/tcp/connections.h"
+#include "history/tcp/coverage.h"
 
 #define MIN_ATTEMPTS 3
 
@@ -20,6 +20,9 @@
 
 /* By default, a cluster stops advertising a dead broker after 9 s (KRaft) or 18 s (ZooKeeper). */
 #define MAX_FENCING_DELAY (20000 * KAFKA_MILLISECOND)
+
+/* Stands for any endpoint with a Kafka port, in a capture in which no broker could be reached at all. */
+static const struct kafka_listener unknown_listener = {.advertised.id = -1};
 
 /* The failures to reach an endpoint during one silence. */
 struct outage {
@@ -36,6 +39,7 @@ struct scan {
     const struct kafka_keyed *listeners;
     struct kafka_finding_report *report;
     wmem_map_t *outages; /* endpoint and silence, as text → struct outage */
+    bool has_traffic;    /* some connection to a Kafka port carried data */
 };
 
 static const struct kafka_listener *find_listener(const struct scan *scan, const struct kafka_endpoint *endpoint)
@@ -50,12 +54,23 @@ static const struct kafka_listener *find_named(const struct scan *scan, uint16_t
     return find_listener(scan, &(struct kafka_endpoint){.port = port});
 }
 
+static bool has_kafka_port(const struct scan *scan, const struct kafka_endpoint *server)
+{
+    const struct kafka_tcp_connections *all = scan->report->history->tcp;
+
+    return kafka_is_related_port(all, &(struct kafka_coverage_settings){.is_kafka_port = all->is_kafka_port},
+                                 server->port);
+}
+
 /* Returns the outage that a packet in `frame` would belong to, or NULL if `server` is not a silent listener. */
 static struct outage *get_outage(const struct scan *scan, const struct kafka_endpoint *server, uint32_t frame)
 {
     const struct kafka_listener *listener = find_listener(scan, server);
 
     listener = listener != NULL ? listener : find_named(scan, server->port);
+    if (listener == NULL && !scan->has_traffic && has_kafka_port(scan, server)) {
+        listener = &unknown_listener;
+    }
     for (unsigned i = 0; listener != NULL && i < KAFKA_SILENCES; i++) {
         const struct kafka_silence *silence = &listener->silences[i];
         if (frame <= silence->start.frame || (i > 0 && frame >= silence->end.frame)) {
@@ -133,6 +148,14 @@ static const char *describe_failures(const struct kafka_finding_report *report, 
                               kafka_report_plural(count));
 }
 
+static const char *describe_end(const struct outage *outage)
+{
+    if (outage->silence->end.frame != 0) {
+        return outage->silence->start.frame != 0 ? "responded again later" : "responded later";
+    }
+    return outage->listener == &unknown_listener ? "never responded" : "did not respond again";
+}
+
 /* A Metadata response covers only the topics that were requested, so the broker may lead more. */
 static void name_partitions(const struct kafka_finding_report *report, const struct kafka_advertised *broker,
                             const char *verb, struct kafka_finding *finding)
@@ -164,8 +187,9 @@ static void report_down(const struct scan *scan, const struct outage *outage)
     const struct kafka_listener *named = find_named(scan, outage->endpoint->port);
     int64_t duration = kafka_evidence_duration(&outage->evidence);
     bool is_leader = is_after_failure(outage, &silence->led);
-    bool is_alone = silence->start.frame != 0 &&
-                    (outage->listener->is_only_broker || (named != NULL && named->is_only_broker && !named->is_shared));
+    bool is_alone = (silence->start.frame != 0 || duration >= MIN_UNCONFIRMED) &&
+                    (outage->listener == &unknown_listener || outage->listener->is_only_broker ||
+                     (named != NULL && named->is_only_broker && !named->is_shared));
     bool has_vanished = outage->stuck > 0 && outage->stuck + outage->attempts > 1 &&
                         (outage->listener->advertised.led > 0 || named != NULL);
     bool is_sudden = (silence->is_abrupt || has_vanished || closed_as_leader(outage)) && duration >= MIN_UNCONFIRMED &&
@@ -186,7 +210,7 @@ static void report_down(const struct scan *scan, const struct outage *outage)
         report, KAFKA_FINDING_BROKER_DOWN, &evidence, "%s at %s was unreachable for at least %s (%s) and %s",
         id >= 0 ? wmem_strdup_printf(report->scope, "Broker %d", id) : "The broker",
         kafka_report_endpoint(report, outage->endpoint), kafka_report_duration(report, duration),
-        describe_failures(report, outage), silence->end.frame != 0 ? "responded again later" : "did not respond again");
+        describe_failures(report, outage), describe_end(outage));
     finding->broker = id;
     finding->count = outage->attempts;
     finding->is_likely = !is_leader || outage->attempts == 0;
@@ -253,7 +277,8 @@ static void report_outage(void *key, void *value, void *context)
         kafka_evidence_duration(&outage->evidence) < KAFKA_MIN_SILENCE) {
         return;
     }
-    if (outage->listener->peer != NULL || is_withdrawn(scan, outage->listener)) {
+    if (outage->listener->peer != NULL || outage->listener == &unknown_listener ||
+        is_withdrawn(scan, outage->listener)) {
         report_down(scan, outage);
     } else {
         report_unreachable(scan->report, outage);
@@ -262,8 +287,12 @@ static void report_outage(void *key, void *value, void *context)
 
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
-    struct scan scan = {state, report, wmem_map_new(report->scope, wmem_str_hash, g_str_equal)};
+    struct scan scan = {state, report, wmem_map_new(report->scope, wmem_str_hash, g_str_equal), false};
 
+    for (const struct kafka_tcp *tcp = report->history->tcp->newest; tcp != NULL; tcp = tcp->previous) {
+        scan.has_traffic |= tcp->first_payload_frame != 0 && (has_kafka_port(&scan, &tcp->flows[0].sender) ||
+                                                              has_kafka_port(&scan, &tcp->flows[1].sender));
+    }
     for (const struct kafka_tcp *tcp = report->history->tcp->newest; tcp != NULL; tcp = tcp->previous) {
         if (tcp->client != NULL) {
             scan_attempt(&scan, tcp->client);

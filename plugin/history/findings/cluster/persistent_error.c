@@ -29,6 +29,8 @@ static const char *const fatal_errors[] = {"TOPIC_AUTHORIZATION_FAILED",
                                            "GROUP_MAX_SIZE_REACHED",
                                            "UNSUPPORTED_ASSIGNOR",
                                            "UNSUPPORTED_COMPRESSION_TYPE",
+                                           "INVALID_PRODUCER_EPOCH",
+                                           "PRODUCER_FENCED",
                                            NULL};
 
 /* These are routine while a topic is created, a leader or coordinator moves, or a group rebalances. */
@@ -52,7 +54,8 @@ static bool is_essential_api(int16_t key)
 {
     return key == KAFKA_API_PRODUCE || key == KAFKA_API_FETCH || key == KAFKA_API_METADATA ||
            key == KAFKA_API_FIND_COORDINATOR || key == KAFKA_API_JOIN_GROUP || key == KAFKA_API_OFFSET_COMMIT ||
-           key == KAFKA_API_CONSUMER_GROUP_HEARTBEAT || key == KAFKA_API_INIT_PRODUCER_ID;
+           key == KAFKA_API_CONSUMER_GROUP_HEARTBEAT || key == KAFKA_API_INIT_PRODUCER_ID ||
+           key == KAFKA_API_ADD_PARTITIONS_TO_TXN || key == KAFKA_API_END_TXN;
 }
 
 static bool has_own_kind(const struct kafka_observation *seen, const struct kafka_error *error)

@@ -112,11 +112,11 @@ static void add_finding(struct kafka_finding_report *report, const struct group 
     kafka_evidence_add_frame(&evidence, group->worst.frame);
     struct kafka_finding *finding = kafka_report_add(
         report, KAFKA_FINDING_LAG_GROWING, &evidence,
-        "The lag of group %s on %s%s grew by %" PRId64 " to %s%" PRId64
-        " offsets in %s, while its commits advanced by %" PRId64,
+        "The lag of group %s on %s%s grew by %" PRId64 " offsets in %s, reaching %s%" PRId64
+        ", while its commits advanced by %" PRId64,
         name, group->partitions > 1 ? several : "", kafka_report_partition(report, worst->topic, worst->partition),
-        end->growth - end->assumed - start->growth, end->assumed > 0 ? "at least " : "", group->lag,
-        kafka_report_duration(report, kafka_evidence_duration(&evidence)), end->consumed - start->consumed);
+        end->growth - end->assumed - start->growth, kafka_report_duration(report, kafka_evidence_duration(&evidence)),
+        end->assumed > 0 ? "at least " : "", group->lag, end->consumed - start->consumed);
     finding->is_likely = group->worst.topic_id != NULL &&
                          kafka_topic_ids_is_inferred(report->history->topic_ids, &group->worst.topic_id->ref);
     finding->group = name;
