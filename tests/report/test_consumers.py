@@ -7,7 +7,18 @@ import pytest
 
 from tests.common.cases import case
 from tests.common.fetch import fetch_request, fetch_response
-from tests.common.messages import array, heartbeat_request, int16, int32, int64, request, response, string
+from tests.common.messages import (
+    array,
+    compact,
+    compact_array,
+    heartbeat_request,
+    int16,
+    int32,
+    int64,
+    request,
+    response,
+    string,
+)
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import sample_batch
 from tests.common.tables import pick, table, table_with_warnings
@@ -86,3 +97,32 @@ def test_transactions_in_progress(tshark: Tshark, scratch: Path) -> None:
     assert tshark.read(path, ["-V"]).text.count(" or more]") == 1
     rows = [pick(row, "api", "group", "lag") for row in table(path, "topics")]
     assert rows == [("Fetch", ["busy"], 7), ("TxnOffsetCommit", ["idle"], 7)]
+
+
+def fetch_by_id(connection: Connection, topic_id: bytes, offset: int) -> None:
+    """Fetches the last 10 records of partition 0 with Fetch v13."""
+
+    def topics(partition: bytes) -> bytes:
+        return compact_array([topic_id + compact_array([int32(0) + partition + b"\0"]) + b"\0"])
+
+    wanted = topics(int32(0) + int64(offset) + int32(-1) + int64(-1) + int32(1000))
+    body = int32(-1) + bytes(17) + int32(-1) + wanted + compact_array([]) + compact("") + b"\0"
+    connection.request(request(1, 13, 1, body, tags=b"\0"))
+    found = topics(int16(0) + int64(offset + 10) * 2 + int64(0) + b"\0" + int32(-1) + compact(sample_batch(offset, 10)))
+    connection.response(response(1, bytes(10) + found + b"\0", b"\0"))
+
+
+IDS = [b"\1" * 16, b"\2" * 16]
+SAME_NAME = [word for topic_id in IDS for word in ("-o", f'uat:kafka_topic_ids:"{topic_id.hex()}","a"')]
+
+
+@pytest.mark.parametrize(("other_id", "lag"), [(IDS[0], 1000), (IDS[1], None)])
+def test_lag_does_not_mix_clusters(tshark: Tshark, scratch: Path, other_id: bytes, lag: int | None) -> None:
+    pcap = Capture()
+    consumer = host(pcap, 1)
+    fetch_by_id(consumer, IDS[0], 0)
+    fetch_by_id(host(pcap, 2), other_id, 1000)
+    commit(consumer, "g", "a", 10)
+    path = pcap.write(scratch / "clusters.pcap")
+    assert pick(table(path, "topics", SAME_NAME)[0], "group", "lag", "end_lag") == (["g"], lag, lag)
+    assert any(row["kafka.commit_lag"] for row in tshark.fields(path, ["kafka.commit_lag"], SAME_NAME)) == bool(lag)

@@ -12,7 +12,8 @@ struct watermark {
     int64_t offset;
     uint32_t frame;
     bool has_id; /* the response identified the topic by `id` */
-    uint8_t id[KAFKA_UUID_SIZE];
+    const struct kafka_topic *id;
+    const struct kafka_topic *previous_id; /* another ID that had a high watermark under this name, or NULL */
 };
 
 struct kafka_watermarks {
@@ -51,8 +52,10 @@ uint32_t kafka_watermarks_update(struct kafka_watermarks *watermarks, const stru
     watermark->offset = offset;
     watermark->frame = frame;
     watermark->has_id = fetched->is_id;
-    if (fetched->is_id) {
-        memcpy(watermark->id, fetched->bytes, sizeof watermark->id);
+    if (fetched->is_id &&
+        (watermark->id == NULL || memcmp(watermark->id->ref.bytes, fetched->bytes, KAFKA_UUID_SIZE) != 0)) {
+        watermark->previous_id = watermark->id;
+        watermark->id = kafka_topic_intern(watermarks->topics, fetched);
     }
     return previous_frame;
 }
@@ -62,6 +65,13 @@ bool kafka_commit_lag_is_valid(const struct kafka_watermarks *watermarks, const 
     return lag->frame != 0 &&
            (lag->topic_id == NULL || lag->topic_id == lag->topic_partition.topic ||
             kafka_topic_intern_name(watermarks->topics, &lag->topic_id->ref) == lag->topic_partition.topic);
+}
+
+/* Returns whether the name belongs to topics in several clusters, or to one that was recreated. */
+static bool is_ambiguous(const struct kafka_watermarks *watermarks, const struct watermark *watermark)
+{
+    return watermark->previous_id != NULL &&
+           kafka_topic_intern_name(watermarks->topics, &watermark->previous_id->ref) == watermark->key.topic;
 }
 
 /* State for walking an offset commit request. */
@@ -83,9 +93,8 @@ static void on_leaf(void *context, const struct kafka_partition_ref *ref, const 
                                         ref->partition};
     const struct watermark *watermark = key.topic != NULL ? wmem_map_lookup(watermarks->all, &key) : NULL;
     struct kafka_commit_lag lag = {.topic_partition = key, .offset = leaf->integer};
-    if (watermark != NULL && leaf->integer >= 0) {
-        const struct kafka_topic_ref id = {watermark->id, sizeof watermark->id, true};
-        lag.topic_id = watermark->has_id ? kafka_topic_intern(watermarks->topics, &id) : NULL;
+    if (watermark != NULL && leaf->integer >= 0 && !is_ambiguous(watermarks, watermark)) {
+        lag.topic_id = watermark->has_id ? watermark->id : NULL;
         lag.lag = watermark->offset - leaf->integer;
         lag.frame = watermark->frame;
     }

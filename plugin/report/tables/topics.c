@@ -152,6 +152,7 @@ struct topics {
     GHashTable *offsets; /* partition and group → GArray of struct sample; high watermarks have no group */
     GHashTable *groups;  /* address and client ID → set of group IDs */
     GHashTable *fetched; /* set of the partitions and groups of Fetch rows; filled at the end */
+    GHashTable *ids;     /* topic name → the ID that its high watermarks came from, or NULL if several did */
     struct kafka_topic_selection selection;
     uint64_t without_group; /* consumers' rows that group= skipped because their group is unknown */
 };
@@ -392,8 +393,9 @@ static void settle_row(void *data, void *context)
     g_hash_table_remove(topics->rows, row);
 }
 
-static void resolve_offset(void *data, void *topics)
+static void resolve_offset(void *data, void *context)
 {
+    const struct topics *topics = context;
     const struct key *key = data;
     struct key resolved = *key;
 
@@ -401,6 +403,11 @@ static void resolve_offset(void *data, void *topics)
     if (resolved.topic != key->topic) {
         const GArray *samples = ensure_samples(topics, *key);
         g_array_append_vals(ensure_samples(topics, resolved), samples->data, samples->len);
+        if (key->group == NULL) {
+            void *id;
+            bool is_only = !g_hash_table_lookup_extended(topics->ids, resolved.topic, NULL, &id) || id == key->topic;
+            g_hash_table_insert(topics->ids, (void *)resolved.topic, is_only ? (void *)key->topic : NULL);
+        }
     }
 }
 
@@ -533,7 +540,12 @@ static int64_t find_lag(const struct topics *topics, const struct row *row, cons
     const GArray *watermarks = g_hash_table_lookup(topics->offsets, &key);
     struct sample commit = {0};
     unsigned matches = 0;
+    void *id;
 
+    /* The name belongs to topics in several clusters, or to one that was recreated. */
+    if (g_hash_table_lookup_extended(topics->ids, key.topic, NULL, &id) && id == NULL) {
+        return -1;
+    }
     for (; groups != NULL; groups = groups->next) {
         key.group = groups->data;
         const GArray *commits = g_hash_table_lookup(topics->offsets, &key);
@@ -666,6 +678,7 @@ static void init(struct kafka_report *report)
     topics->offsets = g_hash_table_new_full(hash_key, keys_equal, g_free, (GDestroyNotify)g_array_unref);
     topics->groups = g_hash_table_new_full(hash_key, keys_equal, g_free, (GDestroyNotify)g_hash_table_destroy);
     topics->fetched = g_hash_table_new(hash_key, keys_equal);
+    topics->ids = g_hash_table_new(NULL, NULL);
     kafka_topic_selection_init(&topics->selection, report->options[OPTION_TOPIC].text);
 }
 
@@ -677,6 +690,7 @@ static void clear(struct kafka_report *report)
     g_hash_table_destroy(topics->offsets);
     g_hash_table_destroy(topics->groups);
     g_hash_table_destroy(topics->fetched);
+    g_hash_table_destroy(topics->ids);
     kafka_topic_selection_clear(&topics->selection);
     g_string_chunk_free(topics->strings);
 }
