@@ -126,3 +126,12 @@ def test_lag_does_not_mix_clusters(tshark: Tshark, scratch: Path, other_id: byte
     path = pcap.write(scratch / "clusters.pcap")
     assert pick(table(path, "topics", SAME_NAME)[0], "group", "lag", "end_lag") == (["g"], lag, lag)
     assert any(row["kafka.commit_lag"] for row in tshark.fields(path, ["kafka.commit_lag"], SAME_NAME)) == bool(lag)
+
+
+@pytest.mark.parametrize(("second_id", "refetched"), [(IDS[0], 10), (IDS[1], 0)])
+def test_recreated_topic_is_not_refetched(scratch: Path, second_id: bytes, refetched: int) -> None:
+    consumer = host(Capture(), 1)
+    for topic_id in IDS[0], second_id:
+        fetch_by_id(consumer, topic_id, 0)
+    (row,) = table(consumer.capture.write(scratch / "recreated.pcap"), "topics", SAME_NAME)
+    assert pick(row, "records", "refetched") == (20, refetched)

@@ -357,7 +357,30 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
     }
 }
 
-/* Moves a row to the key that is known by now: its topic's name, and the client that uses its connection. */
+/* Merges a row into the one with another key, and frees it. */
+static void move_row(const struct topics *topics, struct row *row, const struct key *key)
+{
+    struct row *target = ensure_row(topics, key, row->origin);
+
+    if (target->ports[0] != row->ports[0] || row->ports[1] != 0) {
+        target->ports[1] = row->ports[1] != 0 ? row->ports[1] : target->ports[0];
+        target->ports[0] = row->ports[0];
+    }
+    if (row->key.topic != key->topic) {
+        /* Under another topic ID, the same offsets are different records. */
+        if (target->topic_id != NULL && target->topic_id != row->key.topic) {
+            kafka_offset_set_clear(&target->totals.delivered);
+        }
+        target->topic_id = row->key.topic;
+    }
+    kafka_totals_merge(&target->totals, &row->totals);
+    target->fetch_lag = latest(target->fetch_lag, row->fetch_lag);
+    target->skipped = kafka_add64(target->skipped, row->skipped);
+    target->is_concurrent = target->is_concurrent || row->is_concurrent;
+    g_hash_table_remove(topics->rows, row);
+}
+
+/* Completes a row's totals. If its requests are missing, moves it to the client that uses its connection. */
 static void settle_row(void *data, void *context)
 {
     const struct kafka_report *report = context;
@@ -367,30 +390,31 @@ static void settle_row(void *data, void *context)
     struct key key = row->key;
 
     kafka_totals_settle(&row->totals, topics->history);
-    key.topic = kafka_topic_resolve(key.topic);
-    if (connection != NULL) {
-        key.connection = NULL;
-        key.client_id = intern_identity(topics, connection->identity, KAFKA_IDENTITY_CLIENT_ID);
-        key.group = row->origin == KAFKA_SET_SHARE_FETCH
-                        ? intern_identity(topics, connection->identity, KAFKA_IDENTITY_GROUP_ID)
-                        : NULL;
-    }
-    if (keys_equal(&key, &row->key)) {
+    if (connection == NULL) {
         return;
     }
-    if (connection == NULL || !connection->is_replication || report->options[OPTION_FOLLOWERS].number != 0) {
-        struct row *target = ensure_row(topics, &key, row->origin);
-        if (target->ports[0] != row->ports[0] || row->ports[1] != 0) {
-            target->ports[1] = row->ports[1] != 0 ? row->ports[1] : target->ports[0];
-            target->ports[0] = row->ports[0];
-        }
-        target->topic_id = row->key.topic != key.topic ? row->key.topic : target->topic_id;
-        kafka_totals_merge(&target->totals, &row->totals);
-        target->fetch_lag = latest(target->fetch_lag, row->fetch_lag);
-        target->skipped = kafka_add64(target->skipped, row->skipped);
-        target->is_concurrent = target->is_concurrent || row->is_concurrent;
+    if (connection->is_replication && report->options[OPTION_FOLLOWERS].number == 0) {
+        g_hash_table_remove(topics->rows, row);
+        return;
     }
-    g_hash_table_remove(topics->rows, row);
+    key.connection = NULL;
+    key.client_id = intern_identity(topics, connection->identity, KAFKA_IDENTITY_CLIENT_ID);
+    key.group = row->origin == KAFKA_SET_SHARE_FETCH
+                    ? intern_identity(topics, connection->identity, KAFKA_IDENTITY_GROUP_ID)
+                    : NULL;
+    move_row(topics, row, &key);
+}
+
+/* Moves a row to its topic's name, if that is known by now. */
+static void resolve_row(void *data, void *topics)
+{
+    struct row *row = data;
+    struct key key = row->key;
+
+    key.topic = kafka_topic_resolve(key.topic);
+    if (key.topic != row->key.topic) {
+        move_row(topics, row, &key);
+    }
 }
 
 static void resolve_offset(void *data, void *context)
@@ -438,6 +462,7 @@ static void settle(struct kafka_report *report)
     struct topics *topics = report->state;
 
     for_each(topics->rows, settle_row, report);
+    for_each(topics->rows, resolve_row, topics);
 }
 
 static int compare_rows(const void *a, const void *b)
