@@ -100,8 +100,11 @@ def test_responses(name: str) -> None:
         calls[row["api"]] += row["requests"]
     keys = Counter(m["api_key"] for m in expected.messages if not m["is_request"])
     assert sorted(calls.values()) == sorted(keys.values())
+    complete = {m["frame"] for m in expected.messages if not m["is_request"]}
     unanswered = Counter(
-        m["frame"] for m in expected.messages if m["is_request"] and m["expects_response"] and not m["response_frame"]
+        m["frame"]
+        for m in expected.messages
+        if m["is_request"] and m["expects_response"] and m["response_frame"] not in complete
     )
     assert Counter(row["frame"] for row in actual.tables["unanswered"]) == unanswered
 

@@ -118,3 +118,13 @@ def test_leader_is_not_blamed_for_acks_all(scratch: Path) -> None:
         Connection(pcap, client_port=40000 + acks).open().request(produce_request(1, b"", acks))
     rows = table(pcap.write(scratch / "acks.pcap"), "unanswered")
     assert [row["reason"] for row in rows] == [None, "waiting for this broker or a follower (acks=all)"]
+
+
+@PASSES
+def test_reset_within_the_response(scratch: Path, passes: tuple[str, ...]) -> None:
+    connection = Connection(Capture()).open()
+    connection.request(metadata_request(1, ["orders"]))
+    connection.response(metadata_response(1, ["orders"])[:-5])
+    connection.flags(SERVER, RST)
+    (row,) = table(connection.capture.write(scratch / "reset.pcap"), "unanswered", passes)
+    assert pick(row, "age", "reason") == (0.002, "response incomplete; reset by the broker")

@@ -44,6 +44,11 @@ struct unanswered {
     unsigned prune_at; /* length at which answered requests are dropped */
 };
 
+static bool is_answered(const struct kafka_exchange *exchange)
+{
+    return exchange->response_frame != 0 && exchange->partial_response == NULL;
+}
+
 /* Drops the requests that have been answered in the meantime. */
 static void drop_answered(GArray *requests)
 {
@@ -51,7 +56,7 @@ static void drop_answered(GArray *requests)
 
     for (unsigned i = 0; i < requests->len; i++) {
         struct request *request = &g_array_index(requests, struct request, i);
-        if (request->exchange->response_frame != 0) {
+        if (is_answered(request->exchange)) {
             g_free(request->client);
         } else {
             g_array_index(requests, struct request, count++) = *request;
@@ -66,7 +71,7 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
     const struct kafka_exchange *exchange = message->pdu->exchange;
 
     if (message->pdu->kind != KAFKA_PDU_REQUEST || exchange == NULL || !exchange->expects_response ||
-        exchange->response_frame != 0) {
+        is_answered(exchange)) {
         return;
     }
     if (unanswered->requests->len >= unanswered->prune_at) {
@@ -83,6 +88,13 @@ static const char *find_reason(wmem_allocator_t *scope, const struct request *re
 {
     const struct kafka_close_info closed = kafka_tcp_close_info(request->connection);
 
+    if (request->exchange->partial_response != NULL) {
+        /* After a later response, the end of the connection cannot be the cause. */
+        return closed.description != NULL && request->exchange->number > request->connection->last_answered
+                   ? wmem_strdup_printf(scope, "response incomplete; %s by the %s", closed.description,
+                                        kafka_close_side(&closed))
+                   : "response incomplete";
+    }
     switch (kafka_find_unanswered_reason(request->exchange, request->connection, &closed)) {
     case KAFKA_UNANSWERED_OTHER_PROTOCOL:
         return wmem_strdup_printf(scope, "answered by %s", request->connection->foreign);
