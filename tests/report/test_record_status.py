@@ -12,7 +12,7 @@ from tests.common.fetch import fetch_request, fetch_response
 from tests.common.manifest import capture
 from tests.common.messages import framed, produce_request, produce_response
 from tests.common.pcap_writer import Capture, Connection
-from tests.common.records import Batch, sample_batch, sample_records
+from tests.common.records import Batch, LegacyRecord, sample_batch, sample_records
 from tests.common.tables import pick, run_table, table, table_with_warnings
 from tests.common.tshark import REPO, Tshark
 
@@ -229,3 +229,10 @@ def test_tables_agree_with_the_tree_on_the_conformance_corpus(tshark: Tshark) ->
     assert len(paths) >= 3
     for path in paths:
         assert_agreement(tshark, path, ["-2"])
+
+
+@pytest.mark.parametrize("option", ["from=2000-01-01", "to=2100-01-01", "partition=0"])
+def test_selection_counts_records_without_the_value(scratch: Path, option: str) -> None:
+    (scratch / LOG).write_bytes(bytes(LegacyRecord(magic=0)))
+    rows, (warning,) = table_with_warnings(scratch / LOG, f"records,{option}")
+    assert rows == [] and "skipped 1 record without a" in warning

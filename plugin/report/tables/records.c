@@ -147,8 +147,10 @@ struct records {
     enum kafka_record_status status; /* from status=, or KAFKA_STATUS_UNKNOWN */
     struct kafka_topic_selection topic;
     GString *headers;
-    uint64_t without_offset; /* produced records that offsets= could not be applied to */
-    GHashTable *unmarked;    /* struct kafka_payload_evidence → payloads written without an error, by evidence kind */
+    uint64_t without_offset;    /* produced records that offsets= could not be applied to */
+    uint64_t without_timestamp; /* records that from= or to= could not be applied to */
+    uint64_t without_partition; /* records that partition= could not be applied to */
+    GHashTable *unmarked; /* struct kafka_payload_evidence → payloads written without an error, by evidence kind */
     uint64_t missed_pills;
     bool should_decode;
     struct kafka_decoder decoder;
@@ -259,14 +261,15 @@ static struct kafka_cell span_cell(const uint8_t *bytes, const struct kafka_span
     return kafka_cell_if(!span->is_null, kafka_cell_bytes(bytes, span->length));
 }
 
+/* A record without a timestamp passes from= and to=, so that the caller can count it. */
 static bool is_selected(const struct kafka_option_value *values, const struct kafka_data_record *record)
 {
     const struct kafka_option_value *from = &values[OPTION_FROM];
     const struct kafka_option_value *to = &values[OPTION_TO];
     const char *key = values[OPTION_KEY].text;
 
-    return (from->text == NULL || (record->timestamp != -1 && record->timestamp >= from->number)) &&
-           (to->text == NULL || (record->timestamp != -1 && record->timestamp <= to->number)) &&
+    return (from->text == NULL || record->timestamp == -1 || record->timestamp >= from->number) &&
+           (to->text == NULL || record->timestamp == -1 || record->timestamp <= to->number) &&
            (key == NULL || (!record->key.is_null && record->key.length == strlen(key) &&
                             memcmp(record->data + record->key.offset, key, record->key.length) == 0));
 }
@@ -286,6 +289,15 @@ static void on_record(void *context, const struct kafka_data_record *record)
     }
     if (!kafka_option_includes(&report->options[OPTION_OFFSETS], offset)) {
         records->without_offset += set->origin == KAFKA_SET_PRODUCE && range.status == KAFKA_STATUS_UNKNOWN;
+        return;
+    }
+    if (record->timestamp == -1 &&
+        (report->options[OPTION_FROM].text != NULL || report->options[OPTION_TO].text != NULL)) {
+        records->without_timestamp++;
+        return;
+    }
+    if (set->ref.partition < 0 && report->options[OPTION_PARTITION].text != NULL) {
+        records->without_partition++;
         return;
     }
     row[COLUMN_OFFSET] = kafka_cell_nonnegative(offset);
@@ -334,7 +346,7 @@ static void add_set(struct kafka_report *report, const struct kafka_record_set *
     struct kafka_cell *row = records->row;
 
     if ((set->is_replication && report->options[OPTION_FOLLOWERS].number == 0) ||
-        !kafka_option_includes(&report->options[OPTION_PARTITION], set->ref.partition) ||
+        (set->ref.partition >= 0 && !kafka_option_includes(&report->options[OPTION_PARTITION], set->ref.partition)) ||
         !kafka_topic_selection_includes(&records->topic, set)) {
         return;
     }
@@ -407,6 +419,17 @@ static void finish(struct kafka_report *report)
         kafka_warn(&report->warnings,
                    "offsets= skipped %" PRIu64 " produced record%s, because offsets come from the response; use -2",
                    records->without_offset, plurality(records->without_offset, "", "s"));
+    }
+    if (records->without_timestamp > 0) {
+        kafka_warn(&report->warnings,
+                   "from= or to= skipped %" PRIu64 " record%s without a timestamp; filter on frame.time instead",
+                   records->without_timestamp, plurality(records->without_timestamp, "", "s"));
+    }
+    if (records->without_partition > 0) {
+        kafka_warn(&report->warnings,
+                   "partition= skipped %" PRIu64
+                   " record%s without a partition; omit it, or keep a log file in its TOPIC-PARTITION directory",
+                   records->without_partition, plurality(records->without_partition, "", "s"));
     }
 }
 
