@@ -108,7 +108,6 @@ static void export_message(struct export_context *ctx, const struct kafka_tapped
 
     ctx->message = message;
     kafka_scan_begin(&scan, message);
-    kafka_scan_check_abort(&scan, message);
     for (uint32_t i = 0; i < kafka_list_count(sets); i++) {
         const struct kafka_record_set *set = wmem_array_index(sets, i);
         if (!set->is_replication) {
@@ -146,6 +145,7 @@ static void print_warnings(void *context _U_)
 
     if (have_tap_listener(export_tap)) {
         kafka_scan_warn(&scan, &warnings);
+        kafka_tap_warn_about_aborts(&warnings);
         kafka_warn_about_input(&warnings);
         kafka_warnings_print(&warnings, "kafka export");
         kafka_warnings_clear(&warnings);

@@ -6,6 +6,7 @@
 #include <epan/proto_data.h>
 #include <epan/tap.h>
 
+#include "history/records/log_transactions.h"
 #include "host/registration.h"
 #include "report/handles.h"
 
@@ -15,6 +16,7 @@
 /* The "kafka" tap and the Export Objects tap. */
 static int taps[2];
 static size_t tap_count;
+static uint64_t late_aborts;
 
 void kafka_tap_add(int tap)
 {
@@ -58,6 +60,29 @@ static bool is_malformed(const struct kafka_tapped *message)
     return has_problem;
 }
 
+static void count_late_abort(const struct kafka_tapped *message)
+{
+    const struct kafka_log_transaction *transaction =
+        kafka_log_transactions_find(message->history, message->pinfo->num);
+
+    if (message->is_later_pass) {
+        late_aborts = 0;
+    } else if (transaction != NULL && transaction->outcome == KAFKA_LOG_ABORTED && transaction->has_unindexed_data) {
+        late_aborts++;
+    }
+}
+
+void kafka_tap_warn_about_aborts(struct kafka_warnings *warnings)
+{
+    if (late_aborts > 0) {
+        kafka_warn(
+            warnings,
+            "the records of %" PRIu64
+            " aborted transaction%s were treated as stored; use -2, or keep the .txnindex file next to the log file",
+            late_aborts, late_aborts == 1 ? "" : "s");
+    }
+}
+
 void kafka_tap_message(packet_info *pinfo, const struct kafka_tapped *message)
 {
     struct kafka_tapped *tapped = wmem_new(pinfo->pool, struct kafka_tapped);
@@ -66,6 +91,7 @@ void kafka_tap_message(packet_info *pinfo, const struct kafka_tapped *message)
     tapped->pinfo = pinfo;
     tapped->is_later_pass = pinfo->fd->visited;
     tapped->is_malformed = is_malformed(tapped);
+    count_late_abort(tapped);
     if (message->connection != NULL) {
         kafka_handles_observe(&message->connection->broker);
     }

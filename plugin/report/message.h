@@ -17,6 +17,7 @@
 #include "history/errors.h"
 #include "history/state.h"
 #include "history/tcp/tls_state.h"
+#include "report/warnings.h"
 
 /* Data passed to tap listeners, valid for the current packet. */
 struct kafka_tapped {
@@ -52,6 +53,12 @@ bool kafka_tap_is_wanted(void);
  * holds only 5,000 entries for all protocols and drops the rest.
  */
 void kafka_tap_message(packet_info *pinfo, const struct kafka_tapped *message);
+
+/*
+ * Warns about transactions in a log file whose abort marker came after their records had been tapped as stored. The
+ * count ignores filters. Call after the last packet if the output depends on statuses.
+ */
+void kafka_tap_warn_about_aborts(struct kafka_warnings *warnings);
 
 /* Queues a failed TLS handshake, so that the tables receive it in frame order and subject to their filters. */
 void kafka_tap_tls_failure(packet_info *pinfo, const struct kafka_tls_failure *failure);

@@ -2,7 +2,6 @@
 #include "report/scan.h"
 
 #include "history/fetch/internal.h"
-#include "history/records/log_transactions.h"
 #include "host/preferences.h"
 
 static void count(struct kafka_omission *omission, uint32_t frame)
@@ -32,14 +31,6 @@ void kafka_scan_begin(struct kafka_scan *scan, const struct kafka_tapped *messag
     if (message->problems.has_bad_index) {
         count(&scan->bad_indexes, scan->frame);
     }
-}
-
-void kafka_scan_check_abort(struct kafka_scan *scan, const struct kafka_tapped *message)
-{
-    const struct kafka_log_transaction *transaction = kafka_log_transactions_find(message->history, scan->frame);
-
-    scan->late_aborts += !message->is_later_pass && transaction != NULL && transaction->outcome == KAFKA_LOG_ABORTED &&
-                         transaction->has_unindexed_data;
 }
 
 wmem_array_t *kafka_scan_sets(const struct kafka_tapped *message)
@@ -112,14 +103,6 @@ void kafka_scan_warn(struct kafka_scan *scan, struct kafka_warnings *warnings)
          "raise kafka.max_decompressed_batch, kafka.max_decompressed_packet or kafka.max_items");
     warn_about_log(warnings, &scan->bad_offsets, "offset");
     warn_about_log(warnings, &scan->bad_indexes, "index");
-    if (scan->late_aborts > 0) {
-        kafka_warn(
-            warnings,
-            "the records of %" PRIu64
-            " aborted transaction%s were treated as stored; use -2, or keep the .txnindex file next to the log file",
-            scan->late_aborts, scan->late_aborts == 1 ? "" : "s");
-    }
-    scan->late_aborts = 0;
 }
 
 void kafka_scan_clear(struct kafka_scan *scan)

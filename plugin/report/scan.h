@@ -22,17 +22,10 @@ struct kafka_scan {
     struct kafka_omission entries[KAFKA_READ_RESULTS]; /* by the reason why their records are missing */
     struct kafka_omission bad_offsets;                 /* chunks of a log file */
     struct kafka_omission bad_indexes;                 /* chunks of a log file */
-    uint64_t late_aborts;                              /* see kafka_scan_check_abort() */
 };
 
 /* Call for every message. The messages of a frame share its limits. */
 void kafka_scan_begin(struct kafka_scan *scan, const struct kafka_tapped *message);
-
-/*
- * Call for every message if the output depends on statuses. Counts an abort marker in a log file whose records have
- * already been reported as stored.
- */
-void kafka_scan_check_abort(struct kafka_scan *scan, const struct kafka_tapped *message);
 
 /* Returns the message's list of struct kafka_record_set, or NULL. Valid for the current packet. */
 wmem_array_t *kafka_scan_sets(const struct kafka_tapped *message);

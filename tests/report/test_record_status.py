@@ -186,7 +186,15 @@ def test_aborted_records_in_a_log(scratch: Path) -> None:
     assert pick(table(PAYMENTS, "topics")[0], "topic", "records", "aborted") == ("payments", 3, 3)
 
 
-@pytest.mark.parametrize("output", ["-z kafka,topics", "-z kafka,records,status=aborted", "--export-objects kafka,{}"])
+@pytest.mark.parametrize(
+    "output",
+    [
+        "-z kafka,topics",
+        "-z kafka,records,status=aborted",
+        "-z kafka,records,frame.number==3",
+        "--export-objects kafka,{}",
+    ],
+)
 def test_aborts_in_a_log_need_the_index_or_two_passes(tshark: Tshark, scratch: Path, output: str) -> None:
     options = ["-q", *output.format(scratch).split(maxsplit=1)]
     result = tshark.read(Path(shutil.copy(PAYMENTS, scratch)), options, check_stderr=False)

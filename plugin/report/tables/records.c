@@ -378,7 +378,6 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
     if (sets != NULL && report->options[OPTION_SOURCE].number != 0) {
         kafka_source_begin(&records->row[COLUMN_SOURCE], message);
     }
-    kafka_scan_check_abort(&report->scan, message);
     for (uint32_t i = 0; i < kafka_list_count(sets); i++) {
         add_set(report, wmem_array_index(sets, i));
     }
@@ -406,6 +405,7 @@ static void finish(struct kafka_report *report)
 {
     struct records *records = report->state;
 
+    kafka_tap_warn_about_aborts(&report->warnings);
     kafka_topic_selection_warn(&records->topic, &report->warnings, "batch", "batches");
     kafka_decoder_warn(&records->decoder, &report->warnings);
     count_missed_pills(report);

@@ -339,7 +339,6 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
 
     topics->history = message->history;
     topics->clock++;
-    kafka_scan_check_abort(&report->scan, message);
     if (message->pdu->kind == KAFKA_PDU_RESPONSE && exchange != NULL && exchange->state != NULL) {
         add_commits(topics, message);
     }
@@ -685,6 +684,7 @@ static void finish(struct kafka_report *report)
     g_hash_table_foreach(topics->offsets, sort_samples, NULL);
     for_each(topics->rows, mark_fetched, topics);
     kafka_report_add_sorted(report, topics->rows, compare_rows, add_row);
+    kafka_tap_warn_about_aborts(&report->warnings);
     kafka_topic_selection_warn(&topics->selection, &report->warnings, "row", "rows");
     if (topics->without_group > 0) {
         kafka_warn(&report->warnings,
