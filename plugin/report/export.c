@@ -16,7 +16,8 @@
 
 static int export_tap;
 static struct kafka_scan scan;
-static bool has_started; /* the dialog has received a message since it was reset */
+static uint64_t without_status; /* produced records that were exported before their response */
+static bool has_started;        /* the dialog has received a message since it was reset */
 
 /* A packet whose records are being exported. */
 struct export_context {
@@ -60,6 +61,7 @@ static char *name_file(const struct export_context *ctx, const struct kafka_data
     } else {
         g_string_append_printf(name, "-%d-sent-%u-%u", set->ref.partition, pinfo->num, ctx->count);
     }
+    without_status += status == KAFKA_STATUS_UNKNOWN && set->origin == KAFKA_SET_PRODUCE;
     if (status != KAFKA_STATUS_UNKNOWN && !kafka_status_is_normal(status)) {
         g_string_append_printf(name, "-%s", kafka_record_status_names[status]);
     }
@@ -136,6 +138,7 @@ static tap_packet_status on_packet(void *list, packet_info *pinfo _U_, epan_diss
 static void on_reset(void)
 {
     scan = (struct kafka_scan){0};
+    without_status = 0;
     has_started = false;
 }
 
@@ -147,6 +150,12 @@ static void print_warnings(void *context _U_)
         kafka_scan_warn(&scan, &warnings);
         kafka_tap_warn_about_aborts(&warnings);
         kafka_warn_about_input(&warnings);
+        if (without_status > 0) {
+            kafka_warn(&warnings,
+                       KAFKA_NOTE_PREFIX "the status of %" PRIu64
+                                         " produced record%s is unknown; use -2 to mark failed and duplicate ones",
+                       without_status, without_status == 1 ? "" : "s");
+        }
         kafka_warnings_print(&warnings, "kafka export");
         kafka_warnings_clear(&warnings);
     }

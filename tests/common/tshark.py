@@ -193,7 +193,9 @@ class Result:
     @property
     def warnings(self) -> list[str]:
         """The lines of stderr, except for the informational notes of the tables."""
-        return [line for line in self.stderr.splitlines() if line.strip() and not re.match(r"kafka,\w+: note: ", line)]
+        return [
+            line for line in self.stderr.splitlines() if line.strip() and not re.match(r"kafka[, ]\w+: note: ", line)
+        ]
 
     @property
     def text(self) -> str:

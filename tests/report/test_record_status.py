@@ -244,3 +244,10 @@ def test_selection_counts_records_without_the_value(scratch: Path, option: str) 
     (scratch / LOG).write_bytes(bytes(LegacyRecord(magic=0)))
     rows, (warning,) = table_with_warnings(scratch / LOG, f"records,{option}")
     assert rows == [] and "skipped 1 record without a" in warning
+
+
+@PASSES
+def test_export_of_produced_records(tshark: Tshark, scratch: Path, passes: list) -> None:
+    result = tshark.read(case("refused-twice-then-written"), [*passes, "-q", "--export-objects", f"kafka,{scratch}"])
+    assert ("note: the status of 6 produced records is unknown; use -2" in result.stderr) == (not passes)
+    assert len(list(scratch.glob("*-failed"))) == (4 if passes else 0)
