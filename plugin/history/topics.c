@@ -73,7 +73,7 @@ unsigned kafka_topic_partition_hash(const void *key)
 {
     const struct kafka_topic_partition *at = key;
 
-    return g_direct_hash(at->topic) ^ ((uint32_t)at->partition * 2654435761U);
+    return g_direct_hash(at->topic) ^ wmem_strong_hash((const uint8_t *)&at->partition, sizeof at->partition);
 }
 
 gboolean kafka_topic_partitions_equal(const void *a, const void *b)

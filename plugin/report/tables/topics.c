@@ -157,16 +157,9 @@ struct topics {
     uint64_t without_group; /* consumers' rows that group= skipped because their group is unknown */
 };
 
-static unsigned hash_key(const void *data)
+static unsigned hash_key(const void *key)
 {
-    const struct key *key = data;
-    const void *const parts[] = {key->topic, key->api, key->address, key->client_id, key->group, key->connection};
-    unsigned hash = (unsigned)key->partition;
-
-    for (size_t i = 0; i < array_length(parts); i++) {
-        hash = hash * 31 + g_direct_hash(parts[i]);
-    }
-    return hash;
+    return wmem_strong_hash(key, sizeof(struct key));
 }
 
 static gboolean keys_equal(const void *a, const void *b)
