@@ -89,7 +89,7 @@ void kafka_report_feed(struct kafka_report *report, const struct kafka_tapped *m
     }
 }
 
-void kafka_report_add_row(struct kafka_report *report, const struct kafka_cell *row)
+struct kafka_cell *kafka_report_add_row(struct kafka_report *report, const struct kafka_cell *row)
 {
     const struct kafka_table *table = report->table;
 
@@ -98,10 +98,14 @@ void kafka_report_add_row(struct kafka_report *report, const struct kafka_cell *
                  (row[i].type == KAFKA_CELL_JSON && table->columns[i].type == KAFKA_CELL_BYTES));
     }
     if (!table->is_streaming) {
-        g_ptr_array_add(report->rows, kafka_row_copy(report->scope, row, table->column_count));
-    } else if (report->error == NULL) {
+        struct kafka_cell *copy = kafka_row_copy(report->scope, row, table->column_count);
+        g_ptr_array_add(report->rows, copy);
+        return copy;
+    }
+    if (report->error == NULL) {
         kafka_writer_add_row(report->writer, row);
     }
+    return NULL;
 }
 
 void kafka_report_add_sorted(struct kafka_report *report, GHashTable *values, GCompareFunc compare, GFunc add_row)

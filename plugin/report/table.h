@@ -65,8 +65,11 @@ struct kafka_report {
     char *error; /* why the report failed, or NULL; write errors are in writer->error */
 };
 
-/* Adds a row of column_count cells, each null or of its column's type. The cells are not used after the call. */
-void kafka_report_add_row(struct kafka_report *report, const struct kafka_cell *row);
+/*
+ * Adds a row of column_count cells, each null or of its column's type. The cells are not used after the call. Returns
+ * the report's copy, which may be modified until the report is finished, or NULL if the table is streaming.
+ */
+struct kafka_cell *kafka_report_add_row(struct kafka_report *report, const struct kafka_cell *row);
 
 /* Calls add_row(value, report) for each value of a hash table, in sorted order. */
 void kafka_report_add_sorted(struct kafka_report *report, GHashTable *values, GCompareFunc compare, GFunc add_row);

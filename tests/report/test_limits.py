@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Tables on packets with very many messages or records, and on clients with very many groups."""
 
+import os
 import re
+import subprocess
 import time
 from pathlib import Path
 
@@ -10,12 +12,15 @@ import pytest
 from tests.common.fetch import fetch_request, fetch_response
 from tests.common.messages import (
     array,
+    compact,
+    compact_array,
     heartbeat_request,
     heartbeat_response,
     int16,
     int32,
     produce_request,
     request,
+    response,
     string,
 )
 from tests.common.pcap_writer import Capture, Connection
@@ -69,3 +74,25 @@ def test_partitions_that_collide_in_a_linear_hash(scratch: Path) -> None:
 
     # GLib multiplies a hash by 11 and reduces it modulo a prime, which is 65521 for this many keys.
     assert duration(65521 * pow(31**6 * 11, -1, 2**32)) < 5 * duration(1) + 1
+
+
+def test_carried_assignment_is_stored_once(tshark: Tshark, scratch: Path) -> None:
+    if "ASAN_OPTIONS" in " ".join(tshark.command([])):
+        pytest.skip("AddressSanitizer retains freed memory")
+
+    def peak_kib(epochs: int) -> int:
+        connection = Connection(Capture()).open()
+        assignment = (
+            b"\1" + compact_array([b"\1" * 16 + compact_array([int32(i) for i in range(20000)]) + b"\0"]) + b"\0"
+        )
+        for epoch in range(epochs):
+            body = compact("g") + compact("m") + int32(epoch) + bytes(2) + int32(-1) + bytes(4)
+            connection.request(request(68, 0, epoch, body, tags=b"\0"))
+            body = bytes(7) + compact("m") + int32(epoch + 1) + int32(5000) + (b"\xff" if epoch else assignment)
+            connection.response(response(epoch, body + b"\0", b"\0"), 60000)
+        command = tshark.command(["-r", connection.capture.write(scratch / "epochs.pcap"), "-q", "-z", "kafka,groups"])
+        with subprocess.Popen(command, stdout=subprocess.PIPE) as process:
+            assert process.stdout.read().count(b"and 19999 more") == epochs
+            return os.wait4(process.pid, 0)[2].ru_maxrss
+
+    assert peak_kib(64) < peak_kib(1) + 50000

@@ -51,6 +51,10 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
 /* Bytes of a reason in text output. */
 #define MAX_DETAIL 44
 
+struct groups {
+    wmem_map_t *assignments; /* tracked assignment → struct kafka_cell */
+};
+
 struct source {
     struct kafka_report *report;
     const struct kafka_tapped *message;
@@ -59,8 +63,8 @@ struct source {
     bool has_error;
 };
 
-/* Completes and adds a row. `detail` is the text for the details column, or NULL to show the partitions. */
-static void add_row(const struct source *source, struct kafka_cell *row, const char *detail)
+/* Completes and adds a row, and returns the report's copy. `detail` is the text for the details column, or NULL. */
+static struct kafka_cell *add_row(const struct source *source, struct kafka_cell *row, const char *detail)
 {
     const struct kafka_tapped *message = source->message;
     struct kafka_elements details = {0};
@@ -73,10 +77,11 @@ static void add_row(const struct source *source, struct kafka_cell *row, const c
     row[COLUMN_TIME] = kafka_cell_seconds(&message->pinfo->rel_ts);
     row[COLUMN_GROUP] = kafka_cell_string(kafka_identity_name(message, KAFKA_IDENTITY_GROUP_ID));
     row[COLUMN_CLIENT_ID] = kafka_cell_client_id(message);
-    row[COLUMN_DETAILS] = detail != NULL ? kafka_cell_strings(&details) : row[COLUMN_PARTITIONS];
+    row[COLUMN_DETAILS] = kafka_cell_if(detail != NULL, kafka_cell_strings(&details));
     row[COLUMN_ASSUMED] = kafka_cell_boolean(kafka_tapped_is_assumed(message));
-    kafka_report_add_row(source->report, row);
+    struct kafka_cell *copy = kafka_report_add_row(source->report, row);
     kafka_elements_clear(&details);
+    return copy;
 }
 
 static struct kafka_cell text_cell(const struct source *source, const char *text)
@@ -141,26 +146,48 @@ static const char *change_name(int16_t api_key, int32_t generation)
     return generation >= 0 ? "epoch" : generation == KAFKA_EPOCH_STATIC_LEAVE ? "left temporarily" : "left";
 }
 
-static void add_change(const struct source *source, const struct kafka_member_change *change)
+/* Returns a cell in the report's scope. An assignment that is carried over to later epochs is copied only once. */
+static const struct kafka_cell *assignment_cell(const struct source *source, wmem_array_t *assignment)
 {
-    const struct kafka_membership *now = &change->membership;
+    const struct groups *groups = source->report->state;
+    struct kafka_cell *copy = wmem_map_lookup(groups->assignments, assignment);
     struct kafka_elements partitions = {0};
 
-    for (uint32_t i = 0; i < kafka_list_count(now->assignment); i++) {
-        const struct kafka_assigned *assigned = wmem_array_index(now->assignment, i);
+    if (copy != NULL) {
+        return copy;
+    }
+    for (uint32_t i = 0; i < kafka_list_count(assignment); i++) {
+        const struct kafka_assigned *assigned = wmem_array_index(assignment, i);
         const struct kafka_topic_handle *topic = kafka_topic_handle(&assigned->ref.topic);
         kafka_elements_add(&partitions, topic, "%s%c%d", topic != NULL ? "" : "?", assigned->is_task ? '_' : ' ',
                            assigned->ref.partition);
     }
+    const struct kafka_cell cell = kafka_cell_strings(&partitions);
+    copy = kafka_row_copy(source->report->scope, &cell, 1);
+    kafka_elements_clear(&partitions);
+    /* An untracked assignment is freed with its packet, so its address may be reused. */
+    if (source->state->member_change != NULL) {
+        wmem_map_insert(groups->assignments, assignment, copy);
+    }
+    return copy;
+}
+
+static void add_change(const struct source *source, const struct kafka_member_change *change)
+{
+    const struct kafka_membership *now = &change->membership;
     struct kafka_cell row[COLUMN_COUNT] = {
         [COLUMN_EVENT] = kafka_cell_string(change_name(source->api_key, now->generation)),
         [COLUMN_GENERATION] = kafka_cell_if(now->has_generation, kafka_cell_nonnegative(now->generation)),
         [COLUMN_DURATION] = kafka_cell_if(change->duration >= 0, kafka_cell_nanoseconds(change->duration)),
         [COLUMN_MEMBER] = kafka_cell_name(source->message, now->member),
-        [COLUMN_PARTITIONS] = kafka_cell_if(now->assignment != NULL, kafka_cell_strings(&partitions)),
     };
-    add_row(source, row, now->assignment != NULL && partitions.array == NULL ? "none" : NULL);
-    kafka_elements_clear(&partitions);
+    bool is_empty = now->assignment != NULL && kafka_list_count(now->assignment) == 0;
+    struct kafka_cell *copy = add_row(source, row, is_empty ? "none" : NULL);
+
+    if (now->assignment != NULL) {
+        copy[COLUMN_PARTITIONS] = *assignment_cell(source, now->assignment);
+        copy[COLUMN_DETAILS] = copy[is_empty ? COLUMN_DETAILS : COLUMN_PARTITIONS];
+    }
 }
 
 /* A response of an unknown group is not tracked. It has a row if it shows a change by itself. */
@@ -214,11 +241,22 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
     }
 }
 
+/* Also called at a state reset, which frees the assignments. */
+static void init(struct kafka_report *report)
+{
+    struct groups *groups = report->state;
+
+    groups->assignments = wmem_map_new(report->scope, g_direct_hash, g_direct_equal);
+}
+
 const struct kafka_table kafka_groups_table = {
     .name = "kafka,groups",
     .title = "Groups",
     .dialog_order = "frame time group event generation duration client_id error reason partitions",
     .columns = columns,
     .column_count = array_length(columns),
+    .state_size = sizeof(struct groups),
+    .init = init,
     .on_message = on_message,
+    .on_reset = init,
 };
