@@ -12,7 +12,7 @@ from tests.common.fetch import fetch_request, fetch_response
 from tests.common.manifest import capture
 from tests.common.messages import framed, produce_request, produce_response
 from tests.common.pcap_writer import Capture, Connection
-from tests.common.records import Batch, LegacyRecord, sample_batch, sample_records
+from tests.common.records import Batch, LegacyRecord, legacy_wrapper, sample_batch, sample_records
 from tests.common.tables import pick, run_table, table, table_with_warnings
 from tests.common.tshark import REPO, Tshark
 
@@ -251,3 +251,12 @@ def test_export_of_produced_records(tshark: Tshark, scratch: Path, passes: list)
     result = tshark.read(case("refused-twice-then-written"), [*passes, "-q", "--export-objects", f"kafka,{scratch}"])
     assert ("note: the status of 6 produced records is unknown; use -2" in result.stderr) == (not passes)
     assert len(list(scratch.glob("*-failed"))) == (4 if passes else 0)
+
+
+@pytest.mark.parametrize("entry", [Batch(), LegacyRecord(), legacy_wrapper([LegacyRecord()])])
+def test_bad_checksum_has_no_status(tshark: Tshark, scratch: Path, entry: Batch | LegacyRecord) -> None:
+    good = bytes(entry)
+    crc = 17 if isinstance(entry, Batch) else 12
+    records = good[:crc] + bytes(4) + good[crc + 4 :] + sample_batch(10, 1)
+    path = fetched(scratch / "crc.pcap", fetch_response(1, 0, [("orders", [(0, 11, records)])]))
+    assert_agreement(tshark, path, [])

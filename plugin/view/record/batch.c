@@ -148,7 +148,8 @@ static proto_item *add_time(const struct kafka_records_view *view, int hf, size_
                                            : NULL;
 }
 
-static void show_crc(const struct kafka_records_view *view, const struct kafka_batch *batch)
+/* Records with a bad checksum have no status, so this clears view->set on a mismatch. */
+static void show_crc(struct kafka_records_view *view, const struct kafka_batch *batch)
 {
     bool verify = view->wants.checksums && batch->status == KAFKA_ITEM_COMPLETE && kafka_options().verify_checksums;
     uint32_t computed = batch->crc;
@@ -165,6 +166,9 @@ static void show_crc(const struct kafka_records_view *view, const struct kafka_b
                                       computed,
                                       kafka_checksum_status(verify, batch->crc, computed)};
     kafka_add_checksum(view, &checksum);
+    if (checksum.status == PROTO_CHECKSUM_E_BAD) {
+        view->set = NULL;
+    }
 }
 
 static proto_item *show_attributes(const struct kafka_records_view *view, const struct kafka_batch *batch,
@@ -213,8 +217,7 @@ static void show_base_offset(const struct kafka_records_view *view, const struct
     }
 }
 
-static void show_fields(const struct kafka_records_view *view, const struct kafka_batch *batch,
-                        struct batch_items *items)
+static void show_fields(struct kafka_records_view *view, const struct kafka_batch *batch, struct batch_items *items)
 {
     size_t at = batch->offset;
     proto_item *parent = items->batch;
@@ -337,8 +340,7 @@ static void check_header(const struct kafka_records_view *view, const struct kaf
 }
 
 /* Shows the header fields, their expert infos, and the producer and transaction analysis. */
-static void show_header(const struct kafka_records_view *view, const struct kafka_batch *batch,
-                        struct batch_items *items)
+static void show_header(struct kafka_records_view *view, const struct kafka_batch *batch, struct batch_items *items)
 {
     if (view->tree != NULL) {
         show_fields(view, batch, items);

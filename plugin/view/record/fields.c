@@ -502,12 +502,15 @@ bool kafka_wants_control_values(void)
 static struct kafka_record_wants find_referenced(bool wants_expert)
 {
     uint32_t fields = kafka_referenced_mask(&record_fields);
+    /* These fields are omitted if the checksum is bad. */
+    uint32_t status_fields =
+        1U << KAFKA_FIELD_STATUS | 1U << KAFKA_FIELD_STATUS_INFERRED | 1U << KAFKA_FIELD_DELIVERY_COUNT;
 
     return (struct kafka_record_wants){
         .fields = fields,
         .hidden = fields,
         .headers = wants_expert || kafka_any_referenced(&kafka_entry_header_fields),
-        .checksums = wants_expert || kafka_any_referenced(&checksum_fields),
+        .checksums = wants_expert || (fields & status_fields) != 0 || kafka_any_referenced(&checksum_fields),
         .records = wants_expert || fields != 0 || kafka_any_referenced(&walk_fields),
         .control = wants_expert,
     };

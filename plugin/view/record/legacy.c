@@ -40,7 +40,8 @@ static void add_part_int(const struct kafka_records_view *view, const struct kaf
     }
 }
 
-static void show_crc(const struct kafka_records_view *view, const struct kafka_legacy_record *record)
+/* Records with a bad checksum have no status, so this clears view->set on a mismatch. */
+static void show_crc(struct kafka_records_view *view, const struct kafka_legacy_record *record)
 {
     bool verify =
         view->wants.checksums && kafka_legacy_record_can_verify_crc(record) && kafka_options().verify_checksums;
@@ -61,6 +62,9 @@ static void show_crc(const struct kafka_records_view *view, const struct kafka_l
                                       computed,
                                       kafka_checksum_status(verify, record->crc, computed)};
     kafka_add_checksum(view, &checksum);
+    if (checksum.status == PROTO_CHECKSUM_E_BAD) {
+        view->set = NULL;
+    }
 }
 
 static void show_attributes(const struct kafka_records_view *view, const struct kafka_legacy_record *record)
@@ -133,7 +137,7 @@ static size_t wrapped_size(const struct kafka_records_view *view, const struct k
     return kafka_load32(view->data + record->bounds[KAFKA_LEGACY_VALUE_LENGTH]);
 }
 
-static void show_parts(const struct kafka_records_view *view, const struct record_ref *ref, bool is_wrapper)
+static void show_parts(struct kafka_records_view *view, const struct record_ref *ref, bool is_wrapper)
 {
     const struct kafka_legacy_record *record = ref->record;
 
