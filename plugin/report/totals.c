@@ -99,8 +99,7 @@ static void on_entry(void *context, struct kafka_entries *entries)
 
     ctx->epoch = is_batch ? entry->batch.leader_epoch : -1;
     decompressed->size = 0;
-    kafka_entries_count(entries, ctx->decompress && codec != KAFKA_CODEC_NONE && entries->result == KAFKA_READ_OK,
-                        on_range, ctx);
+    kafka_entries_count(entries, ctx->decompress && entries->result == KAFKA_READ_OK, on_range, ctx);
     totals->corrupt_batches += entries->result == KAFKA_READ_CORRUPT;
     if (entries->result == KAFKA_READ_CORRUPT || !kafka_entry_has_header(entry)) {
         return;

@@ -32,7 +32,7 @@ struct kafka_totals {
 void kafka_totals_init(struct kafka_totals *totals);
 void kafka_totals_clear(struct kafka_totals *totals);
 
-/* Adds a set of the message. `decompress` measures compressed batches. */
+/* Adds a set of the message. `decompress` reads the records of all batches, to measure and validate them. */
 void kafka_totals_add(struct kafka_totals *totals, struct kafka_scan *scan, const struct kafka_tapped *message,
                       const struct kafka_record_set *set, bool decompress);
 

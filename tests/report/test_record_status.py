@@ -260,3 +260,10 @@ def test_bad_checksum_has_no_status(tshark: Tshark, scratch: Path, entry: Batch 
     records = good[:crc] + bytes(4) + good[crc + 4 :] + sample_batch(10, 1)
     path = fetched(scratch / "crc.pcap", fetch_response(1, 0, [("orders", [(0, 11, records)])]))
     assert_agreement(tshark, path, [])
+
+
+def test_wrong_count_in_an_uncompressed_batch(scratch: Path) -> None:
+    batch = bytes(Batch(sample_records(2), count=1000))
+    path = fetched(scratch / "count.pcap", fetch_response(1, 0, [("orders", [(0, 1000, batch)])]))
+    (row,), (warning,) = table_with_warnings(path, "topics,decompress=yes")
+    assert pick(row, "records", "corrupt_batches") == (2, 1) and "1 corrupt batch" in warning
