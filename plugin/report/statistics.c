@@ -9,10 +9,22 @@
 #include "host/process.h"
 #include "report/names.h"
 
+static bool is_log_file;
+
+static tap_packet_status check_input(void *context _U_, packet_info *pinfo _U_, epan_dissect_t *edt _U_,
+                                     const void *tapped, tap_flags_t flags _U_)
+{
+    is_log_file = ((const struct kafka_tapped *)tapped)->stored != NULL;
+    return TAP_PACKET_REDRAW;
+}
+
 static void print_warnings(void *context _U_)
 {
     struct kafka_warnings warnings = {0};
 
+    if (is_log_file) {
+        kafka_warn(&warnings, "kafka,srt and kafka,tree do not apply to log files; try kafka,records or kafka,batches");
+    }
     kafka_warn_about_input(&warnings);
     kafka_warnings_print(&warnings, "kafka");
     kafka_warnings_clear(&warnings);
@@ -25,8 +37,8 @@ static void warn_at_end(void)
 
     if (!is_registered && !kafka_has_gui()) {
         is_registered = true;
-        GString *error =
-            register_tap_listener("kafka", &is_registered, NULL, TL_REQUIRES_NOTHING, NULL, NULL, print_warnings, NULL);
+        GString *error = register_tap_listener("kafka", &is_registered, NULL, TL_REQUIRES_NOTHING, NULL, check_input,
+                                               print_warnings, NULL);
         g_assert(error == NULL);
     }
 }

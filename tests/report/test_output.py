@@ -162,10 +162,14 @@ def test_rows_are_flushed_and_a_closed_pipe_ends_the_run(tshark: Tshark, scratch
 
 def test_table_does_not_apply_to_log_files(scratch: Path) -> None:
     log = scratch / "00000000000000000000.log"
-    log.write_bytes(bytes(Batch()) * 2)
+    log.write_bytes(bytes(Batch()) + bytes(Batch(base_offset=100)))
     result = run_table(log, "latency", [], "csv", check_stderr=False)
     assert result.text == ""
     assert result.stderr.startswith("kafka,latency: this table does not apply to log files")
+    for name in "srt", "tree":
+        assert (
+            "do not apply to log files" in Tshark().read(log, ["-q", "-z", f"kafka,{name}"], check_stderr=False).stderr
+        )
     assert [row["position"] for row in table(log, "batches")] == [0, len(bytes(Batch()))]
 
 
