@@ -134,3 +134,12 @@ def test_random_records(scratch: Path) -> None:
         connection.close()
     rows = table(pcap.write(scratch / "random.pcap"), "errors", check_stderr=False)
     assert "TLS_ALERT_255" in {row["error"] for row in rows}
+
+
+def test_other_ports_beside_kafka_get_a_note(scratch: Path) -> None:
+    pcap = Capture()
+    Connection(pcap).open().request(metadata_request(1, []))
+    https = Connection(pcap, server_port=443).open()
+    https.send(*handshake(Tls(scratch / "keys", V12))[0])
+    https.close()
+    assert "note: 1 failed TLS handshake" in run_table(pcap.write(scratch / "https.pcap"), "errors").stderr

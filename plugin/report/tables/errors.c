@@ -8,6 +8,7 @@
 #include "history/tcp/coverage.h"
 #include "history/tcp/tls.h"
 #include "host/takeover.h"
+#include "report/coverage.h"
 
 enum {
     COLUMN_FRAME,
@@ -178,8 +179,9 @@ static void finish(struct kafka_report *report)
 
     if (unlisted->count > 0) {
         kafka_warn(&report->warnings,
-                   "%" PRIu64 " failed TLS %s not listed; if a port such as %u is Kafka's, add it to kafka.tcp.ports",
-                   unlisted->count, unlisted->count == 1 ? "handshake was" : "handshakes were", unlisted->port);
+                   "%s%" PRIu64 " failed TLS %s not listed; if a port such as %u is Kafka's, add it to kafka.tcp.ports",
+                   kafka_coverage_counts().messages > 0 ? KAFKA_NOTE_PREFIX : "", unlisted->count,
+                   unlisted->count == 1 ? "handshake was" : "handshakes were", unlisted->port);
     }
 }
 
