@@ -9,7 +9,8 @@
 void kafka_decoder_begin(struct kafka_decoder *decoder, const struct kafka_tapped *message,
                          const struct kafka_record_set *set)
 {
-    if (decoder->input.frame != message->pinfo->num) {
+    if (decoder->packet != message->packet) {
+        decoder->packet = message->packet;
         decoder->budget = (struct kafka_payload_budget){0};
     }
     decoder->input = (struct kafka_payload_input){

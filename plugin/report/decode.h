@@ -12,6 +12,7 @@ struct kafka_decoder {
     struct kafka_payload payload; /* the result of the last kafka_decoder_resolve() */
     struct kafka_payload_input input;
     struct kafka_payload_budget budget;
+    uint64_t packet; /* that `budget` belongs to; see struct kafka_tapped */
     char schema_problem[512];
 };
 

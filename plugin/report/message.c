@@ -16,6 +16,7 @@
 /* The "kafka" tap and the Export Objects tap. */
 static int taps[2];
 static size_t tap_count;
+static uint64_t packet_count;
 static uint64_t late_aborts;
 
 void kafka_tap_add(int tap)
@@ -97,6 +98,8 @@ void kafka_tap_message(packet_info *pinfo, const struct kafka_tapped *message)
     }
     struct kafka_tapped *previous = p_get_proto_data(pinfo->pool, pinfo, proto_kafka, LAST_MESSAGE_KEY);
     p_set_proto_data(pinfo->pool, pinfo, proto_kafka, LAST_MESSAGE_KEY, tapped);
+    packet_count += previous == NULL;
+    tapped->packet = packet_count;
     if (previous != NULL) {
         previous->next = tapped;
         return;

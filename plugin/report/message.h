@@ -34,8 +34,9 @@ struct kafka_tapped {
     wmem_array_t *sets;                          /* the chunk as a struct kafka_record_set; use kafka_scan_sets() */
     const struct kafka_tls_failure *tls_failure; /* if not NULL, only pinfo and an empty pdu are set too */
     /* Set by kafka_tap_message(). */
-    bool is_later_pass;              /* pinfo->fd->visited is always set by the time taps run */
-    bool is_malformed;               /* fields of the body could not be decoded */
+    uint64_t packet;    /* identifies the packet; unlike frame numbers, it does not restart with tshark -M */
+    bool is_later_pass; /* pinfo->fd->visited is always set by the time taps run */
+    bool is_malformed;  /* fields of the body could not be decoded */
     const struct kafka_tapped *next; /* the packet's next message, or NULL */
 };
 

@@ -13,7 +13,8 @@ static void count(struct kafka_omission *omission, uint32_t frame)
 
 void kafka_scan_begin(struct kafka_scan *scan, const struct kafka_tapped *message)
 {
-    if (scan->frame != message->pinfo->num) {
+    if (scan->packet != message->packet) {
+        scan->packet = message->packet;
         scan->frame = message->pinfo->num;
         scan->reader.budget = (struct kafka_read_budget){0};
         scan->bytes = 0;

@@ -16,6 +16,7 @@ struct kafka_omission {
 /* Must be zero-initialized, and freed with kafka_scan_clear(). */
 struct kafka_scan {
     struct kafka_reader reader;
+    uint64_t packet; /* see struct kafka_tapped */
     uint32_t frame;
     size_t bytes;                                      /* of the frame's messages so far */
     struct kafka_omission messages;                    /* malformed */

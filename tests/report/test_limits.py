@@ -24,8 +24,8 @@ from tests.common.messages import (
     string,
 )
 from tests.common.pcap_writer import Capture, Connection
-from tests.common.records import sample_batch
-from tests.common.tables import pick, table
+from tests.common.records import GZIP, Record, compressed_batch, sample_batch
+from tests.common.tables import pick, table, table_with_warnings
 from tests.common.tshark import Tshark
 
 
@@ -96,3 +96,14 @@ def test_carried_assignment_is_stored_once(tshark: Tshark, scratch: Path) -> Non
             return os.wait4(process.pid, 0)[2].ru_maxrss
 
     assert peak_kib(64) < peak_kib(1) + 50000
+
+
+def test_packet_limits_when_every_frame_is_number_1(scratch: Path) -> None:
+    connection = Connection(Capture()).open()
+    for i in range(20):
+        connection.request(produce_request(i, bytes(compressed_batch([Record(0, b"k", bytes(10000))], GZIP)), 0))
+    options = ["-M", "1", "-o", "kafka.max_decompressed_packet:50000"]
+    (row,), warnings = table_with_warnings(
+        connection.capture.write(scratch / "m.pcap"), "topics,decompress=yes", options
+    )
+    assert row["records"] == 20 and "oversized" not in str(warnings)
