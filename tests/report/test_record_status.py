@@ -267,3 +267,15 @@ def test_wrong_count_in_an_uncompressed_batch(scratch: Path) -> None:
     path = fetched(scratch / "count.pcap", fetch_response(1, 0, [("orders", [(0, 1000, batch)])]))
     (row,), (warning,) = table_with_warnings(path, "topics,decompress=yes")
     assert pick(row, "records", "corrupt_batches") == (2, 1) and "1 corrupt batch" in warning
+
+
+@PASSES
+@pytest.mark.parametrize(("errors", "expected"), [([7, 46, 46], (3, 3, 3)), ([0, 46], (3, 3, 0)), ([46], (0, 3, 0))])
+def test_duplicate_sequence_number(scratch: Path, passes: list, errors: list, expected: tuple) -> None:
+    batch = bytes(Batch(sample_records(3), producer_id=7, producer_epoch=0, base_sequence=0))
+    connection = Connection(Capture()).open()
+    for i, error in enumerate(errors):
+        connection.request(produce_request(i, batch))
+        connection.response(produce_response(i, error=error))
+    (row,) = table(connection.capture.write(scratch / "retry.pcap"), "topics", passes)
+    assert pick(row, "records", "duplicate", "failed") == expected

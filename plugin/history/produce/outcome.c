@@ -41,8 +41,12 @@ static void apply_response(const struct kafka_history *history, const struct att
 {
     const struct kafka_partition_ref ref = {attempt->at.topic->ref, attempt->at.partition};
     const struct kafka_ack *ack = kafka_acks_find(history, attempt->exchange->acks, &ref);
+    /* DUPLICATE_SEQUENCE_NUMBER confirms that an earlier attempt was stored. */
+    bool is_stored =
+        ack != NULL &&
+        (ack->error == 0 || (ack->error == KAFKA_ERROR_DUPLICATE_SEQUENCE_NUMBER && attempt != attempt->first));
 
-    if (ack != NULL && ack->error == 0 && attempt->first->acknowledged == NULL) {
+    if (is_stored && attempt->first->acknowledged == NULL) {
         attempt->first->acknowledged = attempt->exchange;
     }
 }
@@ -99,9 +103,8 @@ struct kafka_produce_outcome kafka_outcome_find(const struct kafka_history *hist
                                               0, -1, -1};
     }
     enum kafka_record_status status = ack->error == 0 ? KAFKA_STATUS_ACKNOWLEDGED : KAFKA_STATUS_FAILED;
-    if (ack->error == KAFKA_ERROR_DUPLICATE_SEQUENCE_NUMBER ||
-        (ack->error == 0 && acknowledged != NULL && acknowledged != exchange)) {
-        status = KAFKA_STATUS_DUPLICATE;
+    if (ack->error == KAFKA_ERROR_DUPLICATE_SEQUENCE_NUMBER || (ack->error == 0 && acknowledged != NULL)) {
+        status = acknowledged == exchange ? KAFKA_STATUS_ACKNOWLEDGED : KAFKA_STATUS_DUPLICATE;
     }
     return (struct kafka_produce_outcome){status, ack->error, ack->base_offset, ack->append_time};
 }

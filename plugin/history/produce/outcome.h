@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The outcome of producing to one partition. A broker answers the retry of an idempotent batch that it already has with
- * success (KIP-98), so only the first success among the attempts counts as acknowledged.
+ * success (KIP-98) or DUPLICATE_SEQUENCE_NUMBER, so only the first such answer among the attempts counts as
+ * acknowledged.
  */
 #ifndef KAFKA_HISTORY_PRODUCE_OUTCOME_H
 #define KAFKA_HISTORY_PRODUCE_OUTCOME_H
