@@ -189,3 +189,9 @@ def test_output_never_replaces_a_file(values: Path, scratch: Path) -> None:
         assert result.returncode == 2
         assert f"cannot create {path}: " in result.stderr
     assert values.read_bytes() == before
+
+
+@pytest.mark.parametrize(("sample", "name", "width"), [("streams-classic", "schemas", 150), ("admin", "changes", 165)])
+def test_long_names_are_shortened(sample: str, name: str, width: int) -> None:
+    text = run_table(capture(f"java-4.4-{sample}").path, name, [], "text").text
+    assert max(map(len, text.splitlines())) <= width

@@ -120,24 +120,6 @@ void kafka_cell_append_json(GString *out, const struct kafka_cell *cell)
     }
 }
 
-static void append_text_list(GString *out, const struct kafka_cell *cell, size_t width)
-{
-    GPtrArray *strings = resolve_elements(cell);
-    size_t start = out->len;
-
-    for (unsigned i = 0; i < strings->len; i++) {
-        const char *string = strings->pdata[i];
-        if (i > 0 && out->len - start + strlen(string) > width) {
-            g_string_append_printf(out, " and %u more", strings->len - i);
-            break;
-        }
-        g_string_append(out, i > 0 ? ", " : "");
-        kafka_append_escaped(out, string, strlen(string), KAFKA_QUOTE_NONE);
-    }
-    g_string_append(out, strings->len == 0 ? "-" : "");
-    g_ptr_array_unref(strings);
-}
-
 /* Omits the middle of long text, because generated names tend to differ only at the end. */
 static void append_shortened(GString *out, const struct kafka_cell *cell, size_t width)
 {
@@ -150,6 +132,25 @@ static void append_shortened(GString *out, const struct kafka_cell *cell, size_t
         tail = kafka_utf8_prefix(cell->data, cell->length, cell->length - width / 3);
     }
     kafka_append_escaped(out, cell->data + tail, cell->length - tail, KAFKA_QUOTE_NONE);
+}
+
+static void append_text_list(GString *out, const struct kafka_cell *cell, size_t width)
+{
+    GPtrArray *strings = resolve_elements(cell);
+    size_t start = out->len;
+
+    for (unsigned i = 0; i < strings->len; i++) {
+        const struct kafka_cell element = kafka_cell_string(strings->pdata[i]);
+        if (i > 0 && out->len - start + element.length > width) {
+            g_string_append_printf(out, " and %u more", strings->len - i);
+            break;
+        }
+        g_string_append(out, i > 0 ? ", " : "");
+        /* A single element may also use the space of the "and N more" suffix. */
+        append_shortened(out, &element, strings->len == 1 ? width + sizeof " and 99999 more" : width);
+    }
+    g_string_append(out, strings->len == 0 ? "-" : "");
+    g_ptr_array_unref(strings);
 }
 
 static void append_text_data(GString *out, const struct kafka_cell *cell, size_t width)

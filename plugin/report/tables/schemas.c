@@ -50,7 +50,7 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
          .text = KAFKA_SHOW_IF_NOTABLE},
     [COLUMN_API] = {"api", KAFKA_CELL_STRING, "API name; only with Produce is the client the sender",
                     .text = KAFKA_SHOW_IF_NOTABLE},
-    [COLUMN_CLIENT_ID] = {"client_id", KAFKA_CELL_STRING, "Client ID", .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_CLIENT_ID] = {"client_id", KAFKA_CELL_STRING, "Client ID", .text = KAFKA_SHOW_IF_NOTABLE, .text_width = 20},
     [COLUMN_CLIENT_ADDRESS] = {"client_address", KAFKA_CELL_STRING, "IP address of the client",
                                .text = KAFKA_SHOW_IF_NOTABLE},
     [COLUMN_RECORDS] = {"count", KAFKA_CELL_INTEGER, "Records of any status, including retries and repeated fetches",
