@@ -50,7 +50,7 @@ void kafka_arguments_clear(struct kafka_arguments *arguments);
 
 /*
  * Parses `text`, which is empty or starts with a comma. A value may be in double quotes, within which a backslash
- * escapes the next character. Returns NULL on success, otherwise a message to be freed with g_free().
+ * escapes only a quote or a backslash. Returns NULL on success, otherwise a message to be freed with g_free().
  */
 char *kafka_arguments_parse(struct kafka_arguments *arguments, const char *text);
 

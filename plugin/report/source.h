@@ -46,7 +46,7 @@ struct kafka_cell kafka_cell_request_key(wmem_allocator_t *scope, const struct k
 struct kafka_cell kafka_cell_correlation_id(const struct kafka_tapped *message);
 struct kafka_cell kafka_cell_packet_time(const struct kafka_tapped *message);
 
-/* Returns whether a set is replication, or null if only the missing Fetch request could tell. */
+/* Returns whether a set is replication, or null if that depends on a Fetch request that is missing. */
 struct kafka_cell kafka_cell_follower(const struct kafka_tapped *message, const struct kafka_record_set *set);
 
 #endif

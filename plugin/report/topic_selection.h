@@ -21,7 +21,7 @@ void kafka_topic_selection_clear(struct kafka_topic_selection *selection);
 /* Returns whether the set is known to belong to the topic. If not, counts its batches. */
 bool kafka_topic_selection_includes(struct kafka_topic_selection *selection, const struct kafka_record_set *set);
 
-/* The same for a row of totals, which counts as one. */
+/* Returns whether a row of totals is known to belong to the topic. If not, counts the row. */
 bool kafka_topic_selection_includes_row(struct kafka_topic_selection *selection,
                                         const struct kafka_topic_handle *topic);
 

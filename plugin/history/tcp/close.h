@@ -18,7 +18,7 @@ struct kafka_close_info {
 /* Returns how the connection was closed, based on the packets dissected so far. */
 struct kafka_close_info kafka_tcp_close_info(const struct kafka_connection *connection);
 
-/* The same for a TCP connection whose client is known. */
+/* Returns how a TCP connection was closed so far. Its client must be known. */
 struct kafka_close_info kafka_tcp_find_close(const struct kafka_tcp *tcp);
 
 /* Why a request has no response. If several reasons apply, the first one listed is used. */

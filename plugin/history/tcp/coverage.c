@@ -131,18 +131,19 @@ static int64_t first_loss(const struct kafka_tcp_flow *flow, struct kafka_tcp_sp
 }
 
 /* Counts an undecoded stretch if its packets explain it. Returns false if they are all intact and in order. */
-static bool count_damage(const struct counter *counter, const struct kafka_tcp_flow *flow, struct kafka_tcp_span span)
+static bool count_capture_errors(const struct counter *counter, const struct kafka_tcp_flow *flow,
+                                 struct kafka_tcp_span span)
 {
     bool out_of_order = counter->settings->reassembles_out_of_order;
-    const struct kafka_tcp_span behind = {first_loss(flow, span), span.end};
-    bool is_lost = behind.start < span.end;
+    const struct kafka_tcp_span after_loss = {first_loss(flow, span), span.end};
+    bool is_lost = after_loss.start < span.end;
     bool is_truncated = kafka_ranges_overlap(&flow->truncated, span) > 0;
     bool is_late = !out_of_order && kafka_ranges_overlap(&flow->late, span) > 0;
 
     add(counter, KAFKA_OMITTED_LOST, is_lost);
     add(counter, KAFKA_OMITTED_REORDERED, is_late && !is_lost && !is_truncated);
     if (out_of_order && span.end == flow->sent.end && !flow->tcp->is_decrypted) {
-        add(counter, KAFKA_OMITTED_STALLED, kafka_ranges_overlap(&flow->captured, behind));
+        add(counter, KAFKA_OMITTED_STALLED, kafka_ranges_overlap(&flow->captured, after_loss));
     }
     return is_lost || is_truncated || is_late;
 }
@@ -151,7 +152,7 @@ static void count_undecoded(const struct counter *counter, const struct kafka_tc
                             struct kafka_tcp_span span)
 {
     if (span.end <= span.start || (counter->follows_overlap && span.end <= flow->overlap_end) ||
-        count_damage(counter, flow, span)) {
+        count_capture_errors(counter, flow, span)) {
         return;
     }
     /* A single byte may be a keep-alive. */
@@ -206,12 +207,12 @@ static bool has_undecrypted_data(const struct kafka_tcp_flow *flow)
            (awaited == 0 && is_established && flow->tls_record.end != 0 && flow->tls_record.end <= rest.end);
 }
 
-/* Counts the damage to a flow of a decrypted connection. Returns whether decryption stopped early. */
+/* Counts the capture errors in a flow of a decrypted connection. Returns whether decryption stopped early. */
 static bool count_decrypted(const struct counter *counter, const struct kafka_tcp_flow *flow)
 {
     bool has_loss = first_loss(flow, flow->sent) < flow->sent.end;
 
-    return count_damage(counter, flow, has_loss ? flow->sent : undecrypted(flow)) || has_undecrypted_data(flow);
+    return count_capture_errors(counter, flow, has_loss ? flow->sent : undecrypted(flow)) || has_undecrypted_data(flow);
 }
 
 static void count_kafka(const struct counter *counter, const struct kafka_tcp *tcp)

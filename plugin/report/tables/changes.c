@@ -110,7 +110,7 @@ static bool is_change(const struct kafka_tapped *request, int16_t api_key)
     return is_administrative(api_key);
 }
 
-/* Returns whether a request may look like a change only because the ID that would make it routine was cut off. */
+/* Returns whether a request may look like a change only because the ID that would make it routine was truncated. */
 static bool is_undecided(const struct kafka_tapped *request, int16_t api_key)
 {
     if (request->bytes.captured >= request->bytes.limit) {

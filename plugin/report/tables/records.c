@@ -383,7 +383,7 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
     }
 }
 
-static gboolean judge_again(void *evidence, void *counts, void *records)
+static gboolean add_missed_pills(void *evidence, void *counts, void *records)
 {
     for (unsigned kind = 0; kind < KAFKA_EVIDENCE_KNOWN_ID; kind++) {
         if (kafka_evidence_judge(evidence, kind) != KAFKA_PAYLOAD_OK) {
@@ -398,7 +398,7 @@ static void count_missed_pills(struct kafka_report *report)
 {
     struct records *records = report->state;
 
-    g_hash_table_foreach_remove(records->unmarked, judge_again, records);
+    g_hash_table_foreach_remove(records->unmarked, add_missed_pills, records);
 }
 
 static void finish(struct kafka_report *report)

@@ -76,7 +76,7 @@ static const char *const problem_names[] = {
 struct group {
     struct kafka_cell *row;
     uint64_t sequence; /* orders the first records; frame numbers restart with tshark -M */
-    /* Cleared once the row has been judged by the topic's later records too. */
+    /* Cleared once the row has also been checked against the topic's later records. */
     const struct kafka_payload_evidence *evidence;
     enum kafka_evidence_kind kind;
 };
@@ -231,7 +231,7 @@ static gboolean revise_group(void *key _U_, void *value, void *report)
     return FALSE;
 }
 
-/* Applies what has been learned since the records were counted, and merges the groups that become equal. */
+/* Applies the evidence and topic names from later packets, and merges the groups that become equal. */
 static void revise_groups(struct kafka_report *report)
 {
     struct schemas *schemas = report->state;
