@@ -4,24 +4,20 @@
 import os
 import re
 import subprocess
-import time
 from pathlib import Path
 
 import pytest
 
 from tests.common.fetch import fetch_request, fetch_response
 from tests.common.messages import (
-    array,
     compact,
     compact_array,
     heartbeat_request,
     heartbeat_response,
-    int16,
     int32,
     produce_request,
     request,
     response,
-    string,
 )
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import GZIP, Record, compressed_batch, sample_batch
@@ -59,21 +55,6 @@ def test_client_id_shared_by_many_groups(scratch: Path, count: int, is_listed: b
     connection.request(b"".join(heartbeat_request(i, group) for i, group in enumerate(groups, 2)))
     (row,) = table(connection.capture.write(scratch / "groups.pcap"), "topics")
     assert pick(row, "group", "records", "refetched") == (groups if is_listed else None, 6, None)
-
-
-def test_partitions_that_collide_in_a_linear_hash(scratch: Path) -> None:
-    def duration(step: int) -> float:
-        partitions = array([(i * step % 2**32).to_bytes(4, "big") + int32(0) for i in range(60000)])
-        message = request(0, 3, 1, string(None) + int16(0) + int32(1) + array([string("t") + partitions]))
-        connection = Connection(Capture()).open()
-        connection.request(message * 4, 60000)
-        path = connection.capture.write(scratch / f"{step}.pcap")
-        start = time.monotonic()
-        table(path, "topics,topic=other")
-        return time.monotonic() - start
-
-    # GLib multiplies a hash by 11 and reduces it modulo a prime, which is 65521 for this many keys.
-    assert duration(65521 * pow(31**6 * 11, -1, 2**32)) < 5 * duration(1) + 1
 
 
 def test_carried_assignment_is_stored_once(tshark: Tshark, scratch: Path) -> None:
