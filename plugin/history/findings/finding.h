@@ -20,7 +20,7 @@ struct kafka_evidence {
 
 /*
  * Adds a frame, unless it is 0, and extends the period. Once the list is full, its last slot holds the latest frame, so
- * add the most telling frames first.
+ * add the most important frames first.
  */
 void kafka_evidence_add(struct kafka_evidence *evidence, const struct kafka_frame_time *at);
 

@@ -85,8 +85,8 @@ bool kafka_evidence_is_binary(const struct kafka_payload_evidence *evidence)
     return evidence != NULL && evidence->binary >= CONVINCING_RUN && 2 * evidence->binary > evidence->count;
 }
 
-enum kafka_payload_problem kafka_evidence_judge(const struct kafka_payload_evidence *evidence,
-                                                enum kafka_evidence_kind kind)
+enum kafka_payload_problem kafka_evidence_classify(const struct kafka_payload_evidence *evidence,
+                                                   enum kafka_evidence_kind kind)
 {
     /* Without a schema, binary records of which only some look framed may well be of one format. */
     if (is_framed(evidence) && (kind == KAFKA_EVIDENCE_TEXT ||

@@ -3,8 +3,8 @@
  * What is normal for the keys or the values of a topic, which decides whether a record is a poison pill.
  *
  * Only records that something resolves are sampled. The tree and several tables may visit a record any number of
- * times, so the sample is a set. Within one pass, a record is judged by those before it; a table can judge it again
- * at the end with kafka_evidence_judge().
+ * times, so the sample is a set. Within one pass, a record is classified by those before it; a table can reclassify it
+ * at the end with kafka_evidence_classify().
  */
 #ifndef KAFKA_HISTORY_PAYLOAD_EVIDENCE_H
 #define KAFKA_HISTORY_PAYLOAD_EVIDENCE_H
@@ -29,7 +29,7 @@ bool kafka_evidence_is_confirmed(const struct kafka_payload_evidence *evidence);
 bool kafka_evidence_is_binary(const struct kafka_payload_evidence *evidence);
 
 /* Returns KAFKA_PAYLOAD_UNFRAMED, KAFKA_PAYLOAD_UNKNOWN_ID or KAFKA_PAYLOAD_OK for a record of this kind. */
-enum kafka_payload_problem kafka_evidence_judge(const struct kafka_payload_evidence *evidence,
-                                                enum kafka_evidence_kind kind);
+enum kafka_payload_problem kafka_evidence_classify(const struct kafka_payload_evidence *evidence,
+                                                   enum kafka_evidence_kind kind);
 
 #endif

@@ -193,14 +193,14 @@ static void detect_format(const struct kafka_payload_input *input, struct kafka_
     }
 }
 
-static void detect_and_judge(const struct kafka_payload_input *input, struct kafka_payload *payload)
+static void detect_and_classify(const struct kafka_payload_input *input, struct kafka_payload *payload)
 {
     struct kafka_payload_evidence *evidence = kafka_evidence_get(input);
 
     detect_format(input, payload, evidence);
     payload->evidence = evidence;
     kafka_payload_evidence_add(evidence, input, payload->evidence_kind);
-    enum kafka_payload_problem problem = kafka_evidence_judge(evidence, payload->evidence_kind);
+    enum kafka_payload_problem problem = kafka_evidence_classify(evidence, payload->evidence_kind);
     if (problem != KAFKA_PAYLOAD_OK) {
         payload->problem = problem;
         payload->error = problem == KAFKA_PAYLOAD_UNFRAMED ? "no schema ID, unlike other records of the topic"
@@ -282,7 +282,7 @@ void kafka_payload_resolve(const struct kafka_payload_input *input, struct kafka
 
     reset(input, payload);
     if (rule == NULL) {
-        detect_and_judge(input, payload);
+        detect_and_classify(input, payload);
     } else if (kafka_window_size(rule->format) > 0) {
         apply_window(input, payload, rule);
     } else if (rule->format != KAFKA_PAYLOAD_BYTES) {

@@ -386,7 +386,7 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
 static gboolean add_missed_pills(void *evidence, void *counts, void *records)
 {
     for (unsigned kind = 0; kind < KAFKA_EVIDENCE_KNOWN_ID; kind++) {
-        if (kafka_evidence_judge(evidence, kind) != KAFKA_PAYLOAD_OK) {
+        if (kafka_evidence_classify(evidence, kind) != KAFKA_PAYLOAD_OK) {
             ((struct records *)records)->missed_pills += ((const uint64_t *)counts)[kind];
         }
     }

@@ -217,7 +217,7 @@ static gboolean revise_group(void *key _U_, void *value, void *report)
 {
     struct group *group = value;
     struct kafka_cell *row = group->row;
-    enum kafka_payload_problem problem = kafka_evidence_judge(group->evidence, group->kind);
+    enum kafka_payload_problem problem = kafka_evidence_classify(group->evidence, group->kind);
 
     if (problem != KAFKA_PAYLOAD_OK) {
         row[COLUMN_PROBLEM] = kafka_cell_string(problem_names[problem]);

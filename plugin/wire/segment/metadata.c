@@ -55,7 +55,7 @@ static int score_record(const uint8_t *data, const struct kafka_record *record)
     return result != KAFKA_WALK_MALFORMED ? 1 : -1;
 }
 
-/* A damaged entry can only count in favor of metadata, so that damage does not unmask secrets. */
+/* A corrupt entry can only count in favor of metadata, so that corruption does not unmask secrets. */
 static int score_entry(const struct kafka_chunk *chunk)
 {
     const struct kafka_cursor bytes = {
@@ -82,7 +82,7 @@ static int score_entry(const struct kafka_chunk *chunk)
         return is_intact && type > KAFKA_CONTROL_COMMIT && type < KAFKA_CONTROL_TYPES ? CONCLUSIVE : 0;
     }
     if (!is_intact) {
-        /* The length field may be what is damaged. */
+        /* The length field itself may be corrupt. */
         entry.batch.size = bytes.limit;
         entry.batch.captured = bytes.captured;
     }

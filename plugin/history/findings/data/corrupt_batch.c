@@ -5,7 +5,7 @@
 #include "wire/schema/errors.h"
 
 /* The corrupt batches of a partition: either those of one producer, or those in the log. */
-struct damage {
+struct corruption {
     const struct kafka_sender *producer;    /* NULL for the log */
     const struct kafka_broker_peer *broker; /* NULL in a log file */
     int64_t offset;                         /* of the first, or -1 */
@@ -14,7 +14,7 @@ struct damage {
 };
 
 struct state {
-    struct kafka_keyed *damages;
+    struct kafka_keyed *by_source;
     struct kafka_keyed *counted; /* bool per batch, because clients fetch or send it again */
 };
 
@@ -22,7 +22,7 @@ static void *create(struct kafka_history *history)
 {
     struct state *state = wmem_new(history->scope, struct state);
 
-    state->damages = kafka_keyed_new(history, sizeof(struct damage), KAFKA_KEYED_LIMIT);
+    state->by_source = kafka_keyed_new(history, sizeof(struct corruption), KAFKA_KEYED_LIMIT);
     state->counted = kafka_keyed_new(history, sizeof(bool), KAFKA_KEYED_LIMIT);
     return state;
 }
@@ -41,41 +41,43 @@ static void on_entry_end(void *context, const struct kafka_observation *seen, co
     uint32_t crc = is_legacy ? entry->legacy_record.crc : entry->batch.crc;
     struct kafka_key key =
         kafka_place_key(is_produced ? seen->sender : &(struct kafka_sender){0}, topic, entries->set->ref.partition);
-    key = kafka_place_locate(state->damages, key, seen, entries->set);
-    struct damage *damage = kafka_keyed_get(state->damages, &key);
+    key = kafka_place_locate(state->by_source, key, seen, entries->set);
+    struct corruption *corruption = kafka_keyed_get(state->by_source, &key);
 
-    if (damage->count == 0) {
-        damage->producer = is_produced ? seen->sender : NULL;
-        damage->broker = seen->connection != NULL ? &seen->connection->broker : NULL;
-        damage->offset = is_produced || !kafka_entry_has_header(entry) ? -1 : MAX(offset, -1);
+    if (corruption->count == 0) {
+        corruption->producer = is_produced ? seen->sender : NULL;
+        corruption->broker = seen->connection != NULL ? &seen->connection->broker : NULL;
+        corruption->offset = is_produced || !kafka_entry_has_header(entry) ? -1 : MAX(offset, -1);
     }
     key.numbers[1] = is_produced ? crc : offset;
     bool *is_counted = kafka_keyed_get(state->counted, &key);
-    damage->count += !*is_counted;
+    corruption->count += !*is_counted;
     *is_counted = true;
-    kafka_evidence_add(&damage->evidence, &seen->info.at);
+    kafka_evidence_add(&corruption->evidence, &seen->info.at);
 }
 
-static void report_damage(const void *context, struct kafka_finding_report *report)
+static void report_corruption(const void *context, struct kafka_finding_report *report)
 {
     const struct state *state = context;
 
-    for (const struct damage *damage = NULL; (damage = kafka_keyed_next(state->damages, damage)) != NULL;) {
-        const struct kafka_key *key = kafka_keyed_key(damage);
-        const char *source = damage->producer != NULL ? kafka_report_client(report, damage->producer)
-                             : damage->broker != NULL ? kafka_report_broker(report, damage->broker)
-                                                      : "the log file";
+    for (const struct corruption *corruption = NULL;
+         (corruption = kafka_keyed_next(state->by_source, corruption)) != NULL;) {
+        const struct kafka_key *key = kafka_keyed_key(corruption);
+        const char *source = corruption->producer != NULL ? kafka_report_client(report, corruption->producer)
+                             : corruption->broker != NULL ? kafka_report_broker(report, corruption->broker)
+                                                          : "the log file";
         struct kafka_finding *finding = kafka_report_add(
-            report, KAFKA_FINDING_CORRUPT_BATCH, &damage->evidence, "%" PRId64 " batch%s of %s from %s %s corrupt%s",
-            damage->count, damage->count == 1 ? "" : "es", kafka_place_name(report, key), source,
-            damage->count == 1 ? "is" : "are",
-            damage->offset >= 0 ? wmem_strdup_printf(report->scope, ", starting at offset %" PRId64, damage->offset)
-                                : "");
-        kafka_place_describe(report, finding, key, damage->offset, damage->count);
-        finding->broker = kafka_report_broker_id(report, damage->broker);
+            report, KAFKA_FINDING_CORRUPT_BATCH, &corruption->evidence,
+            "%" PRId64 " batch%s of %s from %s %s corrupt%s", corruption->count, corruption->count == 1 ? "" : "es",
+            kafka_place_name(report, key), source, corruption->count == 1 ? "is" : "are",
+            corruption->offset >= 0
+                ? wmem_strdup_printf(report->scope, ", starting at offset %" PRId64, corruption->offset)
+                : "");
+        kafka_place_describe(report, finding, key, corruption->offset, corruption->count);
+        finding->broker = kafka_report_broker_id(report, corruption->broker);
         finding->error = KAFKA_ERROR_CORRUPT_MESSAGE;
     }
 }
 
 const struct kafka_detector kafka_corrupt_batch_detector = {
-    .create = create, .on_entry_end = on_entry_end, .report = report_damage, .reads_logs = true};
+    .create = create, .on_entry_end = on_entry_end, .report = report_corruption, .reads_logs = true};

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * poison-pill: a key or value does not fit its schema, or lacks the framing of its topic. Resolving the records also
- * collects the evidence (payload/evidence.h) by which later passes judge them.
+ * collects the evidence (payload/evidence.h) by which later passes classify them.
  */
 #include "history/findings/data/detectors.h"
 #include "history/findings/data/place.h"
@@ -12,7 +12,7 @@
 /* After this many keys or values with neither a schema ID nor a rule, only those that look framed are resolved. */
 #define SAMPLE_SIZE 256
 
-/* Up to this many unframed records are judged again when framed ones follow. More are the topic's earlier format. */
+/* Up to this many unframed records are reclassified when framed ones follow. More are the topic's earlier format. */
 #define LEADING_RECORDS 32
 
 struct sample {
@@ -142,12 +142,12 @@ static void count_pill(struct state *state, const struct suspect *suspect)
     kafka_evidence_add(&partition->evidence, &suspect->at);
 }
 
-static void judge_leading(struct state *state)
+static void classify_leading(struct state *state)
 {
     for (unsigned i = 0; i < kafka_list_count(state->sample->leading); i++) {
         struct suspect *suspect = wmem_array_index(state->sample->leading, i);
         if (suspect->pill.problem == KAFKA_PAYLOAD_OK &&
-            kafka_evidence_judge(suspect->evidence, suspect->kind) == KAFKA_PAYLOAD_UNFRAMED) {
+            kafka_evidence_classify(suspect->evidence, suspect->kind) == KAFKA_PAYLOAD_UNFRAMED) {
             suspect->pill.problem = KAFKA_PAYLOAD_UNFRAMED;
             count_pill(state, suspect);
         }
@@ -170,7 +170,7 @@ static void check_part(struct state *state, const struct kafka_observation *seen
     sample->unframed[part] += !is_framed;
     bool is_early = sample->unframed[part] <= LEADING_RECORDS && sample->resolved[part] <= SAMPLE_SIZE;
     if (is_framed && is_early) {
-        judge_leading(state);
+        classify_leading(state);
     }
     bool is_pill = suspect.pill.problem != KAFKA_PAYLOAD_OK;
     bool is_leading = !is_framed && is_early && state->leading_count < KAFKA_KEYED_LIMIT;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Finds sustained runs of wasteful requests in constant space. Requests are judged in two-second windows. A run ends at
- * a pause of over a second, or at a window whose rate is too low or in which less than two thirds are wasteful.
+ * Finds sustained runs of wasteful requests in constant space. Requests are evaluated in two-second windows. A run ends
+ * at a pause of over a second, or at a window whose rate is too low or in which less than two thirds are wasteful.
  */
 #ifndef KAFKA_HISTORY_FINDINGS_WASTE_STREAK_H
 #define KAFKA_HISTORY_FINDINGS_WASTE_STREAK_H

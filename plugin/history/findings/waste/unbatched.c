@@ -9,7 +9,7 @@
 /* A request this soon after the previous event had its record ready. */
 #define IMMEDIATE (2 * KAFKA_MILLISECOND)
 
-/* The same for a synchronous producer that spends at least two thirds of its time waiting for responses. */
+/* Replaces IMMEDIATE for a synchronous producer that waits for responses at least two thirds of the time. */
 #define MAX_IDLE (5 * KAFKA_MILLISECOND)
 
 /* A request for several partitions or records counts against the run, as does one after a pause. */

@@ -13,7 +13,7 @@
 enum kafka_value_status kafka_avro_decode(const struct kafka_avro_schema *schema, const uint8_t *data, size_t size,
                                           struct kafka_value_walk *walk);
 
-/* The same for values from Confluent's serializers, which omit the length prefix if the whole schema is "bytes". */
+/* Like kafka_avro_decode(), for Confluent's serializers, which omit the length prefix if the schema is "bytes". */
 enum kafka_value_status kafka_avro_decode_confluent(const struct kafka_avro_schema *schema, const uint8_t *data,
                                                     size_t size, struct kafka_value_walk *walk);
 
