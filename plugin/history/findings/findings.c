@@ -273,7 +273,10 @@ static void resolve_topic(const struct kafka_findings *findings, const struct ka
     bool is_withdrawn = id != NULL && kafka_topic_intern_name(report->history->topics, id) != topic;
     finding->topic_ref = id != NULL && !is_withdrawn ? *id : topic->ref;
     if (is_withdrawn || kafka_topic_ids_is_inferred(ids, &finding->topic_ref)) {
-        finding->summary = wmem_strdup_printf(report->scope, "%s; the topic name %s", finding->summary,
+        finding->summary = wmem_strdup_printf(report->scope, "%s; the topic name%s %s", finding->summary,
+                                              strstr(finding->summary, finding->topic) != NULL
+                                                  ? ""
+                                                  : wmem_strdup_printf(report->scope, " (%s)", finding->topic),
                                               is_withdrawn ? "may be wrong" : "is inferred");
     }
 }

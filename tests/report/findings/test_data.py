@@ -268,6 +268,16 @@ def test_poison_pill_before_the_first_framed_record() -> None:
     assert examine(capture) == [("poison-pill", 40, 1, "likely")]
 
 
+@pytest.mark.parametrize(("first", "confidence"), [(b"\2a", "certain"), (b"\x7f", "likely")])
+def test_a_schema_file_that_nothing_fits_may_be_wrong(scratch: Path, first: bytes, confidence: str) -> None:
+    (scratch / "7.avsc").write_text('"string"')
+    capture = Capture()
+    fetch(connect(capture, 1), batch_of([b"\0\0\0\0\7" + body for body in (first, b"\x10short")]))
+    (row,) = table(capture.write(scratch / "data.pcap"), "findings", ["-o", f"kafka.schema_path:{scratch}"])
+    assert pick(row, "kind", "confidence") == ("poison-pill", confidence)
+    assert ("7.avsc" in row["summary"]) == (confidence == "likely")
+
+
 def test_an_isolated_error_is_counted() -> None:
     capture = Capture()
     writer = connect(capture, 1)

@@ -32,6 +32,8 @@ struct pills {
     int64_t offset; /* if produced, relative to the acknowledged one */
     enum kafka_payload_part part;
     enum kafka_payload_problem problem;
+    const struct kafka_payload_schema *schema; /* or NULL */
+    const void *format;                        /* the schema, or else the evidence of the topic's keys or values */
 };
 
 /* A key or value that is a poison pill, or may turn out to be one. */
@@ -47,7 +49,7 @@ struct suspect {
 struct partition {
     struct pills produced;
     struct pills read;
-    bool has_mismatch;
+    struct pills mismatch; /* the first one that does not fit; `problem` is KAFKA_PAYLOAD_OK if there is none */
     struct kafka_evidence evidence;
 };
 
@@ -55,6 +57,7 @@ struct state {
     struct kafka_keyed *samples;
     struct kafka_keyed *partitions;
     struct kafka_keyed *counted; /* bool per offset, because clients fetch a poison pill again */
+    struct kafka_keyed *fitting; /* bool per pills.format that some record fits */
     struct sample *sample;       /* of the current entry */
     struct kafka_payload_budget budget;
     uint32_t budget_frame;
@@ -68,6 +71,7 @@ static void *create(struct kafka_history *history)
     state->samples = kafka_keyed_new_window(history, sizeof(struct sample), KAFKA_KEYED_LIMIT);
     state->partitions = kafka_keyed_new(history, sizeof(struct partition), KAFKA_KEYED_LIMIT);
     state->counted = kafka_keyed_new(history, sizeof(bool), KAFKA_KEYED_LIMIT);
+    state->fitting = kafka_keyed_new_window(history, sizeof(bool), KAFKA_KEYED_LIMIT);
     return state;
 }
 
@@ -120,6 +124,11 @@ static bool examine(struct state *state, const struct kafka_observation *seen, c
     if (kafka_payload_is_poison(payload.problem) && payload.problem != KAFKA_PAYLOAD_UNKNOWN_ID) {
         suspect->pill.problem = payload.problem;
     }
+    suspect->pill.schema = payload.schema;
+    suspect->pill.format = payload.schema != NULL ? (const void *)payload.schema : payload.evidence;
+    if (has_format && payload.is_decodable) {
+        (void)kafka_keyed_get(state->fitting, &(struct kafka_key){.refs = {suspect->pill.format}});
+    }
     suspect->evidence = payload.evidence;
     suspect->kind = payload.evidence_kind;
     return true;
@@ -138,7 +147,9 @@ static void count_pill(struct state *state, const struct suspect *suspect)
     bool *is_counted = kafka_keyed_get(state->counted, &key);
     pills->count += !*is_counted;
     *is_counted = true;
-    partition->has_mismatch |= suspect->pill.problem == KAFKA_PAYLOAD_MISMATCH;
+    if (suspect->pill.problem == KAFKA_PAYLOAD_MISMATCH && partition->mismatch.problem == KAFKA_PAYLOAD_OK) {
+        partition->mismatch = suspect->pill;
+    }
     kafka_evidence_add(&partition->evidence, &suspect->at);
 }
 
@@ -203,7 +214,25 @@ static void on_record(void *state, const struct kafka_observation *seen, const s
     check_part(state, seen, entries, record, KAFKA_PART_VALUE);
 }
 
-static void report_partition(struct kafka_finding_report *report, const struct partition *partition)
+/* A schema file or rule that no record fits may be the wrong one, such as a schema from another registry. */
+static void set_confidence(const struct state *state, const struct kafka_finding_report *report,
+                           const struct pills *mismatch, struct kafka_finding *finding)
+{
+    const struct kafka_payload_schema *schema = mismatch->schema;
+
+    finding->is_likely = mismatch->problem != KAFKA_PAYLOAD_MISMATCH;
+    if (finding->is_likely || (schema != NULL && schema->source.frame != 0) ||
+        kafka_keyed_find(state->fitting, &(struct kafka_key){.refs = {mismatch->format}}) != NULL) {
+        return;
+    }
+    finding->is_likely = true;
+    finding->summary = wmem_strdup_printf(
+        report->scope, "%s; no record fits %s%s, so check kafka.schema_path and the payload rules", finding->summary,
+        schema != NULL ? "the schema from " : "that format", schema != NULL ? schema->source.name : "");
+}
+
+static void report_partition(const struct state *state, struct kafka_finding_report *report,
+                             const struct partition *partition)
 {
     const struct kafka_key *key = kafka_keyed_key(partition);
     bool is_produced = partition->produced.count > 0 && partition->produced.count >= partition->read.count;
@@ -226,7 +255,7 @@ static void report_partition(struct kafka_finding_report *report, const struct p
                                                                   : "has no schema ID, unlike others in the topic");
     kafka_place_describe(report, finding, key, MAX(offset, -1), pills->count);
     finding->client_id = is_produced ? pills->sender->client_id : NULL;
-    finding->is_likely = !partition->has_mismatch;
+    set_confidence(state, report, &partition->mismatch, finding);
 }
 
 static void report_pills(const void *context, struct kafka_finding_report *report)
@@ -235,7 +264,7 @@ static void report_pills(const void *context, struct kafka_finding_report *repor
 
     for (const struct partition *partition = NULL;
          (partition = kafka_keyed_next(state->partitions, partition)) != NULL;) {
-        report_partition(report, partition);
+        report_partition(state, report, partition);
     }
 }
 
