@@ -25,7 +25,7 @@ static int hf_summary = -1;
 static int hf_frame = -1;
 static int hf_settings = -1;
 static int ett_finding = -1;
-static expert_field experts[] = {EI_INIT, EI_INIT, EI_INIT}; /* by severity */
+static expert_field experts[KAFKA_FINDING_KINDS];
 
 static struct {
     wmem_allocator_t *scope; /* NULL until needed */
@@ -121,7 +121,7 @@ static void show_finding(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, co
     for (uint32_t i = 0; i < finding->evidence.count; i++) {
         proto_item_set_generated(proto_tree_add_uint(details, hf_frame, tvb, 0, 0, finding->evidence.frames[i]));
     }
-    kafka_expert_add_format(pinfo, item, &experts[type->severity], "%s%s: %s", type->name,
+    kafka_expert_add_format(pinfo, item, &experts[finding->kind], "%s%s: %s", type->name,
                             finding->is_likely ? " (likely)" : "", summary);
 }
 
@@ -147,6 +147,9 @@ void kafka_findings_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
     proto_item *root = NULL;
     pinfo->current_proto = "Kafka";
     proto_tree *subtree = proto_tree_add_subtree(tree, tvb, 0, 0, ett_finding, &root, "Kafka Findings");
+    const char *first = kafka_finding_types[kafka_finding_at(findings, 0)->kind].name;
+    proto_item_append_text(root, ": %s%s", first, count > 1 ? " and more" : "");
+    col_prepend_fstr(pinfo->cinfo, COL_INFO, "[%s] ", first);
     for (uint32_t i = 0; i < MIN(count, MAX_PER_FRAME); i++) {
         show_finding(tvb, pinfo, subtree, kafka_finding_at(findings, i));
     }
@@ -155,6 +158,25 @@ void kafka_findings_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
                                 count - MAX_PER_FRAME);
     }
     pinfo->current_proto = protocol;
+}
+
+/* Each kind has its own expert info, because the Expert Information dialog groups by the registered summary. */
+static void register_experts(int proto)
+{
+    static const int severities[] = {
+        [KAFKA_FINDING_ERROR] = PI_ERROR, [KAFKA_FINDING_WARNING] = PI_WARN, [KAFKA_FINDING_NOTE] = PI_NOTE};
+    static ei_register_info infos[KAFKA_FINDING_KINDS];
+
+    for (size_t kind = 0; kind < KAFKA_FINDING_KINDS; kind++) {
+        const struct kafka_finding_type *type = &kafka_finding_types[kind];
+        const char *name =
+            g_strdelimit(wmem_strdup_printf(wmem_epan_scope(), "kafka.finding.%s", type->name), "-", '_');
+        const char *summary = wmem_strdup_printf(wmem_epan_scope(), "Finding: %s", type->name);
+        experts[kind] = (expert_field)EI_INIT;
+        infos[kind] =
+            (ei_register_info){&experts[kind], {name, PI_SEQUENCE, severities[type->severity], summary, EXPFILL}};
+    }
+    expert_register_field_array(expert_register_protocol(proto), infos, array_length(infos));
 }
 
 void kafka_findings_register(int proto)
@@ -172,18 +194,10 @@ void kafka_findings_register(int proto)
          {"Settings to Check", "kafka.finding.settings", FT_STRING, BASE_NONE, NULL, 0,
           "Kafka settings that bear on the finding", HFILL}},
     };
-    static ei_register_info infos[] = {
-        {&experts[KAFKA_FINDING_ERROR],
-         {"kafka.finding.error", PI_SEQUENCE, PI_ERROR, "Finding: data was harmed or work stopped", EXPFILL}},
-        {&experts[KAFKA_FINDING_WARNING],
-         {"kafka.finding.warning", PI_SEQUENCE, PI_WARN, "Finding: work was slowed", EXPFILL}},
-        {&experts[KAFKA_FINDING_NOTE],
-         {"kafka.finding.note", PI_SEQUENCE, PI_NOTE, "Finding: resources are wasted", EXPFILL}},
-    };
     int *subtrees[] = {&ett_finding};
 
     kafka_register_rows(fields, array_length(fields));
     proto_register_subtree_array(subtrees, array_length(subtrees));
-    expert_register_field_array(expert_register_protocol(proto), infos, array_length(infos));
+    register_experts(proto);
     register_cleanup_routine(on_cleanup);
 }

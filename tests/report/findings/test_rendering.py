@@ -24,9 +24,10 @@ def test_filters_show_the_evidence(tshark: Tshark) -> None:
     """The evidence includes packets without a Kafka message."""
     path = case("incidents/drill-08")
     (row,) = table(path, "findings", check_stderr=False)
-    for expression in (row["filter"], 'kafka.finding == "broker-down"'):
+    for expression in (row["filter"], 'kafka.finding == "broker-down"', "kafka.finding.broker_down"):
         shown = tshark.read(path, ["-2", "-Y", expression]).text
         assert [int(line.split()[0]) for line in shown.splitlines()] == row["frames"]
+    assert all("[broker-down] " in line for line in shown.splitlines())
 
 
 def test_hidden_findings_are_counted() -> None:
