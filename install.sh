@@ -202,7 +202,7 @@ remove() {
     [ -z "$packaged" ] || echo "The plugin is installed by a package. To remove it: $remove_package"
     preference_warnings=$(preference_warnings)
     if [ -n "$preference_warnings" ]; then
-        echo "Wireshark will warn about the plugin's saved preferences. Delete these lines:"
+        echo "Wireshark will warn about the plugin's saved preferences. Delete the lines that these warnings name:"
         echo "$preference_warnings"
     fi
     remove_packages
@@ -325,9 +325,12 @@ printf '\nThe Kafka plugin is installed: %s\n\nNow you can\n' "$installed"
 if command -v wireshark >/dev/null; then
     echo "  - open the sample:                wireshark -C Kafka $sample"
     echo "    (or select the \"Kafka\" profile under Edit → Configuration Profiles)"
+elif has_apt; then
+    echo "  - install the GUI:                apt-get install wireshark"
 fi
 capture_hint
 cat <<END
+  - find out what is wrong:         tshark -r captures/findings/lost-records.pcap.gz -q -z kafka,findings
   - see the errors in a capture:    tshark -r captures/java-4.4-errors.pcapng -Y 'kafka.error !== 0'
   - decode another port:            tshark -r captures/java-4.4-nonstd-port-19092.pcapng -d tcp.port==19092,kafka
   - uninstall:                      ./install.sh --remove

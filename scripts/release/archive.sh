@@ -52,7 +52,7 @@ add_licenses() (
 
 install_packages git zip
 mkdir "$contents"
-cp -r profile "$contents"
+cp -r profile docs README.md CHANGELOG.md "$contents"
 cp LICENSE "$contents/LICENSE.txt"
 cp captures/java-4.4-produce-fetch-none.pcapng "$contents/sample.pcapng"
 # The captures of the quick start in README.md.
