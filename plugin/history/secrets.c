@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/secrets.h"
 
+#include "wire/schema/password_configs.h"
 #include "wire/secret.h"
 
 struct search {
     struct kafka_cursor bytes;
     wmem_allocator_t *scope;
-    bool is_inner; /* inside an Envelope; nested Envelopes are not followed */
+    bool is_inner;        /* inside an Envelope; nested Envelopes are not followed */
+    bool wants_passwords; /* collect known secrets rather than the values of configs that Kafka does not define */
     struct kafka_config config;
     struct kafka_secrets found;
 };
@@ -51,7 +53,12 @@ static void on_leaf(void *context, const struct kafka_leaf *leaf)
         search->config.name = value;
     } else if (kafka_may_be_secret(leaf->field) &&
                kafka_is_secret(&search->config, search->bytes.data, leaf, captured)) {
-        add_secret(search, value);
+        const char *name = (const char *)search->bytes.data + search->config.name.offset;
+        bool is_password =
+            leaf->field->meaning == KAFKA_MEANING_SECRET || kafka_is_password_config(name, search->config.name.length);
+        if (is_password == search->wants_passwords) {
+            add_secret(search, value);
+        }
     }
 }
 
@@ -66,8 +73,11 @@ static void walk(struct search *search, const struct kafka_body *body)
 
 struct kafka_secrets *kafka_secrets_track(wmem_allocator_t *scope, const struct kafka_body *body)
 {
-    struct search search = {.bytes = body->cursor, .scope = scope};
+    struct search search = {.bytes = body->cursor, .scope = scope, .wants_passwords = true};
 
+    /* Passwords come first, because the list is limited. */
+    walk(&search, body);
+    search.wants_passwords = search.is_inner = false;
     walk(&search, body);
     return search.found.count > 0 ? wmem_memdup(scope, &search.found, sizeof search.found) : NULL;
 }

@@ -247,7 +247,10 @@ static void scan_range(struct search *search, size_t start, size_t end)
 
 static void on_leaf(void *context, const struct kafka_leaf *leaf)
 {
-    scan_range(context, leaf->value.offset, leaf->value.offset + leaf->value.length);
+    /* These names come from the request, where they are shown too. */
+    if (leaf->field->meaning != KAFKA_MEANING_TOPIC_NAME && leaf->field->meaning != KAFKA_MEANING_RESOURCE_NAME) {
+        scan_range(context, leaf->value.offset, leaf->value.offset + leaf->value.length);
+    }
 }
 
 static void on_tag_begin(void *context, const struct kafka_tag *tag)

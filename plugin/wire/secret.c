@@ -21,7 +21,8 @@ static bool has_sensitive_flag(const uint8_t *data, const struct kafka_leaf *lea
 /* Recognizes a short number, version, boolean or log level, so that loggers and mistyped settings stay readable. */
 static bool is_harmless(const uint8_t *data, const struct kafka_span *value, size_t captured)
 {
-    static const char *const words[] = {"true", "false", "TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL", NULL};
+    static const char *const words[] = {"true", "false", "True",  "False", "TRACE", "DEBUG",
+                                        "INFO", "WARN",  "ERROR", "FATAL", NULL};
     char text[sizeof "-9223372036854775808"] = "";
 
     if (value->length >= sizeof text || value->offset + value->length > captured) {

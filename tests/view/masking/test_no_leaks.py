@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.common.messages import array, request, string
+from tests.common.messages import array, int16, int32, request, response, string
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import Batch, sample_records
 from tests.common.tshark import Item, Tshark, scratch_dir
@@ -152,6 +152,7 @@ def test_ordinary_configs_stay_readable(tshark: Tshark, scratch: Path) -> None:
         "cleanup.policy": "compact",
         "listener.name.outside.ssl.protocol": "TLSv1.3",
         "listener.name.outside.plain.sasl.server.callback.handler.class": "com.example.Handler",
+        "message.format.version": "2.8-IV1",
         "retention.mss": "-1000",
         "kafka.server.ReplicaManager": "DEBUG",
     }
@@ -160,6 +161,19 @@ def test_ordinary_configs_stay_readable(tshark: Tshark, scratch: Path) -> None:
     Connection(pcap).open().request(request(33, 1, 1, array([b"\4" + string("1") + entries]) + b"\0"))
     rows = tshark.fields(pcap.write(scratch / "configs.pcap"), ["kafka.config_value"])
     assert rows[-1]["kafka.config_value"] == list(configs.values())
+
+
+def test_plugin_configs_hide_neither_a_password_nor_the_topic(tshark: Tshark, scratch: Path) -> None:
+    """The request has more masked values than are stored for the response."""
+    configs = [*((f"plugin.option{i}", "orders") for i in range(40)), ("ssl.key.password", "hunter2")]
+    entries = array([string(name) + string(value) for name, value in configs])
+    connection = Connection(Capture()).open()
+    topic = string("orders") + int32(1) + int16(1) + array([]) + entries
+    connection.request(request(19, 1, 1, array([topic]) + int32(1000) + b"\0"))
+    connection.response(response(1, array([string("orders") + int16(40) + string("Invalid value hunter2")])))
+    path = connection.capture.write(scratch / "create.pcap")
+    assert "hunter2" not in tshark.read(path, ["-O", "kafka"]).text
+    assert tshark.fields(path, ["kafka.topic_name"])[-1]["kafka.topic_name"] == ["orders"]
 
 
 METADATA = bytes(Batch(secret_records()))
