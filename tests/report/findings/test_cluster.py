@@ -151,6 +151,7 @@ def test_error_thresholds(cluster, error, count, pause, kind):
 
 @pytest.mark.parametrize(("attempts", "is_down"), [(7, True), (4, False)])
 def test_the_capture_starts_during_an_outage(cluster, attempts, is_down):
+    cluster.pcap.frames.clear()  # the connection to broker 0
     cluster.fail_to_connect(attempts)
     expected = [("broker-down", "likely", attempts)] * is_down
     assert cluster.found("confidence", "count") == expected
@@ -160,6 +161,7 @@ def test_the_capture_starts_during_an_outage(cluster, attempts, is_down):
 
 def test_a_stale_bootstrap_address_is_no_outage(cluster):
     cluster.fail_to_connect(20)
+    assert cluster.found() == []
     cluster.metadata(cluster.first, (FIRST,), leader=0)
     assert cluster.found() == []
 
@@ -177,6 +179,10 @@ def test_a_client_omits_sasl(cluster, count, pause, closer, is_found):
         connection.flags(closer, FIN | ACK)
         cluster.wait(pause)
     assert cluster.found("confidence", "count") == [("authentication-failing", "likely", count)] * is_found
+    cluster.first.request(messages.api_versions_request(1))
+    cluster.first.response(messages.api_versions_response(1))
+    cluster.metadata(cluster.first, (FIRST,), leader=0)
+    assert cluster.found() == []
 
 
 def test_an_unreachable_broker_may_have_just_died(cluster):

@@ -278,6 +278,15 @@ def test_a_schema_file_that_nothing_fits_may_be_wrong(scratch: Path, first: byte
     assert ("7.avsc" in row["summary"]) == (confidence == "likely")
 
 
+def test_another_topic_does_not_confirm_a_rule(scratch: Path) -> None:
+    connection = connect(Capture(), 1)
+    for number, (topic, value) in enumerate([("good", b"{}"), ("bad", b"xx{")]):
+        connection.request(produce_request(number, bytes(batch_of([value])), topic=topic))
+    rule = ["-o", 'uat:kafka_payload_rules:"*","value","json","",""']
+    (row,) = table(connection.capture.write(scratch / "rule.pcap"), "findings", rule, check_stderr=False)
+    assert pick(row, "topic", "confidence") == ("bad", "likely")
+
+
 def test_an_isolated_error_is_counted() -> None:
     capture = Capture()
     writer = connect(capture, 1)

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "history/findings/cluster/detectors.h"
+#include "history/findings/cluster/metadata.h"
 #include "history/tcp/close.h"
 
 #define MIN_CONNECTIONS 3
@@ -28,23 +29,35 @@ struct rejections {
     int64_t count;
 };
 
+struct state {
+    struct kafka_keyed *requests;       /* exchange → struct request */
+    struct kafka_keyed *open_listeners; /* bool per endpoint that answered such a request, so it needs no SASL */
+};
+
 static void *create(struct kafka_history *history)
 {
-    return kafka_keyed_new(history, sizeof(struct request), KAFKA_KEYED_LIMIT);
+    struct state *state = wmem_new(history->scope, struct state);
+
+    state->requests = kafka_keyed_new(history, sizeof(struct request), KAFKA_KEYED_LIMIT);
+    state->open_listeners = kafka_keyed_new_window(history, sizeof(bool), KAFKA_KEYED_LIMIT);
+    return state;
 }
 
-static void on_message(void *state, const struct kafka_observation *seen)
+static void on_message(void *context, const struct kafka_observation *seen)
 {
+    const struct state *state = context;
     const struct kafka_key key = {.refs = {seen->exchange}};
 
     if (seen->exchange->number > MAX_REQUEST_NUMBER) {
         return;
     }
-    if (!seen->info.is_request) {
-        kafka_keyed_remove(state, &key);
-    } else if (seen->exchange->expects_response && seen->connection->response_frame != 0 &&
+    if (!seen->info.is_request && kafka_keyed_find(state->requests, &key) != NULL) {
+        const struct kafka_key listener = kafka_endpoint_key(&seen->connection->broker.endpoint);
+        (void)kafka_keyed_get(state->open_listeners, &listener);
+        kafka_keyed_remove(state->requests, &key);
+    } else if (seen->info.is_request && seen->exchange->expects_response && seen->connection->response_frame != 0 &&
                kafka_is_first_without_sasl(seen->connection, seen->exchange)) {
-        *(struct request *)kafka_keyed_get(state, &key) =
+        *(struct request *)kafka_keyed_get(state->requests, &key) =
             (struct request){seen->connection, seen->exchange, seen->sender};
     }
 }
@@ -71,14 +84,16 @@ static void report_rejections(void *key, void *value, void *context)
     finding->settings = "security.protocol, sasl.mechanism, listener.security.protocol.map";
 }
 
-static void report_findings(const void *state, struct kafka_finding_report *report)
+static void report_findings(const void *context, struct kafka_finding_report *report)
 {
+    const struct state *state = context;
     wmem_map_t *by_route = wmem_map_new(report->scope, wmem_str_hash, g_str_equal);
 
-    for (const struct request *request = NULL; (request = kafka_keyed_next(state, request)) != NULL;) {
+    for (const struct request *request = NULL; (request = kafka_keyed_next(state->requests, request)) != NULL;) {
         const struct kafka_connection *connection = request->connection;
         const struct kafka_close_info closed = kafka_tcp_close_info(connection);
-        if (closed.may_be_middlebox ||
+        const struct kafka_key listener = kafka_endpoint_key(&connection->broker.endpoint);
+        if (closed.may_be_middlebox || kafka_keyed_find(state->open_listeners, &listener) != NULL ||
             kafka_find_unanswered_reason(request->exchange, connection, &closed) != KAFKA_UNANSWERED_CLOSED_BY_BROKER) {
             continue;
         }

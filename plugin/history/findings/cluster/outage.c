@@ -39,7 +39,7 @@ struct scan {
     const struct kafka_keyed *listeners;
     struct kafka_finding_report *report;
     wmem_map_t *outages; /* endpoint and silence, as text → struct outage */
-    bool has_traffic;    /* some connection to a Kafka port carried data */
+    bool has_traffic;    /* some connection to a Kafka port was accepted or carried data */
 };
 
 static const struct kafka_listener *find_listener(const struct scan *scan, const struct kafka_endpoint *endpoint)
@@ -290,8 +290,9 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
     struct scan scan = {state, report, wmem_map_new(report->scope, wmem_str_hash, g_str_equal), false};
 
     for (const struct kafka_tcp *tcp = report->history->tcp->newest; tcp != NULL; tcp = tcp->previous) {
-        scan.has_traffic |= tcp->first_payload_frame != 0 && (has_kafka_port(&scan, &tcp->flows[0].sender) ||
-                                                              has_kafka_port(&scan, &tcp->flows[1].sender));
+        scan.has_traffic |=
+            (tcp->first_payload_frame != 0 || (tcp->flows[0].syn_count > 0 && tcp->flows[1].syn_count > 0)) &&
+            (has_kafka_port(&scan, &tcp->flows[0].sender) || has_kafka_port(&scan, &tcp->flows[1].sender));
     }
     for (const struct kafka_tcp *tcp = report->history->tcp->newest; tcp != NULL; tcp = tcp->previous) {
         if (tcp->client != NULL) {

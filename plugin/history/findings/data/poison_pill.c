@@ -33,7 +33,7 @@ struct pills {
     enum kafka_payload_part part;
     enum kafka_payload_problem problem;
     const struct kafka_payload_schema *schema; /* or NULL */
-    const void *format;                        /* the schema, or else the evidence of the topic's keys or values */
+    const void *format;                        /* identifies the schema, or else the topic's keys or values */
 };
 
 /* A key or value that is a poison pill, or may turn out to be one. */
@@ -125,7 +125,7 @@ static bool examine(struct state *state, const struct kafka_observation *seen, c
         suspect->pill.problem = payload.problem;
     }
     suspect->pill.schema = payload.schema;
-    suspect->pill.format = payload.schema != NULL ? (const void *)payload.schema : payload.evidence;
+    suspect->pill.format = payload.schema != NULL ? (const void *)payload.schema : &state->sample->has_format[part];
     if (has_format && payload.is_decodable) {
         (void)kafka_keyed_get(state->fitting, &(struct kafka_key){.refs = {suspect->pill.format}});
     }
