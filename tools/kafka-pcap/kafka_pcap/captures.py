@@ -73,7 +73,7 @@ class Capture:
 
 
 class UnknownFraming(Exception):
-    """Only tshark can tell the frames of this file apart."""
+    """Only tshark can split this file into frames."""
 
 
 def _codec(path: Path):

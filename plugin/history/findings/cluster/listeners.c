@@ -71,7 +71,7 @@ static void track_response(struct kafka_listener *listener, const struct kafka_o
                                     time_since(&listener->handover, now) > MAX_SHUTDOWN;
 }
 
-/* Clients ask for different topics. Only partitions that are listed can be told apart, so `led` is a lower bound. */
+/* Clients request different topics. Only listed partitions can be distinguished, so `led` is a lower bound. */
 static void add_led(struct kafka_advertised *leader, const struct kafka_topic_partition *led)
 {
     if (leader->led >= G_N_ELEMENTS(leader->first_led)) {
