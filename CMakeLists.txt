@@ -10,6 +10,7 @@ project(
 option(KAFKA_INSTALL_USER_PLUGIN "Install into the personal plugin directory instead of the global one" OFF)
 option(KAFKA_TESTS "Build the tests" ON)
 option(KAFKA_WARNINGS_AS_ERRORS "Treat compiler warnings as errors" ON)
+option(KAFKA_LTO "Use link-time optimization in optimized builds with GCC" ON)
 option(KAFKA_SANITIZE "Build with AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
 option(KAFKA_FUZZ "Build the libFuzzer targets (needs clang)" OFF)
 
@@ -27,8 +28,7 @@ include(KafkaSchema)
 file(GLOB_RECURSE KAFKA_WIRE_SOURCES CONFIGURE_DEPENDS plugin/wire/*.c)
 add_library(kafka_wire STATIC EXCLUDE_FROM_ALL ${KAFKA_WIRE_SOURCES} ${KAFKA_GENERATED_WIRE_SOURCES})
 add_dependencies(kafka_wire kafka_schema)
-# The plugin compiles the same sources. Avoid duplicate entries in compile_commands.json.
-set_target_properties(kafka_wire PROPERTIES EXPORT_COMPILE_COMMANDS OFF POSITION_INDEPENDENT_CODE ON)
+set_target_properties(kafka_wire PROPERTIES POSITION_INDEPENDENT_CODE ON)
 target_include_directories(kafka_wire PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}/plugin" "${KAFKA_GENERATED_DIR}")
 target_link_libraries(kafka_wire PUBLIC kafka_libraries PRIVATE kafka_compiler)
 
@@ -36,7 +36,7 @@ target_link_libraries(kafka_wire PUBLIC kafka_libraries PRIVATE kafka_compiler)
 # can link it too.
 file(GLOB_RECURSE KAFKA_HISTORY_SOURCES CONFIGURE_DEPENDS plugin/history/*.c)
 add_library(kafka_history STATIC EXCLUDE_FROM_ALL ${KAFKA_HISTORY_SOURCES})
-set_target_properties(kafka_history PROPERTIES EXPORT_COMPILE_COMMANDS OFF)
+set_target_properties(kafka_history PROPERTIES POSITION_INDEPENDENT_CODE ON)
 target_include_directories(kafka_history SYSTEM PUBLIC "${Wireshark_INCLUDE_DIR}")
 target_link_libraries(kafka_history PUBLIC kafka_wire wsutil PkgConfig::GLIB PRIVATE kafka_compiler)
 
@@ -51,14 +51,14 @@ if(NOT KAFKA_FUZZ)
     # The dissector plugin. The output directory is laid out for use as WIRESHARK_PLUGIN_DIR.
     file(
         GLOB_RECURSE KAFKA_PLUGIN_SOURCES CONFIGURE_DEPENDS
-        plugin/plugin.c plugin/history/*.c plugin/view/*.c plugin/report/*.c plugin/segment/*.c
-        plugin/stream/*.c plugin/host/*.c)
+        plugin/plugin.c plugin/view/*.c plugin/report/*.c plugin/segment/*.c plugin/stream/*.c plugin/host/*.c)
     add_library(kafka MODULE ${KAFKA_PLUGIN_SOURCES} ${KAFKA_GENERATED_VIEW_SOURCES})
-    if(KAFKA_WIRESHARK_ROOT)
-        target_link_libraries(kafka PRIVATE kafka_wire)
+    if(KAFKA_USES_LTO)
+        # Compile the libraries' sources in, so that link-time optimization covers them but not every test program.
+        target_sources(kafka PRIVATE ${KAFKA_HISTORY_SOURCES} ${KAFKA_WIRE_SOURCES} ${KAFKA_GENERATED_WIRE_SOURCES})
+        set_target_properties(kafka_history kafka_wire PROPERTIES EXPORT_COMPILE_COMMANDS OFF)
     else()
-        # Compile the wire sources in rather than linking kafka_wire, so that link-time optimization covers them.
-        target_sources(kafka PRIVATE ${KAFKA_WIRE_SOURCES} ${KAFKA_GENERATED_WIRE_SOURCES})
+        target_link_libraries(kafka PRIVATE kafka_history)
     endif()
     add_dependencies(kafka kafka_schema)
     set_target_properties(

@@ -43,7 +43,8 @@ else()
         kafka_compiler INTERFACE
         $<$<NOT:$<CONFIG:Debug>>:-U_FORTIFY_SOURCE>
         $<$<NOT:$<CONFIG:Debug>>:-D_FORTIFY_SOURCE=2>)
-    if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
+    if(KAFKA_LTO AND CMAKE_C_COMPILER_ID STREQUAL "GNU" AND NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
+        set(KAFKA_USES_LTO ON)
         target_compile_options(kafka_module INTERFACE -flto=auto)
         target_link_options(kafka_module INTERFACE -flto=auto)
     endif()
