@@ -2,6 +2,7 @@
 #include "history/auto_create.h"
 
 #include "history/connection.h"
+#include "history/containers/hash.h"
 #include "history/topics.h"
 
 /*
@@ -30,7 +31,7 @@ struct kafka_auto_create *kafka_auto_create_new(wmem_allocator_t *scope, struct 
 
     auto_create->scope = scope;
     auto_create->topics = topics;
-    auto_create->missing = wmem_map_new(scope, g_direct_hash, g_direct_equal);
+    auto_create->missing = wmem_map_new(scope, kafka_direct_hash, g_direct_equal);
     auto_create->allow_field = kafka_field_at(kafka_apis[KAFKA_API_METADATA].request, "AllowAutoTopicCreation");
     return auto_create;
 }

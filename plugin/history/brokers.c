@@ -6,6 +6,7 @@
 #include <wsutil/inet_addr.h>
 
 #include "history/authentications.h"
+#include "history/containers/hash.h"
 #include "history/topics.h"
 #include "wire/header.h"
 #include "wire/walk.h"
@@ -40,11 +41,14 @@ struct kafka_brokers {
     const struct kafka_field *produce_error;
 };
 
-static unsigned hash_endpoint(const void *key)
+unsigned kafka_endpoint_hash(const void *key)
 {
     const struct kafka_endpoint *at = key;
+    uint8_t bytes[sizeof at->port + sizeof at->address];
 
-    return wmem_strong_hash(at->address, at->length) ^ at->port;
+    memcpy(bytes, &at->port, sizeof at->port);
+    memcpy(bytes + sizeof at->port, at->address, sizeof at->address);
+    return kafka_hash(bytes, sizeof at->port + at->length);
 }
 
 static gboolean endpoints_equal(const void *a, const void *b)
@@ -62,8 +66,8 @@ struct kafka_brokers *kafka_brokers_new(wmem_allocator_t *scope, struct kafka_to
 
     brokers->scope = scope;
     brokers->topics = topics;
-    brokers->all = wmem_map_new(scope, hash_endpoint, endpoints_equal);
-    brokers->active = wmem_map_new(scope, hash_endpoint, endpoints_equal);
+    brokers->all = wmem_map_new(scope, kafka_endpoint_hash, endpoints_equal);
+    brokers->active = wmem_map_new(scope, kafka_endpoint_hash, endpoints_equal);
     brokers->leaders = wmem_map_new(scope, kafka_topic_partition_hash, kafka_topic_partitions_equal);
     brokers->leader = kafka_field_at(kafka_apis[KAFKA_API_METADATA].response, "Topics.Partitions.LeaderId");
     brokers->produce_error =

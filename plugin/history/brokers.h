@@ -25,6 +25,9 @@ struct kafka_endpoint {
     uint16_t port;
 };
 
+/* Hash function for maps keyed by struct kafka_endpoint. */
+unsigned kafka_endpoint_hash(const void *key);
+
 /* Converts a host to endpoints and returns their number: 1 for an IP address, 2 for "localhost", otherwise 0. */
 unsigned kafka_parse_endpoints(const char *host, uint16_t port, struct kafka_endpoint at[2]);
 

@@ -3,6 +3,7 @@
 
 #include "history/brokers.h"
 #include "history/auto_create.h"
+#include "history/containers/hash.h"
 #include "history/fetch/followers.h"
 #include "history/fetch/lag.h"
 #include "history/fetch/internal.h"
@@ -35,7 +36,7 @@ struct kafka_history *kafka_history_new(wmem_allocator_t *scope)
     history->watermarks = kafka_watermarks_new(scope, history->topics);
     history->brokers = kafka_brokers_new(scope, history->topics);
     history->auto_create = kafka_auto_create_new(scope, history->topics);
-    history->clients = wmem_map_new(scope, wmem_str_hash, g_str_equal);
+    history->clients = wmem_map_new(scope, kafka_str_hash, g_str_equal);
     const struct kafka_trackers trackers = {history->topic_ids, history->brokers, history->producers,
                                             history->transactions, history->followers};
     history->internal = kafka_internal_log_new(scope, &trackers);

@@ -3,6 +3,8 @@
 
 #include <glib.h>
 
+#include "history/containers/hash.h"
+
 static void *correlation_key(int32_t correlation_id)
 {
     return GUINT_TO_POINTER((uint32_t)correlation_id);
@@ -17,7 +19,7 @@ static void add_head(struct kafka_in_flight *in_flight, wmem_allocator_t *scope,
         return;
     }
     if (in_flight->overflow == NULL) {
-        in_flight->overflow = wmem_map_new(scope, g_direct_hash, g_direct_equal);
+        in_flight->overflow = wmem_map_new(scope, kafka_direct_hash, g_direct_equal);
     }
     wmem_map_insert(in_flight->overflow, correlation_key(exchange->correlation_id), exchange);
 }

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "history/containers/hash.h"
 #include "history/tcp/coverage.h"
 
 uint64_t kafka_assumptions_made;
@@ -44,7 +45,7 @@ const struct kafka_assumption *kafka_infer_response(struct kafka_history *histor
         return NULL;
     }
     if (connection->assumptions == NULL) {
-        connection->assumptions = wmem_map_new(connection->scope, wmem_int64_hash, g_int64_equal);
+        connection->assumptions = wmem_map_new(connection->scope, kafka_int64_hash, g_int64_equal);
     }
     struct kafka_assumption *assumption = wmem_map_lookup(connection->assumptions, &key);
     if (assumption == NULL) {

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "history/containers/hash.h"
 #include "wire/text/uuid.h"
 
 /* No API has a version that exceeds the mask. */
@@ -31,7 +32,7 @@ struct walk_context {
 
 static unsigned hash_id(const void *id)
 {
-    return wmem_strong_hash(id, KAFKA_UUID_SIZE);
+    return kafka_hash(id, KAFKA_UUID_SIZE);
 }
 
 static gboolean ids_equal(const void *a, const void *b)
@@ -60,7 +61,7 @@ struct kafka_topic_ids *kafka_topic_ids_new(wmem_allocator_t *scope)
     ids->tracked = wmem_map_new(scope, hash_id, ids_equal);
     ids->fallbacks = wmem_map_new(scope, hash_id, ids_equal);
     ids->inferred = wmem_map_new(scope, hash_id, ids_equal);
-    ids->known_names = wmem_map_new(scope, wmem_str_hash, g_str_equal);
+    ids->known_names = wmem_map_new(scope, kafka_str_hash, g_str_equal);
     ids->versions = wmem_alloc_array(scope, struct naming_versions, kafka_api_count);
     for (size_t i = 0; i < kafka_api_count; i++) {
         ids->versions[i].requests = find_naming_versions(kafka_apis[i].request);

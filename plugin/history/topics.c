@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "history/containers/hash.h"
 #include "history/topic_ids.h"
 
 struct kafka_topics {
@@ -15,7 +16,7 @@ static unsigned hash_ref(const void *key)
 {
     const struct kafka_topic_ref *ref = key;
 
-    return wmem_strong_hash(ref->bytes, ref->length);
+    return kafka_hash(ref->bytes, ref->length);
 }
 
 static gboolean refs_equal(const void *a, const void *b)
@@ -73,7 +74,7 @@ unsigned kafka_topic_partition_hash(const void *key)
 {
     const struct kafka_topic_partition *at = key;
 
-    return g_direct_hash(at->topic) ^ wmem_strong_hash((const uint8_t *)&at->partition, sizeof at->partition);
+    return KAFKA_HASH_WORDS((uintptr_t)at->topic, at->partition);
 }
 
 gboolean kafka_topic_partitions_equal(const void *a, const void *b)
@@ -88,7 +89,8 @@ unsigned kafka_producer_partition_hash(const void *key)
 {
     const struct kafka_producer_partition *partition = key;
 
-    return kafka_int64_hash(&partition->producer_id) ^ kafka_topic_partition_hash(&partition->topic_partition);
+    return KAFKA_HASH_WORDS(partition->producer_id, (uintptr_t)partition->topic_partition.topic,
+                            partition->topic_partition.partition);
 }
 
 gboolean kafka_producer_partitions_equal(const void *a, const void *b)

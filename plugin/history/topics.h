@@ -53,12 +53,6 @@ struct kafka_topic_partition {
     int32_t partition;
 };
 
-/* Hashes an untrusted int64_t in a way that resists hash flooding. Since Wireshark 4.6, wmem_int64_hash() does not. */
-static inline unsigned kafka_int64_hash(const void *key)
-{
-    return wmem_strong_hash(key, sizeof(int64_t));
-}
-
 /* Hash and equality functions for maps keyed by struct kafka_topic_partition. */
 unsigned kafka_topic_partition_hash(const void *key);
 gboolean kafka_topic_partitions_equal(const void *a, const void *b);

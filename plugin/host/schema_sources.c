@@ -9,6 +9,7 @@
 #include <epan/proto_data.h>
 #include <wsutil/report_message.h>
 
+#include "history/containers/hash.h"
 #include "history/payload/store/files.h"
 #include "history/payload/store/registry.h"
 #include "history/payload/store/store.h"
@@ -179,7 +180,7 @@ void kafka_schema_sources_begin(struct kafka_history *history)
     }
     kafka_store_forget_frames(schemas);
     history->schemas = schemas;
-    connections = wmem_map_new(wmem_file_scope(), g_direct_hash, g_direct_equal);
+    connections = wmem_map_new(wmem_file_scope(), kafka_direct_hash, g_direct_equal);
 }
 
 static void free_store(void)

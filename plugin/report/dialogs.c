@@ -10,6 +10,7 @@
 
 #include <epan/plugin_if.h>
 
+#include "history/containers/hash.h"
 #include "report/output/window.h"
 
 /* A menu item, for which several dialogs can be open. */
@@ -182,7 +183,7 @@ void kafka_dialogs_register(const struct kafka_table *const *tables)
     for (; *tables != NULL; tables++) {
         struct menu_item *item = g_new0(struct menu_item, 1);
         item->table = *tables;
-        item->retained = g_hash_table_new_full(NULL, NULL, NULL, kafka_window_table_free);
+        item->retained = g_hash_table_new_full(kafka_direct_hash, g_direct_equal, NULL, kafka_window_table_free);
         item->ui = (stat_tap_table_ui){
             .group = REGISTER_TOOLS_GROUP_UNSORTED, /* the Statistics menu has no submenus for such dialogs */
             .title = g_strconcat("Kafka/", item->table->title, NULL),

@@ -5,6 +5,7 @@
 
 #include <epan/to_str.h>
 
+#include "history/containers/hash.h"
 #include "history/topic_ids.h"
 #include "wire/text/uuid.h"
 
@@ -119,10 +120,8 @@ void kafka_handles_report_inferences(struct kafka_warnings *warnings, bool is_st
 static unsigned hash_broker(const void *key)
 {
     const struct broker *broker = key;
-    int32_t words[6] = {broker->handle.id, broker->endpoint.port};
 
-    memcpy(&words[2], broker->endpoint.address, broker->endpoint.length);
-    return wmem_strong_hash((const uint8_t *)words, 2 * sizeof words[0] + broker->endpoint.length);
+    return KAFKA_HASH_WORDS(broker->handle.id, kafka_endpoint_hash(&broker->endpoint));
 }
 
 static gboolean brokers_equal(const void *a, const void *b)
@@ -219,8 +218,8 @@ void kafka_handles_ref(void)
 {
     if (references++ == 0) {
         scope = wmem_allocator_new(WMEM_ALLOCATOR_BLOCK);
-        topic_names = wmem_map_new(scope, wmem_str_hash, g_str_equal);
-        topic_ids = wmem_map_new(scope, wmem_str_hash, g_str_equal);
+        topic_names = wmem_map_new(scope, kafka_str_hash, g_str_equal);
+        topic_ids = wmem_map_new(scope, kafka_str_hash, g_str_equal);
         inferences = wmem_array_new(scope, sizeof(struct inference));
         brokers = wmem_map_new(scope, hash_broker, brokers_equal);
     }

@@ -3,13 +3,14 @@
 
 #include <wsutil/str_util.h>
 
+#include "history/containers/hash.h"
 #include "wire/record/record_set.h"
 
 void kafka_topic_selection_init(struct kafka_topic_selection *selection, const char *text)
 {
     uint8_t id[KAFKA_UUID_SIZE];
 
-    *selection = (struct kafka_topic_selection){.skipped = g_hash_table_new(NULL, NULL)};
+    *selection = (struct kafka_topic_selection){.skipped = g_hash_table_new(kafka_direct_hash, g_direct_equal)};
     if (text != NULL) {
         selection->name = kafka_topic_handle(&(struct kafka_topic_ref){(const uint8_t *)text, strlen(text), false});
         selection->id =

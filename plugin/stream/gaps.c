@@ -5,6 +5,8 @@
 
 #include <string.h>
 
+#include "history/containers/hash.h"
+
 /* Maximum size of a message tail saved after a gap. If the tail is longer, the message is shown without it. */
 #define MAX_TAIL_SIZE 4096
 
@@ -78,7 +80,7 @@ static void store_used_tail(const struct kafka_call *call, struct kafka_message_
     void *frame = GUINT_TO_POINTER(call->pinfo->num);
 
     if (connection->tails == NULL) {
-        connection->tails = wmem_map_new(connection->scope, g_direct_hash, g_direct_equal);
+        connection->tails = wmem_map_new(connection->scope, kafka_direct_hash, g_direct_equal);
     }
     tail->previous = wmem_map_insert(connection->tails, frame, tail);
 }

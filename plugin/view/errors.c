@@ -3,6 +3,7 @@
 
 #include "view/errors.h"
 
+#include "history/containers/hash.h"
 #include "view/generated.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
@@ -87,7 +88,7 @@ static const struct cause *find_cause(const struct kafka_value *value, const str
     wmem_map_t **causes = &value->field_state->causes;
 
     if (*causes == NULL) {
-        *causes = wmem_map_new(pool, g_direct_hash, g_direct_equal);
+        *causes = wmem_map_new(pool, kafka_direct_hash, g_direct_equal);
     }
     struct cause *cause = wmem_map_lookup(*causes, error);
     if (cause == NULL) {

@@ -16,7 +16,7 @@
 #include "history/forwarded.h"
 #include "history/group/groups.h"
 #include "history/track.h"
-#include "history/list.h"
+#include "history/containers/list.h"
 #include "history/group/members.h"
 #include "history/group/session_timeouts.h"
 #include "history/produce/acks.h"

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "history/brokers.h"
+#include "history/containers/hash.h"
 #include "history/fetch/followers.h"
 #include "history/produce/producers.h"
 #include "history/produce/transactions.h"
@@ -53,9 +54,9 @@ struct kafka_internal_log *kafka_internal_log_new(wmem_allocator_t *scope, const
 
     log->scope = scope;
     log->trackers = *trackers;
-    log->seen = wmem_map_new(scope, wmem_str_hash, g_str_equal);
-    log->last = wmem_map_new(scope, wmem_str_hash, g_str_equal);
-    log->previous = wmem_map_new(scope, wmem_str_hash, g_str_equal);
+    log->seen = wmem_map_new(scope, kafka_str_hash, g_str_equal);
+    log->last = wmem_map_new(scope, kafka_str_hash, g_str_equal);
+    log->previous = wmem_map_new(scope, kafka_str_hash, g_str_equal);
     return log;
 }
 

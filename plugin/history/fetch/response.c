@@ -4,7 +4,7 @@
 #include "history/fetch/blocked.h"
 #include "history/fetch/internal.h"
 #include "history/fetch/lag.h"
-#include "history/list.h"
+#include "history/containers/list.h"
 #include "history/payload/store/registry.h"
 #include "history/clients.h"
 #include "history/fetch/sessions.h"

@@ -5,6 +5,7 @@
 
 #include <glib.h>
 
+#include "history/containers/hash.h"
 #include "wire/session.h"
 #include "wire/walk.h"
 
@@ -132,7 +133,7 @@ static unsigned hash_entry(const void *key)
 {
     const struct session_entry *entry = key;
 
-    return g_direct_hash(entry->session) ^ kafka_topic_partition_hash(&entry->at);
+    return KAFKA_HASH_WORDS((uintptr_t)entry->session, (uintptr_t)entry->at.topic, entry->at.partition);
 }
 
 static gboolean entries_equal(const void *a, const void *b)
@@ -482,8 +483,8 @@ static struct kafka_connection_sessions *new_connection(wmem_allocator_t *scope)
 {
     struct kafka_connection_sessions *connection = wmem_new0(scope, struct kafka_connection_sessions);
 
-    connection->fetch = wmem_map_new(scope, g_direct_hash, g_direct_equal);
-    connection->share = wmem_map_new(scope, wmem_str_hash, g_str_equal);
+    connection->fetch = wmem_map_new(scope, kafka_direct_hash, g_direct_equal);
+    connection->share = wmem_map_new(scope, kafka_str_hash, g_str_equal);
     return connection;
 }
 
@@ -640,7 +641,7 @@ static int compare_sort_items(const void *a, const void *b)
 /* Writes up to `limit` entries of a snapshot to `list`, grouped by topic. Returns their number. */
 static uint32_t collect_entries(const struct kafka_session_snapshot *snapshot, uint32_t limit, struct sort_item *list)
 {
-    GHashTable *first = g_hash_table_new(NULL, NULL);
+    GHashTable *first = g_hash_table_new(kafka_direct_hash, g_direct_equal);
     uint32_t count = 0;
     bool is_in_order = true;
 

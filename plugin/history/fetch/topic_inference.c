@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "history/clients.h"
+#include "history/containers/hash.h"
 #include "history/topic_ids.h"
 
 /* Number of recent batches that can be recognized. Each replaces the previous one in its slot. */
@@ -68,7 +69,7 @@ struct kafka_topic_inference {
 
 static unsigned hash_reader(const void *key)
 {
-    return wmem_strong_hash(key, sizeof(struct reader_key));
+    return kafka_hash(key, sizeof(struct reader_key));
 }
 
 static gboolean readers_equal(const void *a, const void *b)
@@ -80,7 +81,7 @@ static struct kafka_topic_inference *ensure_state(struct kafka_history *history)
 {
     if (history->topic_inference == NULL) {
         history->topic_inference = wmem_new0(history->scope, struct kafka_topic_inference);
-        history->topic_inference->nodes = wmem_map_new(history->scope, g_direct_hash, g_direct_equal);
+        history->topic_inference->nodes = wmem_map_new(history->scope, kafka_direct_hash, g_direct_equal);
         history->topic_inference->readers = wmem_map_new(history->scope, hash_reader, readers_equal);
         history->topic_inference->committed_offset =
             kafka_field_at(kafka_apis[KAFKA_API_OFFSET_COMMIT].request, "Topics.Partitions.CommittedOffset");

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/findings/findings.h"
 
+#include "history/containers/hash.h"
 #include "history/fetch/internal.h"
 #include "history/findings/detector.h"
 #include "history/findings/fold.h"
@@ -289,7 +290,7 @@ wmem_array_t *kafka_findings_report(const struct kafka_findings *findings, wmem_
         .history = findings->history,
         .end = tcp->newest != NULL ? tcp->last_time : findings->examined.last.time,
         .findings = wmem_array_new(scope, sizeof(struct kafka_finding *)),
-        .topics = wmem_map_new(scope, g_direct_hash, g_direct_equal),
+        .topics = wmem_map_new(scope, kafka_direct_hash, g_direct_equal),
     };
 
     for (const struct instance *each = findings->all; each->hooks != NULL; each++) {

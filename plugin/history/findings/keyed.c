@@ -4,6 +4,8 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "history/containers/hash.h"
+
 struct entry {
     GList link; /* `data` points to `value` */
     struct kafka_key key;
@@ -19,27 +21,12 @@ struct kafka_keyed {
     bool is_window;
 };
 
-/* Secret, because the numbers in a key are untrusted. */
-static uint64_t seed;
-
-static uint64_t mix(uint64_t hash, uint64_t word)
-{
-    hash = (hash ^ word) * seed;
-    return hash ^ (hash >> 29);
-}
-
 static unsigned hash_key(const void *data)
 {
     const struct kafka_key *key = data;
-    uint64_t hash = seed;
 
-    for (size_t i = 0; i < G_N_ELEMENTS(key->numbers); i++) {
-        hash = mix(mix(hash, (uint32_t)key->numbers[i]), (uint64_t)key->numbers[i] >> 32);
-    }
-    for (size_t i = 0; i < G_N_ELEMENTS(key->refs); i++) {
-        hash = mix(hash, (uintptr_t)key->refs[i]);
-    }
-    return (unsigned)hash;
+    return KAFKA_HASH_WORDS((uintptr_t)key->refs[0], (uintptr_t)key->refs[1], (uintptr_t)key->refs[2], key->numbers[0],
+                            key->numbers[1]);
 }
 
 static gboolean keys_equal(const void *one, const void *other)
@@ -62,9 +49,6 @@ struct kafka_keyed *kafka_keyed_new(struct kafka_history *history, size_t value_
 {
     struct kafka_keyed *map = wmem_new(history->scope, struct kafka_keyed);
 
-    if (seed == 0) {
-        seed = (uint64_t)g_random_int() << 32 | g_random_int() | 1;
-    }
     *map = (struct kafka_keyed){.history = history,
                                 .entries = wmem_map_new(history->scope, hash_key, keys_equal),
                                 .value_size = value_size,

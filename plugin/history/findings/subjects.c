@@ -5,6 +5,7 @@
 
 #include <wsutil/inet_addr.h>
 
+#include "history/containers/hash.h"
 #include "wire/text/builder.h"
 #include "wire/topic_names.h"
 
@@ -16,7 +17,7 @@ const char *kafka_subject_intern(struct kafka_history *history, struct kafka_nam
         return NULL;
     }
     if (history->subjects == NULL) {
-        history->subjects = wmem_map_new(history->scope, wmem_str_hash, g_str_equal);
+        history->subjects = wmem_map_new(history->scope, kafka_str_hash, g_str_equal);
     }
     char *valid = g_utf8_make_valid(bytes, (gssize)kafka_utf8_prefix(bytes, name.length, KAFKA_TOPIC_NAME_MAX));
     char *interned = wmem_map_lookup(history->subjects, valid);
@@ -69,7 +70,7 @@ const struct kafka_sender *kafka_sender_get(struct kafka_history *history, const
         return &unknown;
     }
     if (history->senders == NULL) {
-        history->senders = wmem_map_new(history->scope, g_direct_hash, g_direct_equal);
+        history->senders = wmem_map_new(history->scope, kafka_direct_hash, g_direct_equal);
     }
     struct kafka_sender *sender = wmem_map_lookup(history->senders, key);
     if (sender == NULL) {

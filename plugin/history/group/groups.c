@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "history/containers/hash.h"
 #include "wire/key_fields.h"
 
 /* Returns NULL for a null or empty string. */
@@ -57,7 +58,7 @@ void kafka_groups_track(wmem_map_t **groups, wmem_allocator_t *scope, const stru
     }
     (*state)->waits = (*state)->waits && key_fields.error == 0;
     if (*groups == NULL) {
-        *groups = wmem_map_new(scope, wmem_str_hash, g_str_equal);
+        *groups = wmem_map_new(scope, kafka_str_hash, g_str_equal);
     }
     (*state)->group =
         update_group(*groups, scope, (*state)->group_id, copy_string(scope, body, &key_fields.protocol_type),

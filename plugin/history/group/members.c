@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "history/containers/hash.h"
 #include "wire/partitions.h"
 #include "wire/walk.h"
 
@@ -25,7 +26,7 @@ struct kafka_members *kafka_members_new(wmem_allocator_t *scope)
     struct kafka_members *members = wmem_new0(scope, struct kafka_members);
 
     members->scope = scope;
-    members->groups = wmem_map_new(scope, wmem_str_hash, g_str_equal);
+    members->groups = wmem_map_new(scope, kafka_str_hash, g_str_equal);
     members->session_timeout = kafka_field_at(kafka_apis[KAFKA_API_JOIN_GROUP].request, "SessionTimeoutMs");
     return members;
 }

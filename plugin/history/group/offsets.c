@@ -3,8 +3,9 @@
 
 #include <string.h>
 
+#include "history/containers/hash.h"
 #include "history/fetch/lag.h"
-#include "history/list.h"
+#include "history/containers/list.h"
 
 struct walk_context {
     const struct kafka_tracking *tracking;
@@ -21,7 +22,7 @@ static unsigned hash_offset(const void *key)
 {
     const struct kafka_group_offset *offset = key;
 
-    return wmem_str_hash(offset->group) ^ kafka_topic_partition_hash(&offset->topic_partition);
+    return KAFKA_HASH_WORDS(kafka_str_hash(offset->group), kafka_topic_partition_hash(&offset->topic_partition));
 }
 
 static gboolean has_same_key(const void *a, const void *b)

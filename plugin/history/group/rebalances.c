@@ -4,9 +4,10 @@
 #include <string.h>
 
 #include "history/clients.h"
+#include "history/containers/hash.h"
 #include "history/group/groups.h"
 #include "history/group/members.h"
-#include "history/list.h"
+#include "history/containers/list.h"
 
 /* An assignment with more elements than this is carried over to at most this many epochs, to keep the output linear. */
 #define MAX_CARRIED 64
@@ -36,7 +37,7 @@ static unsigned hash_name(const void *key)
 {
     const struct kafka_name *name = key;
 
-    return wmem_strong_hash(name->bytes, name->length);
+    return kafka_hash(name->bytes, name->length);
 }
 
 static gboolean names_equal(const void *a, const void *b)

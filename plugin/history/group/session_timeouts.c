@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/group/session_timeouts.h"
 
+#include "history/containers/hash.h"
 #include "wire/key_fields.h"
 #include "history/times.h"
 
@@ -22,8 +23,9 @@ struct activity {
 static unsigned hash_member(const void *key)
 {
     const struct kafka_name *member = &((const struct kafka_identity *)key)->names[KAFKA_IDENTITY_MEMBER_ID];
+    const struct kafka_name *group = &((const struct kafka_identity *)key)->names[KAFKA_IDENTITY_GROUP_ID];
 
-    return wmem_strong_hash(member->bytes, member->length);
+    return KAFKA_HASH_WORDS(kafka_hash(member->bytes, member->length), kafka_hash(group->bytes, group->length));
 }
 
 static gboolean is_same_member(const void *a, const void *b)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/payload/evidence.h"
 
+#include "history/containers/hash.h"
 #include "history/topics.h"
 
 #define SAMPLE_SIZE 64
@@ -25,7 +26,7 @@ struct kafka_payload_evidence *kafka_evidence_get(const struct kafka_payload_inp
         return NULL;
     }
     if (history->payload_evidence == NULL) {
-        history->payload_evidence = wmem_map_new(history->scope, g_direct_hash, g_direct_equal);
+        history->payload_evidence = wmem_map_new(history->scope, kafka_direct_hash, g_direct_equal);
     }
     const struct kafka_topic *topic = kafka_topic_intern_name(history->topics, &input->topic);
     struct kafka_payload_evidence *parts = wmem_map_lookup(history->payload_evidence, topic);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/produce/outcome.h"
 
-#include "history/list.h"
+#include "history/containers/hash.h"
+#include "history/containers/list.h"
 #include "wire/schema/errors.h"
 
 /* One transmission of a batch that was sent more than once. */
@@ -16,7 +17,7 @@ static unsigned hash_attempt(const void *key)
 {
     const struct attempt *attempt = key;
 
-    return g_direct_hash(attempt->exchange) ^ kafka_topic_partition_hash(&attempt->at);
+    return KAFKA_HASH_WORDS((uintptr_t)attempt->exchange, (uintptr_t)attempt->at.topic, attempt->at.partition);
 }
 
 static gboolean is_same_attempt(const void *a, const void *b)

@@ -3,7 +3,8 @@
 
 #include <string.h>
 
-#include "history/list.h"
+#include "history/containers/hash.h"
+#include "history/containers/list.h"
 #include "history/topics.h"
 #include "wire/fit.h"
 #include "wire/partitions.h"
@@ -41,7 +42,7 @@ struct kafka_transactions *kafka_transactions_new(wmem_allocator_t *scope)
     struct kafka_transactions *transactions = wmem_new0(scope, struct kafka_transactions);
 
     transactions->scope = scope;
-    transactions->histories = wmem_map_new(scope, wmem_str_hash, g_str_equal);
+    transactions->histories = wmem_map_new(scope, kafka_str_hash, g_str_equal);
     transactions->producers = wmem_map_new(scope, kafka_int64_hash, g_int64_equal);
     return transactions;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/records/log_transactions.h"
 
+#include "history/containers/hash.h"
 #include "wire/record/control.h"
 
 struct kafka_log_transactions {
@@ -54,7 +55,7 @@ void kafka_log_transactions_track(struct kafka_history *history, const struct ka
 {
     if (history->log_transactions == NULL) {
         history->log_transactions = wmem_new0(history->scope, struct kafka_log_transactions);
-        history->log_transactions->by_frame = wmem_map_new(history->scope, g_direct_hash, g_direct_equal);
+        history->log_transactions->by_frame = wmem_map_new(history->scope, kafka_direct_hash, g_direct_equal);
     }
     struct kafka_log_transactions *log = history->log_transactions;
     if (bytes == NULL) {

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "history/containers/hash.h"
 #include "wire/tls.h"
 
 /* The rest of one message can alternate with the peer's pipelined messages, of which there are five by default. */
@@ -22,23 +23,12 @@ static bool is_same_endpoint(const struct kafka_endpoint *a, const struct kafka_
     return a->port == b->port && a->length == b->length && memcmp(a->address, b->address, sizeof a->address) == 0;
 }
 
-static uint32_t hash_endpoint(const struct kafka_endpoint *endpoint)
-{
-    uint32_t hash = endpoint->port;
-
-    for (size_t i = 0; i < endpoint->length; i += sizeof hash) {
-        hash = (hash * 2654435761U ^ kafka_load32(endpoint->address + i)) * 2654435761U;
-        hash ^= hash >> 15;
-    }
-    return hash;
-}
-
 /* A key is an array of two endpoints, in either order. */
 static unsigned hash_key(const void *key)
 {
     const struct kafka_endpoint *ends = key;
 
-    return hash_endpoint(&ends[0]) + hash_endpoint(&ends[1]);
+    return kafka_endpoint_hash(&ends[0]) + kafka_endpoint_hash(&ends[1]);
 }
 
 static gboolean is_same_key(const void *first, const void *second)
@@ -56,7 +46,7 @@ struct kafka_tcp_connections *kafka_tcp_connections_new(wmem_allocator_t *scope)
 
     all->scope = scope;
     all->by_endpoints = wmem_map_new(scope, hash_key, is_same_key);
-    all->tls_failures = wmem_map_new(scope, g_direct_hash, g_direct_equal);
+    all->tls_failures = wmem_map_new(scope, kafka_direct_hash, g_direct_equal);
     return all;
 }
 

@@ -3,6 +3,7 @@
 
 #include "report/output/cell.h"
 
+#include "history/containers/hash.h"
 #include "wire/text/escape.h"
 #include "wire/text/builder.h"
 #include "wire/text/kind.h"
@@ -40,7 +41,7 @@ struct kafka_cell kafka_cell_split(const struct kafka_cell *cell, struct kafka_c
 static GPtrArray *resolve_elements(const struct kafka_cell *cell)
 {
     GPtrArray *strings = g_ptr_array_new_with_free_func(g_free);
-    GHashTable *seen = g_hash_table_new(wmem_str_hash, g_str_equal);
+    GHashTable *seen = g_hash_table_new(kafka_str_hash, g_str_equal);
 
     for (uint32_t i = 0; i < cell->length; i++) {
         const struct kafka_topic_handle *topic = kafka_topic_resolve(cell->elements[i].topic);

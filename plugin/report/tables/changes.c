@@ -6,9 +6,10 @@
 #include <epan/to_str.h>
 
 #include "history/auto_create.h"
+#include "history/containers/hash.h"
 #include "history/forwarded.h"
 #include "history/group/members.h"
-#include "history/list.h"
+#include "history/containers/list.h"
 #include "history/state.h"
 #include "report/tables/resources.h"
 
@@ -294,8 +295,8 @@ static void init(struct kafka_report *report)
     struct changes *changes = report->state;
 
     changes->all = g_ptr_array_new_with_free_func(clear_change);
-    changes->pending = g_hash_table_new(g_direct_hash, g_direct_equal);
-    changes->consumers = g_hash_table_new_full(wmem_str_hash, g_str_equal, g_free, NULL);
+    changes->pending = g_hash_table_new(kafka_direct_hash, g_direct_equal);
+    changes->consumers = kafka_string_set_new();
 }
 
 static void clear(struct kafka_report *report)

@@ -4,6 +4,7 @@
 #include "report/tables/tables.h"
 
 #include "history/authentications.h"
+#include "history/containers/hash.h"
 #include "history/fetch/racks.h"
 #include "wire/partitions.h"
 #include "wire/schema/removed.h"
@@ -118,7 +119,7 @@ static struct client *get_client(GHashTable *clients, const struct kafka_tapped 
         client = g_new0(struct client, 1);
         client->address = g_strdup(kafka_client_address(message));
         client->client_id = g_strdup(kafka_identity_name(message, KAFKA_IDENTITY_CLIENT_ID));
-        client->brokers = g_hash_table_new(g_direct_hash, g_direct_equal);
+        client->brokers = g_hash_table_new(kafka_direct_hash, g_direct_equal);
         client->apis = g_array_new(FALSE, TRUE, sizeof(struct versions));
         g_array_set_size(client->apis, (unsigned)kafka_api_count);
         g_hash_table_insert(clients, g_strdup(key), client);
@@ -377,12 +378,12 @@ static void init(struct kafka_report *report)
     struct clients *clients = report->state;
     const struct kafka_message *versions = kafka_apis[KAFKA_API_API_VERSIONS].response;
 
-    clients->clients = g_hash_table_new_full(wmem_str_hash, g_str_equal, g_free, free_client);
-    clients->racks = g_hash_table_new_full(g_direct_hash, g_direct_equal, NULL, g_free);
+    clients->clients = g_hash_table_new_full(kafka_str_hash, g_str_equal, g_free, free_client);
+    clients->racks = g_hash_table_new_full(kafka_direct_hash, g_direct_equal, NULL, g_free);
     clients->api_key = kafka_field_at(versions, "ApiKeys.ApiKey");
     clients->min_version = kafka_field_at(versions, "ApiKeys.MinVersion");
     clients->max_version = kafka_field_at(versions, "ApiKeys.MaxVersion");
-    clients->connections = g_hash_table_new_full(wmem_str_hash, g_str_equal, g_free, g_free);
+    clients->connections = g_hash_table_new_full(kafka_str_hash, g_str_equal, g_free, g_free);
 }
 
 static void clear(struct kafka_report *report)

@@ -3,6 +3,7 @@
 
 #include "report/tables/finding_selection.h"
 
+#include "history/containers/hash.h"
 #include "history/findings/subjects.h"
 
 /* Frames are ascending arrays of uint32_t. */
@@ -30,10 +31,10 @@ struct kafka_finding_selection *kafka_finding_selection_new(void)
     const struct kafka_finding_selection selection = {
         .scope = scope,
         .frames = wmem_array_new(scope, sizeof(uint32_t)),
-        .clients = wmem_map_new(scope, wmem_str_hash, g_str_equal),
-        .groups = wmem_map_new(scope, wmem_str_hash, g_str_equal),
-        .topics = wmem_map_new(scope, g_direct_hash, g_direct_equal),
-        .names = wmem_map_new(scope, wmem_str_hash, g_str_equal),
+        .clients = wmem_map_new(scope, kafka_str_hash, g_str_equal),
+        .groups = wmem_map_new(scope, kafka_str_hash, g_str_equal),
+        .topics = wmem_map_new(scope, kafka_direct_hash, g_direct_equal),
+        .names = wmem_map_new(scope, kafka_str_hash, g_str_equal),
     };
 
     return wmem_memdup(scope, &selection, sizeof selection);

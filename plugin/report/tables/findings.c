@@ -4,6 +4,7 @@
 
 #include "report/tables/tables.h"
 
+#include "history/containers/hash.h"
 #include "history/findings/findings.h"
 #include "host/process.h"
 #include "host/preferences.h"
@@ -350,7 +351,7 @@ static void add_rows(struct kafka_report *report, const struct row *rows, unsign
 
 static const char *describe_omitted(wmem_allocator_t *scope, const struct row *rows, unsigned count)
 {
-    GHashTable *subjects = g_hash_table_new(wmem_str_hash, g_str_equal);
+    GHashTable *subjects = g_hash_table_new(kafka_str_hash, g_str_equal);
     wmem_strbuf_t *text = wmem_strbuf_new(scope, "");
 
     wmem_strbuf_append_printf(text, "%u similar finding%s", count, count == 1 ? "" : "s");

@@ -3,9 +3,10 @@
 
 #include "report/tables/tables.h"
 
+#include "history/containers/hash.h"
 #include "history/group/members.h"
 #include "history/group/rebalances.h"
-#include "history/list.h"
+#include "history/containers/list.h"
 #include "wire/text/builder.h"
 
 enum {
@@ -246,7 +247,7 @@ static void init(struct kafka_report *report)
 {
     struct groups *groups = report->state;
 
-    groups->assignments = wmem_map_new(report->scope, g_direct_hash, g_direct_equal);
+    groups->assignments = wmem_map_new(report->scope, kafka_direct_hash, g_direct_equal);
 }
 
 const struct kafka_table kafka_groups_table = {

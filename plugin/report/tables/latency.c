@@ -3,6 +3,7 @@
 
 #include "report/tables/tables.h"
 
+#include "history/containers/hash.h"
 #include "history/times.h"
 
 enum {
@@ -84,7 +85,7 @@ struct latency {
 
 static unsigned hash_key(const void *key)
 {
-    return wmem_strong_hash(key, sizeof(struct key));
+    return kafka_hash(key, sizeof(struct key));
 }
 
 static gboolean keys_equal(const void *a, const void *b)
@@ -148,11 +149,7 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
         add_response(latency, (struct key){.broker = kafka_broker_handle(&message->connection->broker)});
     } else if (report->options[OPTION_BY].number == BY_CLIENT) {
         const char *id = kafka_identity_name(message, KAFKA_IDENTITY_CLIENT_ID);
-        if (id != NULL && !g_hash_table_contains(latency->client_ids, id)) {
-            g_hash_table_add(latency->client_ids, g_strdup(id));
-        }
-        id = id != NULL ? g_hash_table_lookup(latency->client_ids, id) : NULL;
-        add_response(latency, (struct key){.client_id = id});
+        add_response(latency, (struct key){.client_id = kafka_intern(latency->client_ids, id)});
     } else {
         kafka_each_topic(message, on_topic, latency);
     }
@@ -241,7 +238,7 @@ static void init(struct kafka_report *report)
     struct latency *latency = report->state;
 
     latency->series = g_hash_table_new_full(hash_key, keys_equal, NULL, free_series);
-    latency->client_ids = g_hash_table_new_full(wmem_str_hash, g_str_equal, g_free, NULL);
+    latency->client_ids = kafka_string_set_new();
 }
 
 static void clear(struct kafka_report *report)

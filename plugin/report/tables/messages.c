@@ -3,6 +3,7 @@
 
 #include "report/tables/tables.h"
 
+#include "history/containers/hash.h"
 #include "report/source.h"
 #include "wire/key_fields.h"
 
@@ -259,7 +260,7 @@ static void flush_requests(struct kafka_report *report)
 
 static void init(struct kafka_report *report)
 {
-    ((struct messages *)report->state)->pending = g_hash_table_new(NULL, NULL);
+    ((struct messages *)report->state)->pending = g_hash_table_new(kafka_direct_hash, g_direct_equal);
 }
 
 static void clear(struct kafka_report *report)

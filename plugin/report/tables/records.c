@@ -5,6 +5,7 @@
 
 #include <wsutil/str_util.h>
 
+#include "history/containers/hash.h"
 #include "wire/text/escape.h"
 #include "report/decode.h"
 #include "report/source.h"
@@ -441,7 +442,7 @@ static void init(struct kafka_report *report)
     records->status = status->text != NULL ? KAFKA_STATUS_DELIVERED + (int)status->number : KAFKA_STATUS_UNKNOWN;
     kafka_topic_selection_init(&records->topic, report->options[OPTION_TOPIC].text);
     records->should_decode = report->options[OPTION_DECODE].number != 0;
-    records->unmarked = g_hash_table_new_full(NULL, NULL, NULL, g_free);
+    records->unmarked = g_hash_table_new_full(kafka_direct_hash, g_direct_equal, NULL, g_free);
     records->headers = g_string_new(NULL);
     records->decoded[KAFKA_PART_KEY] = g_string_new(NULL);
     records->decoded[KAFKA_PART_VALUE] = g_string_new(NULL);

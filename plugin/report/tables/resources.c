@@ -3,8 +3,9 @@
 
 #include <wsutil/str_util.h>
 
+#include "history/containers/hash.h"
 #include "history/group/offsets.h"
-#include "history/list.h"
+#include "history/containers/list.h"
 #include "host/value_names.h"
 
 #define ARROW " \xe2\x86\x92 "
@@ -167,7 +168,7 @@ bool kafka_resources_list(struct kafka_elements *list, const struct kafka_tapped
 
 void kafka_resources_set_previous(struct kafka_elements *list, wmem_array_t *offsets)
 {
-    GHashTable *by_text = g_hash_table_new_full(wmem_str_hash, g_str_equal, g_free, NULL);
+    GHashTable *by_text = g_hash_table_new_full(kafka_str_hash, g_str_equal, g_free, NULL);
 
     for (uint32_t i = 0; i < kafka_list_count(offsets); i++) {
         struct kafka_group_offset *offset = wmem_array_index(offsets, i);

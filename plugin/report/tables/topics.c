@@ -4,6 +4,7 @@
 
 #include "report/tables/tables.h"
 
+#include "history/containers/hash.h"
 #include "history/group/offsets.h"
 #include "report/topic_selection.h"
 #include "report/totals.h"
@@ -147,7 +148,7 @@ struct row {
 struct topics {
     const struct kafka_history *history;
     uint64_t clock;
-    GStringChunk *strings;
+    GHashTable *strings;
     GHashTable *rows;    /* set of struct row */
     GHashTable *offsets; /* partition and group → GArray of struct sample; high watermarks have no group */
     GHashTable *groups;  /* address and client ID → set of group IDs */
@@ -159,7 +160,7 @@ struct topics {
 
 static unsigned hash_key(const void *key)
 {
-    return wmem_strong_hash(key, sizeof(struct key));
+    return kafka_hash(key, sizeof(struct key));
 }
 
 static gboolean keys_equal(const void *a, const void *b)
@@ -167,15 +168,10 @@ static gboolean keys_equal(const void *a, const void *b)
     return memcmp(a, b, sizeof(struct key)) == 0;
 }
 
-static const char *intern(const struct topics *topics, const char *text)
-{
-    return text != NULL ? g_string_chunk_insert_const(topics->strings, text) : NULL;
-}
-
 static const char *intern_name(const struct topics *topics, const void *bytes, size_t length)
 {
     char *name = length > 0 ? g_utf8_make_valid(bytes, (gssize)MIN(length, KAFKA_TOPIC_NAME_MAX)) : NULL;
-    const char *interned = intern(topics, name);
+    const char *interned = kafka_intern(topics->strings, name);
 
     g_free(name);
     return interned;
@@ -294,7 +290,7 @@ static void add_group(const struct topics *topics, const struct key *key)
     GHashTable *groups = g_hash_table_lookup(topics->groups, &client);
 
     if (groups == NULL) {
-        groups = g_hash_table_new(NULL, NULL);
+        groups = g_hash_table_new(kafka_direct_hash, g_direct_equal);
         g_hash_table_insert(topics->groups, g_memdup2(&client, sizeof client), groups);
     }
     if (g_hash_table_size(groups) <= MAX_GROUPS) {
@@ -315,7 +311,7 @@ static void add_commits(const struct topics *topics, const struct kafka_tapped *
         set_offset(topics, key, (struct sample){commit->offset, topics->clock});
         if (exchange->api_key != KAFKA_API_OFFSET_FETCH && key.group != NULL) {
             key.api = kafka_api_text(api_key);
-            key.address = intern(topics, kafka_client_address(response));
+            key.address = kafka_intern(topics->strings, kafka_client_address(response));
             key.client_id = intern_identity(topics, exchange->identity, KAFKA_IDENTITY_CLIENT_ID);
             (void)ensure_row(topics, &key, KAFKA_SET_FETCH);
         }
@@ -337,7 +333,7 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
     }
     if (message->connection != NULL && (sets != NULL || key.group != NULL)) {
         key.api = kafka_api_text(kafka_tapped_api_key(message));
-        key.address = intern(topics, kafka_client_address(message));
+        key.address = kafka_intern(topics->strings, kafka_client_address(message));
         key.client_id = intern_identity(topics, identity, KAFKA_IDENTITY_CLIENT_ID);
         key.connection = exchange == NULL ? message->connection : NULL;
     }
@@ -691,12 +687,12 @@ static void init(struct kafka_report *report)
 {
     struct topics *topics = report->state;
 
-    topics->strings = g_string_chunk_new(1024);
+    topics->strings = kafka_string_set_new();
     topics->rows = g_hash_table_new_full(hash_key, keys_equal, free_row, NULL);
     topics->offsets = g_hash_table_new_full(hash_key, keys_equal, g_free, (GDestroyNotify)g_array_unref);
     topics->groups = g_hash_table_new_full(hash_key, keys_equal, g_free, (GDestroyNotify)g_hash_table_destroy);
     topics->fetched = g_hash_table_new(hash_key, keys_equal);
-    topics->ids = g_hash_table_new(NULL, NULL);
+    topics->ids = g_hash_table_new(kafka_direct_hash, g_direct_equal);
     kafka_topic_selection_init(&topics->selection, report->options[OPTION_TOPIC].text);
 }
 
@@ -710,7 +706,7 @@ static void clear(struct kafka_report *report)
     g_hash_table_destroy(topics->fetched);
     g_hash_table_destroy(topics->ids);
     kafka_topic_selection_clear(&topics->selection);
-    g_string_chunk_free(topics->strings);
+    g_hash_table_destroy(topics->strings);
 }
 
 const struct kafka_table kafka_topics_table = {

@@ -3,6 +3,7 @@
 
 #include "report/tables/tables.h"
 
+#include "history/containers/hash.h"
 #include "history/group/offsets.h"
 #include "history/produce/transaction.h"
 #include "history/records/log_transactions.h"
@@ -264,7 +265,7 @@ static void init(struct kafka_report *report)
     struct transactions *transactions = report->state;
 
     transactions->rows = g_ptr_array_new_with_free_func(free_row);
-    transactions->index = g_hash_table_new(g_direct_hash, g_direct_equal);
+    transactions->index = g_hash_table_new(kafka_direct_hash, g_direct_equal);
 }
 
 static void clear(struct kafka_report *report)

@@ -3,7 +3,8 @@
 
 #include "view/analysis/findings.h"
 
-#include "history/list.h"
+#include "history/containers/hash.h"
+#include "history/containers/list.h"
 #include "host/process.h"
 #include "host/preferences.h"
 #include "host/printed_fields.h"
@@ -94,7 +95,7 @@ static void refresh_marks(void)
 
     clear_marks();
     marks.scope = wmem_allocator_new(WMEM_ALLOCATOR_BLOCK);
-    marks.by_frame = wmem_map_new(marks.scope, g_direct_hash, g_direct_equal);
+    marks.by_frame = wmem_map_new(marks.scope, kafka_direct_hash, g_direct_equal);
     wmem_array_t *findings = kafka_findings_report(kafka_capture->findings, marks.scope);
     for (uint32_t i = 0; i < kafka_list_count(findings); i++) {
         mark_frames(kafka_finding_at(findings, i));

@@ -5,7 +5,7 @@
 
 #include "history/fetch/response.h"
 #include "history/fetch/lag.h"
-#include "history/list.h"
+#include "history/containers/list.h"
 #include "history/state.h"
 #include "view/generated.h"
 #include "view/item/fields.h"

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "history/containers/hash.h"
 #include "view/generated.h"
 #include "view/capture.h"
 #include "view/item/expert.h"
@@ -208,7 +209,7 @@ void kafka_topic_ids_register(int proto)
     hf_topic_name = proto_registrar_get_id_byname("kafka.topic_name");
     saved_names = kafka_topic_ids_new(wmem_epan_scope());
     register_cleanup_routine(save_names);
-    name_fields = wmem_map_new(wmem_epan_scope(), g_direct_hash, g_direct_equal);
+    name_fields = wmem_map_new(wmem_epan_scope(), kafka_direct_hash, g_direct_equal);
     for (size_t i = 0; i < kafka_api_count; i++) {
         index_name_fields(kafka_apis[i].request->body);
         index_name_fields(kafka_apis[i].response->body);

@@ -3,7 +3,7 @@
 
 #include "history/findings/data/detectors.h"
 #include "history/group/offsets.h"
-#include "history/list.h"
+#include "history/containers/list.h"
 #include "wire/schema/errors.h"
 
 /* The log has the offsets from 20 to 50. */

@@ -2,6 +2,7 @@
 /* authentication-failing: brokers reject a client's SASL logins, or its TLS handshakes fail. */
 #include <inttypes.h>
 
+#include "history/containers/hash.h"
 #include "history/findings/cluster/detectors.h"
 #include "history/findings/cluster/tally.h"
 #include "history/authentications.h"
@@ -121,7 +122,7 @@ static void report_handshakes(void *key, void *value, void *context)
 
 static void report_tls(struct kafka_finding_report *report)
 {
-    wmem_map_t *by_text = wmem_map_new(report->scope, wmem_str_hash, g_str_equal);
+    wmem_map_t *by_text = wmem_map_new(report->scope, kafka_str_hash, g_str_equal);
 
     for (const struct kafka_tcp *tcp = report->history->tcp->newest; tcp != NULL; tcp = tcp->previous) {
         const struct kafka_tls_failure *failure = tcp->tls_failure;

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "history/containers/hash.h"
+
 struct reader {
     const struct kafka_observation *seen;
     const struct kafka_field *id_field;
@@ -76,7 +78,7 @@ struct kafka_metadata kafka_metadata_read(const struct kafka_observation *seen)
         .cluster_field = kafka_field_at(body->message, "ClusterId"),
         .leader_field = kafka_field_at(body->message, "Topics.Partitions.LeaderId"),
         .brokers = wmem_array_new(seen->pool, sizeof(struct kafka_advertised)),
-        .numbers = wmem_map_new(seen->pool, g_direct_hash, g_direct_equal),
+        .numbers = wmem_map_new(seen->pool, kafka_direct_hash, g_direct_equal),
     };
     (void)kafka_walk_partitions(body, on_leaf, &reader);
     return (struct kafka_metadata){reader.cluster_id, wmem_array_get_raw(reader.brokers),

@@ -2,6 +2,7 @@
 /* authentication-failing: a client omits SASL. The broker returns no error, but closes each of its connections. */
 #include <inttypes.h>
 
+#include "history/containers/hash.h"
 #include "history/findings/cluster/detectors.h"
 #include "history/findings/cluster/metadata.h"
 #include "history/tcp/close.h"
@@ -87,7 +88,7 @@ static void report_rejections(void *key, void *value, void *context)
 static void report_findings(const void *context, struct kafka_finding_report *report)
 {
     const struct state *state = context;
-    wmem_map_t *by_route = wmem_map_new(report->scope, wmem_str_hash, g_str_equal);
+    wmem_map_t *by_route = wmem_map_new(report->scope, kafka_str_hash, g_str_equal);
 
     for (const struct request *request = NULL; (request = kafka_keyed_next(state->requests, request)) != NULL;) {
         const struct kafka_connection *connection = request->connection;

@@ -5,6 +5,7 @@
  */
 #include <inttypes.h>
 
+#include "history/containers/hash.h"
 #include "history/findings/cluster/detectors.h"
 #include "history/findings/cluster/listeners.h"
 #include "history/tcp/close.h"
@@ -287,7 +288,7 @@ static void report_outage(void *key, void *value, void *context)
 
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
-    struct scan scan = {state, report, wmem_map_new(report->scope, wmem_str_hash, g_str_equal), false};
+    struct scan scan = {state, report, wmem_map_new(report->scope, kafka_str_hash, g_str_equal), false};
 
     for (const struct kafka_tcp *tcp = report->history->tcp->newest; tcp != NULL; tcp = tcp->previous) {
         scan.has_traffic |=

@@ -5,7 +5,7 @@
 #include "history/fetch/lag.h"
 #include "history/findings/consumers/detectors.h"
 #include "history/findings/consumers/trend.h"
-#include "history/list.h"
+#include "history/containers/list.h"
 #include "history/topic_ids.h"
 
 #define MAX_GROUPS 8192

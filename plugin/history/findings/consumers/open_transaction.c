@@ -2,9 +2,10 @@
 /* Finds transactions that keep read_committed consumers waiting at one last stable offset (KIP-98). */
 #include <inttypes.h>
 
+#include "history/containers/hash.h"
 #include "history/fetch/blocked.h"
 #include "history/findings/consumers/detectors.h"
-#include "history/list.h"
+#include "history/containers/list.h"
 #include "history/produce/transaction_log.h"
 
 #define MIN_DURATION (15000 * KAFKA_MILLISECOND)
@@ -155,7 +156,7 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
 {
     struct partitions all = {
         report, wmem_map_new(report->scope, kafka_topic_partition_hash, kafka_topic_partitions_equal), NULL};
-    wmem_map_t *causes = wmem_map_new(report->scope, g_direct_hash, g_direct_equal);
+    wmem_map_t *causes = wmem_map_new(report->scope, kafka_direct_hash, g_direct_equal);
     wmem_queue_t *found = wmem_queue_new(report->scope);
 
     for (uint32_t i = 0; i < kafka_list_count(report->history->blocks); i++) {

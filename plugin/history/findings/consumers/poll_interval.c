@@ -10,7 +10,7 @@
 #include "history/group/offsets.h"
 #include "history/group/rebalances.h"
 #include "history/group/session_timeouts.h"
-#include "history/list.h"
+#include "history/containers/list.h"
 
 #define MIN_DROPOUTS 2 /* unless the client states the reason */
 #define MIN_BUSY_MS  2000

@@ -3,9 +3,10 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "history/containers/hash.h"
 #include "history/findings/consumers/detectors.h"
 #include "history/group/offsets.h"
-#include "history/list.h"
+#include "history/containers/list.h"
 #include "history/tcp/connections.h"
 
 /* A rolling restart can cause a few repeats, after which the group moves on. */
@@ -191,7 +192,7 @@ static void add_finding(struct kafka_finding_report *report, const struct suspec
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
     const struct detector *detector = state;
-    wmem_map_t *groups = wmem_map_new(report->scope, g_direct_hash, g_direct_equal);
+    wmem_map_t *groups = wmem_map_new(report->scope, kafka_direct_hash, g_direct_equal);
     wmem_queue_t *found = wmem_queue_new(report->scope);
 
     for (const struct partition *partition = NULL;

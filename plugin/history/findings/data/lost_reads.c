@@ -3,6 +3,7 @@
  * acked-records-lost, from the consumer's side: the leader epoch of records that it received ends before them
  * (KIP-320), or their offsets return with a later epoch (KIP-101).
  */
+#include "history/containers/hash.h"
 #include "history/findings/data/detectors.h"
 #include "history/findings/data/place.h"
 
@@ -124,7 +125,7 @@ static char *name_truncation(const struct kafka_finding_report *report, const ch
 static void report_losses(const void *context, struct kafka_finding_report *report)
 {
     const struct state *state = context;
-    GHashTable *reported = g_hash_table_new(wmem_str_hash, g_str_equal);
+    GHashTable *reported = g_hash_table_new(kafka_str_hash, g_str_equal);
 
     for (uint32_t i = 0; i < wmem_array_get_count(report->findings); i++) {
         const struct kafka_finding *other = *(struct kafka_finding **)wmem_array_index(report->findings, i);

@@ -6,7 +6,7 @@
 #include "history/findings/data/detectors.h"
 #include "history/findings/data/place.h"
 #include "history/group/offsets.h"
-#include "history/list.h"
+#include "history/containers/list.h"
 #include "wire/schema/errors.h"
 
 /* Where a consumer should continue in a partition. */

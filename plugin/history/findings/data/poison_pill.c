@@ -5,7 +5,7 @@
  */
 #include "history/findings/data/detectors.h"
 #include "history/findings/data/place.h"
-#include "history/list.h"
+#include "history/containers/list.h"
 #include "history/payload/evidence.h"
 #include "history/payload/resolve.h"
 

@@ -2,11 +2,12 @@
 /* A consumer commits after each record although more are waiting. Transactional commits are exempt. */
 #include <inttypes.h>
 
+#include "history/containers/hash.h"
 #include "history/fetch/lag.h"
 #include "history/findings/waste/detectors.h"
 #include "history/findings/waste/streak.h"
 #include "history/group/offsets.h"
-#include "history/list.h"
+#include "history/containers/list.h"
 
 /* A smaller lag may be a transaction marker, or a record that has just arrived. */
 #define MIN_LAG 3
@@ -87,7 +88,7 @@ static void on_message(void *state, const struct kafka_observation *seen)
 /* The members of a group run the same code, so only the most recently active offender is reported. */
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
-    wmem_map_t *by_group = wmem_map_new(report->scope, g_direct_hash, g_direct_equal);
+    wmem_map_t *by_group = wmem_map_new(report->scope, kafka_direct_hash, g_direct_equal);
 
     for (const struct consumer *each = NULL; (each = kafka_keyed_next(state, each)) != NULL;) {
         if (kafka_streak_longest(&each->streak, &rule).requests > 0) {

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "history/containers/hash.h"
 #include "history/findings/waste/detectors.h"
 #include "wire/text/kind.h"
 
@@ -255,14 +256,14 @@ static void report_topic(struct kafka_finding_report *report, const struct kafka
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
     const struct detector *detector = state;
-    wmem_map_t *topics = wmem_map_new(report->scope, g_direct_hash, g_direct_equal);
+    wmem_map_t *topics = wmem_map_new(report->scope, kafka_direct_hash, g_direct_equal);
 
     for (const struct partition *each = NULL; (each = kafka_keyed_next(detector->partitions, each)) != NULL;) {
         const struct kafka_topic *named = kafka_topic_intern_name(report->history->topics, &each->at.topic->ref);
         struct topic *topic = wmem_map_lookup(topics, named);
         if (topic == NULL) {
             topic = wmem_new0(report->scope, struct topic);
-            topic->partitions = wmem_map_new(report->scope, g_direct_hash, g_direct_equal);
+            topic->partitions = wmem_map_new(report->scope, kafka_direct_hash, g_direct_equal);
             wmem_map_insert(topics, named, topic);
         }
         add_partition(report->scope, topic, each);

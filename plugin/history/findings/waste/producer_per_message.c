@@ -2,6 +2,7 @@
 /* A host keeps opening a connection, producing one record and closing it. Its client ID may differ each time. */
 #include <inttypes.h>
 
+#include "history/containers/hash.h"
 #include "history/findings/waste/detectors.h"
 #include "history/tcp/connections.h"
 
@@ -99,7 +100,7 @@ static void report_series(void *key G_GNUC_UNUSED, void *value, void *context)
 
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
-    wmem_map_t *all = wmem_map_new(report->scope, wmem_str_hash, g_str_equal);
+    wmem_map_t *all = wmem_map_new(report->scope, kafka_str_hash, g_str_equal);
 
     for (const struct use *use = NULL; (use = kafka_keyed_next(state, use)) != NULL;) {
         if (use->sender->address == NULL || !is_single_use(use)) {

@@ -4,7 +4,7 @@
 
 #include "history/findings/waste/detectors.h"
 #include "history/findings/waste/streak.h"
-#include "history/list.h"
+#include "history/containers/list.h"
 
 /* A request this soon after the previous event had its record ready. */
 #define IMMEDIATE (2 * KAFKA_MILLISECOND)

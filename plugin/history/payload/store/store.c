@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "history/containers/hash.h"
 #include "history/topics.h"
 #include "wire/payload/avro/schema.h"
 #include "wire/payload/protobuf/schema.h"
@@ -34,9 +35,9 @@ struct kafka_schemas *kafka_store_new(const char *folder)
     *schemas = (struct kafka_schemas){
         .scope = scope,
         .folder = wmem_strdup(scope, folder),
-        .by_key = wmem_map_new(scope, wmem_str_hash, g_str_equal),
+        .by_key = wmem_map_new(scope, kafka_str_hash, g_str_equal),
         .by_id = wmem_map_new(scope, kafka_int64_hash, g_int64_equal),
-        .definitions = wmem_map_new(scope, wmem_str_hash, g_str_equal),
+        .definitions = wmem_map_new(scope, kafka_str_hash, g_str_equal),
         .with_frame = g_ptr_array_new(),
         .avro = g_ptr_array_new_with_free_func(free_avro),
         .protobuf = g_ptr_array_new_with_free_func(free_protobuf),

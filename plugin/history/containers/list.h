@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Lazily allocated arrays. NULL represents an empty list, which is the common case. */
-#ifndef KAFKA_HISTORY_LIST_H
-#define KAFKA_HISTORY_LIST_H
+#ifndef KAFKA_HISTORY_CONTAINERS_LIST_H
+#define KAFKA_HISTORY_CONTAINERS_LIST_H
 
 #include <stddef.h>
 #include <stdint.h>
