@@ -34,9 +34,14 @@
 
 #define DEFAULT_SLOW_RESPONSE 500U
 
+enum { DETECT_AUTO, DETECT_ON, DETECT_OFF };
+
+static const enum_val_t detect_choices[] = {
+    {"auto", "Auto", DETECT_AUTO}, {"on", "On", DETECT_ON}, {"off", "Off", DETECT_OFF}, {NULL, NULL, 0}};
+
 static kafka_pref_bool use_builtin;
 static kafka_pref_bool verify_checksums = true;
-static kafka_pref_bool detect_findings = true;
+static int detect_findings = DETECT_AUTO;
 static bool are_findings_requested;
 static kafka_pref_bool show_passwords;
 static unsigned max_records = DEFAULT_MAX_RECORDS;
@@ -149,10 +154,10 @@ void kafka_preferences_register(void)
                                    "Verify the CRC-32C of record batches and the CRC-32 of legacy records when the "
                                    "result is displayed or filtered on",
                                    &verify_checksums);
-    prefs_register_bool_preference(module, "detect_findings", "Detect findings",
-                                   "Look for incidents while a capture loads, which reads its records. tshark ignores "
-                                   "this and looks only when findings are requested.",
-                                   &detect_findings);
+    prefs_register_enum_preference(module, "detect_findings", "Detect findings",
+                                   "Look for incidents while a capture loads, which reads its records. Auto means "
+                                   "always, except that tshark needs -2 or the Findings table.",
+                                   &detect_findings, detect_choices, false);
     prefs_register_bool_preference(module, "show_passwords", "Show passwords",
                                    "Do not mask passwords, tokens, other secrets, or undecoded bytes that may contain "
                                    "them. The packet bytes are never masked.",
@@ -244,7 +249,12 @@ const char *kafka_tls_key_log(void)
 
 bool kafka_wants_findings(void)
 {
-    return kafka_has_gui() ? detect_findings : are_findings_requested;
+    return detect_findings == DETECT_AUTO ? kafka_has_gui() || are_findings_requested : detect_findings == DETECT_ON;
+}
+
+bool kafka_allows_findings(void)
+{
+    return detect_findings != DETECT_OFF;
 }
 
 void kafka_request_findings(void)

@@ -39,7 +39,10 @@ bool kafka_tcp_reassembles_out_of_order(void);
 /* Returns the value of the preference tls.keylog_file, which Wireshark owns. NULL or empty if it is not set. */
 const char *kafka_tls_key_log(void);
 
-/* Returns whether to run the detectors: by preference in the GUI, elsewhere after kafka_request_findings(). */
+/* Returns whether kafka.detect_findings is not off. */
+bool kafka_allows_findings(void);
+
+/* Returns whether kafka.detect_findings is on, or is auto either in the GUI or after kafka_request_findings(). */
 bool kafka_wants_findings(void);
 void kafka_request_findings(void);
 

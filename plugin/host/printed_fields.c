@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * libwireshark exposes neither the output format nor the -e fields, so they are parsed from the process's command line.
- * If any part of it is not understood, the full tree is built, which is slower but gives the same output.
+ * That may only save time: if any part of it is not understood, all the work is done, with the same output.
  */
 #include "compat.h"
 
@@ -9,6 +9,7 @@
 
 #include <string.h>
 
+#include <epan/column.h>
 #include <epan/prefs.h>
 
 #include "host/process.h"
@@ -25,16 +26,16 @@ struct printed_field {
 static struct {
     bool only_values;     /* only field values are printed */
     bool only_text;       /* trees are printed as plain text, if at all */
-    bool needs_evidence;  /* a second pass may print poison pills */
-    bool needs_findings;  /* a second pass uses kafka.finding */
+    bool no_analysis;     /* nothing that is printed depends on the detectors */
+    bool names_findings;  /* an -e field is one of the findings */
     wmem_array_t *fields; /* struct printed_field; NULL until the command line is parsed */
 } printed;
 
 _Static_assert(HF_REF_TYPE_NONE < HF_REF_TYPE_INDIRECT && HF_REF_TYPE_INDIRECT < HF_REF_TYPE_DIRECT,
                "reference types must be ordered by strength");
 
-/* Short options from the tshark 4.0 to 4.2 man pages. -X is excluded because a script may read any field. */
-static const char options_with_argument[] = "abBcCdeEfFGHijJKMNoOrRsStTuUwWyYz";
+/* Short options from the tshark 4.0 to 4.2 man pages. */
+static const char options_with_argument[] = "abBcCdeEfFGHijJKMNoOrRsStTuUwWXyYz";
 static const char options_without_argument[] = "2DghIlLnpPqQvVx";
 
 /* Iterator over command-line arguments. */
@@ -42,9 +43,8 @@ struct command_line {
     char *const *next;
     const char *format; /* argument of -T */
     bool is_supported;
-    bool is_two_pass;
-    bool needs_labels;    /* an -e field needs a visible tree */
-    bool prints_problems; /* an option selects the expert infos of keys and values */
+    bool needs_tree;    /* an -e field or a script needs a visible tree */
+    bool uses_analysis; /* the output may depend on the detectors */
 };
 
 static const char *next_argument(struct command_line *line)
@@ -84,67 +84,96 @@ static bool add_fields(wmem_array_t *fields, const char *name)
     return true;
 }
 
+/*
+ * Returns whether a filter, field or table may depend on the detectors, which also determine what is normal for the
+ * keys and values of a topic. A false positive only costs time. `text` may be NULL.
+ */
+static bool may_use_analysis(const char *text)
+{
+    static const char *const words[] = {"finding", "expert", "payload", "schema", "decode", "json", "kafka.field", "$"};
+
+    for (size_t i = 0; text != NULL && i < array_length(words); i++) {
+        if (strstr(text, words[i]) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool columns_use_analysis(void)
+{
+    for (int i = 0; i < (int)prefs.num_cols; i++) {
+        if (get_column_format(i) == COL_EXPERT || may_use_analysis(get_column_custom_fields(i))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void parse_argument(struct command_line *line, wmem_array_t *fields, char option, const char *argument)
+{
+    if (option == 'T') {
+        line->format = argument;
+    } else if (option == 'e') {
+        line->needs_tree |= !add_fields(fields, argument);
+        printed.names_findings |= g_str_has_prefix(argument, "kafka.finding");
+    } else if (option == 'X') {
+        line->needs_tree = true;
+    } else if (option == 'z') {
+        line->uses_analysis |= !g_str_has_prefix(argument, "kafka,");
+    }
+    line->uses_analysis |= strchr("eRYz", option) != NULL && may_use_analysis(argument);
+}
+
 /* Parses a cluster of short options. The last one may take an argument, either attached or as the next word. */
 static void parse_short_options(struct command_line *line, wmem_array_t *fields, const char *letters)
 {
-    for (; *letters != '\0' && line->is_supported; letters++) {
-        line->is_two_pass |= *letters == '2';
-        line->prints_problems |= *letters == 'V' || *letters == 'O';
-        if (strchr(options_without_argument, *letters) != NULL) {
-            continue;
-        }
-        if (strchr(options_with_argument, *letters) == NULL) {
-            line->is_supported = false;
+    for (; *letters != '\0'; letters++) {
+        line->uses_analysis |= *letters == 'V' || *letters == 'O';
+        if (strchr(options_with_argument, *letters) != NULL) {
+            parse_argument(line, fields, *letters, letters[1] != '\0' ? letters + 1 : next_argument(line));
             return;
         }
-        const char *argument = letters[1] != '\0' ? letters + 1 : next_argument(line);
-        if (*letters == 'T') {
-            line->format = argument;
-        } else if (*letters == 'e') {
-            line->needs_labels |= !add_fields(fields, argument);
-            line->prints_problems |=
-                g_str_has_prefix(argument, "kafka.payload.") || g_str_has_prefix(argument, "_ws.expert");
-        }
-        return;
+        line->is_supported &= strchr(options_without_argument, *letters) != NULL;
     }
 }
 
 /*
- * Approximates tshark's option parsing. A word without a leading dash is skipped: it is either the argument of a long
- * option or a fragment of an argument that tshark has split in place (separator=/t), which shows in /proc. If it were a
- * filter, tshark would accept no options after it.
+ * Approximates tshark's option parsing. A word without a leading dash is skipped: it is the argument of a long option,
+ * a filter, or a fragment of an argument that tshark has split in place (separator=/t).
  */
 static void parse_command_line(char *const *arguments, wmem_array_t *fields)
 {
     struct command_line line = {.next = arguments, .format = "text", .is_supported = true};
     char *program = g_path_get_basename(next_argument(&line));
-    bool is_tshark = g_ascii_strcasecmp(program, "tshark") == 0 || g_ascii_strcasecmp(program, "tshark.exe") == 0;
 
+    line.is_supported &= g_ascii_strcasecmp(program, "tshark") == 0 || g_ascii_strcasecmp(program, "tshark.exe") == 0;
     g_free(program);
-    while (is_tshark && line.is_supported && *line.next != NULL) {
+    while (*line.next != NULL) {
         const char *argument = next_argument(&line);
-        if (strcmp(argument, "--") == 0) {
-            break;
-        }
-        if (argument[0] == '-' && argument[1] != '-') {
+        if (argument[0] != '-') {
+            line.uses_analysis |= may_use_analysis(argument);
+        } else if (argument[1] != '-') {
             parse_short_options(&line, fields, argument + 1);
+        } else {
+            /* What looks like the next option may be the argument of this one. */
+            line.is_supported &= strchr(argument, '=') != NULL || strcmp(argument, "--color") == 0 ||
+                                 *line.next == NULL || (*line.next)[0] != '-';
+            line.uses_analysis = true;
         }
     }
-    bool is_known = is_tshark && line.is_supported && !line.needs_labels;
-    static const char *const tree_formats[] = {"pdml", "json", "jsonraw", "ek", NULL};
-    bool prints_trees = g_strv_contains(tree_formats, line.format) && wmem_array_get_count(fields) == 0;
-    printed.needs_evidence = line.is_two_pass && (line.prints_problems || prints_trees);
-    for (; line.is_two_pass && *arguments != NULL; arguments++) {
-        printed.needs_findings |= strstr(*arguments, "kafka.finding") != NULL;
-    }
+    bool is_known = line.is_supported && !line.needs_tree;
     printed.only_values = is_known && strcmp(line.format, "fields") == 0 && wmem_array_get_count(fields) > 0;
     printed.only_text = is_known && strcmp(line.format, "text") == 0;
+    printed.no_analysis = (printed.only_values || printed.only_text) && !line.uses_analysis && !columns_use_analysis();
 }
 
-static void detect_output_mode(void)
+static void ensure_output_mode(void)
 {
+    if (printed.fields != NULL) {
+        return;
+    }
     char **arguments = kafka_command_line();
-
     printed.fields = wmem_array_new(wmem_epan_scope(), sizeof(struct printed_field));
     if (arguments != NULL) {
         parse_command_line(arguments, printed.fields);
@@ -154,26 +183,20 @@ static void detect_output_mode(void)
 
 bool kafka_shows_hidden_items(void)
 {
-    if (printed.fields == NULL) {
-        detect_output_mode();
-    }
+    ensure_output_mode();
     return !printed.only_text || prefs.display_hidden_proto_items;
 }
 
-bool kafka_wants_expert(const packet_info *pinfo, proto_tree *tree)
+bool kafka_output_may_use_analysis(void)
 {
-    if (printed.fields == NULL) {
-        detect_output_mode();
-    }
-    return kafka_experts_are_referenced(pinfo, tree) || (!pinfo->fd->visited && printed.needs_evidence);
+    ensure_output_mode();
+    return !printed.no_analysis;
 }
 
-bool kafka_second_pass_names_findings(void)
+bool kafka_prints_finding_fields(void)
 {
-    if (printed.fields == NULL) {
-        detect_output_mode();
-    }
-    return printed.needs_findings;
+    ensure_output_mode();
+    return printed.names_findings;
 }
 
 static struct printed_field *field_at(unsigned index)
@@ -186,9 +209,7 @@ bool kafka_hide_unprinted(const packet_info *pinfo, proto_tree *tree)
     if (tree == NULL || !kafka_tree_is_visible(tree) || kafka_wants_expert(pinfo, tree)) {
         return false;
     }
-    if (printed.fields == NULL) {
-        detect_output_mode();
-    }
+    ensure_output_mode();
     if (!printed.only_values) {
         return false;
     }

@@ -21,13 +21,10 @@ void kafka_restore_unprinted(proto_tree *tree, bool is_hidden);
 /* Returns whether hidden items in a visible tree can appear in the output. By default, "tshark -V" omits them. */
 bool kafka_shows_hidden_items(void);
 
-/*
- * Returns whether this pass must run all checks: expert infos are referenced, or tshark's second pass will print those
- * of keys and values, which depend on later records. `tree` may be NULL.
- */
-bool kafka_wants_expert(const packet_info *pinfo, proto_tree *tree);
+/* Returns false only if the output is known to be the same whether or not the detectors run. */
+bool kafka_output_may_use_analysis(void);
 
-/* Returns whether tshark runs with -2 and an argument, such as a field or filter, mentions kafka.finding. */
-bool kafka_second_pass_names_findings(void);
+/* Returns whether the command line seems to print a kafka.finding field. This is a guess, fit only for a warning. */
+bool kafka_prints_finding_fields(void);
 
 #endif

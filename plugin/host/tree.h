@@ -36,7 +36,13 @@ static inline bool kafka_field_is_referenced(const header_field_info *field)
 }
 
 /* Returns whether a column, filter or tap needs all expert infos in this pass. `tree` may be NULL. */
-bool kafka_experts_are_referenced(const packet_info *pinfo, proto_tree *tree);
+bool kafka_wants_expert(const packet_info *pinfo, proto_tree *tree);
+
+/*
+ * Returns whether this pass only prepares a later one, as when tshark -2 or sharkd first reads a capture. False in the
+ * GUI, whose first pass also produces output. Call while a packet is being dissected.
+ */
+bool kafka_is_preparatory_pass(packet_info *pinfo);
 
 /* Call once, during handoff. */
 void kafka_tree_handoff(void);

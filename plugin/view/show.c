@@ -8,7 +8,6 @@
 #include "view/item/field_group.h"
 #include "host/subdissectors.h"
 #include "host/tree.h"
-#include "host/printed_fields.h"
 
 static const header_field_info *kafka_protocol;
 static struct kafka_field_group text_errors;

@@ -327,12 +327,12 @@ static void describe_absence(const struct kafka_report *report, GString *line)
 /* CSV and JSON just have no rows. */
 static void report_absence(struct kafka_report *report)
 {
-    if (report->writer->format == &paragraph_format) {
+    if (!kafka_wants_findings()) {
+        kafka_warn(&report->warnings,
+                   "findings are turned off; set \"Detect findings\" (kafka.detect_findings) to auto");
+    } else if (report->writer->format == &paragraph_format) {
         describe_absence(report, report->writer->line);
         kafka_writer_end_line(report->writer, "\n");
-    } else if (!kafka_wants_findings()) {
-        kafka_warn(&report->warnings,
-                   "findings are turned off; enable \"Detect findings\" in the Kafka protocol preferences");
     } else if (kafka_has_gui()) {
         GString *line = g_string_new(KAFKA_NOTE_PREFIX);
         describe_absence(report, line);

@@ -3,6 +3,8 @@
 
 #include "view/analysis/findings.h"
 
+#include <stdio.h>
+
 #include "history/containers/hash.h"
 #include "history/containers/list.h"
 #include "host/process.h"
@@ -35,25 +37,54 @@ static struct {
     int64_t keep_until; /* g_get_monotonic_time() */
 } marks;
 
-static bool is_decided; /* whether the detectors run in this capture */
+static bool is_decided;   /* whether the detectors run in this capture */
+static bool is_requested; /* by the preference, the table or a filter, so the Info column shows findings too */
 
-static bool start_if_wanted(void)
+static bool are_fields_referenced(void)
+{
+    const int fields[] = {hf_finding, hf_summary, hf_frame, hf_settings};
+    bool is_referenced = false;
+
+    for (size_t i = 0; i < array_length(fields); i++) {
+        is_referenced = is_referenced || kafka_field_is_referenced(proto_registrar_get_nth((unsigned)fields[i]));
+    }
+    for (size_t kind = 0; kind < KAFKA_FINDING_KINDS; kind++) {
+        is_referenced = is_referenced || kafka_field_is_referenced(proto_registrar_get_nth((unsigned)experts[kind].hf));
+    }
+    return is_referenced;
+}
+
+/* Warns once if the fields of findings are used although they will be empty. */
+static void warn_if_used(const char *reason)
+{
+    static bool has_warned;
+
+    if (!has_warned && !kafka_has_gui() && (are_fields_referenced() || kafka_prints_finding_fields())) {
+        has_warned = true;
+        (void)fprintf(stderr, "kafka.finding: %s\n", reason);
+    }
+}
+
+static bool start_if_wanted(packet_info *pinfo)
 {
     /* Filters are in place before the first packet. */
     if (!is_decided) {
+        bool has_later_pass = kafka_is_preparatory_pass(pinfo);
         is_decided = true;
-        bool is_wanted = kafka_wants_findings() || kafka_second_pass_names_findings();
-        for (int id = hf_finding; id <= hf_settings && !kafka_has_gui(); id++) {
-            is_wanted = is_wanted || kafka_field_is_referenced(proto_registrar_get_nth((unsigned)id));
+        is_requested = kafka_wants_findings() || (has_later_pass && are_fields_referenced());
+        if (kafka_allows_findings() && (is_requested || (has_later_pass && kafka_output_may_use_analysis()))) {
+            kafka_capture->findings = kafka_findings_new(kafka_capture, NULL);
         }
-        kafka_capture->findings = is_wanted ? kafka_findings_new(kafka_capture, NULL) : NULL;
+        if (!has_later_pass) {
+            warn_if_used("findings are known only after a first pass, so this field is empty; add -2");
+        }
     }
     return kafka_capture->findings != NULL;
 }
 
-bool kafka_findings_prepare(const packet_info *pinfo, struct kafka_findings_packet *packet)
+bool kafka_findings_prepare(packet_info *pinfo, struct kafka_findings_packet *packet)
 {
-    if (!start_if_wanted()) {
+    if (!start_if_wanted(pinfo)) {
         return false;
     }
     kafka_work.examined++;
@@ -129,10 +160,11 @@ static void show_finding(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, co
 void kafka_findings_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
 {
     if (!pinfo->fd->visited) {
-        marks.is_stale = start_if_wanted();
+        marks.is_stale = start_if_wanted(pinfo);
         return;
     }
     if (kafka_capture->findings == NULL) {
+        warn_if_used("the detectors did not run, so this field is empty; set kafka.detect_findings to on");
         return;
     }
     if (marks.scope == NULL || (marks.is_stale && g_get_monotonic_time() >= marks.keep_until)) {
@@ -150,7 +182,9 @@ void kafka_findings_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
     proto_tree *subtree = proto_tree_add_subtree(tree, tvb, 0, 0, ett_finding, &root, "Kafka Findings");
     const char *first = kafka_finding_types[kafka_finding_at(findings, 0)->kind].name;
     proto_item_append_text(root, ": %s%s", first, count > 1 ? " and more" : "");
-    col_prepend_fstr(pinfo->cinfo, COL_INFO, "[%s] ", first);
+    if (is_requested) {
+        col_prepend_fstr(pinfo->cinfo, COL_INFO, "[%s] ", first);
+    }
     for (uint32_t i = 0; i < MIN(count, MAX_PER_FRAME); i++) {
         show_finding(tvb, pinfo, subtree, kafka_finding_at(findings, i));
     }

@@ -25,7 +25,6 @@
 #include "view/secrets.h"
 #include "view/summary/summary.h"
 #include "host/tree.h"
-#include "host/printed_fields.h"
 
 /* Buffer size for a PDU title: API name, version and direction. */
 #define TITLE_SIZE 192

@@ -42,7 +42,7 @@ def test_filters_are_valid(tshark: Tshark) -> None:
     """tshark rejects unknown field names and warns about deprecated syntax."""
     assert len(rules()) == len(lines("colorfilters")) and len(buttons()) == 12
     expressions = [*rules().values(), *buttons().values(), *columns()]
-    tshark.read(SAMPLE.path, ["-Y", " || ".join(f"({expression})" for expression in expressions)])
+    tshark.read(SAMPLE.path, ["-2", "-Y", " || ".join(f"({expression})" for expression in expressions)])
 
 
 def test_columns(tshark: Tshark) -> None:

@@ -43,12 +43,11 @@ def test_tshark_runs_detectors_only_on_request() -> None:
     assert count_work(path, "-q", "-z", "kafka,findings")["examined"] > 0
 
 
-def test_preference_applies_only_to_the_gui(tshark: Tshark) -> None:
-    path, off = case("reset-skips-records"), ["-o", "kafka.detect_findings:FALSE"]
+def test_preference_in_the_gui(tshark: Tshark) -> None:
+    path, off = case("reset-skips-records"), ["-o", "kafka.detect_findings:off"]
     frames = str(len(tshark.columns(path)))
     gui = Tshark(extra_env=(("CAPTURE_FRAMES", frames),), preload=(plugin_dir().parent / "tests" / "gui_stub.so",))
     options = ["-q", "-z", "kafka,findings"]
     assert "offset-reset" in gui.read(path, options).text
-    assert "offset-reset" in tshark.read(path, options + off, check_stderr=False).text
     text = gui.read(path, options + off).text
     assert "findings are turned off" in text and "offset-reset" not in text
