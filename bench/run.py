@@ -39,6 +39,7 @@ FIELDS = (
     "kafka.partition_id",
     "kafka.message_key",
 )
+NO_DECODING = "kafka.decode_payloads:FALSE"
 
 
 @dataclass(frozen=True)
@@ -56,7 +57,9 @@ MODES = {
     "key": Mode("key filter", {"large": 0.50, "small": 0.50}),
     "fields": Mode("`-T fields`", {"large": 0.50, "small": 0.50}),
     "two-pass": Mode("`-2`", {"large": 0.25, "small": 0.35}),
-    "verbose": Mode("`-V`", {"large": 0.67, "small": 0.67}, use_total_time=True),
+    # The built-in dissector decodes no payloads, so only the first of these compares equal work.
+    "verbose-raw": Mode("`-V`, payloads not decoded", {"large": 1.0, "small": 1.0}, use_total_time=True),
+    "verbose": Mode("`-V`", {"large": 10.0, "small": 3.0}, use_total_time=True),
 }
 
 
@@ -72,6 +75,8 @@ def mode_arguments(mode: str, capture: str) -> list[str]:
             return ["-T", "fields", *(argument for name in FIELDS for argument in ("-e", name))]
         case "two-pass":
             return ["-2", "-q", "-z", "io,phs"]
+        case "verbose-raw":
+            return ["-V", "-o", NO_DECODING]
         case "verbose":
             return ["-V"]
     raise ValueError(mode)
@@ -179,6 +184,8 @@ class Tshark:
     def read_command(self, variant: str, capture: str, arguments: list[str]) -> list[str]:
         path = self.chroot_path(self.stage.captures / f"{capture}.pcapng")
         decode_as = f"tcp.port=={PORT},{VARIANTS[variant]}"
+        if variant != "plugin" and NO_DECODING in arguments:  # tshark rejects unknown preferences
+            arguments = [argument for argument in arguments if argument not in ("-o", NO_DECODING)]
         return self.command_line(variant, ["-n", "-r", path, "-d", decode_as, *arguments])
 
     def callgrind_command(self, variant: str, capture: str, arguments: list[str], packets: int) -> list[str]:

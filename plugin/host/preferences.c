@@ -41,6 +41,7 @@ static const enum_val_t detect_choices[] = {
 
 static kafka_pref_bool use_builtin;
 static kafka_pref_bool verify_checksums = true;
+static kafka_pref_bool decode_payloads = true;
 static int detect_findings = DETECT_AUTO;
 static bool are_findings_requested;
 static kafka_pref_bool show_passwords;
@@ -154,6 +155,10 @@ void kafka_preferences_register(void)
                                    "Verify the CRC-32C of record batches and the CRC-32 of legacy records when the "
                                    "result is displayed or filtered on",
                                    &verify_checksums);
+    prefs_register_bool_preference(module, "decode_payloads", "Decode keys and values",
+                                   "Show the contents of Avro, Protobuf and JSON in the packet details. Filters, "
+                                   "columns, tables and findings decode what they need regardless.",
+                                   &decode_payloads);
     prefs_register_enum_preference(module, "detect_findings", "Detect findings",
                                    "Look for incidents while a capture loads, which reads its records. Auto means "
                                    "always, except that tshark needs -2 or the Findings table.",
@@ -221,6 +226,11 @@ uint32_t kafka_hard_item_limit(void)
 uint32_t kafka_overlap_frames(void)
 {
     return overlap_frames;
+}
+
+bool kafka_decodes_payloads(void)
+{
+    return decode_payloads;
 }
 
 bool kafka_shows_string_lengths(void)

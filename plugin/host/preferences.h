@@ -27,6 +27,9 @@ uint32_t kafka_hard_item_limit(void);
  */
 bool kafka_shows_string_lengths(void);
 
+/* Returns whether a visible tree shows decoded keys and values that nothing references: kafka.decode_payloads. */
+bool kafka_decodes_payloads(void);
+
 /* Returns the value of the preference kafka.overlap_frames. */
 uint32_t kafka_overlap_frames(void);
 

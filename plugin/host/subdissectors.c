@@ -7,6 +7,7 @@
 #include <epan/show_exception.h>
 
 #include "host/registration.h"
+#include "host/preferences.h"
 #include "host/tree.h"
 
 #define TABLE_NAME "kafka.topic"
@@ -75,7 +76,8 @@ dissector_handle_t kafka_json_dissector(proto_tree *tree)
     }
     /* proto_field_is_referenced() is true for every protocol while the protocol hierarchy is computed. */
     const header_field_info *protocol = proto_registrar_get_nth((unsigned)dissector_handle_get_protocol_index(json));
-    return kafka_tree_is_visible(tree) || kafka_field_is_referenced(protocol) ? json : NULL;
+    return (kafka_tree_is_visible(tree) && kafka_decodes_payloads()) || kafka_field_is_referenced(protocol) ? json
+                                                                                                            : NULL;
 }
 
 static void note_entry(const char *table _U_, ftenum_t type _U_, void *key _U_, void *entry _U_, void *found)

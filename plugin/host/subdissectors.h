@@ -10,7 +10,7 @@
 void kafka_subdissectors_register(void);
 void kafka_subdissectors_handoff(void);
 
-/* Returns the JSON dissector if `tree` is visible or a JSON field is referenced, otherwise NULL. */
+/* Returns the JSON dissector if `tree` displays payloads or a JSON field is referenced, otherwise NULL. */
 dissector_handle_t kafka_json_dissector(proto_tree *tree);
 
 /* Returns whether any topic is assigned to a dissector. It may call others, so every filter can depend on it. */

@@ -96,7 +96,7 @@ static const char *show_body(struct kafka_payload_view *view)
     bool has_window = payload->window != KAFKA_PAYLOAD_BYTES;
     bool is_json = payload->format == KAFKA_PAYLOAD_JSON && !has_window;
     bool is_plain = (payload->format == KAFKA_PAYLOAD_STRING || payload->format == KAFKA_PAYLOAD_BYTES) && !has_window;
-    bool is_visible = view->records->wants.visible && view->tree != NULL;
+    bool is_visible = view->records->payloads.displayed && view->tree != NULL;
 
     view->body = view->tree != NULL ? new_body(view) : NULL;
     bool is_shown = is_plain || (is_json && call_json(view) && !payload->is_envelope);

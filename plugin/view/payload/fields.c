@@ -2,6 +2,7 @@
 #include "view/payload/fields.h"
 
 #include "host/custom_fields.h"
+#include "host/preferences.h"
 #include "host/printed_fields.h"
 #include "host/subdissectors.h"
 #include "view/analysis/topic_ids.h"
@@ -94,41 +95,43 @@ void kafka_payload_fields_register(int proto)
     kafka_subtrees_register(&ett_kafka_decoded);
 }
 
-static bool wants_hidden(const struct kafka_show *show, int hf)
+static bool is_referenced(const struct kafka_show *show, int hf)
 {
-    return (kafka_tree_is_visible(show->tree) && kafka_shows_hidden_items()) ||
-           kafka_field_is_referenced(proto_registrar_get_nth((unsigned)hf));
+    return show->tree != NULL && kafka_field_is_referenced(proto_registrar_get_nth((unsigned)hf));
 }
 
-static bool wants_custom_fields(const struct kafka_show *show)
+static bool wants_custom_fields(const struct kafka_show *show, bool is_displayed)
 {
     size_t count;
     const struct kafka_custom_field *fields = kafka_custom_fields(&count);
 
     for (size_t i = 0; i < count; i++) {
-        if (kafka_is_visible_or_referenced(show, fields[i].hf)) {
+        if (is_referenced(show, fields[i].hf)) {
             return true;
         }
     }
-    return count > 0 && (show->wants_expert || kafka_is_visible_or_referenced(show, ei_kafka_payload_conversion.hf));
+    return count > 0 && (is_displayed || show->wants_expert || is_referenced(show, ei_kafka_payload_conversion.hf));
 }
 
 struct kafka_payload_wants kafka_payload_wants_find(const struct kafka_show *show, const struct kafka_topic_ref *topic)
 {
-    struct kafka_payload_wants wants = {.is_application_data = true, .custom = wants_custom_fields(show)};
     bool is_visible = kafka_tree_is_visible(show->tree);
+    struct kafka_payload_wants wants = {.is_application_data = true,
+                                        .displayed = is_visible && kafka_decodes_payloads()};
 
+    wants.custom = wants_custom_fields(show, wants.displayed);
     if (topic->bytes != NULL && (is_visible || kafka_has_topic_dissectors())) {
         wants.topic = kafka_topic_text(show->pinfo->pool, &(struct kafka_topic){*topic});
         wants.dissector = kafka_topic_dissector(wants.topic);
         kafka_offer_decode_as(show->pinfo, wants.topic);
     }
     if (show->tree != NULL) {
-        wants.values = wants_hidden(show, hf_kafka_decoded);
-        wants.paths = wants_hidden(show, hf_kafka_decoded_path);
+        bool shows_hidden = wants.displayed && kafka_shows_hidden_items();
+        wants.values = shows_hidden || is_referenced(show, hf_kafka_decoded);
+        wants.paths = shows_hidden || is_referenced(show, hf_kafka_decoded_path);
         wants.json = kafka_json_dissector(show->tree);
     }
-    wants.any = is_visible || show->wants_expert || wants.custom || wants.json != NULL || wants.dissector != NULL ||
-                (show->tree != NULL && kafka_any_referenced(&all_fields));
+    wants.any = wants.displayed || show->wants_expert || wants.custom || wants.json != NULL ||
+                wants.dissector != NULL || (show->tree != NULL && kafka_any_referenced(&all_fields));
     return wants;
 }

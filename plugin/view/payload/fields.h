@@ -35,6 +35,7 @@ extern expert_field ei_kafka_payload_conversion;
 struct kafka_payload_wants {
     bool is_application_data; /* neither an internal topic nor a control batch */
     bool any;                 /* at least one of the members below, a description of the encoding, or its problems */
+    bool displayed;           /* the tree is visible, and kafka.decode_payloads is on */
     bool values;              /* kafka.decoded, even if hidden */
     bool paths;               /* kafka.decoded.path, even if hidden */
     bool custom;              /* custom fields */

@@ -156,3 +156,35 @@ def test_contents_leave_room_for_records() -> None:
     tree = output(capture(*[large] * 30), "-V", "-o", "kafka.max_items:2000")
     assert "Decoded contents omitted" in tree
     assert tree.count("Record: offset") == 30
+
+
+DECODING_OFF = ["-o", "kafka.decode_payloads:FALSE", *custom("amount", "value.amount", "integer")]
+
+
+@pytest.mark.parametrize("mode", ["-V", "-Tjson", "-Tpdml"])
+def test_decoding_can_be_turned_off(mode: str) -> None:
+    path = capture(AVRO, PROTOBUF, JSON)
+    assert count_work(path, *schemas(), *DECODING_OFF, mode)["payloads"] == 0
+    assert output(path, *DECODING_OFF, mode).count("Record: offset") == output(path, mode).count("Record: offset")
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        "-q -z kafka,schemas -z kafka,records,decode=yes -z kafka,findings -z expert",
+        "-Tfields -e kafka.decoded -e kafka.field.amount -e json.value.string -e kafka.payload.unframed",
+    ],
+)
+def test_requested_results_ignore_the_preference(options: str) -> None:
+    path = capture(AVRO, AVRO[:-2], PROTOBUF, JSON)
+    texts = [
+        Tshark().read(path, [*schemas(), *preferences, *options.split()], check_stderr=False).text
+        for preferences in (DECODING_OFF, DECODING_OFF[2:])
+    ]
+    assert texts[0] == texts[1]
+    assert "A1" in texts[0]
+
+
+@pytest.mark.parametrize("test", ['kafka.decoded == "value.amount=150"', "kafka.field.amount", "json.value.string"])
+def test_filters_ignore_the_preference(test: str) -> None:
+    assert matches(capture(JSON), test, *DECODING_OFF, "-V")
