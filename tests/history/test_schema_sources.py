@@ -218,6 +218,8 @@ PROTO_DUMP = [registered(7, "order", ORDER_PROTO, "item", schemaType="PROTOBUF")
 FOLDERS = {
     "avsc": ({"7.avsc": "\ufeff" + ITEM, "8.avsc": "{", "9.proto": ""}, AVRO_VALUE, DECODED),
     "avsc reference": ({"7.avsc": ORDER, "item.avsc": ITEM}, AVRO_VALUE, NESTED),
+    "avsc comments": ({"7.avsc": f"/* a */{ORDER}", "item.avsc": f"// b\n{ITEM}"}, AVRO_VALUE, NESTED),
+    "response with comments": ({"7.json": json.dumps({"schema": f"// a\n{ITEM}"})}, AVRO_VALUE, DECODED),
     "proto import": ({"7.proto": ORDER_PROTO, "shop/item.proto": ITEM_PROTO}, NESTED_PROTOBUF_VALUE, NESTED),
     "all schemas": ({"schemas.json": json.dumps(PROTO_DUMP)}, NESTED_PROTOBUF_VALUE, NESTED),
     "one response": ({"7.json": json.dumps({"schema": ITEM})}, AVRO_VALUE, DECODED),

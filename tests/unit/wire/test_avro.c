@@ -127,6 +127,14 @@ static void test_declarations(void **state)
     CHECK(FIXED(-1, ""), "", "invalid size of F");
 }
 
+static void test_comments(void **state)
+{
+    (void)state;
+    CHECK("/* it's **/ [ // 'null',\r'int' /*/*/] // end", "\0\2", "1");
+    CHECK("{'type':'enum','name':'E','doc':'\\'','symbols':['//a/*']}", "\0", "'//a/*'");
+    CHECK("'int' /*/", "", "invalid JSON: end of file expected near '/'");
+}
+
 static void test_bombs(void **state)
 {
     GString *text = g_string_new(RECORD("R0", "'null'"));
@@ -182,6 +190,7 @@ int main(void)
         cmocka_unit_test(test_logical_types),
         cmocka_unit_test(test_names),
         cmocka_unit_test(test_declarations),
+        cmocka_unit_test(test_comments),
         cmocka_unit_test(test_bombs),
         cmocka_unit_test(test_ranges),
         cmocka_unit_test(test_unprefixed_bytes_and_budget),

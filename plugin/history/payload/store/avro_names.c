@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/payload/store/avro_names.h"
 
-#include <jansson.h>
 #include <string.h>
+
+#include "wire/payload/avro/schema.h"
 
 #define KEY_PREFIX "type "
 
@@ -65,7 +66,7 @@ static void visit(const json_t *type, const char *space, json_t *seen, GPtrArray
 
 char *kafka_avro_names_find(const char *text, size_t size, GPtrArray *references)
 {
-    json_t *root = json_loadb(text, size, JSON_DECODE_ANY | JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
+    json_t *root = kafka_avro_load_json(text, size, NULL);
     json_t *seen = json_object();
     char *key = make_definition_key(root, "");
 

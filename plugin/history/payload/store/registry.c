@@ -5,6 +5,7 @@
 
 #include "history/payload/store/store.h"
 #include "history/topic_ids.h"
+#include "wire/payload/avro/schema.h"
 #include "wire/record/reader.h"
 
 #define TOPIC "_schemas"
@@ -50,10 +51,10 @@ static enum kafka_schema_format find_format(const char *type, const char *text)
         }
         return strcmp(type, "JSON") == 0 ? KAFKA_SCHEMA_JSON : KAFKA_SCHEMA_AVRO;
     }
-    if (strchr("{[\"", text[strspn(text, " \t\r\n")]) == NULL) {
+    json_t *root = kafka_avro_load_json(text, strlen(text), NULL);
+    if (root == NULL && strchr("{[\"", text[strspn(text, " \t\r\n")]) == NULL) {
         return KAFKA_SCHEMA_PROTOBUF;
     }
-    json_t *root = json_loads(text, 0, NULL);
     const char *root_type = get_string(root, "type");
     bool is_json =
         json_is_object(root) && (json_object_get(root, "type") == NULL || g_strcmp0(root_type, "object") == 0);

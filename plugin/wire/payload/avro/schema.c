@@ -265,6 +265,46 @@ static bool parse_type(struct parser *parser, json_t *json, const char *space, c
     return is_valid;
 }
 
+/* Returns the length of the comment at the start of the text, or 0 if there is none or it is not closed. */
+static size_t comment_length(const char *text, size_t length)
+{
+    bool is_block = length >= 2 && memcmp(text, "/*", 2) == 0;
+
+    if (!is_block && (length < 2 || memcmp(text, "//", 2) != 0)) {
+        return 0;
+    }
+    for (size_t i = 2; i < length; i++) {
+        if (is_block ? i > 2 && text[i - 1] == '*' && text[i] == '/' : text[i] == '\n' || text[i] == '\r') {
+            return i + 1;
+        }
+    }
+    return is_block ? 0 : length;
+}
+
+json_t *kafka_avro_load_json(const char *text, size_t length, json_error_t *error)
+{
+    GString *copy = g_string_new_len(text, (gssize)length);
+    bool in_string = false;
+
+    for (size_t i = 0; i < length; i++) {
+        if (!in_string && text[i] == '/') {
+            size_t count = comment_length(text + i, length - i);
+            if (count == 0) {
+                break;
+            }
+            memset(copy->str + i, ' ', count);
+            i += count - 1;
+        } else if (text[i] == '"') {
+            in_string = !in_string;
+        } else if (text[i] == '\\') {
+            i++;
+        }
+    }
+    json_t *json = json_loadb(copy->str, length, JSON_FLAGS, error);
+    g_string_free(copy, TRUE);
+    return json;
+}
+
 /* The array `documents` keeps the JSON alive for definitions and references. */
 static bool parse_sources(struct parser *parser, const struct kafka_avro_source *sources, size_t count,
                           json_t *documents)
@@ -278,7 +318,7 @@ static bool parse_sources(struct parser *parser, const struct kafka_avro_source 
             return fail(parser, "the schema is too large", "");
         }
         room -= sources[i].length;
-        json_t *json = json_loadb(sources[i].text, sources[i].length, JSON_FLAGS, &error);
+        json_t *json = kafka_avro_load_json(sources[i].text, sources[i].length, &error);
         if (json_array_append_new(documents, json) != 0) {
             return fail(parser, i == 0 ? "invalid JSON: " : "invalid JSON in a reference: ", error.text);
         }

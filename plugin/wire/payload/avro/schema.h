@@ -3,6 +3,8 @@
 #ifndef KAFKA_WIRE_PAYLOAD_AVRO_SCHEMA_H
 #define KAFKA_WIRE_PAYLOAD_AVRO_SCHEMA_H
 
+#include <jansson.h>
+
 #include "wire/payload/event.h"
 
 struct kafka_avro_schema;
@@ -12,6 +14,12 @@ struct kafka_avro_source {
     const char *text;
     size_t length;
 };
+
+/*
+ * Parses the JSON of a schema, which may contain line and block comments, as in Avro's Java library. Returns a new
+ * reference, or NULL after filling in `error`, which may be NULL.
+ */
+json_t *kafka_avro_load_json(const char *text, size_t length, json_error_t *error);
 
 /*
  * Compiles sources[0]. The other `count` - 1 sources are its direct and indirect references, in any order. The sources
