@@ -64,7 +64,7 @@ struct kafka_payload {
     bool is_envelope;                          /* JSON in a Connect envelope; the events are those of its payload */
     bool is_decodable;                         /* the body fits `format`; kafka_payload_walk() may be called */
     const struct kafka_payload_schema *schema; /* with its source; NULL if there is none */
-    const char *type_name;                     /* of the Avro record or Protobuf message, or NULL */
+    const char *type_name;                     /* of the Avro type or union branch, or Protobuf message; or NULL */
     const char *guess;       /* what had to be assumed, such as "message indexes are missing", or NULL */
     unsigned unknown_fields; /* Protobuf fields that the type lacks */
     const uint8_t *body;     /* without framing and message indexes; the base of event offsets */

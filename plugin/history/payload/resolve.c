@@ -8,7 +8,7 @@
 #include "history/payload/message_type.h"
 #include "history/payload/rules.h"
 #include "history/topics.h"
-#include "wire/payload/avro/schema.h"
+#include "wire/payload/avro/decode.h"
 #include "wire/payload/json.h"
 #include "wire/record/internal.h"
 #include "wire/text/kind.h"
@@ -56,7 +56,9 @@ static void apply_schema(const struct kafka_payload_input *input, struct kafka_p
     } else {
         payload->type = compiled.avro;
         payload->type_name = compiled.avro != NULL ? kafka_avro_schema_name(compiled.avro) : NULL;
-        kafka_payload_decode(input, payload, NULL, NULL);
+        if (kafka_payload_decode(input, payload, NULL, NULL) && compiled.avro != NULL) {
+            payload->type_name = kafka_avro_value_type(compiled.avro, payload->body, payload->body_size);
+        }
     }
 }
 
@@ -76,11 +78,19 @@ static void digest_event(void *checksum, const struct kafka_value_event *event)
     }
 }
 
+/* The events do not show the branch of a union at the root. */
+static bool is_same_branch(const struct kafka_payload *a, const struct kafka_payload *b)
+{
+    return a->format != KAFKA_PAYLOAD_AVRO || a->type_name == kafka_avro_schema_name(a->type) ||
+           g_strcmp0(a->type_name, b->type_name) == 0;
+}
+
 static bool decode_alike(const struct kafka_payload_input *input, struct kafka_payload *a, struct kafka_payload *b)
 {
     GChecksum *first = g_checksum_new(G_CHECKSUM_SHA1);
     GChecksum *second = g_checksum_new(G_CHECKSUM_SHA1);
-    bool is_alike = a->is_decodable && b->is_decodable && kafka_payload_decode(input, a, digest_event, first) &&
+    bool is_alike = a->is_decodable && b->is_decodable && is_same_branch(a, b) &&
+                    kafka_payload_decode(input, a, digest_event, first) &&
                     kafka_payload_decode(input, b, digest_event, second) &&
                     strcmp(g_checksum_get_string(first), g_checksum_get_string(second)) == 0;
 

@@ -76,6 +76,11 @@ static void set_label(const struct builder *builder, proto_item *item, const str
         kafka_text_string(&label, value[0] != '\0' ? ": " : ": (empty)");
         kafka_append_text_preview(&label, (const uint8_t *)value, strlen(value), MAX_LABEL_VALUE);
     }
+    if (event->type != NULL && event->kind != KAFKA_VALUE_OBJECT && event->kind != KAFKA_VALUE_ARRAY) {
+        kafka_text_string(&label, " (");
+        kafka_append_text_preview(&label, (const uint8_t *)event->type, strlen(event->type), MAX_LABEL_NAME);
+        kafka_text_string(&label, ")");
+    }
     if (event->is_default) {
         kafka_text_string(&label, " (default)");
         proto_item_set_generated(item);

@@ -14,7 +14,10 @@
 #define KAFKA_VALUE_MAX_DEPTH  64
 #define KAFKA_VALUE_ERROR_SIZE 160
 
-/* The comments name the members of struct kafka_value_event that hold the value. */
+/*
+ * The comments name the members of struct kafka_value_event that hold the value. In JSON, the kinds from INTEGER to
+ * DOUBLE are numbers, and those from STRING on are strings.
+ */
 enum kafka_value_kind {
     KAFKA_VALUE_OBJECT, /* opens a record, message or map */
     KAFKA_VALUE_ARRAY,  /* opens an array */
@@ -35,13 +38,12 @@ enum kafka_value_kind {
     KAFKA_VALUE_LOCAL_TIMESTAMP, /* like KAFKA_VALUE_TIMESTAMP, but without a time zone */
 };
 
-/* Unions are unwrapped. Strings are not NUL-terminated unless noted, and all pointers are valid only during the call.
- */
+/* Strings are not NUL-terminated unless noted, and all pointers are valid only during the call. */
 struct kafka_value_event {
     enum kafka_value_kind kind;
     const char *name; /* field name or map key in valid UTF-8; NULL for the root, array elements and KAFKA_VALUE_END */
     size_t name_length;
-    const char *type; /* NUL-terminated name of a record or message type, or NULL */
+    const char *type; /* NUL-terminated name of a record, message type or union branch, or NULL */
     size_t offset;    /* of the encoded value in the input, in bytes */
     size_t length;    /* 0 if the value has no bytes or they are unknown, as when a container opens */
     bool is_default;  /* absent from the input and implied by the schema, as in proto3 */

@@ -127,6 +127,16 @@ static void test_declarations(void **state)
     CHECK(FIXED(-1, ""), "", "invalid size of F");
 }
 
+static void test_unions(void **state)
+{
+    (void)state;
+    CHECK(ARRAY("['null','int','string']"), "\6\0\2\2\4\2x\0", "[null,1,'x']");
+    CHECK(ARRAY("['int','double','boolean']"), "\4\0\2\4\1\0", "[{'int':1},true]");
+    CHECK(ARRAY("['string'," LOGICAL("int", "date") "]"), "\4\0\0\2\0\0", "[{'string':''},{'int':'1970-01-01'}]");
+    CHECK(ARRAY("['A','B']") "|" RECORD("A", "'null'") "|" RECORD("B", "'null'"), "\2\2\0", "[{'B':{'f':null}}]");
+    CHECK("['int','long']", "\2\2", "1");
+}
+
 static void test_comments(void **state)
 {
     (void)state;
@@ -190,6 +200,7 @@ int main(void)
         cmocka_unit_test(test_logical_types),
         cmocka_unit_test(test_names),
         cmocka_unit_test(test_declarations),
+        cmocka_unit_test(test_unions),
         cmocka_unit_test(test_comments),
         cmocka_unit_test(test_bombs),
         cmocka_unit_test(test_ranges),

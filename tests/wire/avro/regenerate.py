@@ -20,6 +20,7 @@ import fastavro
 
 # A schema, and a function that returns a random value of it.
 Type = tuple[Any, Callable[[], Any]]
+NOT_STRINGS = ("null", "boolean", "record")
 
 
 def integer(bits: int) -> int:
@@ -134,6 +135,34 @@ def to_json(value: Any) -> Any:
     return format(value, "f") if isinstance(value, decimal.Decimal) else str(value)
 
 
+def json_type(schema: Any, known: dict[str, Any]) -> str:
+    schema = known.get(schema, schema) if isinstance(schema, str) else schema
+    kind = schema if isinstance(schema, str) else schema["type"]
+    return "number" if kind in ("int", "long", "float", "double") else kind if kind in NOT_STRINGS else "string"
+
+
+def read(data: io.BytesIO, schema: Any, known: dict[str, Any], is_root: bool = False) -> Any:
+    """Reads a value with fastavro, wrapping those whose union has another branch of the same JSON type."""
+    schema = known.get(schema, schema) if isinstance(schema, str) else schema
+    if isinstance(schema, list):
+        branch = schema[fastavro.schemaless_reader(data, "long")]
+        value = read(data, branch, known)
+        if is_root or [json_type(other, known) for other in schema].count(json_type(branch, known)) == 1:
+            return value
+        return {branch if isinstance(branch, str) else branch["name"]: value}
+    kind = schema if isinstance(schema, str) else schema["type"]
+    if kind == "record":
+        return {field["name"]: read(data, field["type"], known) for field in schema["fields"]}
+    if kind not in ("array", "map"):
+        return fastavro.schemaless_reader(data, schema)
+    items = []
+    while count := fastavro.schemaless_reader(data, "long"):
+        for _ in range(count):
+            key = [fastavro.schemaless_reader(data, "string")] if kind == "map" else []
+            items.append((*key, read(data, schema.get("items", schema.get("values")), known)))
+    return dict(items) if kind == "map" else [item for (item,) in items]
+
+
 def random_case() -> dict[str, Any]:
     generator, known, data = Generator(), {}, io.BytesIO()
     references = [generator.named("", 1)[0] for _ in range(random.randrange(3))]
@@ -143,7 +172,7 @@ def random_case() -> dict[str, Any]:
     # A record with one field is encoded like that field, and makes fastavro retain the references.
     parsed = fastavro.parse_schema({"type": "record", "name": "Root", "fields": [{"name": "v", "type": schema}]}, known)
     fastavro.schemaless_writer(data, parsed, {"v": make()})
-    value = fastavro.schemaless_reader(io.BytesIO(data.getvalue()), parsed)["v"]
+    value = read(io.BytesIO(data.getvalue()), parsed["fields"][0]["type"], known, is_root=True)
     random.shuffle(references)
     case = {"schemas": [schema, *references], "data": data.getvalue(), "value": value}
     return json.loads(json.dumps(case, default=to_json), parse_constant=str)

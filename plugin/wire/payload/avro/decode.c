@@ -28,6 +28,7 @@ struct decoder {
 };
 
 static bool read_value(struct decoder *decoder, const struct kafka_avro_member *member, size_t start);
+static bool read_type(struct decoder *decoder, const struct kafka_avro_type *type, struct kafka_value_event *event);
 
 static bool fail(struct decoder *decoder, enum kafka_value_status status, const char *message)
 {
@@ -238,26 +239,40 @@ static bool read_blocks(struct decoder *decoder, const struct kafka_avro_type *t
     return true;
 }
 
-/* Emits the opening event and the contents, and turns `event` into the closing one. */
-static bool read_container(struct decoder *decoder, const struct kafka_avro_type *type, struct kafka_value_event *event)
+/* Emits the opening event, and turns `event` into the closing one. */
+static bool open_container(struct decoder *decoder, struct kafka_value_event *event)
 {
-    bool is_record = type->encoding == KAFKA_AVRO_RECORD;
-
-    if (decoder->depth == KAFKA_VALUE_MAX_DEPTH) {
+    if (decoder->depth++ == KAFKA_VALUE_MAX_DEPTH) {
         return fail(decoder, KAFKA_VALUE_LIMIT, "nested too deeply");
     }
-    event->type = is_record ? type->name : NULL;
-    decoder->depth++;
-    bool is_valid = emit(decoder, event) && (is_record ? read_fields(decoder, type) : read_blocks(decoder, type));
-    decoder->depth--;
+    bool is_emitted = emit(decoder, event);
     *event = (struct kafka_value_event){.kind = KAFKA_VALUE_END, .offset = event->offset};
-    return is_valid;
+    return is_emitted;
 }
 
+static bool read_union(struct decoder *decoder, const struct kafka_avro_type *type, struct kafka_value_event *event)
+{
+    const struct kafka_avro_member *branch = read_choice(decoder, type);
+
+    if (branch == NULL) {
+        return false;
+    }
+    /* A union with null merely makes a value optional. */
+    bool is_optional = type->count == 2 && (type->members[0].type->kind == KAFKA_VALUE_NULL ||
+                                            type->members[1].type->kind == KAFKA_VALUE_NULL);
+    if (!is_optional && branch->type->kind != KAFKA_VALUE_NULL) {
+        event->type = branch->type->name;
+    }
+    if (branch->name == NULL || decoder->depth == 0) {
+        return read_type(decoder, branch->type, event);
+    }
+    event->kind = KAFKA_VALUE_OBJECT;
+    return open_container(decoder, event) && read_value(decoder, branch, decoder->cursor.offset);
+}
+
+/* Leaves the last event of the value in `event`, for the caller to emit. */
 static bool read_type(struct decoder *decoder, const struct kafka_avro_type *type, struct kafka_value_event *event)
 {
-    const struct kafka_avro_member *branch;
-
     event->kind = type->kind;
     event->scale = type->scale;
     switch (type->encoding) {
@@ -284,12 +299,14 @@ static bool read_type(struct decoder *decoder, const struct kafka_avro_type *typ
     case KAFKA_AVRO_BIG_DECIMAL:
         return read_big_decimal(decoder, event);
     case KAFKA_AVRO_RECORD:
+        /* The name of a union branch already is that of its type. */
+        event->type = event->name != type->name ? type->name : NULL;
+        return open_container(decoder, event) && read_fields(decoder, type);
     case KAFKA_AVRO_ARRAY:
     case KAFKA_AVRO_MAP:
-        return read_container(decoder, type, event);
+        return open_container(decoder, event) && read_blocks(decoder, type);
     case KAFKA_AVRO_UNION:
-        branch = read_choice(decoder, type);
-        return branch != NULL && read_type(decoder, branch->type, event);
+        return read_union(decoder, type, event);
     }
     return true;
 }
@@ -302,6 +319,7 @@ static bool read_value(struct decoder *decoder, const struct kafka_avro_member *
     if (!read_type(decoder, member->type, &event)) {
         return false;
     }
+    decoder->depth -= event.kind == KAFKA_VALUE_END;
     event.length = decoder->cursor.offset - start;
     return emit(decoder, &event);
 }
@@ -334,4 +352,17 @@ enum kafka_value_status kafka_avro_decode_confluent(const struct kafka_avro_sche
         root.size = (int32_t)MIN(size, INT32_MAX);
     }
     return decode(&root, data, size, walk);
+}
+
+const char *kafka_avro_value_type(const struct kafka_avro_schema *schema, const uint8_t *data, size_t size)
+{
+    const struct kafka_avro_type *root = schema->root;
+    struct kafka_cursor cursor = {data, 0, size, size};
+    int64_t index;
+
+    if (root->encoding == KAFKA_AVRO_UNION && kafka_read_varlong(&cursor, &index) == KAFKA_OK &&
+        (uint64_t)index < root->count) {
+        return root->members[index].type->name;
+    }
+    return root->name;
 }

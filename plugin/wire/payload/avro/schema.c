@@ -32,6 +32,7 @@ struct parser {
     struct kafka_avro_schema *schema;
     GTree *definitions; /* full name to its latest struct definition */
     GArray *references;
+    GPtrArray *unions;
     size_t source; /* index of the current source */
     unsigned depth;
     char *error;
@@ -209,6 +210,7 @@ static bool parse_union(struct parser *parser, json_t *json, const char *space, 
 
     type->name = "union";
     type->encoding = KAFKA_AVRO_UNION;
+    g_ptr_array_add(parser->unions, type);
     *slot = type;
     for (size_t i = 0; i < type->count; i++) {
         json_t *branch = json_array_get(json, i);
@@ -220,6 +222,33 @@ static bool parse_union(struct parser *parser, json_t *json, const char *space, 
         }
     }
     return true;
+}
+
+/* Returns one representative of all kinds that have the same type in JSON. */
+static enum kafka_value_kind json_kind(const struct kafka_avro_type *type)
+{
+    if (type->kind >= KAFKA_VALUE_INTEGER && type->kind <= KAFKA_VALUE_DOUBLE) {
+        return KAFKA_VALUE_INTEGER;
+    }
+    return MIN(type->kind, KAFKA_VALUE_STRING);
+}
+
+static void name_ambiguous_branches(void *union_type, void *unused)
+{
+    const struct kafka_avro_type *type = union_type;
+    struct kafka_avro_member *branches = (struct kafka_avro_member *)type->members;
+    size_t counts[KAFKA_VALUE_STRING + 1] = {0};
+
+    (void)unused;
+    for (size_t i = 0; i < type->count; i++) {
+        counts[json_kind(branches[i].type)]++;
+    }
+    for (size_t i = 0; i < type->count; i++) {
+        if (counts[json_kind(branches[i].type)] > 1) {
+            branches[i].name = branches[i].type->name;
+            branches[i].name_length = strlen(branches[i].name);
+        }
+    }
 }
 
 static const struct kafka_avro_type *find_builtin(const char *name)
@@ -344,16 +373,20 @@ struct kafka_avro_schema *kafka_avro_schema_parse(const struct kafka_avro_source
         .schema = g_new0(struct kafka_avro_schema, 1),
         .definitions = g_tree_new_full(compare_names, NULL, NULL, g_free),
         .references = g_array_new(false, false, sizeof(struct reference)),
+        .unions = g_ptr_array_new(),
         .error = error,
     };
 
     parser.schema->allocations = g_ptr_array_new_with_free_func(g_free);
-    if (!parse_sources(&parser, sources, count, documents)) {
+    if (parse_sources(&parser, sources, count, documents)) {
+        g_ptr_array_foreach(parser.unions, name_ambiguous_branches, NULL);
+    } else {
         kafka_avro_schema_free(parser.schema);
         parser.schema = NULL;
     }
     g_tree_destroy(parser.definitions);
     g_array_unref(parser.references);
+    g_ptr_array_unref(parser.unions);
     json_decref(documents);
     return parser.schema;
 }

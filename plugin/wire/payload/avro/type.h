@@ -26,7 +26,10 @@ enum kafka_avro_encoding {
     KAFKA_AVRO_UINT32,      /* little-endian; a part of a duration */
 };
 
-/* A record field, an enum symbol (without a type), or a union branch or element type (without a name). */
+/*
+ * A record field, an enum symbol (without a type), an element type (without a name) or a union branch. A branch has a
+ * name, that of its type, only if its values could be mistaken for those of another.
+ */
 struct kafka_avro_member {
     const char *name;
     size_t name_length;
