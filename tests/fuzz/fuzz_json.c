@@ -12,9 +12,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct kafka_value_walk check = {.budget = SIZE_MAX};
 
     fuzz_sink = kafka_json_is_likely(data, size);
-    if (kafka_json_decode(data, size, &walk, NULL) == KAFKA_VALUE_OK) {
+    if (kafka_json_decode(NULL, data, size, &walk, NULL) == KAFKA_VALUE_OK) {
         REQUIRE(writer.depth == 0);
-        REQUIRE(kafka_json_decode((const uint8_t *)writer.out->str, writer.out->len, &check, NULL) == KAFKA_VALUE_OK);
+        REQUIRE(kafka_json_decode(NULL, (const uint8_t *)writer.out->str, writer.out->len, &check, NULL) ==
+                KAFKA_VALUE_OK);
     } else {
         REQUIRE(walk.error[0] != '\0' && walk.error_offset <= size);
     }

@@ -28,6 +28,7 @@ SCHEMAS = {
     f"{GUID}.avsc": AVSC,
     "9.proto": PROTO,
     f"{PROTO_GUID}.proto": PROTO,
+    "12.proto": 'syntax = "proto3"; message E { google.protobuf.Any a = 1; }',
     "10.avsc": '{"type": "array", "items": "null"}',
     "11.avsc": '"nonsense"',
 }
@@ -123,6 +124,13 @@ def test_faulty_message_indexes_are_named():
 def test_message_types(value, name, payload, is_guess):
     (row,) = decode([value])
     assert (row["value_type"], row.get("payload"), row["decode_note"] is not None) == (name, payload, is_guess)
+
+
+@pytest.mark.parametrize(("name", "note"), [(b"X", "is not in the schema"), (b"E", "does not fit its type")])
+def test_raw_any_is_noted_but_no_poison_pill(name, note):
+    (row,) = decode([framed(12, b"\0\x0a\7\x0a\2/" + name + b"\x12\1\xff")])
+    assert pick(row, "payload", "decode_error") == ({"a": {"type_url": f"/{name.decode()}", "value": "/w=="}}, None)
+    assert note in row["decode_note"]
 
 
 def test_last_guid_header_wins():

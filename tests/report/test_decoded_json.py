@@ -51,13 +51,15 @@ def test_undecodable_json_costs_only_itself(text: str) -> None:
 def test_logical_types() -> None:
     cases = [
         (DECIMAL, "B88=", "19.99"),
-        (DECIMAL, 19.99, 19.99),
+        (DECIMAL, -19.9, "-19.90"),
+        (DECIMAL, 19.999, 19.999),
+        (DECIMAL, 10**19, str(10**19)),
         (DECIMAL, "B8!=", "B8!="),
         (DECIMAL, None, None),
         ({"name": CONNECT + "Time"}, 3_600_001, "01:00:00.001"),
         ({"name": CONNECT + "Timestamp"}, -1, "1969-12-31T23:59:59.999Z"),
         ({"name": "io.debezium.time.MicroTimestamp"}, 1_700_000_000_000_001, "2023-11-14T22:13:20.000001"),
-        ({"name": "io.debezium.time.MicroTime"}, -5, -5),
+        ({"name": "io.debezium.time.MicroTime"}, -5, "-00:00:00.000005"),
         ({"name": "io.debezium.data.VariableScaleDecimal"}, {"scale": 1, "value": "/w=="}, "-0.1"),
         ({"items": DATE}, [19675], ["2023-11-14"]),
         ({"keys": {}, "values": DATE}, {"a": 0}, {"a": "1970-01-01"}),

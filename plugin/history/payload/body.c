@@ -76,7 +76,7 @@ static enum kafka_value_status run_decoder(struct kafka_payload *payload, struct
     case KAFKA_PAYLOAD_PROTOBUF:
         return kafka_protobuf_decode(payload->type, payload->body, size, walk);
     case KAFKA_PAYLOAD_JSON:
-        return kafka_json_decode(payload->body, size, walk, &payload->is_envelope);
+        return kafka_json_decode((json_t *)payload->type, payload->body, size, walk, &payload->is_envelope);
     default:
         return kafka_scalar_walk(payload->format, payload->body, size, walk);
     }
@@ -97,6 +97,7 @@ bool kafka_payload_decode(const struct kafka_payload_input *input, struct kafka_
     }
     payload->is_decodable = status == KAFKA_VALUE_OK;
     payload->unknown_fields = walk.unknown_fields;
+    payload->guess = payload->guess != NULL ? payload->guess : walk.note;
     if (!payload->is_decodable) {
         kafka_payload_fail(payload, status == KAFKA_VALUE_LIMIT ? KAFKA_PAYLOAD_LIMIT : KAFKA_PAYLOAD_MISMATCH,
                            wmem_strdup(input->scope, walk.error));

@@ -76,7 +76,7 @@ struct kafka_payload {
     size_t error_offset;                           /* MISMATCH: in the body */
     const struct kafka_payload_evidence *evidence; /* of the topic; lives as long as the history; may be NULL */
     enum kafka_evidence_kind evidence_kind;
-    const void *type; /* private */
+    const void *type; /* what the decoder needs of the schema, or NULL */
 };
 
 #endif

@@ -54,7 +54,7 @@ static void apply_schema(const struct kafka_payload_input *input, struct kafka_p
     } else if (compiled.protobuf != NULL) {
         kafka_payload_choose_message(input, payload, compiled.protobuf, type);
     } else {
-        payload->type = compiled.avro;
+        payload->type = compiled.avro != NULL ? (const void *)compiled.avro : compiled.connect;
         payload->type_name = compiled.avro != NULL ? kafka_avro_schema_name(compiled.avro) : NULL;
         if (kafka_payload_decode(input, payload, NULL, NULL) && compiled.avro != NULL) {
             payload->type_name = kafka_avro_value_type(compiled.avro, payload->body, payload->body_size);

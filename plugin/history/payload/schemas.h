@@ -38,11 +38,12 @@ struct kafka_payload_schema {
     bool has_dropped_conflict; /* a further definition exceeded the limit */
 };
 
-/* A parsed schema. All members are NULL for JSON Schema, which decoding does not need. */
+/* A parsed schema. At most one member is set; none for a JSON Schema without logical types. */
 struct kafka_compiled_schema {
     struct kafka_avro_schema *avro;
     struct kafka_protobuf_schema *protobuf;
-    const char *error; /* why the schema is unusable, or NULL */
+    struct json_t *connect; /* the logical types of a JSON Schema, as a Connect schema */
+    const char *error;      /* why the schema is unusable, or NULL */
 };
 
 struct kafka_schemas;

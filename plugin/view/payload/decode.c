@@ -99,7 +99,8 @@ static const char *show_body(struct kafka_payload_view *view)
     bool is_visible = view->records->payloads.displayed && view->tree != NULL;
 
     view->body = view->tree != NULL ? new_body(view) : NULL;
-    bool is_shown = is_plain || (is_json && call_json(view) && !payload->is_envelope);
+    /* Wireshark's JSON dissector does not convert logical types. */
+    bool is_shown = is_plain || (is_json && call_json(view) && !payload->is_envelope && payload->type == NULL);
     return kafka_show_contents(view, is_visible && !is_shown);
 }
 

@@ -225,19 +225,19 @@ static bool walk_value(const struct kafka_value_walk *walk, const char *name, js
     return true;
 }
 
-enum kafka_value_status kafka_json_decode(const uint8_t *bytes, size_t size, struct kafka_value_walk *walk,
-                                          bool *is_envelope)
+enum kafka_value_status kafka_json_decode(json_t *schema, const uint8_t *bytes, size_t size,
+                                          struct kafka_value_walk *walk, bool *is_envelope)
 {
     g_clear_pointer(&document, json_decref);
     walk->error_offset = 0;
     enum kafka_value_status status = parse((const char *)bytes, size, walk);
-    json_t *schema = kafka_connect_is_envelope(document) ? json_object_get(document, "schema") : NULL;
-    json_t *root = schema != NULL ? json_object_get(document, "payload") : document;
+    json_t *own_schema = kafka_connect_is_envelope(document) ? json_object_get(document, "schema") : NULL;
+    json_t *root = own_schema != NULL ? json_object_get(document, "payload") : document;
 
     if (is_envelope != NULL) {
-        *is_envelope = schema != NULL;
+        *is_envelope = own_schema != NULL;
     }
-    if (root != NULL && !walk_value(walk, NULL, root, schema, 0)) {
+    if (root != NULL && !walk_value(walk, NULL, root, own_schema != NULL ? own_schema : schema, 0)) {
         status = fail(walk, KAFKA_VALUE_LIMIT, "JSON is nested too deeply");
     }
     g_clear_pointer(&document, json_decref);

@@ -34,6 +34,19 @@ def proto3(fields: str) -> str:
         ("google.type.Date", "0a07 08e80f 1002 181d", '"2024-02-29"'),
         ("google.type.Date", "0a04 1002 181d", '{"year":0,"month":2,"day":29}'),
         ("google.type.TimeOfDay", "0a06 0817 1001 1802", '"23:01:02"'),
+        ("google.type.DayOfWeek", "0802", '"TUESDAY"'),
+        (
+            "google.type.PhoneNumber",
+            "0a05 1203 120137",
+            '{"short_code":{"region_code":"","number":"7"},"extension":""}',
+        ),
+        ("google.protobuf.Field.Kind", "0809", '"TYPE_STRING"'),
+        (
+            "google.protobuf.EnumValueDescriptorProto",
+            "0a06 1001 1a020801",
+            '{"number":1,"options":{"deprecated":true,"uninterpreted_option":[]}}',
+        ),
+        ("confluent.type.Variant", "0a03 120100", '{"metadata":"","value":"AA=="}'),
         ("confluent.type.Decimal", "0a06 0a02fb1e 1802", '"-12.50"'),
     ],
 )
@@ -92,6 +105,36 @@ def test_repeated_and_cyclic_imports() -> None:
 def test_package_does_not_hide_a_full_name() -> None:
     schema = proto3("confluent.type.Decimal a = 1;") + "package io.confluent.examples;"
     assert decode(schema, wrap(wrap(b"\7"))) == '{"a":"7"}'
+
+
+ANY = proto3("google.protobuf.Any a = 1;") + "message N { int32 n = 1; }"
+
+
+def pack(url: str, value: bytes) -> bytes:
+    return wrap(wrap(url.encode()) + b"\x12" + wrap(value)[1:])
+
+
+@pytest.mark.parametrize(
+    ("url", "value", "expected"),
+    [
+        ("type.googleapis.com/N", b"\x08\3", '{"n":3}'),
+        ("a/b/N", b"", '{"n":0}'),
+        ("/M", pack("/N", b"\x08\3"), '{"a":{"type_url":"/N","value":{"n":3}}}'),
+        ("/M", pack("/N", b"\x08"), '{"a":{"type_url":"/N","value":"CA=="}}'),
+        ("/google.protobuf.Duration", b"\x08\3", '"3s"'),
+        ("/N", b"\x0a\0", '"CgA="'),
+        ("/Unknown", b"\x08\3", '"CAM="'),
+        ("/google.type.Month", b"\x08\3", '"CAM="'),
+        ("N", b"\x08\3", '"CAM="'),
+    ],
+)
+def test_any(url: str, value: bytes, expected: str) -> None:
+    assert decode(ANY, pack(url, value)) == f'{{"a":{{"type_url":"{url}","value":{expected}}}}}'
+
+
+def test_nested_any_is_not_exponential() -> None:
+    assert decode(ANY, reduce(lambda body, _: pack("/M", body), range(30), b"")).count("type_url") == 30
+    assert decode(ANY, reduce(lambda body, _: pack("/M", body), range(500), b"")) == "nested too deeply"
 
 
 def test_hostile_schemas() -> None:

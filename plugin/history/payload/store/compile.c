@@ -4,10 +4,14 @@
 
 #include "history/payload/store/store.h"
 #include "wire/payload/avro/schema.h"
+#include "wire/payload/connect.h"
 #include "wire/payload/protobuf/schema.h"
 
 /* Counts the parsers' input as well as their output, so that it also bounds the time spent on invalid schemas. */
 #define MAX_COMPILED_BYTES ((size_t)256 << 20)
+
+/* An upper estimate of the bytes that jansson allocates for each byte of a schema. */
+#define JSON_EXPANSION 32
 
 /* A definition followed by those it refers to, each once. */
 struct closure {
@@ -161,6 +165,23 @@ static struct kafka_protobuf_schema *parse_protobuf(struct closure *closure)
     return schema;
 }
 
+/* Returns NULL without an error if the JSON Schema has no logical types or is invalid: decoding does not depend on it.
+ */
+static json_t *parse_json_schema(struct closure *closure, const struct kafka_definition *definition)
+{
+    json_t *document = charge_input(closure) ? json_loadb(definition->text, definition->size,
+                                                          JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL)
+                                             : NULL;
+    json_t *schema = kafka_connect_from_json_schema(document);
+
+    json_decref(document);
+    if (schema != NULL) {
+        closure->schemas->compiled_bytes += definition->size * JSON_EXPANSION;
+        g_ptr_array_add(closure->schemas->connect, schema);
+    }
+    return schema;
+}
+
 static const char *describe_failure(struct closure *closure)
 {
     if (closure->missing != NULL) {
@@ -181,17 +202,19 @@ static void update(struct kafka_schemas *schemas, struct kafka_definition *defin
 
     schemas->visits++;
     include(&closure, definition);
-    bool is_resolved = include_references(&closure);
+    bool is_resolved = definition->format == KAFKA_SCHEMA_JSON || include_references(&closure);
     unsigned source_count = is_resolved ? closure.count : G_MAXUINT;
     if (source_count == definition->source_count) {
         return;
     }
-    if (is_resolved && definition->format == KAFKA_SCHEMA_AVRO) {
+    if (definition->format == KAFKA_SCHEMA_JSON) {
+        compiled.connect = parse_json_schema(&closure, definition);
+    } else if (is_resolved && definition->format == KAFKA_SCHEMA_AVRO) {
         compiled.avro = parse_avro(&closure);
     } else if (is_resolved) {
         compiled.protobuf = parse_protobuf(&closure);
     }
-    if (compiled.avro == NULL && compiled.protobuf == NULL) {
+    if (compiled.avro == NULL && compiled.protobuf == NULL && closure.error[0] != '\0') {
         compiled.error = describe_failure(&closure);
     }
     definition->source_count = source_count;
@@ -206,7 +229,7 @@ struct kafka_compiled_schema kafka_schemas_compile(struct kafka_schemas *schemas
     if (definition->text == NULL) {
         return (struct kafka_compiled_schema){.error = "the file is missing, unreadable or too large"};
     }
-    if (definition->format != KAFKA_SCHEMA_JSON && definition->generation != schemas->generation) {
+    if (definition->generation != schemas->generation) {
         update(schemas, definition);
         definition->generation = schemas->generation;
     }

@@ -27,6 +27,11 @@ static void free_protobuf(void *schema)
     kafka_protobuf_schema_free(schema);
 }
 
+static void free_json(void *json)
+{
+    json_decref(json);
+}
+
 struct kafka_schemas *kafka_store_new(const char *folder)
 {
     wmem_allocator_t *scope = wmem_allocator_new(WMEM_ALLOCATOR_SIMPLE);
@@ -41,6 +46,7 @@ struct kafka_schemas *kafka_store_new(const char *folder)
         .with_frame = g_ptr_array_new(),
         .avro = g_ptr_array_new_with_free_func(free_avro),
         .protobuf = g_ptr_array_new_with_free_func(free_protobuf),
+        .connect = g_ptr_array_new_with_free_func(free_json),
     };
     return schemas;
 }
@@ -51,6 +57,7 @@ void kafka_store_free(struct kafka_schemas *schemas)
         g_ptr_array_unref(schemas->with_frame);
         g_ptr_array_unref(schemas->avro);
         g_ptr_array_unref(schemas->protobuf);
+        g_ptr_array_unref(schemas->connect);
         wmem_destroy_allocator(schemas->scope);
     }
 }

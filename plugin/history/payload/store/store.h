@@ -43,6 +43,7 @@ struct kafka_schemas {
     GPtrArray *with_frame;   /* struct kafka_stored_schema whose source has a frame */
     GPtrArray *avro;         /* owns the compiled schemas */
     GPtrArray *protobuf;
+    GPtrArray *connect;
     size_t text_bytes;
     size_t compiled_bytes;
     uint64_t generation; /* changes with every addition */

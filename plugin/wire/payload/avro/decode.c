@@ -185,6 +185,20 @@ static bool read_big_decimal(struct decoder *decoder, struct kafka_value_event *
     return true;
 }
 
+/* Reads the record of a scale and an unscaled value. Consumes nothing and returns false unless that is a decimal. */
+static bool read_variable_decimal(struct decoder *decoder, struct kafka_value_event *event)
+{
+    struct kafka_cursor cursor = decoder->cursor;
+    int32_t size;
+
+    if (kafka_read_varint(&cursor, &event->scale) != KAFKA_OK || kafka_read_varint(&cursor, &size) != KAFKA_OK ||
+        size <= 0 || size > KAFKA_DECIMAL_MAX_BYTES || (size_t)size > kafka_remaining(&cursor)) {
+        return false;
+    }
+    decoder->cursor = cursor;
+    return read_fixed(decoder, size, event);
+}
+
 static bool read_fields(struct decoder *decoder, const struct kafka_avro_type *type)
 {
     const struct kafka_avro_member *outer = decoder->field;
@@ -299,6 +313,10 @@ static bool read_type(struct decoder *decoder, const struct kafka_avro_type *typ
     case KAFKA_AVRO_BIG_DECIMAL:
         return read_big_decimal(decoder, event);
     case KAFKA_AVRO_RECORD:
+        if (type->kind == KAFKA_VALUE_DECIMAL && read_variable_decimal(decoder, event)) {
+            return true;
+        }
+        event->kind = KAFKA_VALUE_OBJECT;
         /* The name of a union branch already is that of its type. */
         event->type = event->name != type->name ? type->name : NULL;
         return open_container(decoder, event) && read_fields(decoder, type);

@@ -48,18 +48,39 @@ static void apply_decimal(struct kafka_avro_type *type, const json_t *declaratio
     }
 }
 
-void kafka_avro_apply_logical_type(struct kafka_avro_type *type, const json_t *declaration)
+static bool is_field(const struct kafka_avro_member *field, const char *name, enum kafka_avro_encoding encoding)
 {
-    const char *name = json_string_value(json_object_get(declaration, "logicalType"));
+    return field->type != NULL && field->type->encoding == encoding && strcmp(field->name, name) == 0;
+}
 
-    if (name == NULL) {
-        /* Connect's Avro converters identify Debezium's time types only by this attribute. */
-        if (type->kind == KAFKA_VALUE_INTEGER) {
-            kafka_connect_time_type(json_string_value(json_object_get(declaration, "connect.name")), &type->kind,
-                                    &type->per_second);
-        }
+/* Connect's Avro converters name a logical type in "connect.name", and a struct also in the name of its record. */
+static void apply_connect_type(struct kafka_avro_type *type, const json_t *declaration)
+{
+    const char *name = json_string_value(json_object_get(declaration, "connect.name"));
+    const struct kafka_connect_type *logical = kafka_connect_find_type(name != NULL ? name : type->name);
+    bool fits;
+
+    if (logical == NULL) {
         return;
     }
+    if (logical->is_struct) {
+        fits = type->encoding == KAFKA_AVRO_RECORD && type->count == 2 &&
+               is_field(&type->members[0], "scale", KAFKA_AVRO_INT) &&
+               is_field(&type->members[1], "value", KAFKA_AVRO_BYTES);
+    } else if (logical->kind == KAFKA_VALUE_DECIMAL) {
+        fits = type->kind == KAFKA_VALUE_BYTES && type->encoding != KAFKA_AVRO_BIG_DECIMAL &&
+               kafka_connect_scale(json_object_get(declaration, "connect.parameters"), &type->scale);
+    } else {
+        fits = type->kind == KAFKA_VALUE_INTEGER;
+    }
+    if (fits) {
+        type->kind = logical->kind;
+        type->per_second = logical->per_second;
+    }
+}
+
+static void apply_avro_type(struct kafka_avro_type *type, const char *name, const json_t *declaration)
+{
     if (strcmp(name, "decimal") == 0 && type->kind == KAFKA_VALUE_BYTES) {
         apply_decimal(type, declaration);
     } else if (strcmp(name, "big-decimal") == 0 && type->encoding == KAFKA_AVRO_BYTES) {
@@ -78,4 +99,14 @@ void kafka_avro_apply_logical_type(struct kafka_avro_type *type, const json_t *d
             type->per_second = time_types[i].per_second;
         }
     }
+}
+
+void kafka_avro_apply_logical_type(struct kafka_avro_type *type, const json_t *declaration)
+{
+    const char *name = json_string_value(json_object_get(declaration, "logicalType"));
+
+    if (name != NULL) {
+        apply_avro_type(type, name, declaration);
+    }
+    apply_connect_type(type, declaration);
 }

@@ -290,6 +290,84 @@ static bool emit_object(struct kafka_pb_decoder *decoder, const struct kafka_pro
     return ok && close_container(decoder, slot);
 }
 
+/* Finds the message type after the last slash of a type URL. Returns NULL if there is none. */
+static const struct kafka_protobuf_message *find_any_type(const struct kafka_protobuf_schema *schema,
+                                                          struct kafka_pb_bytes url)
+{
+    const uint8_t *start = url.end;
+    char name[KAFKA_PB_MAX_NAME + 1];
+
+    while (start > url.at && start[-1] != '/' && start[-1] != '\0' && url.end - start < KAFKA_PB_MAX_NAME) {
+        start--;
+    }
+    if (start == url.at || start[-1] != '/') {
+        return NULL;
+    }
+    memcpy(name, start, (size_t)(url.end - start));
+    name[url.end - start] = '\0';
+    const struct kafka_protobuf_message *type = kafka_pb_find_type(schema, &schema->root, name);
+    return type != NULL && type->type == KAFKA_PB_MESSAGE && !type->is_map_entry ? type : NULL;
+}
+
+/*
+ * Decodes a message without reporting it. This does not look into a nested Any, which cannot cause a mismatch, so the
+ * work does not double with each level.
+ */
+static enum kafka_value_status try_message(struct kafka_pb_decoder *decoder, const struct kafka_protobuf_message *type,
+                                           struct kafka_pb_range parts, const struct slot *slot)
+{
+    struct kafka_value_walk *walk = decoder->walk;
+    struct kafka_value_walk trial = {.budget = walk->budget};
+    unsigned depth = decoder->depth;
+
+    decoder->walk = &trial;
+    decoder->is_trial = true;
+    emit_message(decoder, type, parts, slot);
+    enum kafka_value_status status = decoder->status;
+    decoder->walk = walk;
+    decoder->is_trial = false;
+    decoder->depth = depth;
+    decoder->status = KAFKA_VALUE_OK;
+    walk->budget = trial.budget;
+    if (status == KAFKA_VALUE_LIMIT) {
+        kafka_pb_stop(decoder, status, slot->bytes.at, "%s", trial.error);
+    }
+    return status;
+}
+
+/* Deserializers leave the value of an Any to the application, so one that does not fit is no error. */
+static bool emit_any(struct kafka_pb_decoder *decoder, const struct kafka_protobuf_message *message,
+                     struct kafka_pb_range items, const struct slot *slot)
+{
+    struct kafka_pb_range rest = items;
+    struct kafka_pb_range url = kafka_pb_take(decoder, &rest, 1);
+    struct kafka_pb_range value = kafka_pb_take(decoder, &rest, 2);
+    struct slot inner = {
+        message->fields[1].name, message->fields[1].name_length, {slot->bytes.at, slot->bytes.at}, false};
+
+    if (decoder->is_trial || items.first == items.end) {
+        return emit_object(decoder, message, items, slot);
+    }
+    if (value.first < value.end) {
+        value.first = value.end - 1;
+        inner.bytes = decoder->items[value.first].whole;
+    }
+    const struct kafka_protobuf_message *type = find_any_type(message->schema, last_item(decoder, url).body);
+    enum kafka_value_status status = type != NULL ? try_message(decoder, type, value, &inner) : KAFKA_VALUE_MISMATCH;
+    if (status == KAFKA_VALUE_MISMATCH) {
+        decoder->walk->note = type != NULL ? "the value of an Any does not fit its type, so it stays raw"
+                                           : "the type of an Any is not in the schema, so its value stays raw";
+        return emit_object(decoder, message, items, slot);
+    }
+    bool ok = status == KAFKA_VALUE_OK && open_container(decoder, KAFKA_VALUE_OBJECT, message->full_name, slot) &&
+              emit_member(decoder, &message->fields[0], url, slot->bytes.at) &&
+              emit_message(decoder, type, value, &inner);
+    while (ok && rest.first < rest.end) {
+        ok = emit_unknown(decoder, &rest, slot->bytes.at);
+    }
+    return ok && close_container(decoder, slot);
+}
+
 /* Falls back to an object if the short form would lose information. */
 static bool emit_well_known(struct kafka_pb_decoder *decoder, const struct kafka_protobuf_message *message,
                             struct kafka_pb_range items, const struct slot *slot)
@@ -297,6 +375,9 @@ static bool emit_well_known(struct kafka_pb_decoder *decoder, const struct kafka
     struct kafka_value_event event = {0};
     char text[KAFKA_PB_TEXT_SIZE];
 
+    if (message->form == KAFKA_PB_ANY) {
+        return emit_any(decoder, message, items, slot);
+    }
     if (message->form == KAFKA_PB_WRAPPER || message->form == KAFKA_PB_UNION) {
         int32_t number = message->form == KAFKA_PB_WRAPPER ? 1 : last_item(decoder, items).number;
         const struct kafka_pb_field *field = kafka_pb_find_field(message, number);

@@ -11,6 +11,7 @@
  * messages merged and overwritten values dropped. Absent fields without presence tracking (proto3 scalars, repeated
  * fields and maps) are reported as defaults; other absent fields are omitted. Maps are objects.
  * Enum values are symbols, or integers if the schema lacks them. Well-known types become scalars where possible.
+ * The value of an Any is decoded if the schema has its type and it fits; otherwise it stays bytes, with a note.
  *
  * Unlike in a library, a known field with the wrong wire type is a mismatch, since it points to the wrong schema.
  *

@@ -136,6 +136,7 @@ struct kafka_protobuf_message *kafka_pb_add_type(struct kafka_protobuf_schema *s
 
     *scope = (struct kafka_protobuf_message){
         .type = type,
+        .schema = schema,
         .parent = parent,
         .full_name = qualify(schema, parent, name, false),
         .name = name,

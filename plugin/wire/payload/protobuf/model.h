@@ -41,12 +41,14 @@ enum kafka_pb_form {
     KAFKA_PB_PLAIN,
     KAFKA_PB_WRAPPER, /* as its only field */
     KAFKA_PB_UNION,   /* as the field that is set */
+    KAFKA_PB_ANY,     /* with its value decoded */
     KAFKA_PB_NULL,
     KAFKA_PB_TIMESTAMP,
     KAFKA_PB_DURATION,
     KAFKA_PB_DATE,
     KAFKA_PB_TIME,
     KAFKA_PB_DECIMAL,
+    KAFKA_PB_VARIABLE_DECIMAL, /* Debezium's, which has the scale first */
 };
 
 /* A field, an extension or an enum value. */
@@ -69,6 +71,7 @@ struct kafka_pb_field {
 struct kafka_protobuf_message {
     enum kafka_pb_type type; /* KAFKA_PB_UNRESOLVED for a package */
     enum kafka_pb_form form;
+    const struct kafka_protobuf_schema *schema; /* NULL for the root */
     const struct kafka_protobuf_message *parent;
     const char *full_name;
     const char *name; /* the last component */

@@ -12,6 +12,7 @@ struct kafka_pb_decoder {
     const uint8_t *data;
     unsigned depth;   /* open containers */
     unsigned nesting; /* open messages, including those that are shown without a container */
+    bool is_trial;    /* only checking whether the value of an Any fits its type */
     /* A stack with the items of all open messages. It moves when it grows. */
     struct kafka_pb_item *items;
     size_t count;

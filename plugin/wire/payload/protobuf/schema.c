@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "wire/payload/protobuf/schema.h"
 
+#include <string.h>
+
+#include "wire/payload/protobuf/builtin.h"
 #include "wire/payload/protobuf/descriptor.h"
 #include "wire/payload/protobuf/model.h"
 #include "wire/payload/protobuf/parser.h"
@@ -141,8 +144,14 @@ static void index_messages(struct kafka_protobuf_schema *schema)
 static void link_schema(struct kafka_protobuf_schema *schema)
 {
     resolve_types(schema);
-    if (schema->missing_type != NULL) {
-        kafka_pb_add_well_known(schema);
+    /* An Any may hold a built-in type that no field has. */
+    bool needs_common =
+        schema->missing_type != NULL || kafka_pb_find_type(schema, &schema->root, KAFKA_PB_ANY_NAME) != NULL;
+    const char *text;
+    for (size_t i = 0; (i < KAFKA_PB_COMMON_FILES ? needs_common : schema->missing_type != NULL) &&
+                       (text = kafka_pb_builtin_file(i)) != NULL;
+         i++) {
+        kafka_pb_parse_text(schema, text, strlen(text));
         resolve_types(schema);
     }
     move_extensions(schema);

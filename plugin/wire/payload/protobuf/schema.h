@@ -19,7 +19,7 @@ struct kafka_protobuf_source {
 
 /*
  * Compiles sources[0]. The other sources are its direct and indirect imports, in any order; they are matched by type
- * name, not by file name. Google's well-known types and Confluent's Decimal are built in. A missing import is not an
+ * name, not by file name. The types of builtin.h need no source. A missing import is not an
  * error: fields of its types are decoded like unknown fields, but keep their names.
  *
  * Returns NULL and sets `error` on failure. The sources are not used after the call.

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "wire/payload/protobuf/parser.h"
+#include "wire/payload/connect.h"
 #include "wire/payload/text.h"
 
 /* The ranges are from https://protobuf.dev/reference/protobuf/google.protobuf/. */
@@ -14,79 +14,45 @@
 /* g_date_get_julian() of 1970-01-01. */
 #define EPOCH_DAY 719163
 
-static const char *const files[] = {
-    "syntax = 'proto3'; package google.protobuf;"
-    "message Any { string type_url = 1; bytes value = 2; }"
-    "message Duration { int64 seconds = 1; int32 nanos = 2; }"
-    "message Empty {}"
-    "message FieldMask { repeated string paths = 1; }"
-    "message Timestamp { int64 seconds = 1; int32 nanos = 2; }"
-    "message Struct { map<string, Value> fields = 1; }"
-    "message ListValue { repeated Value values = 1; }"
-    "enum NullValue { NULL_VALUE = 0; }"
-    "message Value { oneof kind { NullValue null_value = 1; double number_value = 2; string string_value = 3;"
-    "  bool bool_value = 4; Struct struct_value = 5; ListValue list_value = 6; } }"
-    "message BoolValue { bool value = 1; }"
-    "message BytesValue { bytes value = 1; }"
-    "message DoubleValue { double value = 1; }"
-    "message FloatValue { float value = 1; }"
-    "message Int32Value { int32 value = 1; }"
-    "message Int64Value { int64 value = 1; }"
-    "message StringValue { string value = 1; }"
-    "message UInt32Value { uint32 value = 1; }"
-    "message UInt64Value { uint64 value = 1; }",
-
-    "syntax = 'proto3'; package google.type;"
-    "message Date { int32 year = 1; int32 month = 2; int32 day = 3; }"
-    "message Decimal { string value = 1; }"
-    "message Interval { google.protobuf.Timestamp start_time = 1; google.protobuf.Timestamp end_time = 2; }"
-    "message LatLng { double latitude = 1; double longitude = 2; }"
-    "message Money { string currency_code = 1; int64 units = 2; int32 nanos = 3; }"
-    "message TimeOfDay { int32 hours = 1; int32 minutes = 2; int32 seconds = 3; int32 nanos = 4; }",
-
-    "syntax = 'proto3';"
-    "package confluent.type;"
-    "message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }",
-};
-
 static const struct {
     const char *name;
     enum kafka_pb_form form;
 } forms[] = {
-    {"confluent.type.Decimal", KAFKA_PB_DECIMAL},
-    {"google.protobuf.BoolValue", KAFKA_PB_WRAPPER},
-    {"google.protobuf.BytesValue", KAFKA_PB_WRAPPER},
-    {"google.protobuf.DoubleValue", KAFKA_PB_WRAPPER},
-    {"google.protobuf.Duration", KAFKA_PB_DURATION},
-    {"google.protobuf.FloatValue", KAFKA_PB_WRAPPER},
-    {"google.protobuf.Int32Value", KAFKA_PB_WRAPPER},
-    {"google.protobuf.Int64Value", KAFKA_PB_WRAPPER},
-    {"google.protobuf.ListValue", KAFKA_PB_WRAPPER},
-    {"google.protobuf.NullValue", KAFKA_PB_NULL},
-    {"google.protobuf.StringValue", KAFKA_PB_WRAPPER},
-    {"google.protobuf.Struct", KAFKA_PB_WRAPPER},
-    {"google.protobuf.Timestamp", KAFKA_PB_TIMESTAMP},
-    {"google.protobuf.UInt32Value", KAFKA_PB_WRAPPER},
-    {"google.protobuf.UInt64Value", KAFKA_PB_WRAPPER},
-    {"google.protobuf.Value", KAFKA_PB_UNION},
-    {"google.type.Date", KAFKA_PB_DATE},
-    {"google.type.Decimal", KAFKA_PB_WRAPPER},
-    {"google.type.TimeOfDay", KAFKA_PB_TIME},
+    {"confluent.type.Decimal", KAFKA_PB_DECIMAL},      {KAFKA_PB_ANY_NAME, KAFKA_PB_ANY},
+    {"google.protobuf.BoolValue", KAFKA_PB_WRAPPER},   {"google.protobuf.BytesValue", KAFKA_PB_WRAPPER},
+    {"google.protobuf.DoubleValue", KAFKA_PB_WRAPPER}, {"google.protobuf.Duration", KAFKA_PB_DURATION},
+    {"google.protobuf.FloatValue", KAFKA_PB_WRAPPER},  {"google.protobuf.Int32Value", KAFKA_PB_WRAPPER},
+    {"google.protobuf.Int64Value", KAFKA_PB_WRAPPER},  {"google.protobuf.ListValue", KAFKA_PB_WRAPPER},
+    {"google.protobuf.NullValue", KAFKA_PB_NULL},      {"google.protobuf.StringValue", KAFKA_PB_WRAPPER},
+    {"google.protobuf.Struct", KAFKA_PB_WRAPPER},      {"google.protobuf.Timestamp", KAFKA_PB_TIMESTAMP},
+    {"google.protobuf.UInt32Value", KAFKA_PB_WRAPPER}, {"google.protobuf.UInt64Value", KAFKA_PB_WRAPPER},
+    {"google.protobuf.Value", KAFKA_PB_UNION},         {"google.type.Date", KAFKA_PB_DATE},
+    {"google.type.Decimal", KAFKA_PB_WRAPPER},         {"google.type.TimeOfDay", KAFKA_PB_TIME},
 };
 
-void kafka_pb_add_well_known(struct kafka_protobuf_schema *schema)
+static bool has_fields(const struct kafka_protobuf_message *type, enum kafka_pb_type first, enum kafka_pb_type second)
 {
-    for (size_t i = 0; i < G_N_ELEMENTS(files); i++) {
-        kafka_pb_parse_text(schema, files[i], strlen(files[i]));
-    }
+    const struct kafka_pb_field *fields = type->fields;
+
+    return type->field_count == 2 && fields[1].number == 2 && fields[0].type == first && fields[1].type == second &&
+           !fields[0].is_repeated && !fields[1].is_repeated;
 }
 
 void kafka_pb_mark_well_known(struct kafka_protobuf_schema *schema)
 {
     for (size_t i = 0; i < G_N_ELEMENTS(forms); i++) {
         struct kafka_protobuf_message *type = kafka_pb_find_type(schema, &schema->root, forms[i].name);
-        if (type != NULL && (forms[i].form != KAFKA_PB_WRAPPER || type->field_count == 1)) {
+        if (type != NULL && (forms[i].form != KAFKA_PB_WRAPPER || type->field_count == 1) &&
+            (forms[i].form != KAFKA_PB_ANY || has_fields(type, KAFKA_PB_STRING, KAFKA_PB_BYTES))) {
             type->form = forms[i].form;
+        }
+    }
+    /* Confluent's ProtobufConverter declares a struct where it is used, and keeps only the last part of its name. */
+    for (unsigned i = 0; i < schema->scopes->len; i++) {
+        struct kafka_protobuf_message *type = schema->scopes->pdata[i];
+        if (has_fields(type, KAFKA_PB_INT32, KAFKA_PB_BYTES) &&
+            strcmp(type->name, strrchr(KAFKA_CONNECT_VARIABLE_DECIMAL, '.') + 1) == 0) {
+            type->form = KAFKA_PB_VARIABLE_DECIMAL;
         }
     }
 }
@@ -155,16 +121,15 @@ static bool to_decimal(const struct kafka_pb_item *value, int64_t scale, struct 
 bool kafka_pb_convert(enum kafka_pb_form form, const struct kafka_pb_item *items, size_t count,
                       struct kafka_value_event *event, char text[KAFKA_PB_TEXT_SIZE])
 {
-    static const int32_t field_counts[] = {[KAFKA_PB_TIMESTAMP] = 2,
-                                           [KAFKA_PB_DURATION] = 2,
-                                           [KAFKA_PB_DATE] = 3,
-                                           [KAFKA_PB_TIME] = 4,
-                                           [KAFKA_PB_DECIMAL] = 3};
+    static const int32_t field_counts[] = {
+        [KAFKA_PB_TIMESTAMP] = 2, [KAFKA_PB_DURATION] = 2, [KAFKA_PB_DATE] = 3,
+        [KAFKA_PB_TIME] = 4,      [KAFKA_PB_DECIMAL] = 3,  [KAFKA_PB_VARIABLE_DECIMAL] = 2};
     const struct kafka_pb_item *bytes = NULL;
     int64_t field[5] = {0}; /* by number */
 
     for (size_t i = 0; i < count; i++) {
-        bool is_bytes = form == KAFKA_PB_DECIMAL && items[i].number == 1;
+        bool is_bytes = (form == KAFKA_PB_DECIMAL && items[i].number == 1) ||
+                        (form == KAFKA_PB_VARIABLE_DECIMAL && items[i].number == 2);
         if (items[i].number > field_counts[form] || items[i].wire != (is_bytes ? KAFKA_PB_LEN : KAFKA_PB_VARINT)) {
             return false;
         }
@@ -183,6 +148,8 @@ bool kafka_pb_convert(enum kafka_pb_form form, const struct kafka_pb_item *items
                to_seconds(KAFKA_VALUE_TIME, field[1] * 3600 + field[2] * 60 + field[3], field[4], event);
     case KAFKA_PB_DECIMAL:
         return to_decimal(bytes, field[3], event);
+    case KAFKA_PB_VARIABLE_DECIMAL:
+        return to_decimal(bytes, field[1], event);
     default:
         return false;
     }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Common types that registries do not list as references, and their conversion to scalars. */
+/* Types that are shown in a special form, mostly as scalars. */
 #ifndef KAFKA_WIRE_PAYLOAD_PROTOBUF_WELL_KNOWN_H
 #define KAFKA_WIRE_PAYLOAD_PROTOBUF_WELL_KNOWN_H
 
@@ -7,9 +7,7 @@
 #include "wire/payload/protobuf/reader.h"
 
 #define KAFKA_PB_TEXT_SIZE 32
-
-/* Adds the definitions to a schema that is not linked yet. */
-void kafka_pb_add_well_known(struct kafka_protobuf_schema *schema);
+#define KAFKA_PB_ANY_NAME  "google.protobuf.Any"
 
 /* Sets the `form` of the well-known types in a linked schema, whichever file defined them. */
 void kafka_pb_mark_well_known(struct kafka_protobuf_schema *schema);
