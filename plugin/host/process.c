@@ -4,15 +4,40 @@
 #include <glib.h>
 #include <string.h>
 
+/* The leading members of ws_info_t, whose header is epan/plugin_if.h before Wireshark 5.0 and uiqt/plugin_if.h since. */
+struct capture_info {
+    int is_supported; /* a padded bool in newer versions */
+    int state;
+    const char *path;
+    uint32_t frame_count;
+};
+
+typedef void capture_info_getter(struct capture_info **info);
+
 #ifdef _WIN32
 
 #include <fcntl.h>
 #include <io.h>
 #include <windows.h>
 
+#include <psapi.h>
+
 static bool is_qt_loaded(void)
 {
     return GetModuleHandleW(L"Qt6Core.dll") != NULL || GetModuleHandleW(L"Qt5Core.dll") != NULL;
+}
+
+static void *find_symbol(const char *name)
+{
+    HMODULE modules[1024];
+    DWORD size = 0;
+    FARPROC symbol = NULL;
+
+    (void)K32EnumProcessModules(GetCurrentProcess(), modules, sizeof modules, &size);
+    for (size_t i = 0; symbol == NULL && i < MIN(size, sizeof modules) / sizeof modules[0]; i++) {
+        symbol = GetProcAddress(modules[i], name);
+    }
+    return (void *)symbol;
 }
 
 char **kafka_command_line(void)
@@ -42,15 +67,20 @@ void kafka_set_binary_mode(FILE *file)
 #include <dlfcn.h>
 #include <unistd.h>
 
-static bool is_qt_loaded(void)
+static void *find_symbol(const char *name)
 {
     void *program = dlopen(NULL, RTLD_LAZY);
-    bool has_qt = program != NULL && dlsym(program, "qVersion") != NULL;
+    void *symbol = program != NULL ? dlsym(program, name) : NULL;
 
     if (program != NULL) {
         dlclose(program);
     }
-    return has_qt;
+    return symbol;
+}
+
+static bool is_qt_loaded(void)
+{
+    return find_symbol("qVersion") != NULL;
 }
 
 #if defined __APPLE__
@@ -120,4 +150,19 @@ bool kafka_has_gui(void)
         has_qt = is_qt_loaded();
     }
     return has_qt;
+}
+
+/* The function cannot be linked: Wireshark 5.0 moves it to a library that only the GUI loads. */
+bool kafka_gui_frame_count(uint32_t *count)
+{
+    void *symbol = find_symbol("plugin_if_get_ws_info");
+    capture_info_getter *get_info;
+    struct capture_info *info = NULL;
+
+    memcpy((void *)&get_info, (const void *)&symbol, sizeof get_info);
+    if (get_info != NULL) {
+        get_info(&info);
+    }
+    *count = info != NULL ? info->frame_count : 0;
+    return get_info != NULL;
 }

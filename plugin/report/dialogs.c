@@ -8,8 +8,7 @@
 
 #include "report/frontends.h"
 
-#include <epan/plugin_if.h>
-
+#include "host/process.h"
 #include "history/containers/hash.h"
 #include "report/output/window.h"
 
@@ -131,7 +130,6 @@ static tap_packet_status on_frame(void *data, packet_info *pinfo, epan_dissect_t
 static void on_fill(stat_tap_table_ui *ui)
 {
     struct menu_item *item = (struct menu_item *)ui;
-    ws_info_t *capture = NULL;
 
     if (ui->refcount <= 1) {
         g_hash_table_remove_all(item->retained);
@@ -141,8 +139,9 @@ static void on_fill(stat_tap_table_ui *ui)
         g_array_set_size(ui->tables, last);
     }
     free_stat_tables(ui);
-    plugin_if_get_ws_info(&capture);
-    item->last_frame = capture != NULL ? capture->cf_count : 0;
+    if (!kafka_gui_frame_count(&item->last_frame)) {
+        show_warning((void *)"this version of Wireshark cannot show the table; use tshark", ui);
+    }
     item->frame = 0;
     item->dialog = NULL;
     /* Start now, so that there are warnings even if no message arrives. */

@@ -7,7 +7,11 @@
 
 #include <stdlib.h>
 
+#if KAFKA_WIRESHARK_AT_LEAST(4, 7)
+#include <uiqt/plugin_if.h>
+#else
 #include <epan/plugin_if.h>
+#endif
 
 /* The plugin detects the GUI by the presence of this Qt symbol. */
 const char *qVersion(void);

@@ -432,7 +432,7 @@ static bool init_decompressed_records(struct kafka_records_view *view, const str
         proto_item_append_text(view->item, ", uncompressed %u bytes (ratio %.3g)", size, (double)compressed / size);
     }
     view->tvb = decompressed;
-    view->data = tvb_get_ptr(decompressed, 0, -1);
+    view->data = tvb_get_ptr(decompressed, 0, (int)tvb_captured_length(decompressed));
     kafka_records_init_decompressed(records, batch, view->data, tvb_captured_length(decompressed),
                                     is_complete && batch->status == KAFKA_ITEM_COMPLETE);
     return true;

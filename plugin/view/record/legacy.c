@@ -342,8 +342,8 @@ static void show_inner(struct kafka_records_view *view, const struct kafka_legac
                                      outer->status == KAFKA_ITEM_TRUNCATED, &is_complete);
     }
     struct kafka_wrapper wrapper;
-    const uint8_t *inner = decompressed != NULL ? tvb_get_ptr(decompressed, 0, -1) : NULL;
     size_t inner_size = decompressed != NULL ? tvb_captured_length(decompressed) : 0;
+    const uint8_t *inner = decompressed != NULL ? tvb_get_ptr(decompressed, 0, (int)inner_size) : NULL;
     kafka_wrapper_read(&wrapper, outer, inner, inner_size, is_complete);
     report_wrapper_problems(view, &wrapper, item);
     if (decompressed == NULL) {
