@@ -13,54 +13,65 @@ static const struct wording {
     const char *unit;
     const char *text;
     enum { EXACT, AT_LEAST, WITH_PORT } form;
+    const char *text_with_key_log; /* replaces `text` if a key log is set; may be NULL */
 } wordings[KAFKA_OMISSION_KINDS] = {
     [KAFKA_OMITTED_LOST] = {"message",
                             "not read because TCP segments are missing from the capture; capture again with a larger "
                             "buffer (tcpdump -B) or a narrower filter",
-                            AT_LEAST},
+                            .form = AT_LEAST},
     [KAFKA_OMITTED_REORDERED] = {"message",
                                  "not reassembled because TCP segments were reordered or retransmitted; use -o "
                                  "tcp.reassemble_out_of_order:TRUE",
-                                 AT_LEAST},
+                                 .form = AT_LEAST},
     [KAFKA_OMITTED_NO_REASSEMBLY] = {"message",
                                      "read only in part because reassembly is off; enable tcp.desegment_tcp_streams "
                                      "and tls.desegment_ssl_application_data, and disable tcp.check_checksum",
-                                     AT_LEAST},
+                                     .form = AT_LEAST},
     [KAFKA_OMITTED_BEFORE_OVERLAP] = {"message",
                                       "not read because the overlap between chunks is too short; increase --overlap",
-                                      AT_LEAST},
-    [KAFKA_OMITTED_UNKNOWN] = {"message", "not read because the API or version is unknown; update the plugin", EXACT},
+                                      .form = AT_LEAST},
+    [KAFKA_OMITTED_UNKNOWN] = {"message", "not read because the API or version is unknown; update the plugin",
+                               .form = EXACT},
     [KAFKA_OMITTED_UNIDENTIFIED] =
         {"response",
-         "not identified because no matching request had been captured; inspect with -Y kafka.request_missing", EXACT},
-    [KAFKA_OMITTED_TRUNCATED] = {"packet", "truncated by the snapshot length; capture again with tcpdump -s 0", EXACT},
+         "not identified because no matching request had been captured; inspect with -Y kafka.request_missing",
+         .form = EXACT},
+    [KAFKA_OMITTED_UNCHECKED] = {"Kafka message",
+                                 "not checked for packet loss because the plugin saw no TCP header; read the original "
+                                 "capture, without a Decode As rule for ip.proto 6",
+                                 .form = EXACT},
+    [KAFKA_OMITTED_TRUNCATED] = {"packet", "truncated by the snapshot length; capture again with tcpdump -s 0",
+                                 .form = EXACT},
     [KAFKA_OMITTED_STALLED] = {"byte",
                                "held back behind a missing TCP segment; use -o tcp.reassemble_out_of_order:FALSE",
-                               EXACT},
+                               .form = EXACT},
     [KAFKA_OMITTED_SKIPPED] = {"byte",
                                "skipped because no message was recognized there; check -z expert, and that "
                                "kafka.tcp.ports lists the brokers' ports",
-                               EXACT},
+                               .form = EXACT},
     [KAFKA_OMITTED_ONE_WAY] =
         {"connection", "captured in one direction only; capture again with a filter and interface that see both",
-         WITH_PORT},
+         .form = WITH_PORT},
     [KAFKA_OMITTED_TLS_NO_KEYS] =
         {"TLS connection", "not decrypted; if this is Kafka traffic, supply its keys with -o tls.keylog_file:FILE",
-         WITH_PORT},
+         WITH_PORT,
+         "not decrypted; if this is Kafka traffic, the key log may lack its keys: start logging before clients "
+         "connect"},
     [KAFKA_OMITTED_TLS_NO_HANDSHAKE] =
         {"TLS connection",
          "not decrypted because the capture lacks the handshake; start capturing before the clients connect",
-         WITH_PORT},
+         .form = WITH_PORT},
     [KAFKA_OMITTED_TLS_PARTIAL] =
         {"TLS connection",
          "only partly decrypted; decryption needs every segment in order, TCP reassembly and a complete key log",
-         WITH_PORT},
+         .form = WITH_PORT},
     [KAFKA_OMITTED_TLS_FAILED] = {"TLS connection", "not established; -z kafka,errors lists failed handshakes",
-                                  WITH_PORT},
+                                  .form = WITH_PORT},
     [KAFKA_OMITTED_TLS_OTHER] =
         {"TLS connection",
          "not decrypted or carried no Kafka messages; decryption needs the handshake and -o tls.keylog_file:FILE",
-         WITH_PORT},
+         WITH_PORT,
+         "not decrypted or carried no Kafka messages; decryption needs the handshake and its keys in the key log"},
 };
 
 struct kafka_coverage kafka_coverage_counts(void)
@@ -76,6 +87,11 @@ struct kafka_coverage kafka_coverage_counts(void)
     return coverage;
 }
 
+static bool has_key_log(void)
+{
+    return kafka_tls_key_log() != NULL && *kafka_tls_key_log() != '\0';
+}
+
 static char *describe(const struct kafka_coverage *coverage, enum kafka_omitted_kind kind)
 {
     const struct kafka_omitted *omitted = &coverage->omitted[kind];
@@ -86,7 +102,9 @@ static char *describe(const struct kafka_coverage *coverage, enum kafka_omitted_
     if (wording->form == WITH_PORT) {
         g_string_append_printf(line, " to port %u%s", omitted->port, omitted->has_other_ports ? " and others" : "");
     }
-    g_string_append_printf(line, " %s %s", omitted->count == 1 ? "was" : "were", wording->text);
+    g_string_append_printf(line, " %s %s", omitted->count == 1 ? "was" : "were",
+                           wording->text_with_key_log != NULL && has_key_log() ? wording->text_with_key_log
+                                                                               : wording->text);
     if (kind == KAFKA_OMITTED_REORDERED &&
         (coverage->omitted[KAFKA_OMITTED_LOST].count > 0 || coverage->omitted[KAFKA_OMITTED_TRUNCATED].count > 0)) {
         g_string_append(line, " and compare, because it drops everything after a missing or truncated segment");
@@ -100,9 +118,6 @@ static void check_key_log(GPtrArray *lines)
     const char *path = kafka_tls_key_log();
     const int readable = 4; /* R_OK, which Windows does not define */
 
-    if (path == NULL || *path == '\0') {
-        return;
-    }
     int error = g_access(path, readable) != 0 ? errno : g_file_test(path, G_FILE_TEST_IS_DIR) ? EISDIR : 0;
     if (error != 0) {
         g_ptr_array_add(lines, g_strdup_printf("the TLS key log \"%s\" cannot be read (%s); correct tls.keylog_file",
@@ -129,7 +144,7 @@ char **kafka_coverage_warnings(void)
             has_tls = kind >= KAFKA_OMITTED_TLS_NO_KEYS;
         }
     }
-    if (has_tls) {
+    if (has_tls && has_key_log()) {
         check_key_log(lines);
     }
     g_ptr_array_add(lines, NULL);

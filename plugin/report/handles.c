@@ -9,6 +9,8 @@
 #include "history/topic_ids.h"
 #include "wire/text/uuid.h"
 
+#define MAX_LISTED_NAMES 20
+
 enum { ID_UNKNOWN = -1, ID_AMBIGUOUS = -2 };
 
 struct broker {
@@ -97,19 +99,28 @@ uint32_t kafka_topic_inferred_frame(const struct kafka_topic_handle *topic)
 void kafka_handles_report_inferences(struct kafka_warnings *warnings, bool is_streaming)
 {
     GString *names = g_string_new(NULL);
+    struct inference first_withdrawn = {0};
+    unsigned inferred = 0;
+    unsigned withdrawn = 0;
 
     for (uint32_t i = 0; i < wmem_array_get_count(inferences); i++) {
         const struct inference inference = *(struct inference *)wmem_array_index(inferences, i);
         const struct kafka_topic_name *known = find_name(inference.id);
-        if (known != NULL && known->is_inferred) {
+        if (known != NULL && known->is_inferred && inferred++ < MAX_LISTED_NAMES) {
             g_string_append_printf(names, "%s%s (frame %u)", names->len > 0 ? ", " : "", known->name, known->frame);
         }
-        if (is_streaming && (known == NULL || strcmp(known->name, inference.name->text) != 0)) {
-            kafka_warn(
-                warnings,
-                "the name %s was inferred for topic ID %s and later withdrawn, so earlier rows may be wrong; use -2",
-                inference.name->text, inference.id->text);
+        if (is_streaming && (known == NULL || strcmp(known->name, inference.name->text) != 0) && withdrawn++ == 0) {
+            first_withdrawn = inference;
         }
+    }
+    if (first_withdrawn.id != NULL) {
+        kafka_warn(warnings,
+                   "%u topic name%s inferred and later withdrawn (first: %s for topic ID %s), so earlier rows may be "
+                   "wrong; use -2",
+                   withdrawn, withdrawn == 1 ? " was" : "s were", first_withdrawn.name->text, first_withdrawn.id->text);
+    }
+    if (inferred > MAX_LISTED_NAMES) {
+        g_string_append_printf(names, " and %u more; see -z kafka,topic_ids", inferred - MAX_LISTED_NAMES);
     }
     if (names->len > 0) {
         kafka_warn(warnings, KAFKA_NOTE_PREFIX "topic names inferred from the traffic: %s", names->str);

@@ -34,7 +34,7 @@ void kafka_warn_about_input(struct kafka_warnings *warnings)
     if (reset_count > 0) {
         kafka_warn(warnings,
                    "tshark reset its state %u time%s; messages that span a reset may be missing or unmatched "
-                   "(omit -M or raise its value)",
+                   "(omit -M and -b, or raise their values)",
                    reset_count, reset_count == 1 ? "" : "s");
     }
 }

@@ -13,7 +13,10 @@ struct kafka_warnings {
     GSList *lines; /* strings that are safe to print, in the order added */
 };
 
-/* Adds one line, which should give a count and a remedy. The arguments may be untrusted. */
+/*
+ * Adds one line, which should give a count and a remedy. The arguments may be untrusted. Add a line per cause, never
+ * per item of the capture: this takes time linear in the number of lines.
+ */
 void kafka_warn(struct kafka_warnings *warnings, const char *format, ...) G_GNUC_PRINTF(2, 3);
 
 /* Adds the warnings about the input as a whole, which concern every table and export. Call after the last packet. */

@@ -109,8 +109,17 @@ def test_names_are_marked(tshark: Tshark, scratch: Path) -> None:
 
 def test_withdrawn_name_is_reported(scratch: Path) -> None:
     path = write(scratch, [*SAME_BATCH, (fetch, 2)])
-    assert f"topic ID {ID_1} and later withdrawn" in table_with_warnings(path, "records")[1][0]
+    assert f"later withdrawn (first: a for topic ID {ID_1})" in table_with_warnings(path, "records")[1][0]
     assert {row["topic"] for row in table(path, "records", ["-2"]) if row["api"] == "Fetch"} == {None}
+
+
+def test_many_names_take_two_lines(scratch: Path) -> None:
+    steps = [step for n in range(3, 63) for step in ((produce, f"t{n}", n), (fetch, n, 0, n))]
+    steps += [(produce, f"other{n}", n) for n in range(3, 33)]
+    stderr = run_table(write(scratch, steps), "batches", check_stderr=False).stderr
+    withdrawn, inferred_names = stderr.splitlines()
+    assert "30 topic names were inferred and later withdrawn" in withdrawn
+    assert inferred_names.count("(frame ") == 20 and " and 10 more" in inferred_names
 
 
 def test_no_lag_from_a_withdrawn_name(tshark: Tshark, scratch: Path) -> None:

@@ -2,6 +2,7 @@
 """Tables count the traffic that they could not see, and are silent if there is none."""
 
 import random
+import re
 import ssl
 import subprocess
 from collections.abc import Callable
@@ -97,6 +98,31 @@ def test_port_and_unreadable_key_log_are_named(tshark: Tshark) -> None:
     stderr = tshark.read(case("tls-without-keys"), options, check_stderr=False).stderr
     assert "1 TLS connection to port 9093 was not decrypted" in stderr
     assert 'key log "/nosuch" cannot be read' in stderr
+
+
+def test_remedy_if_the_key_log_is_for_other_connections(tshark: Tshark) -> None:
+    options = ["-q", "-z", "kafka,topics", *capture("go-franz-4.4-tls13").options]
+    stderr = tshark.read(case("tls-without-keys"), options, check_stderr=False).stderr
+    assert "the key log may lack its keys" in stderr
+    assert "tls.keylog_file" not in stderr
+
+
+def test_bypassing_the_tcp_hook_is_a_gap(tshark: Tshark) -> None:
+    options = ["-q", "-d", "ip.proto==6,tcp", "-z", "kafka,findings"]
+    result = tshark.read(capture("kcat-4.4-acks0").path, options, check_stderr=False)
+    assert parse_omissions(result.stderr) == {"unchecked": 34}
+    assert "gaps: 34 unchecked messages" in result.text
+
+
+@pytest.mark.parametrize(("options", "resets"), [([], []), (["-M", "5"], ["2", "2"])])
+def test_start_of_a_live_capture_is_not_a_reset(tshark: Tshark, options: list[str], resets: list[str]) -> None:
+    command = tshark.command(["-i", "-", "-q", *options, "-z", "kafka,findings"])
+    packets = capture("kcat-4.4-acks0").path.read_bytes()
+    result = subprocess.run(command, input=packets, capture_output=True, timeout=120, check=False)
+    if b"Couldn't run" in result.stderr:
+        pytest.skip("this user may not run dumpcap")
+    assert b"examined: " in result.stdout, result.stderr
+    assert re.findall(r"(\d+) (?:state reset|times?;)", (result.stdout + result.stderr).decode()) == resets
 
 
 def exchange(connection: Connection, number: int) -> None:

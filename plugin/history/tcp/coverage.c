@@ -28,6 +28,7 @@ static void track_message(struct kafka_coverage *coverage, const struct kafka_fr
         framed->connection->paired_frame = pdu->frame + is_paired;
     }
     if (flow == NULL) {
+        coverage->omitted[KAFKA_OMITTED_UNCHECKED].count++;
         return;
     }
     uint16_t port = kafka_tcp_peer(flow->tcp->client)->sender.port;

@@ -18,6 +18,7 @@ enum kafka_omitted_kind {
     /* Messages. */
     KAFKA_OMITTED_UNKNOWN,      /* unknown API or version */
     KAFKA_OMITTED_UNIDENTIFIED, /* responses whose request is missing and whose API could not be inferred */
+    KAFKA_OMITTED_UNCHECKED,    /* read without a TCP flow, so the omissions around them cannot be counted */
     /* Packets. */
     KAFKA_OMITTED_TRUNCATED,
     /* Bytes. */

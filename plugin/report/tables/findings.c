@@ -291,6 +291,7 @@ static void list_gaps(const struct kafka_report *report, GString *list)
                  kafka_coverage_total(&coverage, "message") + kafka_coverage_total(&coverage, "response") +
                      report->scan.messages.count,
                  "unread message", "s");
+    append_count(list, kafka_coverage_total(&coverage, "Kafka message"), "unchecked message", "s");
     append_count(list, kafka_coverage_total(&coverage, "packet"), "truncated packet", "s");
     append_count(list, kafka_coverage_total(&coverage, "byte"), "unread byte", "s");
     append_count(list, kafka_coverage_total(&coverage, "connection"), "one-way connection", "s");
