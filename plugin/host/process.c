@@ -4,7 +4,8 @@
 #include <glib.h>
 #include <string.h>
 
-/* The leading members of ws_info_t, whose header is epan/plugin_if.h before Wireshark 5.0 and uiqt/plugin_if.h since. */
+/* The leading members of ws_info_t, whose header is epan/plugin_if.h before Wireshark 5.0 and uiqt/plugin_if.h since.
+ */
 struct capture_info {
     int is_supported; /* a padded bool in newer versions */
     int state;
@@ -20,6 +21,7 @@ typedef void capture_info_getter(struct capture_info **info);
 #include <io.h>
 #include <windows.h>
 
+#define PSAPI_VERSION 2 /* in kernel32.dll */
 #include <psapi.h>
 
 static bool is_qt_loaded(void)
@@ -33,7 +35,7 @@ static void *find_symbol(const char *name)
     DWORD size = 0;
     FARPROC symbol = NULL;
 
-    (void)K32EnumProcessModules(GetCurrentProcess(), modules, sizeof modules, &size);
+    (void)EnumProcessModules(GetCurrentProcess(), modules, sizeof modules, &size);
     for (size_t i = 0; symbol == NULL && i < MIN(size, sizeof modules) / sizeof modules[0]; i++) {
         symbol = GetProcAddress(modules[i], name);
     }
@@ -62,9 +64,14 @@ void kafka_set_binary_mode(FILE *file)
     }
 }
 
+void kafka_make_new_files_private(void)
+{
+}
+
 #else
 
 #include <dlfcn.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 static void *find_symbol(const char *name)
@@ -138,6 +145,13 @@ bool kafka_is_terminal(FILE *file)
 
 void kafka_set_binary_mode(FILE *file G_GNUC_UNUSED)
 {
+}
+
+void kafka_make_new_files_private(void)
+{
+    const mode_t others = S_IRWXG | S_IRWXO;
+
+    umask(umask(others) | others);
 }
 
 #endif

@@ -22,4 +22,10 @@ bool kafka_is_terminal(FILE *file);
 /* Stops Windows from translating line feeds, which would corrupt CSV and the values in it. Does nothing elsewhere. */
 void kafka_set_binary_mode(FILE *file);
 
+/*
+ * Denies other users access to all files and folders that the process creates from now on, including the exported
+ * objects that tshark itself writes. Not for the GUI. Does nothing on Windows, where files inherit from their folder.
+ */
+void kafka_make_new_files_private(void);
+
 #endif

@@ -9,6 +9,7 @@
 #include <epan/stat_tap_ui.h>
 #include <epan/tap.h>
 
+#include "history/tcp/coverage.h"
 #include "host/process.h"
 #include "report/help.h"
 #include "report/progress.h"
@@ -43,6 +44,7 @@ static void exit_on_error(const struct kafka_report *report, int status)
 /* An existing file is never replaced: it may be the capture or the output of another table. */
 static void open_output(struct kafka_report *report)
 {
+    kafka_make_new_files_private();
     report->writer->file = kafka_file_open(report->output, "wbx");
     if (report->writer->file == NULL) {
         kafka_report_fail(report, "cannot create %s: %s", report->output, g_strerror(errno));
@@ -88,6 +90,12 @@ static void on_remove(void *report)
 
 static void on_cleanup(void)
 {
+    const struct kafka_history *history = kafka_handles_history();
+
+    /* Nothing is lost with an empty session, such as the one that tshark discards when a live capture starts. */
+    if (history == NULL || (history->tcp->newest == NULL && history->coverage->messages == 0)) {
+        return;
+    }
     kafka_warnings_count_reset();
     for (const GSList *item = reports; item != NULL; item = item->next) {
         struct kafka_report *report = item->data;

@@ -17,7 +17,7 @@
 static int export_tap;
 static struct kafka_scan scan;
 static uint64_t without_status; /* produced records that were exported before their response */
-static bool has_started;        /* the dialog has received a message since it was reset */
+static bool has_started;        /* a message has arrived since the last reset */
 
 /* A packet whose records are being exported. */
 struct export_context {
@@ -94,7 +94,6 @@ static void list_warnings(const struct export_context *ctx)
     struct kafka_warnings warnings = {0};
 
     if (!has_started) {
-        has_started = true;
         kafka_warn_about_input(&warnings);
     }
     kafka_scan_warn(&scan, &warnings);
@@ -131,7 +130,10 @@ static tap_packet_status on_packet(void *list, packet_info *pinfo _U_, epan_diss
     kafka_scan_clear(&scan);
     if (kafka_has_gui()) {
         list_warnings(&ctx);
+    } else if (!has_started) {
+        kafka_make_new_files_private();
     }
+    has_started = true;
     return TAP_PACKET_REDRAW;
 }
 

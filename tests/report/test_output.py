@@ -181,6 +181,14 @@ def test_tables_go_to_separate_files(tshark: Tshark, scratch: Path) -> None:
         assert path.read_bytes() == run_table(SAMPLE, name, [], "csv").stdout
 
 
+def test_files_are_private(tshark: Tshark, scratch: Path) -> None:
+    for options in z_option(f"records,output={scratch}/records"), ["--export-objects", f"kafka,{scratch}/values"]:
+        command = tshark.command(["-q", "-r", SAMPLE, *options])
+        subprocess.run(command, umask=0, capture_output=True, timeout=120, check=True)
+    assert list(scratch.glob("values/*"))
+    assert {path.stat().st_mode & 0o777 for path in scratch.rglob("*")} == {0o600, 0o700}
+
+
 def test_output_never_replaces_a_file(values: Path, scratch: Path) -> None:
     before = values.read_bytes()
     shared = scratch / "shared.json"
