@@ -55,7 +55,7 @@ class Command:
             "orders-3/": f"{inputs}/orders-3/",
             "__consumer_offsets-0/": f"{inputs}/__consumer_offsets-0/",
             "DIRECTORY": str(exports / "objects"),
-            "NAME[,FILTER]": "kafka,topics,kafka.api_key == Fetch",
+            "NAME[,FILTER]": 'kafka,topics,kafka.api_key == "Fetch"',
         }
         (program, *args), *later_stages = self.stages
         assert program == "tshark", self.text

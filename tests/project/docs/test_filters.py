@@ -4,7 +4,7 @@
 import re
 
 from tests.common.manifest import capture
-from tests.common.tshark import Tshark, scratch_dir
+from tests.common.tshark import REPO, Tshark, scratch_dir
 from tests.project.docs import example_capture
 from tests.project.docs.examples import PAGES, filters, names
 
@@ -50,6 +50,14 @@ def test_every_filter_matches() -> None:
         found = count_matches(path, options, adapted)
         unmatched -= {text for text, count in zip(examples, found, strict=True) if count}
     assert sorted(unmatched) == []
+
+
+def test_value_names_are_quoted() -> None:
+    """Wireshark 4.6 deprecates `kafka.api_key == Fetch`. Decode As rules, which have no spaces, are not filters."""
+    word = r"(?!kafka\.|[Tt]rue\b|[Ff]alse\b)[A-Za-z]\w*"
+    unquoted = re.compile(rf"kafka\.[\w.]+ (?:(?:[=!]==?|eq|ne) |in \{{(?:[^}}]*, *)?){word}")
+    paths = [*PAGES, *(REPO / "profile").glob("*/*"), *(REPO / "plugin").rglob("*.c"), REPO / "install.sh"]
+    assert [text for path in paths for text in unquoted.findall(path.read_text(encoding="utf-8"))] == []
 
 
 def test_names_exist() -> None:

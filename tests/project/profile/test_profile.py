@@ -28,9 +28,8 @@ def rules() -> dict[str, str]:
 
 def buttons() -> dict[str, str]:
     """Maps the label of each enabled filter button to its filter."""
-    return {
-        label: expression for enabled, label, expression, _ in csv.reader(lines("dfilter_buttons")) if enabled == "TRUE"
-    }
+    rows = csv.reader(lines("dfilter_buttons"))
+    return {label: expression.replace(r"\x22", '"') for enabled, label, expression, _ in rows if enabled == "TRUE"}
 
 
 def columns() -> list[str]:
