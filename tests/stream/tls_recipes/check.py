@@ -5,13 +5,15 @@ Runs the broker, Java, Python, ring buffer and key embedding recipes of docs/tls
 Requires the built plugin, pip and the programs listed in tests/common/broker.py.
 """
 
+import re
+import shutil
 import subprocess
 import sys
 from pathlib import Path
 
 from tests.common.broker import Broker, Listener, capture, cluster, isolate, java, maven_jar
 from tests.common.tables import table, table_with_warnings
-from tests.common.tshark import Tshark, scratch_dir
+from tests.common.tshark import REPO, scratch_dir
 
 HERE = Path(__file__).parent
 TLS = Listener("TLS", 9093, "SSL")
@@ -60,14 +62,20 @@ def check_merging(path: Path, keys: Path) -> None:
     check_records("Merged ring files", ring / "merged", keys)
 
 
-def check_embedding(path: Path, keys: Path) -> None:
-    """`keys` must also hold the keys of connections outside the capture."""
-    hellos = Tshark().read(path, ["-Y", "tls.handshake.type==1", "-T", "fields", "-e", "tls.handshake.random"])
-    selected, embedded = keys.with_name("selected.log"), keys.with_name("embedded.pcapng")
-    selected.write_bytes(subprocess.check_output(["grep", "-iFf", "-", keys], input=hellos.stdout))
-    assert len(selected.read_text().splitlines()) < keys.read_text().count("_SECRET")
-    run("editcap", "--inject-secrets", f"tls,{selected}", path, embedded)
-    check_records("Embedded keys", embedded)
+def check_embedding(recipe: str, path: Path, keys: Path) -> None:
+    """Runs the documented commands. `keys` must also hold the keys of connections outside the capture."""
+    folder = scratch_dir()
+    (script,) = re.findall(r"```sh\n(.*?)```", (REPO / "docs" / "tls.md").read_text(encoding="utf-8"), re.S)
+    shutil.copy(path, folder / "kafka.pcap")
+    shutil.copy(keys, folder / "keys.log")
+    subprocess.run(["sh", "-ec", script], cwd=folder, umask=0, check=True, timeout=180)
+    assert 0 < len(secrets(folder / "selected.log")) < len(secrets(keys))
+    assert {(folder / name).stat().st_mode & 0o777 for name in ("selected.log", "kafka.pcapng")} == {0o600}
+    check_records(f"{recipe}, embedded keys", folder / "kafka.pcapng")
+
+
+def secrets(keys: Path) -> set[str]:
+    return {line for line in keys.read_text().splitlines() if line and not line.startswith("#")}
 
 
 def main() -> None:
@@ -75,16 +83,25 @@ def main() -> None:
     isolate("aiokafka==0.15.0")
     scratch = scratch_dir()
     broker = tls_broker(scratch / "ca.pem")
-    broker_keys, java_keys, python_keys = (scratch / f"{name}.log" for name in ("broker", "java", "python"))
+    broker_keys, python_keys = scratch / "broker.log", scratch / "python.log"
+    captures = {}
     arguments = [broker.address(TLS), scratch / "ca.pem", TOPIC, *VALUES]
     with cluster(broker) as (process,):
         run("java", "-jar", agent, str(process.pid), broker_keys)
-        check_client("Java agent", java(f"-javaagent:{agent}={java_keys}", HERE / "Send.java", *arguments), java_keys)
+        for version in "TLSv1.2", "TLSv1.3":
+            java_keys = scratch / f"{version}.log"
+            client = java(f"-javaagent:{agent}={java_keys}", f"-Dtls={version}", HERE / "Send.java", *arguments)
+            captures[version] = check_client(f"Java agent, {version}", client, java_keys)
         python = ["env", f"SSLKEYLOGFILE={python_keys}", sys.executable, HERE / "send.py", *arguments]
         path = check_client("Python with SSLKEYLOGFILE", python, python_keys)
     check_records("Agent attached to the broker", path, broker_keys)
     check_merging(path, broker_keys)
-    check_embedding(path, broker_keys)
+    check_embedding("Python", path, broker_keys)
+    for version, path in captures.items():
+        check_embedding(f"Broker, {version}", path, broker_keys)
+        both = scratch / "both.log"
+        both.write_bytes(b"".join((scratch / f"{each}.log").read_bytes() for each in captures))
+        check_embedding(f"Java client, {version}", path, both)
 
 
 if __name__ == "__main__":

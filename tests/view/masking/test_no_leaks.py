@@ -14,7 +14,7 @@ import pytest
 from tests.common.messages import array, int16, int32, request, response, string
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import Batch, sample_records
-from tests.common.tshark import Item, Tshark, scratch_dir
+from tests.common.tshark import REPO, Item, Tshark, scratch_dir
 from tests.view.masking.scenarios import HARMLESS, RAW, REJECTION, SECRET, UNIT, build_capture, secret_records
 
 FRAGMENT = RAW[1 : 1 + len(UNIT)].decode()
@@ -194,3 +194,10 @@ def test_no_damaged_log_has_a_secret(tshark: Tshark, damage: str) -> None:
     text = tshark.read(path, ["-T", "json", "-J", "kafka"]).text
     assert ("__cluster_metadata" in text) == (damage != "after user records")
     assert not LEAK.search(text)
+
+
+def test_the_text_recommended_for_sharing_has_no_records(tshark: Tshark) -> None:
+    (options,) = re.findall(r"`tshark -r capture.pcapng (.*?)`", (REPO / "docs/secrets.md").read_text(encoding="utf-8"))
+    path = REPO / "captures" / "java-4.4-produce-fetch-none.pcapng"
+    assert "key-1" in tshark.read(path, ["-V"]).text
+    assert "key-1" not in tshark.read(path, options.split()).text
