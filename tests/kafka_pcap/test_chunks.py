@@ -24,11 +24,13 @@ def pcap(times, order: str = "<") -> bytes:
 
 
 def divide(folder: Path, files: dict[str, bytes], size: int = SIZE, keylog: bool = False):
-    """Returns the chunks, notes and errors."""
+    """Returns the chunks, warnings followed by notes other than those that name rings, and errors."""
     for name, content in files.items():
         (folder / name).write_bytes(content)
     captures = [index(folder / name, folder / "scratch", size, OVERLAP) for name in sorted(files)]
-    return *plan(captures, size, OVERLAP, keylog), [capture.error for capture in captures if capture.error]
+    chunks, notes, warnings = plan(captures, size, OVERLAP, keylog)
+    notes = [note for note in notes if "as one capture" not in note]
+    return chunks, warnings + notes, [capture.error for capture in captures if capture.error]
 
 
 def content(chunk: Chunk) -> bytes:
@@ -71,8 +73,11 @@ def test_compressed(tmp_path, codec):
         [{"b1.pcap0": 0, "b1.pcap1": 11}, {"b2.pcap0": 1, "b2.pcap1": 10}],
         [{"09-59-10.0.0.1": 0, "10-00-10.0.0.1": 10}, {"09-59-10.0.0.2": 0, "10-00-10.0.0.2": 10}],
         [{"day1.pcap": 0}, {"day2.pcap": 86400}],
+        [{"test-1.pcap": 0}, {"test-2.pcap": 40}],
+        [{"a.pcap": 0, "a.pcap1": 40}],
+        [{"a_00001_20260101235959.pcap": 0, "a_00002_20260102000039.pcap": 40}],
     ],
-    ids=["tcpdump", "wrapped", "dumpcap", "hosts", "numbered-hosts", "time-before-host", "separate-runs"],
+    ids=lambda rings: next(iter(rings[0])),
 )
 def test_rings(tmp_path, rings):
     files = {name: pcap(range(start, start + 10)) for ring in rings for name, start in ring.items()}

@@ -9,7 +9,8 @@ import pytest
 from kafka_pcap.cli import main
 from tests.common import messages
 from tests.common.cases import CASES, case
-from tests.common.pcap_writer import Capture, Connection
+from tests.common.pcap_writer import CLIENT, SERVER, Capture, Connection
+from tests.common.records import sample_batch
 from tests.common.tshark import REPO, scratch_dir
 
 pytestmark = pytest.mark.usefixtures("installed")
@@ -63,6 +64,25 @@ def test_many_chunks_equal_one(name, size, overlap, capsys):
             if row.get("status_inferred") == "true":
                 expected["status_inferred"] = "true"
             assert row == expected | {name: None for name in nullable & row.keys() if row[name] is None}
+
+
+@pytest.mark.parametrize("one_file", [True, False])
+def test_messages_with_equal_keys_are_kept(scratch, capsys, one_file):
+    """A second connection reaches the sequence number and correlation ID of the first one's request."""
+    captures = [Capture()] * 2 if one_file else [Capture(), Capture()]
+    heartbeat = messages.heartbeat_request(0)
+    first = Connection(captures[0], first_seq={CLIENT: 1000 + len(heartbeat), SERVER: 5000}).open()
+    first.request(messages.produce_request(1, sample_batch(0, 2), acks=0))
+    first.close()
+    second = Connection(captures[1], first_seq={CLIENT: 1000, SERVER: 9000}).open()
+    second.request(heartbeat)
+    second.request(messages.produce_request(1, sample_batch(0, 2 if one_file else 3), acks=0))
+    for name, capture in zip("a" if one_file else "ab", captures, strict=False):
+        capture.write(scratch / f"{name}.pcap")
+    db = ingest(scratch, "--records")
+    assert "joins mix them: 1\n" in capsys.readouterr().err
+    for table in "messages", "partitions", "batches", "records":
+        assert len({(row["file"], row["frame"]) for row in rows(db, table) if row["api"] == "Produce"}) == 2
 
 
 def test_what_exceeds_the_overlap_is_counted(scratch, capsys):

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Options, errors and reruns of kafka-pcap ingest."""
 
+import gzip
+import os
+import re
 import shlex
 import shutil
 from pathlib import Path
@@ -10,10 +13,12 @@ import filelock
 import pytest
 
 from kafka_pcap import convert, plugin, workers
+from kafka_pcap import ingest as ingest_module
 from kafka_pcap.captures import Span
 from kafka_pcap.chunks import Chunk
 from kafka_pcap.cli import main
 from kafka_pcap.summary import summarize
+from tests.common.cases import CASES
 from tests.common.records import sample_batch
 from tests.common.tshark import REPO
 
@@ -86,6 +91,58 @@ def test_log_file_beside_a_capture(ingest, query, scratch) -> None:
     assert query("SELECT sum(records) FROM batches") == "85"
 
 
+def test_log_file_has_its_topic_and_outcomes(ingest, query, scratch) -> None:
+    folder = Path(shutil.copytree(CASES / "transactions-in-files" / "payments-0", scratch / "payments-0"))
+    aborted = "SELECT count(*) FROM records WHERE topic = 'payments' AND partition = 0 AND status = 'aborted'"
+    for _ in "with indexes", "without":
+        stderr = ingest(folder / f"{0:020}.log", "--records")
+        assert "already done: 0" in stderr and "warning" not in stderr
+        assert query(aborted) == "3"
+        for index in folder.glob("*index"):
+            index.unlink()
+
+
+def test_files_without_rows_are_named_by_both_commands(ingest, scratch, out, capsys) -> None:
+    folder = scratch / "hosts"
+    folder.mkdir()
+    files = {"empty.pcap": b"", "header.pcap": plugin.EMPTY_PCAP, "notes.txt": b"text"}
+    for name, data in {**files, os.fsdecode(b"\xff'\"\\[*\n.pcap"): CAPTURE.read_bytes()}.items():
+        (folder / name).write_bytes(data)
+    stderr = ingest(folder)
+    assert main(["sql", str(out), "FROM messages"]) == 0
+    for text in stderr, capsys.readouterr().err:
+        assert all(re.search(f"warning: .*{name}", text) for name in files)
+
+
+def test_everything_is_private(ingest, query, scratch, out, monkeypatch) -> None:
+    def exposed() -> list[Path]:
+        paths = [out, *out.rglob("*"), *scratch.glob("*.csv")]
+        return [path for path in paths if path.stat().st_mode & 0o077]
+
+    def merge(*arguments):
+        assert list(out.glob("scratch/*/*.zst")) and exposed() == []
+        return original(*arguments)
+
+    original = ingest_module.merge
+    monkeypatch.setattr(ingest_module, "merge", merge)
+    (scratch / "a.gz").write_bytes(gzip.compress(CAPTURE.read_bytes()))
+    umask = os.umask(0)
+    try:
+        ingest(scratch / "a.gz", "--chunk-size=20K", "--keylog", os.devnull)
+        query(f"COPY messages TO '{scratch}/rows.csv'; SELECT 1")
+    finally:
+        os.umask(umask)
+    assert exposed() == []
+
+
+@pytest.mark.parametrize("name", [os.fsdecode(b"\xff"), "[x]\\"], ids=["not-utf-8", "backslash-in-pattern"])
+def test_unusable_output_paths(installed, scratch, capsys, name) -> None:
+    for command in ["ingest", str(CAPTURE), "-o", str(scratch / name)], ["sql", str(scratch / name), "slow"]:
+        assert main(command) == 1
+        assert "use another folder" in capsys.readouterr().err
+    assert not list(scratch.iterdir())
+
+
 def test_setup_errors(ingest, builtin, scratch, out) -> None:
     plain = scratch / "plain"
     plain.write_text(f'#!/bin/sh\nexec {shlex.join(builtin.command([]))} "$@"\n')
@@ -96,6 +153,8 @@ def test_setup_errors(ingest, builtin, scratch, out) -> None:
     assert "absent.keys" in ingest(CAPTURE, "--keylog=absent.keys", status=1)
     assert "absent.pcap" in ingest("absent.pcap", status=1)
     assert "no captures" in ingest(scratch, status=1)
+    (scratch / "loop").symlink_to("loop")
+    assert "symbolic links" in ingest(scratch / "loop", status=1)
     assert not out.exists()
 
 

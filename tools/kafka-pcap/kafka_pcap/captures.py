@@ -2,8 +2,10 @@
 """Finds capture files and indexes their framing, as defined by the IETF drafts opsawg-pcap and opsawg-pcapng."""
 
 import bz2
+import glob
 import gzip
 import lzma
+import math
 import os
 import re
 import struct
@@ -55,6 +57,11 @@ class Span:
     copy: Path | None = None  # A file with only these bytes, compressed.
 
     @property
+    def is_read_by_path(self) -> bool:
+        """Whether tshark opens the file itself. It finds a log file's topic and indexes by the path."""
+        return not self.header and _codec(self.path) in (None, gzip)
+
+    @property
     def cost(self) -> int:
         """The memory that tshark needs for these packets, in bytes."""
         return self.size + self.packets * PACKET_COST
@@ -68,6 +75,7 @@ class Capture:
     spans: list[Span] = field(default_factory=list)
     start: float | None = None  # The times of the first and last packet, in seconds.
     end: float = 0
+    longest_pause: float = 0  # Between consecutive packets, in seconds.
     has_secrets: bool = False
     error: str | None = None  # Why the rest is unreadable.
 
@@ -105,7 +113,7 @@ def discover(inputs: Iterable[Path], exclude: Path | None = None) -> tuple[list[
 
     The folder `exclude` is not searched. Raises OSError if an input is missing or a folder is unreadable.
     """
-    found, skipped, visited = set(), set(), {exclude and exclude.resolve()}
+    found, skipped, visited = set(), set(), {exclude and Path(os.path.realpath(exclude))}
 
     def search(folder: Path) -> None:
         visited.add(folder)
@@ -116,7 +124,7 @@ def discover(inputs: Iterable[Path], exclude: Path | None = None) -> tuple[list[
                 search(path)
 
     for path in inputs:
-        (search if path.is_dir() else found.add)(path.resolve(strict=True))
+        (search if path.is_dir() else found.add)(Path(os.path.realpath(path, strict=True)))
     return sorted(found), sorted(skipped - found)
 
 
@@ -200,7 +208,7 @@ def _blocks(capture: Capture) -> Iterator[Block]:
 
 def _runs(capture: Capture, cost: int) -> Iterator[tuple[bytes, int, bytearray, int]]:
     """Joins adjacent blocks up to a cost. Yields the header, offset, content and number of packets."""
-    header, start, run, packets = b"", 0, bytearray(), 0
+    header, start, run, packets, previous = b"", 0, bytearray(), 0, math.inf
     for block_header, offset, data, is_packet in _blocks(capture):
         if offset != start + len(run) or len(run) + packets * PACKET_COST >= cost:
             if run:
@@ -208,10 +216,19 @@ def _runs(capture: Capture, cost: int) -> Iterator[tuple[bytes, int, bytearray, 
             header, start, run, packets = block_header, offset, bytearray(), 0
         run += data
         packets += is_packet
-        if capture.start is None and is_packet:
-            capture.start = capture.end
+        if is_packet:
+            if capture.start is None:
+                capture.start = capture.end
+            if capture.end - previous > capture.longest_pause:
+                capture.longest_pause = capture.end - previous
+            previous = capture.end
     if run:
         yield header, start, run, packets
+
+
+def _version(path: Path) -> tuple[int, int]:
+    stat = path.stat()
+    return stat.st_size, stat.st_mtime_ns
 
 
 def index(path: Path, scratch: Path, chunk_size: int, overlap: int) -> Capture:
@@ -221,10 +238,10 @@ def index(path: Path, scratch: Path, chunk_size: int, overlap: int) -> Capture:
     `scratch`. The caller deletes it when the chunks have been read. Raises OSError if it cannot be written.
     """
     try:
-        stat = path.stat()
+        version = _version(path)
         if not path.is_file():
             return Capture(path, error="not a regular file")
-        version, compressed = (stat.st_size, stat.st_mtime_ns), _codec(path)
+        compressed = _codec(path)
     except OSError as error:
         return Capture(path, error=error.strerror)
     capture, frame = Capture(path), 1
@@ -232,13 +249,16 @@ def index(path: Path, scratch: Path, chunk_size: int, overlap: int) -> Capture:
         for header, offset, data, packets in _runs(capture, min(chunk_size, overlap or chunk_size, 64 << 20) // 8):
             copy = None
             if compressed and offset > chunk_size:
-                scratch.mkdir(mode=0o700, parents=True, exist_ok=True)
+                scratch.mkdir(parents=True, exist_ok=True)
                 copy = scratch / f"{uuid.uuid4().hex}.zst"
                 copy.write_bytes(zstd.compress(data, 1))
             capture.spans.append(Span(path, version, header, offset, len(data), frame, packets, zlib.crc32(data), copy))
             frame += packets
     except UnknownFraming:
-        return Capture(path, [Span(path, version)])
+        # The indexes of a log file affect its rows.
+        indexes = sorted(path.parent.glob(glob.escape(path.name.partition(".")[0]) + ".*index*"))
+        checksum = zlib.crc32(ascii([version, *(_version(file) for file in indexes if file.exists())]).encode())
+        return Capture(path, [Span(path, version, checksum=checksum)])
     if capture.error:
         capture.error += f" after frame {frame - 1}"
     return capture

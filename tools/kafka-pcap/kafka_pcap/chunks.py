@@ -7,12 +7,12 @@ Sizes are estimates of tshark's memory in bytes: see Span.cost.
 import hashlib
 import itertools
 import zlib
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
 from kafka_pcap.captures import READ_ERRORS, Capture, Span, open_capture, zstd
-from kafka_pcap.rings import find_holes, find_rings
+from kafka_pcap.rings import describe, find_holes, find_rings
 
 CHUNK_SIZE = 640 << 20
 OVERLAP = 128 << 20
@@ -93,11 +93,17 @@ def _split(spans: list[Span], chunk_size: int, overlap: int) -> Iterator[Chunk]:
             start = end
 
 
-def plan(captures: Iterable[Capture], chunk_size: int, overlap: int, keylog: bool) -> tuple[list[Chunk], list[str]]:
-    """Returns the chunks, and notes for the user about missing files and captures that cannot be divided."""
+def plan(
+    captures: list[Capture], chunk_size: int, overlap: int, keylog: bool
+) -> tuple[list[Chunk], list[str], list[str]]:
+    """Returns the chunks, notes on how the files are read, and warnings about empty and missing files."""
     chunks, notes = [], []
+    warnings = [f"{capture.path}: no packets" for capture in captures if not capture.spans and not capture.error]
     for ring in find_rings(captures):
-        notes += [f"files may be missing between {a.path} and {b.path.name}" for a, b in find_holes(ring)]
+        name = describe([capture.path for capture in ring])
+        if len(ring) > 1:
+            notes.append(f"{name}: {len(ring)} files are read as one capture")
+        warnings += [f"files may be missing between {a.path} and {b.path.name}" for a, b in find_holes(ring)]
         spans = [span for capture in ring for span in capture.spans]
         if keylog or any(capture.has_secrets for capture in ring):
             reason = "TLS decryption needs each connection's handshake"
@@ -107,6 +113,5 @@ def plan(captures: Iterable[Capture], chunk_size: int, overlap: int, keylog: boo
             chunks += _split(spans, chunk_size, overlap)
             continue
         chunks.append(Chunk((), tuple(spans), True, True))
-        name = f"{ring[0].path} to {ring[-1].path.name}" if len(ring) > 1 else ring[0].path
         notes.append(f"{name}: processed whole, so memory grows with its size; {reason}")
-    return chunks, notes
+    return chunks, notes, warnings

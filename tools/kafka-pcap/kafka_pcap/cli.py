@@ -20,6 +20,7 @@ def main(argv: list[str] | None = None) -> int:
         command.set_defaults(run=module.run)
         module.add_arguments(command)
     args = parser.parse_args(argv)
+    umask = os.umask(0o077)  # Copied packets, tables and DuckDB's spill files are as sensitive as the captures.
     try:
         status = args.run(args)
         sys.stdout.flush()
@@ -34,4 +35,6 @@ def main(argv: list[str] | None = None) -> int:
     except (Error, OSError, duckdb.Error) as error:
         for line in f"error: {error}".splitlines():
             log(line)
+    finally:
+        os.umask(umask)
     return 1

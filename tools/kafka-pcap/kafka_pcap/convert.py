@@ -16,6 +16,7 @@ import duckdb
 from kafka_pcap import plugin
 from kafka_pcap.chunks import Chunk
 from kafka_pcap.console import Error, printable
+from kafka_pcap.rings import describe
 
 # Status 2 has other causes too, such as a full disk. These do not go away in a second attempt.
 BAD_CAPTURE = re.compile(r"cut short|damaged or corrupt|isn't a capture file|doesn't support|from a pipe")
@@ -39,7 +40,10 @@ class Job:
 
 def _run_tshark(job: Job, chunk: Chunk, work: Path) -> tuple[int, list[str]]:
     """Writes TABLE.csv to `work`. Returns tshark's exit status and diagnostics."""
-    command = [plugin.find_tshark(job.tshark), *job.arguments, "-n", "-q", "-r", "-"]
+    by_path = chunk.body[0].is_read_by_path
+    command = [plugin.find_tshark(job.tshark), *job.arguments, "-n", "-q", "-r", chunk.files[0] if by_path else "-"]
+    if by_path and ".log" in chunk.files[0].name:
+        command.append("-2")  # A transaction's outcome follows its records.
     command += ["-o", f"kafka.overlap_frames:{chunk.overlap_frames}"]
     for table in job.tables:
         output = re.sub(r'["\\]', r"\\\g<0>", str(work / f"{table}.csv"))
@@ -48,7 +52,7 @@ def _run_tshark(job: Job, chunk: Chunk, work: Path) -> tuple[int, list[str]]:
     with log.open("wb") as file:
         process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=file, stderr=file)
     try:
-        for data in chunk.read():
+        for data in () if by_path else chunk.read():
             try:
                 process.stdin.write(data)
             except OSError:
@@ -115,11 +119,6 @@ def to_parquet(source: Path, columns: list[plugin.Column], chunk: Chunk) -> None
     source.unlink()
 
 
-def describe(files: list[Path]) -> str:
-    """Names consecutive files of a ring."""
-    return str(files[0]) + (f" to {files[-1].name}" if files[-1] != files[0] else "")
-
-
 def _report(chunk: Chunk, status: int, lines: list[str]) -> dict[str, list[str]]:
     def original_frame(match: re.Match[str]) -> str:
         start, path, frame = max(entry for entry in chunk.frame_map() if entry[0] <= int(match[1]))
@@ -130,7 +129,7 @@ def _report(chunk: Chunk, status: int, lines: list[str]) -> dict[str, list[str]]
         text = re.sub(r"^(kafka,\w+|tshark): ", "", line)
         if status != 0 and not line.startswith("kafka,"):
             errors.append(f"{describe(chunk.files)}: {text.replace('The standard input', 'the file')}")
-        elif not text.startswith("note: "):
+        elif not text.startswith(("note: ", "this table does not apply to log files")):
             warnings[re.sub(r"in frame ([1-9]\d*)", original_frame, text)] = None  # Every table repeats them.
     return {"files": list(map(str, chunk.files)), "warnings": list(warnings), "errors": errors}
 

@@ -4,6 +4,7 @@
 import argparse
 import hashlib
 import json
+import os
 import re
 import shutil
 import uuid
@@ -18,8 +19,9 @@ import filelock
 from kafka_pcap import captures, plugin, workers
 from kafka_pcap.chunks import CHUNK_SIZE, OVERLAP, Chunk, plan
 from kafka_pcap.console import Error, log
-from kafka_pcap.convert import Job, convert, describe
-from kafka_pcap.merge import UNFINISHED, merge
+from kafka_pcap.convert import Job, convert
+from kafka_pcap.merge import UNFINISHED, check_path, merge
+from kafka_pcap.rings import describe
 from kafka_pcap.summary import summarize
 
 FORMAT = 1  # Increment this to invalidate the chunks of earlier versions.
@@ -58,7 +60,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 def _keylog(args: argparse.Namespace) -> Path | None:
     path = args.keylog or dict(pref.partition(":")[::2] for pref in args.pref).get("tls.keylog_file", "").strip()
-    return Path(path).resolve() if path else None
+    return Path(os.path.realpath(path)) if path else None
 
 
 def _job(args: argparse.Namespace) -> Job:
@@ -77,7 +79,7 @@ def _job(args: argparse.Namespace) -> Job:
             digest.update(path.read_bytes())
         tables = dict(zip(names, columns, strict=True))
     digest.update(ascii((FORMAT, arguments, tables)).encode())
-    directory = args.output.resolve()
+    directory = check_path(args.output)
     scratch = directory / "scratch" / uuid.uuid4().hex  # The Dask tasks of a killed run may still use the previous one.
     return Job(directory, scratch, args.tshark, arguments, tables, digest.hexdigest()[:12])
 
@@ -106,18 +108,18 @@ def _claim(job: Job) -> Iterator[None]:
 
 def _convert_all(
     pool: Executor, job: Job, paths: list[Path], args: argparse.Namespace
-) -> tuple[list[Chunk], list[str]]:
-    """Returns all chunks, and the errors that are not stored with a chunk."""
+) -> tuple[list[Chunk], list[str], list[str]]:
+    """Returns all chunks, and the warnings and errors that are not stored with a chunk."""
     index = partial(captures.index, scratch=job.scratch, chunk_size=args.chunk_size, overlap=args.overlap)
     indexed = workers.run(pool, "Indexing", index, paths, [p.stat().st_size if p.exists() else 0 for p in paths])
-    chunks, notes = plan(indexed, args.chunk_size, args.overlap, _keylog(args) is not None)
+    chunks, notes, warnings = plan(indexed, args.chunk_size, args.overlap, _keylog(args) is not None)
     for note in notes:
         log(note)
     missing = [chunk for chunk in chunks if not job.folder(chunk).exists()]
     log(f"files: {len(paths)}, chunks: {len(chunks)}, already done: {len(chunks) - len(missing)}")
     failures = workers.run(pool, "Decoding", partial(convert, job), missing, [chunk.size for chunk in missing])
     errors = [f"{capture.path}: {capture.error}" for capture in indexed if capture.error]
-    return chunks, errors + list(dict.fromkeys(filter(None, failures)))
+    return chunks, warnings, errors + list(dict.fromkeys(filter(None, failures)))
 
 
 def _problems(job: Job, chunks: list[Chunk]) -> tuple[list[str], list[str]]:
@@ -147,16 +149,16 @@ def _prune(job: Job, current: list[Path], paths: list[Path]) -> None:
 
 def run(args: argparse.Namespace) -> int:
     paths, skipped = captures.discover(args.captures, exclude=args.output)
-    if skipped:
-        log(f"skipped files that are not captures: {len(skipped)}, such as {skipped[0]}")
+    warnings = [f"skipped files that are not captures: {len(skipped)}, such as {skipped[0]}"] if skipped else []
     if not paths:
-        raise Error("no captures were found")
+        raise Error("; ".join(["no captures were found", *warnings]))
     job = _job(args)
     count = args.workers or workers.default_count(args.chunk_size + args.overlap)
     with _claim(job):
         with workers.cluster(args.scheduler) if args.scheduler else workers.local(count) as pool:
-            chunks, errors = _convert_all(pool, job, paths, args)
-        warnings, stored_errors = _problems(job, chunks)
+            chunks, file_warnings, errors = _convert_all(pool, job, paths, args)
+        stored_warnings, stored_errors = _problems(job, chunks)
+        warnings += file_warnings + stored_warnings
         errors += stored_errors
         try:
             folders = [folder for folder in map(job.folder, chunks) if folder.exists()]

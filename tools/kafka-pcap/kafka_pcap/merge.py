@@ -7,6 +7,7 @@ The queries use only operations that DuckDB can spill to disk.
 import glob
 import json
 import os
+import re
 import tempfile
 from pathlib import Path
 
@@ -25,6 +26,26 @@ DETAILS = {
 REQUEST_COLUMNS = """request_file request_frame request_time request_key request_bytes api api_key api_version client_id
     group_id transactional_id follower max_wait""".split()
 
+
+def _reused(key: str, *columns: str) -> str:
+    """Returns a query for the keys that have two rows in one chunk, or two known values in one of the columns."""
+    hashes = (f"if({name} IS NULL, NULL, hash({name}))" for name in columns)  # Aggregates of strings cannot spill.
+    differ = " OR ".join(f"min({value}) < max({value})" for value in hashes)
+    # The subquery is a superset that takes much less time and memory than the exact test.
+    return f"""
+    SELECT {CONNECTION}, {key} AS message_key, true AS is_reused FROM chunk_messages
+    WHERE hash({CONNECTION}, {key}) IN (
+        SELECT hash({CONNECTION}, {key}) FROM chunk_messages WHERE {key} IS NOT NULL GROUP BY 1
+        HAVING count(*) > bit_count(bit_or(1::BIGINT << (chunk::BIGINT % 62))) OR {differ})
+    GROUP BY ALL HAVING message_key IS NOT NULL AND (count(*) > count(DISTINCT chunk) OR {differ})
+    """
+
+
+def _identity(file: str, frame: str) -> str:
+    """Returns the expressions that are equal for the copies of a message. The query must join `reused`."""
+    return f"{CONNECTION}, message_key, if(is_reused OR client_address IS NULL, {file} || ':' || {frame}, '')"
+
+
 PREPARE = f"""
 -- A name from the protocol overrules an inferred one. Conflicting names are not applied.
 CREATE TABLE topics AS FROM chunk_topic_ids
@@ -34,13 +55,21 @@ CREATE TABLE names AS FROM topics QUALIFY count(*) OVER (PARTITION BY topic_id) 
 CREATE TABLE brokers AS SELECT broker_address, min(broker) AS id FROM chunk_messages
 GROUP BY ALL HAVING min(broker) = max(broker);
 
+-- A client that reuses a port can repeat a key. Rows are different messages if one run of tshark listed both, or if
+-- they contradict each other. Under such a key, only rows from the same frame are copies.
+CREATE TABLE reused AS {_reused("request_key", "api_key", "api_version", "request_bytes", "response_key")};
+INSERT INTO reused {_reused("response_key", "response_bytes", "request_key")};
+
 -- Of several copies, keep the most complete one, and then the one captured closest to the broker.
-CREATE TABLE superseded AS SELECT chunk, chunk_row FROM chunk_messages
+CREATE TABLE superseded AS SELECT chunk, chunk_row
+FROM (SELECT *, coalesce(request_key, response_key) AS message_key FROM chunk_messages)
+LEFT JOIN reused USING ({CONNECTION}, message_key)
 QUALIFY row_number() OVER (
-    PARTITION BY {CONNECTION}, coalesce(request_key, response_key)
+    PARTITION BY {_identity("coalesce(request_file, file)", "coalesce(request_frame, frame)")}
     ORDER BY response_key IS NULL, status = 'unanswered', errors IS NULL, latency, file, frame) > 1;
 INSERT INTO superseded SELECT chunk, chunk_row FROM chunk_messages
 SEMI JOIN (FROM chunk_messages WHERE request_key IS NOT NULL) USING ({CONNECTION}, response_key)
+ANTI JOIN (SELECT *, message_key AS response_key FROM reused) USING ({CONNECTION}, response_key)
 WHERE request_key IS NULL;
 CREATE VIEW kept AS FROM chunk_messages ANTI JOIN superseded USING (chunk, chunk_row);
 
@@ -50,6 +79,7 @@ FROM kept SEMI JOIN (FROM kept WHERE request_key IS NULL) USING ({CONNECTION}, c
 WINDOW same_id AS (PARTITION BY {CONNECTION}, correlation_id ORDER BY time, frame)
 QUALIFY status IN ('unanswered', 'response_incomplete') AND lead(status) OVER same_id = 'request_missing'
     AND coalesce(lead(api_key) OVER same_id = api_key, true);
+DELETE FROM rejoined WHERE ({CONNECTION}, response_key) IN (SELECT ({CONNECTION}, message_key) FROM reused);
 INSERT INTO superseded SELECT chunk, chunk_row FROM rejoined;
 """
 
@@ -62,6 +92,7 @@ FROM kept t LEFT JOIN rejoined request USING ({CONNECTION}, response_key) LEFT J
 """
 
 GAPS = {
+    "keys that several messages share, so their copies from other hosts remain and joins mix them": "reused",
     "responses without a request, so with null latency and client_id": "messages WHERE status = 'request_missing'",
     "responses whose request precedes the overlap, so with null latency (try a larger --overlap)": "rejoined",
     "responses with null processing time because the broker may have waited for data or an earlier request, "
@@ -84,8 +115,8 @@ def _details(table: str) -> str:
             bool_or(assumed) AS assumed, count(*) AS size, {DETAILS[table]} AS decoded
         FROM chunk_{table} WHERE message_key IS NOT NULL GROUP BY ALL
     ), redundant AS (
-        FROM copies QUALIFY row_number() OVER (
-            PARTITION BY {CONNECTION}, message_key ORDER BY size DESC, decoded DESC, assumed, file, frame) > 1
+        FROM copies LEFT JOIN reused USING ({CONNECTION}, message_key) QUALIFY row_number() OVER (
+            PARTITION BY {_identity("file", "frame")} ORDER BY size DESC, decoded DESC, assumed, file, frame) > 1
     )
     SELECT t.* EXCLUDE (chunk, chunk_row) REPLACE (
         coalesce(t.broker, brokers.id) AS broker,
@@ -97,6 +128,17 @@ def _details(table: str) -> str:
     LEFT JOIN (SELECT *, response_key AS message_key FROM rejoined) request USING ({CONNECTION}, message_key)
     LEFT JOIN names USING (topic_id) LEFT JOIN brokers USING (broker_address)
     """
+
+
+def check_path(folder: Path) -> Path:
+    """Returns the real path of a folder. Raises Error unless DuckDB can find files in it."""
+    path = Path(os.path.realpath(folder))
+    # Python represents invalid bytes as surrogates. In a pattern, DuckDB treats a backslash as a separator.
+    if re.search(r"[\ud800-\udfff]", str(path)):
+        raise Error(f"{path}: DuckDB needs a path in UTF-8; use another folder")
+    if any("\\" in part for part in path.parts[1:]) and re.search(r"[*?[]", str(path)):
+        raise Error(f"{path}: DuckDB cannot use a path with both a backslash and *, ? or [; use another folder")
+    return path
 
 
 def read_parquet(*paths: Path) -> str:

@@ -5,10 +5,13 @@ import re
 from collections import defaultdict
 from collections.abc import Iterable
 from itertools import pairwise
+from pathlib import Path
 
 from kafka_pcap.captures import COMPRESSED_SUFFIX, PCAPNG, Capture
 
 MAX_PAUSE = 600  # Seconds. By default, brokers close connections that are idle for longer.
+# Names from `tcpdump -C` end with the counter. Those from `dumpcap -b` and `editcap -c` have a counter and a time.
+RING_NAME = re.compile(r"_\d{5}_\d{14}|_\d{14}_\d{5}|\d" + COMPRESSED_SUFFIX)
 
 
 def _name_parts(capture: Capture) -> tuple[str, ...]:
@@ -21,7 +24,11 @@ def _name_parts(capture: Capture) -> tuple[str, ...]:
 def _continues(before: Capture, after: Capture) -> bool:
     # Packets from different interfaces or processors are written slightly out of order.
     tolerance = min(1, abs(before.end - before.start) / 4, abs(after.end - after.start) / 4)
-    return -tolerance <= after.start - before.end <= MAX_PAUSE
+    limit = MAX_PAUSE
+    if not RING_NAME.search(before.path.name) and not RING_NAME.search(after.path.name):
+        # Separate captures are numbered too, so the pause must be normal for this traffic.
+        limit = min(limit, 2 * max(before.longest_pause, after.longest_pause))
+    return -tolerance <= after.start - before.end <= limit
 
 
 def _join(captures: list[Capture], host: slice) -> list[list[Capture]]:
@@ -56,6 +63,11 @@ def find_rings(captures: Iterable[Capture]) -> list[list[Capture]]:
         hosts = [slice(at, at + width) for width in range(count, -1, -1) for at in range(count - width + 1)]
         rings += min((_join(family, host) for host in hosts), key=len)
     return rings
+
+
+def describe(files: list[Path]) -> str:
+    """Names consecutive files of a ring."""
+    return str(files[0]) + (f" to {files[-1].name}" if files[-1] != files[0] else "")
 
 
 def find_holes(ring: list[Capture]) -> list[tuple[Capture, Capture]]:

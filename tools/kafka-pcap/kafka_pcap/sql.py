@@ -13,7 +13,7 @@ from pathlib import Path
 import duckdb
 
 from kafka_pcap.console import Error, log, printable
-from kafka_pcap.merge import UNFINISHED, read_parquet
+from kafka_pcap.merge import UNFINISHED, check_path, read_parquet
 
 QUERIES = {path.stem: path for path in sorted(Path(__file__).with_name("queries").glob("*.sql"))}
 MAX_WARNINGS = 8
@@ -97,12 +97,14 @@ def _warn(directory: Path) -> None:
 def run(args: argparse.Namespace) -> int:
     """Prints the result of the query's last statement and returns the exit status. Raises Error or OSError."""
     query = _query_text(args.query)
-    _warn(args.directory)
+    directory = check_path(args.directory)
+    _warn(directory)
     sys.stdout.reconfigure(encoding="utf-8", newline="\n")
+    check_path(Path(tempfile.gettempdir()))
     with tempfile.TemporaryDirectory() as spill, duckdb.connect(config={"temp_directory": spill}) as db:
         try:
             db.execute("SET enable_progress_bar = false; SET TimeZone = 'UTC'")
-            for path in (args.directory / "tables").glob("*.parquet"):
+            for path in (directory / "tables").glob("*.parquet"):
                 if path.stem.isidentifier():
                     db.execute(f'CREATE VIEW "{path.stem}" AS FROM {read_parquet(path)}')
             if (result := db.sql(query)) is not None:

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Runs tasks in local processes or on a Dask cluster.
 
-tshark reads its capture from a pipe, so it ends with its worker, however that worker dies.
+tshark reads its capture from a pipe, so it ends with its worker, however that worker dies. A log file, which it
+opens itself, is read to the end.
 """
 
 import multiprocessing
