@@ -15,6 +15,7 @@
 #include "history/group/rebalances.h"
 #include "history/group/session_timeouts.h"
 #include "history/clients.h"
+#include "history/payload/store/registry.h"
 #include "history/produce/acks.h"
 #include "history/produce/request.h"
 #include "history/secrets.h"
@@ -119,6 +120,7 @@ static void track_produce_response(const struct kafka_tracking *tracking)
 
     tracking->exchange->acks = kafka_acks_store(tracking->history->scope, &tracking->info.body);
     kafka_outcome_track_response(tracking->history, tracking->exchange);
+    kafka_registry_track_outcome(tracking->history, tracking->exchange);
     if (transaction != NULL) {
         kafka_transaction_log_track_produce(tracking->history->transaction_log, &tracking->info.body, transaction);
     }

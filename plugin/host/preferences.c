@@ -30,6 +30,7 @@
 #define RESERVED_ITEMS 1000U
 
 #define DEFAULT_MAX_RECORDS             40000U
+#define DEFAULT_MAX_PAYLOAD_WORK        256U
 #define DEFAULT_MAX_DECOMPRESSED_PACKET (256U * 1024 * 1024)
 
 #define DEFAULT_SLOW_RESPONSE 500U
@@ -48,6 +49,7 @@ static kafka_pref_bool show_passwords;
 static unsigned max_records = DEFAULT_MAX_RECORDS;
 static unsigned max_decompressed_batch = KAFKA_DECOMPRESS_DEFAULT_OUTPUT;
 static unsigned max_decompressed_packet = DEFAULT_MAX_DECOMPRESSED_PACKET;
+static unsigned max_payload_work = DEFAULT_MAX_PAYLOAD_WORK;
 static unsigned max_request_size = DEFAULT_MAX_REQUEST_SIZE;
 static unsigned max_response_size = DEFAULT_MAX_RESPONSE_SIZE;
 static unsigned max_items = DEFAULT_MAX_ITEMS;
@@ -176,6 +178,9 @@ void kafka_preferences_register(void)
     prefs_register_uint_preference(module, "max_decompressed_packet", "Maximum decompressed size per packet (bytes)",
                                    "A batch is not decompressed if the total for its packet would exceed this size", 10,
                                    &max_decompressed_packet);
+    prefs_register_uint_preference(module, "max_payload_work", "Maximum decoded fields per captured byte",
+                                   "Limits the work on keys, values and schemas, however far they are compressed", 10,
+                                   &max_payload_work);
     prefs_register_uint_preference(
         module, "slow_response", "Slow response threshold (ms)",
         "Show the cause in the Info column when a response takes at least this long, excluding time spent waiting for "
@@ -204,6 +209,7 @@ struct kafka_options kafka_options(void)
         .max_records = max_records,
         .max_decompressed_batch = MIN(max_decompressed_batch, MAX_SIZE),
         .max_decompressed_packet = MIN(max_decompressed_packet, MAX_SIZE),
+        .max_payload_work = max_payload_work,
         .slow_response = slow_response,
     };
 }

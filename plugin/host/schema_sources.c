@@ -13,6 +13,7 @@
 #include "history/payload/store/files.h"
 #include "history/payload/store/registry.h"
 #include "history/payload/store/store.h"
+#include "host/preferences.h"
 #include "host/process.h"
 #include "host/tcp_hook.h"
 
@@ -26,7 +27,9 @@ struct http_connection {
     const http_req_res_t *posted; /* the latest registry request with a body */
     const http_req_res_t *latest; /* the latest request of any kind */
     int64_t answered;             /* the client's stream offset at the latest response */
-    bool is_pipelined;            /* a request has followed an unanswered one */
+    int64_t client_counted;       /* stream offsets up to which the bytes were added to the budget */
+    int64_t server_counted;
+    bool is_pipelined; /* a request has followed an unanswered one */
 };
 
 static const char *folder = "";
@@ -46,12 +49,27 @@ static char *copy_body(wmem_allocator_t *scope, tvbuff_t *tvb)
     return tvb_memcpy(tvb, wmem_alloc0(scope, size + 1), 0, size);
 }
 
-static void track_response(tvbuff_t *tvb, packet_info *pinfo, const char *uri, const char *request)
+/* Returns the bytes of a flow that were captured from the stream offset *counted on, and advances that offset. */
+static size_t count_captured(const struct kafka_tcp_flow *flow, int64_t *counted)
+{
+    const struct kafka_tcp_span span = {MAX(*counted, flow->sent.start), flow->sent.end};
+
+    *counted = span.end;
+    return (size_t)kafka_ranges_overlap(&flow->captured, span);
+}
+
+static void track_response(struct http_connection *connection, tvbuff_t *tvb, packet_info *pinfo, const char *uri,
+                           const char *request)
 {
     const char *body = copy_body(pinfo->pool, tvb);
+    const struct kafka_tcp_flow *server = kafka_tcp_hook_flow(pinfo);
 
     if (body != NULL) {
-        kafka_registry_track_http(schemas, uri, request, body, pinfo->num);
+        /* Wireshark has already decompressed the bodies, so their size is no measure of the bytes captured. */
+        size_t captured = server == NULL ? tvb_captured_length(tvb)
+                                         : count_captured(server, &connection->server_counted) +
+                                               count_captured(kafka_tcp_peer(server), &connection->client_counted);
+        kafka_registry_track_http(schemas, uri, request, body, captured, pinfo->num);
     }
 }
 
@@ -137,7 +155,7 @@ static void track_body(tvbuff_t *tvb, packet_info *pinfo, bool has_registry_type
             if (!is_paired) {
                 kafka_store_set_problem(schemas, "registry traffic", "requests are pipelined or packets are missing");
             }
-            track_response(tvb, pinfo, is_paired ? uri : NULL,
+            track_response(connection, tvb, pinfo, is_paired ? uri : NULL,
                            is_paired && connection->posted == exchange ? request : NULL);
         }
     } else if (is_registry_uri(uri) && exchange->req_framenum == pinfo->num) {
@@ -169,9 +187,11 @@ static int dissect_registry_json(tvbuff_t *tvb, packet_info *pinfo, proto_tree *
  */
 void kafka_schema_sources_begin(struct kafka_history *history)
 {
+    const struct kafka_options options = kafka_options();
+
     if (schemas == NULL || kafka_has_gui() || strcmp(schemas->folder, folder) != 0) {
         struct kafka_schemas *old = schemas;
-        schemas = kafka_store_new(folder);
+        schemas = kafka_store_new(folder, &options);
         kafka_store_read_folder(schemas);
         if (schemas->problem != NULL && g_strcmp0(schemas->problem, kafka_schemas_problem(old)) != 0) {
             report_warning("kafka.schema_path: %s", schemas->problem);
@@ -179,7 +199,9 @@ void kafka_schema_sources_begin(struct kafka_history *history)
         kafka_store_free(old);
     }
     kafka_store_forget_frames(schemas);
+    schemas->budget.options = options;
     history->schemas = schemas;
+    history->budget = &schemas->budget;
     connections = wmem_map_new(wmem_file_scope(), kafka_direct_hash, g_direct_equal);
 }
 

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "history/inference.h"
+#include "history/payload/budget.h"
 
 struct kafka_work kafka_work;
 
@@ -23,6 +24,7 @@ static void write_work(void)
         fprintf(file, "assumptions %" PRIu64 "\n", kafka_assumptions_made);
         fprintf(file, "payloads %" PRIu64 "\n", kafka_work.payloads);
         fprintf(file, "examined %" PRIu64 "\n", kafka_work.examined);
+        fprintf(file, "payload_units %" PRIu64 "\n", kafka_units_spent);
         fclose(file);
     }
 }

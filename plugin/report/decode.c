@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "report/decode.h"
 
+#include <wsutil/str_util.h>
+
 #include "history/payload/schemas.h"
 #include "host/work_counts.h"
 #include "wire/payload/json_writer.h"
@@ -11,13 +13,13 @@ void kafka_decoder_begin(struct kafka_decoder *decoder, const struct kafka_tappe
 {
     if (decoder->packet != message->packet) {
         decoder->packet = message->packet;
-        decoder->budget = (struct kafka_payload_budget){0};
+        decoder->account = (struct kafka_account){.frame = message->pinfo->num};
     }
+    decoder->account.captured += kafka_captured_remaining(&set->records);
     decoder->input = (struct kafka_payload_input){
         .history = message->history,
         .scope = message->pinfo->pool,
-        .budget = &decoder->budget,
-        .frame = message->pinfo->num,
+        .account = &decoder->account,
         .topic = set->ref.topic,
     };
 }
@@ -44,6 +46,7 @@ bool kafka_decoder_resolve(struct kafka_decoder *decoder, const struct kafka_dat
     input->data = record->data;
     kafka_work.payloads++;
     kafka_payload_resolve(input, &decoder->payload);
+    kafka_payload_count_unchecked(input, &decoder->payload, &decoder->unchecked);
     if (decoder->payload.error != NULL && decoder->schema_problem[0] == '\0') {
         const char *problem = kafka_schemas_problem(input->history->schemas);
         g_strlcpy(decoder->schema_problem, problem != NULL ? problem : "", sizeof decoder->schema_problem);
@@ -79,8 +82,18 @@ struct kafka_cell kafka_decoder_guid(const struct kafka_decoder *decoder)
     return cell;
 }
 
+void kafka_warn_about_unchecked(const struct kafka_unchecked *unchecked, struct kafka_warnings *warnings)
+{
+    if (unchecked->count > 0) {
+        kafka_warn(warnings, "%" PRIu64 " %s could not be decoded or checked (first in frame %u): %s", unchecked->count,
+                   plurality(unchecked->count, "key or value", "keys or values"), unchecked->first_frame,
+                   unchecked->first_reason);
+    }
+}
+
 void kafka_decoder_warn(const struct kafka_decoder *decoder, struct kafka_warnings *warnings)
 {
+    kafka_warn_about_unchecked(&decoder->unchecked, warnings);
     if (decoder->schema_problem[0] != '\0') {
         kafka_warn(warnings, "schemas may be missing: %s", decoder->schema_problem);
     }

@@ -11,8 +11,9 @@
 struct kafka_decoder {
     struct kafka_payload payload; /* the result of the last kafka_decoder_resolve() */
     struct kafka_payload_input input;
-    struct kafka_payload_budget budget;
-    uint64_t packet; /* that `budget` belongs to; see struct kafka_tapped */
+    struct kafka_account account;
+    uint64_t packet; /* that `account` belongs to; see struct kafka_tapped */
+    struct kafka_unchecked unchecked;
     char schema_problem[512];
 };
 
@@ -30,7 +31,10 @@ bool kafka_decoder_append_json(struct kafka_decoder *decoder, GString *json);
 /* Returns the payload's schema GUID as a string that is valid for the current packet, or null. */
 struct kafka_cell kafka_decoder_guid(const struct kafka_decoder *decoder);
 
-/* Warns if schemas could not be loaded. */
+/* Warns about keys and values that could not be checked, if there are any. */
+void kafka_warn_about_unchecked(const struct kafka_unchecked *unchecked, struct kafka_warnings *warnings);
+
+/* Warns if schemas could not be loaded, or payloads could not be checked. */
 void kafka_decoder_warn(const struct kafka_decoder *decoder, struct kafka_warnings *warnings);
 
 #endif

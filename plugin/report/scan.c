@@ -21,8 +21,7 @@ void kafka_scan_begin(struct kafka_scan *scan, const struct kafka_tapped *messag
     }
     scan->bytes += message->bytes.captured;
     scan->reader.options = kafka_options();
-    /* As in the tree: a real record takes more than a byte on the wire, even when compressed. */
-    scan->reader.max_records = MAX(kafka_max_items(), (uint32_t)MIN(scan->bytes, UINT32_MAX));
+    scan->reader.max_records = kafka_reader_max_records(kafka_max_items(), scan->bytes);
     if (message->is_malformed) {
         count(&scan->messages, scan->frame);
     }

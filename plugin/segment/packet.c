@@ -267,7 +267,7 @@ static int dissect_chunk(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, vo
     }
     if (!pinfo->fd->visited && chunk.header.kind == KAFKA_CHUNK_ENTRY) {
         size_t budget = KAFKA_FIND_MAX_BYTES;
-        kafka_registry_track_records(kafka_capture, &chunk.topic_partition.topic, &chunk.cursor, &budget, pinfo->num);
+        kafka_registry_track_records(kafka_capture, &chunk.topic_partition.topic, &chunk.cursor, pinfo->num);
         kafka_internal_track(kafka_capture->internal, &chunk.topic_partition, &chunk.cursor, &budget, pinfo->num,
                              chunk.header.base_offset == KAFKA_BASE_OFFSET_SNAPSHOT);
     }

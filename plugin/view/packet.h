@@ -52,7 +52,7 @@ struct kafka_frame_budget {
     uint32_t records_shown;           /* records shown */
     uint32_t records_omitted;         /* records omitted from the tree */
     uint32_t experts;                 /* expert infos added; see item/expert.h */
-    struct kafka_payload_budget payloads;
+    struct kafka_account payloads;
     uint32_t decoded_items;      /* items for the contents of keys and values; see payload/context.h */
     uint32_t payload_sources;    /* keys and values decompressed */
     uint32_t payloads_shown;     /* keys, values and headers with a subtree */

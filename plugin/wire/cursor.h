@@ -60,6 +60,14 @@ static inline size_t kafka_remaining(const struct kafka_cursor *cursor)
     return cursor->limit - cursor->offset;
 }
 
+/* Returns how many of those bytes were captured. */
+static inline size_t kafka_captured_remaining(const struct kafka_cursor *cursor)
+{
+    size_t end = cursor->limit < cursor->captured ? cursor->limit : cursor->captured;
+
+    return end > cursor->offset ? end - cursor->offset : 0;
+}
+
 /* Returns KAFKA_OK if `size` more bytes can be read, otherwise KAFKA_SHORT or KAFKA_TRUNCATED. */
 static inline enum kafka_status kafka_need(const struct kafka_cursor *cursor, size_t size)
 {

@@ -15,6 +15,7 @@ NO_WORK = {
     "assumptions": 0,
     "payloads": 0,
     "examined": 0,
+    "payload_units": 0,
 }
 
 

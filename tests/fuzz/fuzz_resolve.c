@@ -44,17 +44,22 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (size == 0) {
         return 0;
     }
-    struct kafka_payload_budget budget = {0};
+    struct kafka_budget budget;
+    struct kafka_account account = {.captured = size};
     struct kafka_payload payload;
     wmem_allocator_t *scope = wmem_allocator_new(WMEM_ALLOCATOR_SIMPLE);
     const struct kafka_payload_input input = {
         .history = kafka_history_new(scope),
         .scope = scope,
-        .budget = &budget,
+        .account = &account,
         .part = KAFKA_PART_VALUE,
         .bytes = data + 1,
         .size = size - 1,
     };
+    kafka_budget_init(&budget, &(struct kafka_options){.max_decompressed_batch = 1 << 20,
+                                                       .max_decompressed_packet = 1 << 20,
+                                                       .max_payload_work = 16});
+    input.history->budget = &budget;
     if (data[0] <= KAFKA_PAYLOAD_SESSION_WINDOW) {
         kafka_payload_rules_add(input.history,
                                 &(struct kafka_payload_rule){"*", KAFKA_PART_VALUE, "", data[0], "", ""});
@@ -66,6 +71,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     REQUIRE(!payload.is_decodable || kafka_payload_walk(&input, &payload, check_event, &payload));
     check_message_types(input.bytes, input.size);
     check_header(input.bytes, input.size);
+    kafka_budget_clear(&budget);
     wmem_destroy_allocator(scope);
     return 0;
 }

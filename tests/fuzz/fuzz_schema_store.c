@@ -26,11 +26,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     char *text = g_strndup(size > 0 ? (const char *)data : "", size);
     char **lines = g_strsplit(text, "\n", MAX_LINES);
     GPtrArray *references = g_ptr_array_new_with_free_func(g_free);
-    struct kafka_schemas *schemas = kafka_store_new("");
+    struct kafka_schemas *schemas = kafka_store_new("", &(struct kafka_options){.max_payload_work = 16});
 
     for (uint32_t i = 0; lines[i] != NULL; i++) {
         kafka_registry_track_http(schemas, i == 0 ? "/ids/globalIds/1" : "/schemas/ids/2", i > 0 ? lines[i - 1] : NULL,
-                                  lines[i], i);
+                                  lines[i], strlen(lines[i]), i);
         compile_all(schemas);
     }
     g_free(kafka_avro_names_find(text, strlen(lines[0] != NULL ? lines[0] : ""), references));

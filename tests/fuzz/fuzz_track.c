@@ -13,6 +13,7 @@
 #include "history/fetch/internal.h"
 #include "history/fetch/lag.h"
 #include "history/findings/findings.h"
+#include "history/payload/store/store.h"
 #include "history/forwarded.h"
 #include "history/group/groups.h"
 #include "history/track.h"
@@ -458,7 +459,7 @@ static void run_detectors(const struct capture *capture, const struct kafka_rece
         .pool = wmem_allocator_new(WMEM_ALLOCATOR_SIMPLE),
         .at = message->arrival.last,
         .options = {.max_decompressed_batch = 1 << 16, .max_decompressed_packet = 1 << 18},
-        .max_records = 1000,
+        .max_items = 1000,
     };
 
     kafka_findings_track(capture->findings, &packet, message->connection, message->pdu, &message->bytes);
@@ -543,6 +544,8 @@ static void open_capture(struct capture *capture)
     wmem_allocator_t *scope = wmem_allocator_new(WMEM_ALLOCATOR_SIMPLE);
 
     *capture = (struct capture){.scope = scope, .history = kafka_history_new(scope)};
+    capture->history->schemas = kafka_store_new("", &(struct kafka_options){.max_payload_work = 16});
+    capture->history->budget = &capture->history->schemas->budget;
     capture->findings = kafka_findings_new(capture->history, NULL);
     for (unsigned i = 0; i < CONNECTIONS; i++) {
         capture->connections[i] = kafka_connection_new(scope);
@@ -556,6 +559,7 @@ static void close_capture(struct capture *capture)
     for (uint32_t i = 0; i < capture->count; i++) {
         free((void *)capture->messages[i].bytes.data);
     }
+    kafka_store_free(capture->history->schemas);
     wmem_destroy_allocator(capture->scope);
 }
 

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.common import record_capture
-from tests.common.messages import produce_request
+from tests.common.messages import produce_request, produce_response
 from tests.common.pcap_writer import CLIENT, SERVER, Capture, Connection
 from tests.common.records import Batch, Record
 from tests.common.tables import table, table_with_warnings
@@ -72,7 +72,9 @@ class Traffic:
         return self.http.response(self._message(f"HTTP/1.1 {status}", document), 150)[-1]
 
     def register(self, *documents: dict, **kwargs) -> int:
-        return self.kafka.request(produce_request(1, batch(*documents, **kwargs), acks=0, topic="_schemas"))[-1]
+        frames = self.kafka.request(produce_request(1, batch(*documents, **kwargs), topic="_schemas"))
+        self.kafka.response(produce_response(1, "_schemas"))
+        return frames[-1]
 
     def produce(self, value: bytes = AVRO_VALUE, **kwargs) -> "Traffic":
         records = bytes(Batch([Record(value=value, **kwargs)]))

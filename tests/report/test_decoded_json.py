@@ -9,7 +9,7 @@ import pytest
 
 from tests.common.record_capture import RecordCapture
 from tests.common.records import Batch, Record
-from tests.common.tables import pick, run_table, table
+from tests.common.tables import pick, run_table, table, table_with_warnings
 from tests.common.tshark import scratch_dir
 
 CONNECT = "org.apache.kafka.connect.data."
@@ -36,16 +36,18 @@ def test_numbers_are_not_rounded() -> None:
         "1.50000000000000000000",
         "0e0",
     ]
-    inexact = ["9223372036854775808", "1234567890123456.78", "9007199254740993.0", "1e-400", "9" * 80]
+    inexact = ["1e999", "9223372036854775808", "1234567890123456.78", "9007199254740993.0", "1e-400", "9" * 80]
     (row,) = decode(f'[{",".join(exact + inexact)},"\\"1e-400"]'.encode())
     assert row["payload"] == [*map(json.loads, exact), *inexact, '"1e-400']
 
 
 @pytest.mark.parametrize(
-    "text", ["[1,,2]", "{99999999999999999999:1}", "[1e999]", "[" * 65 + "]" * 65, "[" * 9999 + "]" * 9999], ids=len
+    "text", ["[1,,2]", "{99999999999999999999:1}", "[" * 65 + "]" * 65, "[" * 9999 + "]" * 9999], ids=len
 )
 def test_undecodable_json_costs_only_itself(text: str) -> None:
-    assert [row["payload"] for row in decode(text.encode(), b"[1]")] == [text, [1]]
+    rows, warnings = table_with_warnings(produce(text.encode(), b"[1]"), "records,decode=yes")
+    assert [row["payload"] for row in rows] == [text, [1]]
+    assert len(warnings) == text.startswith("[[")
 
 
 def test_logical_types() -> None:

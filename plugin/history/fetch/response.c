@@ -157,7 +157,7 @@ static void track_records(struct walk_context *ctx, const struct kafka_partition
     const struct kafka_cursor records = kafka_enter_span(&tracking->info.body.cursor, &leaf->value);
 
     kafka_internal_track(tracking->history->internal, ref, &records, &ctx->budget, tracking->info.at.frame, false);
-    kafka_registry_track_records(tracking->history, &ref->topic, &records, &ctx->budget, tracking->info.at.frame);
+    kafka_registry_track_records(tracking->history, &ref->topic, &records, tracking->info.at.frame);
     kafka_transaction_log_track_fetch(tracking->history->transaction_log, &tracking->info, ref, leaf, &ctx->markers);
     int64_t fetch_offset = track_position(ctx, ref, leaf);
     if (ctx->high_watermark >= 0 && !scan_records(ctx, ref, &leaf->value)) {

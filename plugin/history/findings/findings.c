@@ -30,6 +30,7 @@ struct dispatch {
     struct instance *detectors;
     struct kafka_observation seen;
     struct kafka_entries entries;
+    uint32_t max_items;
 };
 
 static const struct kafka_state no_state;
@@ -170,9 +171,8 @@ static void dispatch_sets(struct dispatch *dispatch, bool is_corrupt)
         if (topic != previous) {
             track_inference(dispatch, &set->ref.topic, topic);
         }
-        findings->frame_bytes += MAX(set->records.captured, set->records.offset) - set->records.offset;
-        findings->reader.max_records =
-            MAX(findings->reader.max_records, (uint32_t)MIN(findings->frame_bytes, UINT32_MAX));
+        findings->frame_bytes += kafka_captured_remaining(&set->records);
+        findings->reader.max_records = kafka_reader_max_records(dispatch->max_items, findings->frame_bytes);
         if (topic != NULL || set->origin == KAFKA_SET_LOG) {
             dispatch_set(dispatch, set, topic, is_corrupt);
         }
@@ -184,7 +184,7 @@ static void begin(struct dispatch *dispatch, struct kafka_findings *findings,
                   const struct kafka_findings_packet *packet)
 {
     if (findings->examined.last.frame != packet->at.frame) {
-        findings->reader = (struct kafka_reader){.options = packet->options, .max_records = packet->max_records};
+        findings->reader = (struct kafka_reader){.options = packet->options};
         findings->frame_bytes = 0;
     }
     if (findings->examined.messages++ == 0) {
@@ -192,6 +192,7 @@ static void begin(struct dispatch *dispatch, struct kafka_findings *findings,
     }
     findings->examined.last = packet->at;
     dispatch->findings = findings;
+    dispatch->max_items = packet->max_items;
     dispatch->detectors = findings->all;
     dispatch->seen = (struct kafka_observation){.history = findings->history,
                                                 .pool = packet->pool,

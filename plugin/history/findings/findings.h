@@ -21,7 +21,7 @@ struct kafka_findings_packet {
     wmem_allocator_t *pool;
     struct kafka_frame_time at;
     struct kafka_options options;
-    uint32_t max_records; /* to read per packet, unless it has more bytes than that */
+    uint32_t max_items; /* for kafka_reader_max_records() */
 };
 
 struct kafka_detector;

@@ -1,22 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/payload/body.h"
 
-#include "wire/codec/decompress.h"
 #include "wire/payload/avro/decode.h"
 #include "wire/payload/json.h"
 #include "wire/payload/protobuf/decode.h"
 
-/*
- * Each value may do work in proportion to its size, so that a hostile one cannot starve ordinary ones. Anything
- * beyond that comes from a reserve that the packet shares.
- */
-#define WORK_PER_VALUE     128
-#define WORK_PER_BYTE      8
-#define RESERVE_PER_VALUE  ((size_t)1 << 20)
-#define RESERVE_PER_PACKET ((size_t)16 << 20)
-
-#define DECOMPRESSED_PER_VALUE  ((size_t)8 << 20)
-#define DECOMPRESSED_PER_PACKET ((size_t)64 << 20)
+/* Limits the share of the budget that one hostile value can take from the others, and the size of its output. */
+#define MAX_WORK_PER_VALUE ((size_t)1 << 20)
+#define MAX_WORK_PER_BYTE  8
 
 void kafka_payload_fail(struct kafka_payload *payload, enum kafka_payload_problem problem, const char *error)
 {
@@ -32,16 +23,25 @@ void kafka_payload_skip(struct kafka_payload *payload, size_t size)
     payload->body_offset += payload->is_decompressed ? 0 : size;
 }
 
+bool kafka_payload_spend(const struct kafka_payload_input *input, struct kafka_payload *payload, size_t units)
+{
+    if (!kafka_budget_spend(input->history->budget, input->account, units)) {
+        kafka_payload_fail(payload, KAFKA_PAYLOAD_LIMIT, KAFKA_BUDGET_ERROR);
+        return false;
+    }
+    return true;
+}
+
 static bool decompress(const struct kafka_payload_input *input, struct kafka_payload *payload)
 {
-    size_t remaining = DECOMPRESSED_PER_PACKET - input->budget->decompressed;
-    const struct kafka_decompress_limits limits = {.output = MIN(remaining, DECOMPRESSED_PER_VALUE)};
+    struct kafka_budget *budget = input->history->budget;
+    struct kafka_options options = kafka_budget_options(budget, input->account);
     struct kafka_buffer buffer = {0};
     struct kafka_decompress_result result;
 
-    payload->is_decompressed =
-        kafka_decompress(KAFKA_CODEC_ZLIB, payload->body, payload->body_size, &limits, &buffer, &result);
-    input->budget->decompressed += MIN(remaining, result.produced);
+    payload->is_decompressed = kafka_reader_decompress(&options, &input->account->read, KAFKA_CODEC_ZLIB, payload->body,
+                                                       payload->body_size, &buffer, &result);
+    kafka_budget_charge(budget, input->account, result.produced / KAFKA_BYTES_PER_UNIT);
     if (payload->is_decompressed) {
         payload->body = buffer.size > 0 ? wmem_memdup(input->scope, buffer.data, buffer.size) : payload->body;
         payload->body_size = buffer.size;
@@ -85,15 +85,19 @@ static enum kafka_value_status run_decoder(struct kafka_payload *payload, struct
 bool kafka_payload_decode(const struct kafka_payload_input *input, struct kafka_payload *payload,
                           kafka_value_cb *callback, void *context)
 {
-    size_t reserve =
-        callback != NULL ? RESERVE_PER_VALUE : MIN(RESERVE_PER_VALUE, RESERVE_PER_PACKET - input->budget->work);
-    struct kafka_value_walk walk = {.callback = callback,
-                                    .context = context,
-                                    .budget = WORK_PER_VALUE + WORK_PER_BYTE * payload->body_size + reserve};
+    size_t maximum = MAX_WORK_PER_VALUE + MAX_WORK_PER_BYTE * payload->body_size;
+    size_t allowed =
+        callback != NULL ? maximum : MIN(maximum, kafka_budget_available(input->history->budget, input->account));
+    struct kafka_value_walk walk = {.callback = callback, .context = context, .budget = allowed};
     enum kafka_value_status status = run_decoder(payload, &walk);
 
-    if (callback == NULL && walk.budget < reserve) {
-        input->budget->work += reserve - walk.budget;
+    if (callback == NULL) {
+        payload->work = allowed - walk.budget;
+        kafka_budget_charge(input->history->budget, input->account, payload->work);
+        if (status == KAFKA_VALUE_LIMIT && walk.budget == 0 && allowed < maximum) {
+            input->account->refusals++;
+            g_strlcpy(walk.error, KAFKA_BUDGET_ERROR, sizeof walk.error);
+        }
     }
     payload->is_decodable = status == KAFKA_VALUE_OK;
     payload->unknown_fields = walk.unknown_fields;

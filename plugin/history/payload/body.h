@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Runs the decoders on a payload's body, within the packet's budget. For use by this directory only. */
+/* Runs the decoders on a payload's body, within the budget. For use by this directory only. */
 #ifndef KAFKA_HISTORY_PAYLOAD_BODY_H
 #define KAFKA_HISTORY_PAYLOAD_BODY_H
 
@@ -7,6 +7,9 @@
 
 /* Marks the payload as not decodable. Borrows `error`. */
 void kafka_payload_fail(struct kafka_payload *payload, enum kafka_payload_problem problem, const char *error);
+
+/* Spends units of the budget. Returns false after setting a problem. */
+bool kafka_payload_spend(const struct kafka_payload_input *input, struct kafka_payload *payload, size_t units);
 
 /* Removes `size` bytes from the start of the body. */
 void kafka_payload_skip(struct kafka_payload *payload, size_t size);
@@ -17,7 +20,7 @@ bool kafka_payload_unframe(const struct kafka_payload_input *input, struct kafka
 
 /*
  * Decodes the body by `format` and `type`, and sets and returns `is_decodable`. Without a callback, this checks the
- * body and charges the budget. Pass a callback only after a successful check.
+ * body and charges the budget. Pass a callback only after a successful check, which has paid for one such run.
  */
 bool kafka_payload_decode(const struct kafka_payload_input *input, struct kafka_payload *payload,
                           kafka_value_cb *callback, void *context);

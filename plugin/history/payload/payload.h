@@ -4,6 +4,7 @@
 #define KAFKA_HISTORY_PAYLOAD_PAYLOAD_H
 
 #include "history/history.h"
+#include "history/payload/budget.h"
 #include "history/payload/schemas.h"
 #include "wire/partitions.h"
 #include "wire/payload/format.h"
@@ -11,19 +12,12 @@
 
 enum kafka_payload_part { KAFKA_PART_KEY, KAFKA_PART_VALUE, KAFKA_PART_HEADER };
 
-/* Work done for one packet so far. Zero it for each packet. */
-struct kafka_payload_budget {
-    size_t work;         /* in the units of kafka_value_walk.budget */
-    size_t decompressed; /* bytes */
-};
-
 /* A complete key, value or header that is not null. */
 struct kafka_payload_input {
     struct kafka_history *history;
-    wmem_allocator_t *scope; /* of the packet; owns decompressed bodies and error texts */
-    struct kafka_payload_budget *budget;
-    uint32_t frame;
-    struct kafka_topic_ref topic; /* name, ID or none */
+    wmem_allocator_t *scope;       /* of the packet; owns decompressed bodies and error texts */
+    struct kafka_account *account; /* of the caller, for the current frame */
+    struct kafka_topic_ref topic;  /* name, ID or none */
     enum kafka_payload_part part;
     const uint8_t *bytes; /* with secrets masked */
     size_t size;
@@ -77,6 +71,7 @@ struct kafka_payload {
     const struct kafka_payload_evidence *evidence; /* of the topic; lives as long as the history; may be NULL */
     enum kafka_evidence_kind evidence_kind;
     const void *type; /* what the decoder needs of the schema, or NULL */
+    size_t work;      /* units of the budget that checking the body took */
 };
 
 #endif

@@ -16,6 +16,9 @@
 /* Registries count up from 1 or 100,001. A larger number is more likely the start of other data. */
 #define MAX_INFERRED_ID 0xffffff
 
+/* Digesting an event takes about this many times as long as decoding it. */
+#define DIGEST_COST 8
+
 static void reset(const struct kafka_payload_input *input, struct kafka_payload *payload)
 {
     *payload = (struct kafka_payload){.framing = {.id = -1}, .body = input->bytes, .body_size = input->size};
@@ -50,7 +53,7 @@ static void apply_schema(const struct kafka_payload_input *input, struct kafka_p
     payload->schema = schema;
     payload->format = formats[schema->format];
     if (compiled.error != NULL) {
-        kafka_payload_fail(payload, KAFKA_PAYLOAD_BAD_SCHEMA, compiled.error);
+        kafka_payload_fail(payload, compiled.is_limit ? KAFKA_PAYLOAD_LIMIT : KAFKA_PAYLOAD_BAD_SCHEMA, compiled.error);
     } else if (compiled.protobuf != NULL) {
         kafka_payload_choose_message(input, payload, compiled.protobuf, type);
     } else {
@@ -87,10 +90,13 @@ static bool is_same_branch(const struct kafka_payload *a, const struct kafka_pay
 
 static bool decode_alike(const struct kafka_payload_input *input, struct kafka_payload *a, struct kafka_payload *b)
 {
+    if (!a->is_decodable || !b->is_decodable ||
+        !kafka_budget_spend(input->history->budget, input->account, DIGEST_COST * (a->work + b->work))) {
+        return false;
+    }
     GChecksum *first = g_checksum_new(G_CHECKSUM_SHA1);
     GChecksum *second = g_checksum_new(G_CHECKSUM_SHA1);
-    bool is_alike = a->is_decodable && b->is_decodable && is_same_branch(a, b) &&
-                    kafka_payload_decode(input, a, digest_event, first) &&
+    bool is_alike = is_same_branch(a, b) && kafka_payload_decode(input, a, digest_event, first) &&
                     kafka_payload_decode(input, b, digest_event, second) &&
                     strcmp(g_checksum_get_string(first), g_checksum_get_string(second)) == 0;
 
@@ -111,12 +117,15 @@ static void apply_definitions(const struct kafka_payload_input *input, struct ka
         struct kafka_payload other = start;
         apply_schema(input, &other, schema, "");
         is_unanimous = is_unanimous && !schema->has_dropped_conflict && decode_alike(input, payload, &other);
-        if (other.is_decodable && (!payload->is_decodable || other.unknown_fields < payload->unknown_fields)) {
+        if (payload->is_decodable ? other.is_decodable && other.unknown_fields < payload->unknown_fields
+                                  : other.is_decodable || other.problem == KAFKA_PAYLOAD_LIMIT) {
             *payload = other;
         }
     }
     if (!is_unanimous) {
         payload->guess = "the schema ID has conflicting definitions";
+    } else if (payload->schema->is_unconfirmed) {
+        payload->guess = KAFKA_UNCONFIRMED_SCHEMA;
     } else if (payload->schema->source.id_kind ==
                (payload->framing.is_global_id ? KAFKA_ID_CONTENT : KAFKA_ID_GLOBAL)) {
         payload->guess = "an Apicurio global ID was matched with a content ID of the same number";
@@ -288,9 +297,13 @@ static void apply_window(const struct kafka_payload_input *input, struct kafka_p
 
 void kafka_payload_resolve(const struct kafka_payload_input *input, struct kafka_payload *payload)
 {
-    const struct kafka_payload_rule *rule = kafka_payload_rules_find(input);
+    uint64_t refusals = input->account->refusals;
 
     reset(input, payload);
+    if (!kafka_payload_spend(input, payload, 1 + (input->size + input->topic.length) / KAFKA_BYTES_PER_UNIT)) {
+        return;
+    }
+    const struct kafka_payload_rule *rule = kafka_payload_rules_find(input);
     if (rule == NULL) {
         detect_and_classify(input, payload);
     } else if (kafka_window_size(rule->format) > 0) {
@@ -302,6 +315,26 @@ void kafka_payload_resolve(const struct kafka_payload_input *input, struct kafka
         }
     }
     payload->is_from_rule = rule != NULL;
+    /* An attempt that was stopped early might have succeeded. */
+    if (input->account->refusals != refusals && !payload->is_decodable) {
+        kafka_payload_fail(payload, KAFKA_PAYLOAD_LIMIT, KAFKA_BUDGET_ERROR);
+    }
+}
+
+void kafka_payload_count_unchecked(const struct kafka_payload_input *input, const struct kafka_payload *payload,
+                                   struct kafka_unchecked *unchecked)
+{
+    const char *reason = NULL;
+
+    if (payload->problem == KAFKA_PAYLOAD_LIMIT || payload->problem == KAFKA_PAYLOAD_BAD_SCHEMA) {
+        reason = payload->error;
+    } else if (payload->problem == KAFKA_PAYLOAD_NO_SCHEMA || payload->problem == KAFKA_PAYLOAD_UNKNOWN_ID) {
+        reason = kafka_schemas_problem(input->history->schemas);
+    }
+    if (reason != NULL && unchecked->count++ == 0) {
+        unchecked->first_frame = input->account->frame;
+        g_strlcpy(unchecked->first_reason, reason, sizeof unchecked->first_reason);
+    }
 }
 
 /* Passes on the events of a window's inner key as the member "key". */

@@ -35,15 +35,19 @@ struct kafka_payload_schema {
      * the same schema. A decoded value is a guess unless all definitions agree on it.
      */
     const struct kafka_payload_schema *conflict;
+    bool is_unconfirmed; /* known only from writes to _schemas that were not acknowledged, or were rejected later */
     bool has_dropped_conflict; /* a further definition exceeded the limit */
 };
 
-/* A parsed schema. At most one member is set; none for a JSON Schema without logical types. */
+#define KAFKA_UNCONFIRMED_SCHEMA "the write of the schema to _schemas was not acknowledged"
+
+/* A parsed schema. At most one pointer is set; none for a JSON Schema without logical types. */
 struct kafka_compiled_schema {
     struct kafka_avro_schema *avro;
     struct kafka_protobuf_schema *protobuf;
     struct json_t *connect; /* the logical types of a JSON Schema, as a Connect schema */
     const char *error;      /* why the schema is unusable, or NULL */
+    bool is_limit;          /* the error is a resource limit; the schema may be valid */
 };
 
 struct kafka_schemas;

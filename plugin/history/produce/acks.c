@@ -23,8 +23,7 @@ struct walk_context {
 struct kafka_acks *kafka_acks_store(wmem_allocator_t *scope, const struct kafka_body *body)
 {
     const struct kafka_cursor *cursor = &body->cursor;
-    size_t end = cursor->limit < cursor->captured ? cursor->limit : cursor->captured;
-    size_t captured = end > cursor->offset ? end - cursor->offset : 0;
+    size_t captured = kafka_captured_remaining(cursor);
     struct kafka_acks *acks = wmem_alloc(scope, offsetof(struct kafka_acks, bytes) + captured);
 
     acks->partitions = NULL;

@@ -16,7 +16,6 @@ struct walk_context {
     struct kafka_transaction_refs transactions;
     struct kafka_sent_sets sent;
     unsigned sent_count;
-    size_t budget; /* bytes of the _schemas topic that may still be examined */
 };
 
 /* Tracks the transaction once per request, with the producer ID and epoch of the first batch. */
@@ -73,8 +72,7 @@ static void on_leaf(void *context, const struct kafka_partition_ref *ref, const 
         return;
     }
     struct kafka_cursor cursor = kafka_enter_span(&ctx->tracking->info.body.cursor, &leaf->value);
-    kafka_registry_track_records(ctx->tracking->history, &ref->topic, &cursor, &ctx->budget,
-                                 ctx->tracking->info.at.frame);
+    kafka_registry_track_write(ctx->tracking, ref, &cursor);
     int64_t offsets = 0;
     while (kafka_record_set_next(&cursor, &entry) != KAFKA_ITEM_END) {
         kafka_topic_inference_track_entry(ctx->tracking, ref, &entry);
@@ -89,7 +87,7 @@ static void on_leaf(void *context, const struct kafka_partition_ref *ref, const 
 
 void kafka_track_produce_request(const struct kafka_tracking *tracking)
 {
-    struct walk_context ctx = {.tracking = tracking, .budget = KAFKA_FIND_MAX_BYTES};
+    struct walk_context ctx = {.tracking = tracking};
 
     (void)kafka_walk_partitions(&tracking->info.body, on_leaf, &ctx);
     track_transaction(&ctx, -1, -1);

@@ -9,6 +9,7 @@
 #include "host/process.h"
 #include "host/preferences.h"
 #include "report/coverage.h"
+#include "report/decode.h"
 #include "report/output/cell.h"
 #include "report/tables/finding_selection.h"
 #include "wire/schema/errors.h"
@@ -88,6 +89,7 @@ struct findings {
     uint64_t hidden; /* findings, by the filter */
     uint64_t errors;
     uint64_t dropped;
+    struct kafka_unchecked unchecked;
     uint64_t resets;
     bool is_log;
 };
@@ -260,6 +262,11 @@ static void collect(struct kafka_report *report)
     wmem_destroy_allocator(scope);
     count_examined(report, examined);
     state->dropped += history->findings_dropped;
+    if (state->unchecked.count == 0) {
+        state->unchecked = *history->findings_unchecked;
+    } else {
+        state->unchecked.count += history->findings_unchecked->count;
+    }
 }
 
 static void on_reset(struct kafka_report *report)
@@ -297,6 +304,7 @@ static void list_gaps(const struct kafka_report *report, GString *list)
     append_count(list, kafka_coverage_total(&coverage, "connection"), "one-way connection", "s");
     append_count(list, kafka_coverage_total(&coverage, "TLS connection"), "encrypted connection", "s");
     append_count(list, entries[KAFKA_READ_TRUNCATED].count + entries[KAFKA_READ_OVERSIZED].count, "unread batch", "es");
+    append_count(list, state->unchecked.count, "unchecked payload", "s");
     append_count(list, state->dropped, "untracked item", "s");
     append_count(list, state->resets, "state reset", "s");
 }
@@ -427,6 +435,7 @@ static void finish(struct kafka_report *report)
         kafka_warn(&report->warnings, KAFKA_NOTE_PREFIX "the filter hides %" PRIu64 " finding%s", state->hidden,
                    state->hidden == 1 ? "" : "s");
     }
+    kafka_warn_about_unchecked(&state->unchecked, &report->warnings);
     if (state->dropped > 0) {
         kafka_warn(&report->warnings,
                    "%" PRIu64

@@ -119,8 +119,7 @@ static struct kafka_payload_input input_of(const struct kafka_records_view *reco
     struct kafka_payload_input input = {
         .history = kafka_capture,
         .scope = records->show->pinfo->pool,
-        .budget = &records->budget->payloads,
-        .frame = records->show->pinfo->num,
+        .account = &records->budget->payloads,
         .topic = records->topic_partition->topic,
         .part = field == &kafka_key_field ? KAFKA_PART_KEY : KAFKA_PART_VALUE,
         .bytes = raw->bytes,

@@ -16,11 +16,8 @@ void kafka_view_apply_item_limit(struct kafka_records_view *view)
 
 bool kafka_may_read_record(const struct kafka_records_view *view)
 {
-    /* In real traffic a record occupies more than one byte, even when compressed. */
-    uint32_t size = tvb_captured_length(view->show->tvb);
-    uint32_t min_limit = kafka_max_items();
-
-    return view->budget->read.records < (size > min_limit ? size : min_limit);
+    return view->budget->read.records <
+           kafka_reader_max_records(kafka_max_items(), tvb_captured_length(view->show->tvb));
 }
 
 void kafka_count_read_record(const struct kafka_records_view *view)

@@ -399,6 +399,8 @@ void kafka_show_record_set(struct kafka_show *show, proto_tree *tree, proto_item
     }
     if (is_anything_wanted(&view.wants)) {
         view.budget = kafka_frame_budget(show->pinfo);
+        view.budget->payloads.frame = show->pinfo->num;
+        view.budget->payloads.captured += kafka_captured_remaining(&cursor);
         apply_ack(&view, value);
         if (show->api_key == KAFKA_API_FETCH_SNAPSHOT) {
             skip_batch_tail(&view, &cursor);

@@ -79,7 +79,8 @@ static void append_counts(struct kafka_text *text, packet_info *pinfo, const str
         [KAFKA_STATUS_NOT_ACQUIRED] = " not acquired",
     };
     struct kafka_read_budget *budget = &kafka_frame_budget(pinfo)->summary;
-    struct kafka_reader reader = {kafka_options(), kafka_max_items(), .budget = *budget};
+    struct kafka_reader reader = {kafka_options(), kafka_reader_max_records(kafka_max_items(), set->records.captured),
+                                  .budget = *budget};
     int64_t counts[KAFKA_STATUS_COUNT] = {0};
     struct kafka_entries entries;
     bool is_exact = true;

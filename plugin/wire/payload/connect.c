@@ -57,16 +57,6 @@ static const char *string_member(const json_t *object, const char *name)
     return json_string_value(json_object_get(object, name));
 }
 
-bool kafka_connect_is_envelope(const json_t *document)
-{
-    const json_t *schema = json_object_get(document, "schema");
-    const char *type = string_member(schema, "type");
-
-    /* Applications use the same two names with JSON Schema, which has neither "struct" nor "optional". */
-    return json_object_size(document) == 2 && json_object_get(document, "payload") != NULL && type != NULL &&
-           (strcmp(type, "struct") == 0 || json_is_boolean(json_object_get(schema, "optional")));
-}
-
 json_t *kafka_connect_member_schema(json_t *schema, const char *name)
 {
     const json_t *fields = json_object_get(schema, "fields");

@@ -34,9 +34,6 @@ bool kafka_connect_scale(const json_t *parameters, int32_t *scale);
  */
 json_t *kafka_connect_from_json_schema(const json_t *schema);
 
-/* Returns whether a document consists of a Connect "schema" and a "payload". */
-bool kafka_connect_is_envelope(const json_t *document);
-
 /* These return the schema of an object member or array element, or NULL. They may add an index to `schema`. */
 json_t *kafka_connect_member_schema(json_t *schema, const char *name);
 json_t *kafka_connect_element_schema(json_t *schema, size_t index);

@@ -67,8 +67,8 @@ enum kafka_value_status {
 struct kafka_value_walk {
     kafka_value_cb *callback; /* NULL only checks that the bytes fit */
     void *context;
-    size_t
-        budget; /* remaining work: one unit per event and per 16 bytes of its name and data, even without a callback */
+    /* Remaining work: one unit per event and per 16 bytes of its name and data. It is 0 if it did not suffice. */
+    size_t budget;
     /* Results. */
     unsigned unknown_fields;            /* Protobuf fields that the schema lacks; they are named by number */
     const char *note;                   /* static text if a part of the value remains raw, otherwise unchanged */

@@ -6,10 +6,7 @@
 #include <string.h>
 
 #include "wire/payload/connect.h"
-
-#define MAX_VALUES     500000 /* jansson allocates up to 250 bytes for each */
-#define BYTES_PER_UNIT 16     /* of the budget */
-#define PARSE_FLAGS    (JSON_DECODE_ANY | JSON_ALLOW_NUL)
+#include "wire/payload/json_scan.h"
 
 /* If a callback longjmps, the next call frees the document. */
 static json_t *document;
@@ -70,102 +67,21 @@ static bool is_exact(const char *text, size_t length)
     return strcmp(number, printed) == 0;
 }
 
-static bool starts_number(char c)
-{
-    return c == '-' || g_ascii_isdigit(c);
-}
-
-/* Returns the end of the string, number or other single character at `start`. */
-static size_t token_end(const char *text, size_t size, size_t start)
-{
-    size_t end = start + 1;
-
-    if (text[start] == '"') {
-        while (end < size && text[end] != '"') {
-            end += text[end] == '\\' ? 2 : 1;
-        }
-        return MIN(end + 1, size);
-    }
-    while (starts_number(text[start]) && end < size && text[end] != '\0' &&
-           strchr("0123456789+-.eE", text[end]) != NULL) {
-        end++;
-    }
-    return end;
-}
-
-/* What must be known before jansson runs. */
-struct survey {
-    size_t values; /* an upper bound */
-    bool has_inexact_number;
+/* A copy of the text with quotes around the inexact numbers. */
+struct quoting {
+    GString *text;      /* NULL as long as there is no such number */
+    const char *copied; /* end of the part of the input that is in `text` */
 };
 
-/* Unless `quoted` is NULL, also copies the text to it, with quotes around inexact numbers. */
-static struct survey survey_text(const char *text, size_t size, GString *quoted)
+static void quote_if_inexact(void *context, const char *number, size_t length)
 {
-    struct survey survey = {.values = 1};
+    struct quoting *quoting = context;
 
-    for (size_t start = 0, end; start < size && survey.values <= MAX_VALUES; start = end) {
-        end = token_end(text, size, start);
-        bool is_inexact = starts_number(text[start]) && !is_exact(text + start, end - start);
-        survey.values += text[start] == ',' || text[start] == '[' || text[start] == '{';
-        survey.has_inexact_number |= is_inexact;
-        if (quoted != NULL) {
-            g_string_append_len(quoted, "\"", is_inexact);
-            g_string_append_len(quoted, text + start, (gssize)(end - start));
-            g_string_append_len(quoted, "\"", is_inexact);
-        }
-    }
-    return survey;
-}
-
-static enum kafka_value_status fail(struct kafka_value_walk *walk, enum kafka_value_status status, const char *message)
-{
-    g_strlcpy(walk->error, message, sizeof walk->error);
-    return status;
-}
-
-static bool spend(struct kafka_value_walk *walk, size_t units)
-{
-    bool is_enough = units <= walk->budget;
-
-    walk->budget -= MIN(units, walk->budget);
-    return is_enough;
-}
-
-/* Sets `document` on success. */
-static enum kafka_value_status parse(const char *text, size_t size, struct kafka_value_walk *walk)
-{
-    struct survey survey = {.values = SIZE_MAX};
-    json_error_t error;
-
-    if (spend(walk, size / BYTES_PER_UNIT)) {
-        survey = survey_text(text, size, NULL);
-    }
-    if (survey.values > MAX_VALUES || !spend(walk, survey.values)) {
-        return fail(walk, KAFKA_VALUE_LIMIT, "too much JSON to decode");
-    }
-    /* Always parse the original first, because quoting could make invalid text valid. */
-    document = json_loadb(text, size, PARSE_FLAGS | (survey.has_inexact_number ? JSON_DECODE_INT_AS_REAL : 0), &error);
-    if (document != NULL && survey.has_inexact_number) {
-        GString *quoted = g_string_sized_new(size);
-        (void)survey_text(text, size, quoted);
-        json_decref(document);
-        document = json_loadb(quoted->str, quoted->len, PARSE_FLAGS, &error);
-        g_string_free(quoted, TRUE);
-    }
-    if (document != NULL) {
-        return KAFKA_VALUE_OK;
-    }
-    walk->error_offset = MIN((size_t)MAX(error.position, 1) - 1, size);
-    switch (json_error_code(&error)) {
-    case json_error_stack_overflow:
-        return fail(walk, KAFKA_VALUE_LIMIT, "JSON is nested too deeply");
-    case json_error_numeric_overflow:
-        return fail(walk, KAFKA_VALUE_LIMIT, "a JSON number is too large");
-    case json_error_null_byte_in_key:
-        return fail(walk, KAFKA_VALUE_LIMIT, "a JSON name contains a null character");
-    default:
-        return fail(walk, KAFKA_VALUE_MISMATCH, "invalid JSON");
+    if (!is_exact(number, length)) {
+        quoting->text = quoting->text != NULL ? quoting->text : g_string_new(NULL);
+        g_string_append_c(g_string_append_len(quoting->text, quoting->copied, number - quoting->copied), '"');
+        g_string_append_c(g_string_append_len(quoting->text, number, (gssize)length), '"');
+        quoting->copied = number + length;
     }
 }
 
@@ -184,16 +100,7 @@ static void describe(const json_t *value, struct kafka_value_event *event)
     event->size = json_string_length(value);
 }
 
-static void emit(const struct kafka_value_walk *walk, const struct kafka_value_event *event)
-{
-    if (walk->callback != NULL) {
-        walk->callback(walk->context, event);
-    }
-}
-
-/* Returns false if the value is nested too deeply. parse() has already charged the budget. */
-static bool walk_value(const struct kafka_value_walk *walk, const char *name, json_t *value, json_t *schema,
-                       unsigned depth)
+static void walk_value(const struct kafka_value_walk *walk, const char *name, json_t *value, json_t *schema)
 {
     struct kafka_value_event event = {.name = name, .name_length = name != NULL ? strlen(name) : 0};
     uint8_t buffer[KAFKA_CONNECT_DECIMAL_SIZE];
@@ -201,45 +108,60 @@ static bool walk_value(const struct kafka_value_walk *walk, const char *name, js
     if (!kafka_connect_convert(schema, value, &event, buffer)) {
         describe(value, &event);
     }
+    walk->callback(walk->context, &event);
     if (event.kind != KAFKA_VALUE_OBJECT && event.kind != KAFKA_VALUE_ARRAY) {
-        emit(walk, &event);
-        return true;
+        return;
     }
-    if (depth == KAFKA_VALUE_MAX_DEPTH) {
-        return false;
-    }
-    emit(walk, &event);
     for (size_t i = 0; i < json_array_size(value); i++) {
-        if (!walk_value(walk, NULL, json_array_get(value, i), kafka_connect_element_schema(schema, i), depth + 1)) {
-            return false;
-        }
+        walk_value(walk, NULL, json_array_get(value, i), kafka_connect_element_schema(schema, i));
     }
     for (void *member = json_object_iter(value); member != NULL; member = json_object_iter_next(value, member)) {
         const char *key = json_object_iter_key(member);
-        if (!walk_value(walk, key, json_object_iter_value(member), kafka_connect_member_schema(schema, key),
-                        depth + 1)) {
-            return false;
-        }
+        walk_value(walk, key, json_object_iter_value(member), kafka_connect_member_schema(schema, key));
     }
-    emit(walk, &(struct kafka_value_event){.kind = KAFKA_VALUE_END});
-    return true;
+    walk->callback(walk->context, &(struct kafka_value_event){.kind = KAFKA_VALUE_END});
+}
+
+/* Sets `document` from valid text that ends at `end`, and emits its events. */
+static enum kafka_value_status walk_document(struct kafka_value_walk *walk, struct quoting *quoting, const char *end,
+                                             json_t *schema, bool is_envelope)
+{
+    const char *text = quoting->copied;
+
+    if (quoting->text != NULL) {
+        text = g_string_append_len(quoting->text, text, end - text)->str;
+        end = text + quoting->text->len;
+    }
+    g_clear_pointer(&document, json_decref);
+    document = json_loadb(text, (size_t)(end - text), JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
+    if (quoting->text != NULL) {
+        g_string_free(quoting->text, TRUE);
+    }
+    if (document == NULL) {
+        g_strlcpy(walk->error, "out of memory", sizeof walk->error);
+        return KAFKA_VALUE_LIMIT;
+    }
+    walk_value(walk, NULL, is_envelope ? json_object_get(document, "payload") : document,
+               is_envelope ? json_object_get(document, "schema") : schema);
+    g_clear_pointer(&document, json_decref);
+    return KAFKA_VALUE_OK;
 }
 
 enum kafka_value_status kafka_json_decode(json_t *schema, const uint8_t *bytes, size_t size,
                                           struct kafka_value_walk *walk, bool *is_envelope)
 {
-    g_clear_pointer(&document, json_decref);
-    walk->error_offset = 0;
-    enum kafka_value_status status = parse((const char *)bytes, size, walk);
-    json_t *own_schema = kafka_connect_is_envelope(document) ? json_object_get(document, "schema") : NULL;
-    json_t *root = own_schema != NULL ? json_object_get(document, "payload") : document;
+    struct quoting quoting = {.copied = (const char *)bytes};
+    struct kafka_json_scan scan = {.on_number = walk->callback != NULL ? quote_if_inexact : NULL, .context = &quoting};
+    enum kafka_value_status status = kafka_json_scan(bytes, size, walk, &scan);
 
     if (is_envelope != NULL) {
-        *is_envelope = own_schema != NULL;
+        *is_envelope = scan.is_envelope;
     }
-    if (root != NULL && !walk_value(walk, NULL, root, own_schema != NULL ? own_schema : schema, 0)) {
-        status = fail(walk, KAFKA_VALUE_LIMIT, "JSON is nested too deeply");
+    if (status == KAFKA_VALUE_OK && walk->callback != NULL) {
+        return walk_document(walk, &quoting, (const char *)bytes + size, schema, scan.is_envelope);
     }
-    g_clear_pointer(&document, json_decref);
+    if (quoting.text != NULL) {
+        g_string_free(quoting.text, TRUE);
+    }
     return status;
 }

@@ -11,7 +11,8 @@
 bool kafka_json_is_likely(const uint8_t *bytes, size_t size);
 
 /*
- * Decodes one JSON value. The events have no byte ranges. If a name is repeated, its last value is used.
+ * Decodes one JSON value. The events have no byte ranges. If a name is repeated, its last value is used. Without a
+ * callback, no document is built.
  *
  * An envelope, {"schema": ..., "payload": ...}, yields only its payload, with Connect's and Debezium's logical types
  * converted. `is_envelope` (may be NULL) is set before the first event. `schema` (may be NULL) is the Connect schema

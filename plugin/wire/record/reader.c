@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "wire/record/reader.h"
 
+#include <glib.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "wire/codec/decompress.h"
 #include "wire/record/internal.h"
+
+#define MAX_RECORDS_PER_BYTE 32
 
 /* State for reading one entry. */
 struct iteration {
@@ -16,6 +19,13 @@ struct iteration {
     struct kafka_data_record record;
     enum kafka_read_result result; /* the first failure */
 };
+
+uint32_t kafka_reader_max_records(uint32_t max_items, size_t captured)
+{
+    uint64_t bytes = MIN(captured, UINT32_MAX);
+
+    return (uint32_t)MAX(bytes, MIN(max_items, bytes * MAX_RECORDS_PER_BYTE));
+}
 
 bool kafka_reader_find_batch(struct kafka_read_budget *budget, struct kafka_cursor *cursor, size_t end)
 {

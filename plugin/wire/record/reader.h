@@ -49,6 +49,12 @@ struct kafka_data_record {
 
 typedef void kafka_data_record_cb(void *context, const struct kafka_data_record *record);
 
+/*
+ * Returns the number of records that may be parsed for a packet with `captured` bytes of Kafka messages. A real record
+ * takes about a byte even when compressed, because its offset is unique. `max_items` allows for more, within reason.
+ */
+uint32_t kafka_reader_max_records(uint32_t max_items, size_t captured);
+
 /* Like kafka_record_set_find_batch(), charging the packet's budget. */
 bool kafka_reader_find_batch(struct kafka_read_budget *budget, struct kafka_cursor *cursor, size_t end);
 

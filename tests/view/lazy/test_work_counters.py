@@ -78,7 +78,7 @@ def test_everything_is_done_once() -> None:
     batches, records = (sum(len(row[name]) for row in rows) for name in ("kafka.batch_crc", "kafka.record_length"))
     assert 0 < batches < records
     work = count_work(COMPRESSED, "-V")
-    assert work.pop("payloads") >= records
+    assert work.pop("payload_units") >= work.pop("payloads") >= records
     assert work == {
         "examined": 0,
         "checksums": batches,

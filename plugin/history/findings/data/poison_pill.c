@@ -59,8 +59,7 @@ struct state {
     struct kafka_keyed *counted; /* bool per offset, because clients fetch a poison pill again */
     struct kafka_keyed *fitting; /* bool per pills.format that some record fits */
     struct sample *sample;       /* of the current entry */
-    struct kafka_payload_budget budget;
-    uint32_t budget_frame;
+    struct kafka_account account;
     unsigned leading_count;
 };
 
@@ -75,15 +74,22 @@ static void *create(struct kafka_history *history)
     return state;
 }
 
-static bool on_entry(void *context, const struct kafka_observation *seen, const struct kafka_entries *entries _U_,
+static void on_set(void *context, const struct kafka_observation *seen, const struct kafka_record_set *set,
+                   const struct kafka_topic *topic _U_)
+{
+    struct state *state = context;
+
+    if (state->account.frame != seen->info.at.frame) {
+        state->account = (struct kafka_account){.frame = seen->info.at.frame};
+    }
+    state->account.captured += kafka_captured_remaining(&set->records);
+}
+
+static bool on_entry(void *context, const struct kafka_observation *seen _U_, const struct kafka_entries *entries _U_,
                      const struct kafka_topic *topic)
 {
     struct state *state = context;
 
-    if (state->budget_frame != seen->info.at.frame) {
-        state->budget_frame = seen->info.at.frame;
-        state->budget = (struct kafka_payload_budget){0};
-    }
     state->sample = kafka_keyed_get(state->samples, &(struct kafka_key){.refs = {topic}});
     return true;
 }
@@ -102,8 +108,7 @@ static bool examine(struct state *state, const struct kafka_observation *seen, c
     const struct kafka_payload_input input = {
         .history = seen->history,
         .scope = seen->pool,
-        .budget = &state->budget,
-        .frame = seen->info.at.frame,
+        .account = &state->account,
         .topic = set->ref.topic,
         .part = part,
         .bytes = part == KAFKA_PART_KEY ? record->data + span->offset : record->value_bytes,
@@ -119,7 +124,10 @@ static bool examine(struct state *state, const struct kafka_observation *seen, c
     bool has_format = payload.is_from_rule || payload.framing.kind != KAFKA_FRAMING_NONE;
     state->sample->resolved[part]++;
     state->sample->has_format[part] |= has_format;
-    seen->history->findings_dropped += has_format && payload.problem == KAFKA_PAYLOAD_LIMIT;
+    /* Plain JSON has no schema that it could violate. */
+    if (has_format || payload.format != KAFKA_PAYLOAD_JSON) {
+        kafka_payload_count_unchecked(&input, &payload, seen->history->findings_unchecked);
+    }
     /* A schema that is missing here may well be in the registry. */
     if (kafka_payload_is_poison(payload.problem) && payload.problem != KAFKA_PAYLOAD_UNKNOWN_ID) {
         suspect->pill.problem = payload.problem;
@@ -221,6 +229,10 @@ static void set_confidence(const struct state *state, const struct kafka_finding
     const struct kafka_payload_schema *schema = mismatch->schema;
 
     finding->is_likely = mismatch->problem != KAFKA_PAYLOAD_MISMATCH;
+    if (!finding->is_likely && schema != NULL && schema->is_unconfirmed) {
+        finding->is_likely = true;
+        finding->summary = wmem_strdup_printf(report->scope, "%s; %s", finding->summary, KAFKA_UNCONFIRMED_SCHEMA);
+    }
     if (finding->is_likely || (schema != NULL && schema->source.frame != 0) ||
         kafka_keyed_find(state->fitting, &(struct kafka_key){.refs = {mismatch->format}}) != NULL) {
         return;
@@ -268,5 +280,9 @@ static void report_pills(const void *context, struct kafka_finding_report *repor
     }
 }
 
-const struct kafka_detector kafka_poison_pill_detector = {
-    .create = create, .on_entry = on_entry, .on_record = on_record, .report = report_pills, .reads_logs = true};
+const struct kafka_detector kafka_poison_pill_detector = {.create = create,
+                                                          .on_set = on_set,
+                                                          .on_entry = on_entry,
+                                                          .on_record = on_record,
+                                                          .report = report_pills,
+                                                          .reads_logs = true};

@@ -2,12 +2,13 @@
 /* Resolves the references of stored schemas and parses them on demand. */
 #include <string.h>
 
+#include "history/containers/hash.h"
 #include "history/payload/store/store.h"
 #include "wire/payload/avro/schema.h"
 #include "wire/payload/connect.h"
+#include "wire/payload/json_scan.h"
 #include "wire/payload/protobuf/schema.h"
 
-/* Counts the parsers' input as well as their output, so that it also bounds the time spent on invalid schemas. */
 #define MAX_COMPILED_BYTES ((size_t)256 << 20)
 
 /* An upper estimate of the bytes that jansson allocates for each byte of a schema. */
@@ -19,12 +20,26 @@ struct closure {
     struct kafka_definition *definitions[KAFKA_MAX_SCHEMA_REFERENCES + 1];
     unsigned count;
     const char *missing; /* key of a reference that is unknown, or NULL */
+    bool is_limit;       /* the error is a resource limit */
     char error[KAFKA_VALUE_ERROR_SIZE];
 };
 
 static struct kafka_definition *definition_of(const struct kafka_payload_schema *schema)
 {
     return ((const struct kafka_stored_schema *)schema)->definition;
+}
+
+static bool fail_by_limit(struct closure *closure, const char *error)
+{
+    g_strlcpy(closure->error, error, sizeof closure->error);
+    closure->is_limit = true;
+    return false;
+}
+
+static bool spend(struct closure *closure, size_t units)
+{
+    return kafka_budget_spend(&closure->schemas->budget, &closure->schemas->account, units) ||
+           fail_by_limit(closure, KAFKA_BUDGET_ERROR);
 }
 
 static void include(struct closure *closure, struct kafka_definition *definition)
@@ -57,11 +72,13 @@ static bool include_references(struct closure *closure)
         const struct kafka_definition *definition = closure->definitions[i];
         total += definition->reference_count;
         if (total > KAFKA_MAX_SCHEMA_REFERENCES) {
-            g_strlcpy(closure->error, "too many references", sizeof closure->error);
-            return false;
+            return fail_by_limit(closure, "too many references");
         }
         for (unsigned j = 0; j < definition->reference_count; j++) {
             const char *key = definition->references[j];
+            if (!spend(closure, 1 + strlen(key) / KAFKA_BYTES_PER_UNIT)) {
+                return false;
+            }
             const struct kafka_stored_schema *stored = wmem_map_lookup(closure->schemas->by_key, key);
             if (stored == NULL) {
                 closure->missing = key;
@@ -117,17 +134,20 @@ static bool include_imports(struct closure *closure, const struct kafka_protobuf
 
 static bool charge_input(struct closure *closure)
 {
-    size_t total = closure->schemas->compiled_bytes;
+    size_t size = 0;
+    size_t values = 0;
 
     for (unsigned i = 0; i < closure->count; i++) {
-        total += closure->definitions[i]->size;
+        size += closure->definitions[i]->size;
+        values += closure->definitions[i]->values;
     }
-    if (total > MAX_COMPILED_BYTES) {
-        g_strlcpy(closure->error, "the memory limit for parsed schemas was reached", sizeof closure->error);
-        return false;
+    if (values > KAFKA_JSON_MAX_VALUES) {
+        return fail_by_limit(closure, "the schema is too large");
     }
-    closure->schemas->compiled_bytes = total + sizeof closure->error;
-    return true;
+    if (closure->schemas->compiled_bytes > MAX_COMPILED_BYTES) {
+        return fail_by_limit(closure, "the memory limit for parsed schemas was reached");
+    }
+    return spend(closure, kafka_store_parse_cost(size, values));
 }
 
 static struct kafka_avro_schema *parse_avro(struct closure *closure)
@@ -182,16 +202,28 @@ static json_t *parse_json_schema(struct closure *closure, const struct kafka_def
     return schema;
 }
 
-static const char *describe_failure(struct closure *closure)
+/* Reuses the `previous` text, which may be NULL, because a schema that reached a limit is retried. */
+static const char *describe_failure(struct closure *closure, const char *previous)
 {
-    if (closure->missing != NULL) {
+    if (closure->missing != NULL && !closure->is_limit) {
         g_strlcat(closure->error, "; missing reference: ", sizeof closure->error);
         g_strlcat(closure->error, closure->missing, sizeof closure->error);
     }
     char *valid = g_utf8_make_valid(closure->error, -1);
-    const char *text = wmem_strdup(closure->schemas->scope, valid);
+    const char *text = g_strcmp0(valid, previous) == 0 ? previous : wmem_strdup(closure->schemas->scope, valid);
     g_free(valid);
     return text;
+}
+
+/* Returns a nonzero number that differs, except by chance, for other definitions. */
+static uint64_t identify_sources(const struct closure *closure)
+{
+    uint64_t sum = 0;
+
+    for (unsigned i = 0; i < closure->count; i++) {
+        sum += kafka_direct_hash(closure->definitions[i]);
+    }
+    return sum << 16 | closure->count;
 }
 
 /* Earlier results stay allocated, because callers may still point into them. */
@@ -203,8 +235,8 @@ static void update(struct kafka_schemas *schemas, struct kafka_definition *defin
     schemas->visits++;
     include(&closure, definition);
     bool is_resolved = definition->format == KAFKA_SCHEMA_JSON || include_references(&closure);
-    unsigned source_count = is_resolved ? closure.count : G_MAXUINT;
-    if (source_count == definition->source_count) {
+    uint64_t sources = is_resolved ? identify_sources(&closure) : 0;
+    if (is_resolved && sources == definition->sources && !definition->compiled.is_limit) {
         return;
     }
     if (definition->format == KAFKA_SCHEMA_JSON) {
@@ -215,9 +247,10 @@ static void update(struct kafka_schemas *schemas, struct kafka_definition *defin
         compiled.protobuf = parse_protobuf(&closure);
     }
     if (compiled.avro == NULL && compiled.protobuf == NULL && closure.error[0] != '\0') {
-        compiled.error = describe_failure(&closure);
+        compiled.error = describe_failure(&closure, definition->compiled.error);
+        compiled.is_limit = closure.is_limit;
     }
-    definition->source_count = source_count;
+    definition->sources = sources;
     definition->compiled = compiled;
 }
 

@@ -19,7 +19,7 @@ struct file {
     char *stem; /* `name` without its extension */
 };
 
-static struct file open_file(const char *path, size_t limit)
+static struct file open_file(struct kafka_schemas *schemas, const char *path, size_t limit)
 {
     struct file file = {.path = path, .name = g_filename_display_basename(path)};
     const char *dot = strrchr(file.name, '.');
@@ -29,6 +29,7 @@ static struct file open_file(const char *path, size_t limit)
     if (size >= 0 && (uint64_t)size <= limit) {
         (void)g_file_get_contents(path, &file.data, &file.size, NULL);
     }
+    schemas->account.captured += file.size;
     /* Windows tools write a byte order mark. */
     if (file.data != NULL && strncmp(file.data, "\xef\xbb\xbf", 3) == 0) {
         memset(file.data, ' ', 3);
@@ -84,7 +85,7 @@ const struct kafka_payload_schema *kafka_schemas_find_file(struct kafka_schemas 
     if (!wmem_map_contains(schemas->by_key, key)) {
         char *folder = g_canonicalize_filename(schemas->folder, NULL);
         char *absolute = g_canonicalize_filename(path, folder);
-        struct file file = open_file(absolute, KAFKA_MAX_SCHEMA_SIZE);
+        struct file file = open_file(schemas, absolute, KAFKA_MAX_SCHEMA_SIZE);
         add_schema(schemas, &file, format, key);
         close_file(&file);
         g_free(absolute);
@@ -117,9 +118,8 @@ static void add_segment(struct kafka_schemas *schemas, const struct file *file)
 {
     const struct kafka_cursor records =
         kafka_open_span((const uint8_t *)file->data, &(struct kafka_span){.length = file->size});
-    size_t budget = MAX_FILE_SIZE;
 
-    kafka_registry_add_records(schemas, &records, &budget, &(struct kafka_schema_source){file->name, 0, KAFKA_ID_ANY});
+    kafka_registry_add_records(schemas, &records, &(struct kafka_schema_source){file->name, 0, KAFKA_ID_ANY});
 }
 
 static void read_file(struct kafka_schemas *schemas, const char *path)
@@ -131,7 +131,7 @@ static void read_file(struct kafka_schemas *schemas, const char *path)
     if (!is_schema && !is_segment && !g_str_has_suffix(path, ".json")) {
         return;
     }
-    struct file file = open_file(path, is_schema ? KAFKA_MAX_SCHEMA_SIZE : MAX_FILE_SIZE);
+    struct file file = open_file(schemas, path, is_schema ? KAFKA_MAX_SCHEMA_SIZE : MAX_FILE_SIZE);
     if (file.data == NULL) {
         kafka_store_set_problem(schemas, file.name, "missing, unreadable or too large");
     } else if (is_schema) {

@@ -3,14 +3,20 @@
 
 #include <string.h>
 
+#include "history/containers/list.h"
 #include "history/payload/store/store.h"
+#include "history/produce/outcome.h"
 #include "history/topic_ids.h"
 #include "wire/payload/avro/schema.h"
+#include "wire/payload/json_scan.h"
 #include "wire/record/reader.h"
 
 #define TOPIC "_schemas"
 
 #define MAX_CONTEXT_LENGTH 256
+
+/* Subjects are hashed and displayed for each record. They are usually a topic or type name with a suffix. */
+#define MAX_SUBJECT_LENGTH 1024
 
 static const char *get_string(const json_t *object, const char *name)
 {
@@ -85,6 +91,30 @@ static struct kafka_definition *define(struct kafka_schemas *schemas, const json
     return definition;
 }
 
+static bool has_long_subject(const json_t *document)
+{
+    const json_t *references = json_object_get(document, "references");
+    size_t longest = json_string_length(json_object_get(document, "subject"));
+
+    for (size_t i = 0; i < json_array_size(references); i++) {
+        longest = MAX(longest, json_string_length(json_object_get(json_array_get(references, i), "subject")));
+    }
+    return longest > MAX_SUBJECT_LENGTH;
+}
+
+/* Pays for storing a schema. Returns false after setting the problem. */
+static bool is_within_limits(struct kafka_schemas *schemas, const json_t *document, const char *text)
+{
+    size_t values = kafka_json_count_values(text, strlen(text));
+
+    if (values > KAFKA_JSON_MAX_VALUES || has_long_subject(document)) {
+        kafka_store_set_problem(schemas, "schemas were skipped",
+                                "the limit is 500,000 values, and 1,024 bytes for a subject");
+        return false;
+    }
+    return kafka_store_spend(schemas, kafka_store_parse_cost(strlen(text), values));
+}
+
 /* Deleted schemas are kept, since records that use them remain. */
 static bool add_document(struct kafka_schemas *schemas, const json_t *document, const char *id,
                          const struct kafka_schema_source *source)
@@ -101,6 +131,9 @@ static bool add_document(struct kafka_schemas *schemas, const json_t *document, 
 
     if (text == NULL) {
         return false;
+    }
+    if (!is_within_limits(schemas, document, text)) {
+        return true;
     }
     struct kafka_definition *definition = define(schemas, document, text);
     kafka_store_add_ids(schemas, first_of(guid, id), &schema, definition);
@@ -123,6 +156,20 @@ bool kafka_registry_add(struct kafka_schemas *schemas, const json_t *document, c
     return is_found;
 }
 
+/* Parses JSON from the capture within the budget. Returns NULL if it is invalid, or after setting the problem. */
+static json_t *load(struct kafka_schemas *schemas, const char *text, size_t size)
+{
+    size_t available = kafka_budget_available(&schemas->budget, &schemas->account);
+    struct kafka_value_walk walk = {.budget = available};
+    enum kafka_value_status status = kafka_json_scan((const uint8_t *)text, size, &walk, &(struct kafka_json_scan){0});
+
+    kafka_budget_charge(&schemas->budget, &schemas->account, available - walk.budget);
+    if (status == KAFKA_VALUE_LIMIT) {
+        kafka_store_set_problem(schemas, "schemas were skipped", walk.budget == 0 ? KAFKA_BUDGET_ERROR : walk.error);
+    }
+    return status == KAFKA_VALUE_OK ? json_loadb(text, size, 0, NULL) : NULL;
+}
+
 struct record_context {
     struct kafka_schemas *schemas;
     const struct kafka_schema_source *source;
@@ -135,42 +182,64 @@ static void on_record(void *context, const struct kafka_data_record *record)
     if (record->value.length > KAFKA_MAX_SCHEMA_SIZE) {
         kafka_store_set_problem(ctx->schemas, ctx->source->name, "a record is too large");
     } else if (record->value.length > 0) {
-        json_t *document = json_loadb((const char *)record->value_bytes, record->value.length, 0, NULL);
+        json_t *document = load(ctx->schemas, (const char *)record->value_bytes, record->value.length);
         (void)add_document(ctx->schemas, document, NULL, ctx->source);
         json_decref(document);
     }
 }
 
-void kafka_registry_add_records(struct kafka_schemas *schemas, const struct kafka_cursor *records, size_t *budget,
+static enum kafka_read_result read_entry(struct record_context *ctx, const struct kafka_record_set_entry *entry,
+                                         const uint8_t *data)
+{
+    struct kafka_budget *budget = &ctx->schemas->budget;
+    struct kafka_account *account = &ctx->schemas->account;
+    struct kafka_reader reader = {
+        .options = kafka_budget_options(budget, account),
+        .max_records = (uint32_t)MIN(kafka_budget_available(budget, account), UINT32_MAX),
+        .budget.decompressed = account->read.decompressed,
+    };
+
+    reader.options.verify_checksums = true;
+    reader.options.show_passwords = true;
+    enum kafka_read_result result = kafka_reader_check(&reader.options, entry, data);
+    if (result == KAFKA_READ_OK) {
+        result = kafka_reader_read(&reader, entry, data, NULL, on_record, ctx);
+    }
+    size_t decompressed = reader.budget.decompressed - account->read.decompressed;
+    account->read.decompressed = reader.budget.decompressed;
+    kafka_budget_charge(budget, account, reader.budget.records + decompressed / KAFKA_BYTES_PER_UNIT);
+    kafka_buffer_free(&reader.buffer);
+    return result;
+}
+
+void kafka_registry_add_records(struct kafka_schemas *schemas, const struct kafka_cursor *records,
                                 const struct kafka_schema_source *source)
 {
     struct record_context ctx = {schemas, source};
     struct kafka_cursor cursor = *records;
     struct kafka_record_set_entry entry;
-    struct kafka_reader reader = {
-        .options = {.verify_checksums = true,
-                    .show_passwords = true,
-                    .max_decompressed_batch = KAFKA_FIND_MAX_BYTES,
-                    .max_decompressed_packet = (uint32_t)MIN(*budget, INT32_MAX)},
-        .max_records = UINT32_MAX,
-    };
 
-    while (*budget > 0 && kafka_record_set_next(&cursor, &entry) != KAFKA_ITEM_END) {
-        (void)kafka_reader_resynchronize(&reader.budget, &cursor, &entry);
-        enum kafka_read_result result = kafka_reader_check(&reader.options, &entry, cursor.data);
-        if (result == KAFKA_READ_OK) {
-            result = kafka_reader_read(&reader, &entry, cursor.data, NULL, on_record, &ctx);
+    schemas->account.captured += kafka_captured_remaining(records);
+    while (kafka_record_set_next(&cursor, &entry) != KAFKA_ITEM_END) {
+        /* A file has no frames, so the limits for a packet apply to each of its batches. */
+        if (source->frame != schemas->read_frame || source->frame == 0) {
+            schemas->read_frame = source->frame;
+            schemas->account.read = (struct kafka_read_budget){0};
         }
+        (void)kafka_reader_resynchronize(&schemas->account.read, &cursor, &entry);
+        enum kafka_read_result result = read_entry(&ctx, &entry, cursor.data);
         if (result != KAFKA_READ_OK && result != KAFKA_READ_PARTIAL) {
             kafka_store_set_problem(schemas, source->name, "some records are corrupt, truncated or too large");
         }
     }
-    *budget -= MIN(*budget, reader.budget.decompressed + reader.budget.searched);
-    kafka_buffer_free(&reader.buffer);
 }
 
-static bool is_registry_topic(const struct kafka_history *history, const struct kafka_topic_ref *topic)
+static bool has_schemas(const struct kafka_history *history, const struct kafka_topic_ref *topic,
+                        const struct kafka_cursor *records)
 {
+    if (history->schemas == NULL || records->offset >= records->limit || topic->bytes == NULL) {
+        return false;
+    }
     if (!topic->is_id) {
         return topic->length == strlen(TOPIC) && memcmp(topic->bytes, TOPIC, topic->length) == 0;
     }
@@ -179,12 +248,50 @@ static bool is_registry_topic(const struct kafka_history *history, const struct 
 }
 
 void kafka_registry_track_records(const struct kafka_history *history, const struct kafka_topic_ref *topic,
-                                  const struct kafka_cursor *records, size_t *budget, uint32_t frame)
+                                  const struct kafka_cursor *records, uint32_t frame)
 {
-    if (history->schemas != NULL && records->offset < records->limit && topic->bytes != NULL &&
-        is_registry_topic(history, topic)) {
-        kafka_registry_add_records(history->schemas, records, budget,
+    if (has_schemas(history, topic, records)) {
+        kafka_registry_add_records(history->schemas, records,
                                    &(struct kafka_schema_source){TOPIC " topic", frame, KAFKA_ID_ANY});
+    }
+}
+
+/* A schema that a Produce request defines. */
+struct schema_write {
+    struct kafka_partition_ref partition; /* with an interned topic */
+    struct kafka_stored_schema *stored;
+};
+
+void kafka_registry_track_write(const struct kafka_tracking *tracking, const struct kafka_partition_ref *ref,
+                                const struct kafka_cursor *records)
+{
+    struct kafka_history *history = tracking->history;
+
+    if (!has_schemas(history, &ref->topic, records)) {
+        return;
+    }
+    GPtrArray *written = history->schemas->written = g_ptr_array_new();
+    kafka_registry_track_records(history, &ref->topic, records, tracking->info.at.frame);
+    history->schemas->written = NULL;
+    for (unsigned i = 0; i < written->len; i++) {
+        const struct schema_write write = {{kafka_topic_intern(history->topics, &ref->topic)->ref, ref->partition},
+                                           written->pdata[i]};
+        kafka_list_add(&kafka_state_ensure(history, tracking->exchange)->schema_writes, history->scope, &write,
+                       sizeof write);
+    }
+    g_ptr_array_unref(written);
+}
+
+void kafka_registry_track_outcome(const struct kafka_history *history, const struct kafka_exchange *exchange)
+{
+    wmem_array_t *writes = exchange->state != NULL ? g_steal_pointer(&exchange->state->schema_writes) : NULL;
+
+    for (uint32_t i = 0; i < kafka_list_count(writes); i++) {
+        const struct schema_write *write = wmem_array_index(writes, i);
+        enum kafka_record_status status = kafka_outcome_find(history, exchange, &write->partition).status;
+        if (status != KAFKA_STATUS_UNACKNOWLEDGED) {
+            kafka_store_settle_write(history->schemas, write->stored, status != KAFKA_STATUS_FAILED);
+        }
     }
 }
 
@@ -203,23 +310,24 @@ static const char *last_segment(const char *path, const char *marker)
 }
 
 /* The response to a registration may have only the ID. Takes ownership of `response`. */
-static json_t *merge_request(json_t *response, const char *request)
+static json_t *merge_request(struct kafka_schemas *schemas, json_t *response, const char *request)
 {
     if (request == NULL || get_string(response, "schema") != NULL || json_object_get(response, "id") == NULL) {
         return response;
     }
-    json_t *merged = json_loads(request, 0, NULL);
+    json_t *merged = load(schemas, request, strlen(request));
     (void)json_object_update(merged, response);
     json_decref(response);
     return merged;
 }
 
 void kafka_registry_track_http(struct kafka_schemas *schemas, const char *uri, const char *request,
-                               const char *response, uint32_t frame)
+                               const char *response, size_t captured, uint32_t frame)
 {
     char *path = uri != NULL ? g_strndup(uri, strcspn(uri, "?")) : g_strdup("");
     json_t *document;
 
+    schemas->account.captured += captured;
     if (g_str_has_suffix(path, "/")) {
         path[strlen(path) - 1] = '\0';
     }
@@ -229,7 +337,7 @@ void kafka_registry_track_http(struct kafka_schemas *schemas, const char *uri, c
         document = json_pack("{ss}", "schema", response);
     } else {
         id = first_of(last_segment(path, "/schemas/ids/"), last_segment(path, "/schemas/guids/"));
-        document = merge_request(json_loads(response, 0, NULL), request);
+        document = merge_request(schemas, load(schemas, response, strlen(response)), request);
     }
     (void)kafka_registry_add(schemas, document, id,
                              &(struct kafka_schema_source){"registry response", frame,

@@ -8,8 +8,8 @@
 
 #include <jansson.h>
 
-#include "history/history.h"
 #include "history/payload/schemas.h"
+#include "history/state.h"
 #include "wire/partitions.h"
 
 /*
@@ -19,19 +19,29 @@
 bool kafka_registry_add(struct kafka_schemas *schemas, const json_t *document, const char *id,
                         const struct kafka_schema_source *source);
 
-/* Adds the schemas in a record set of the _schemas topic. Deducts scanned and decompressed bytes from *budget. */
-void kafka_registry_add_records(struct kafka_schemas *schemas, const struct kafka_cursor *records, size_t *budget,
+/* Adds the schemas in a record set of the _schemas topic. */
+void kafka_registry_add_records(struct kafka_schemas *schemas, const struct kafka_cursor *records,
                                 const struct kafka_schema_source *source);
 
-/* Calls kafka_registry_add_records() if `topic` is _schemas. First pass only. */
+/* Calls kafka_registry_add_records() for fetched or stored records if `topic` is _schemas. First pass only. */
 void kafka_registry_track_records(const struct kafka_history *history, const struct kafka_topic_ref *topic,
-                                  const struct kafka_cursor *records, size_t *budget, uint32_t frame);
+                                  const struct kafka_cursor *records, uint32_t frame);
+
+/* Like kafka_registry_track_records(), for produced records. Their schemas are unconfirmed until the response. */
+void kafka_registry_track_write(const struct kafka_tracking *tracking, const struct kafka_partition_ref *ref,
+                                const struct kafka_cursor *records);
+
+/* Confirms or removes the schemas of a Produce request whose response has been tracked. First pass only. */
+void kafka_registry_track_outcome(const struct kafka_history *history, const struct kafka_exchange *exchange);
 
 /* Returns whether a request for `uri` or its response may contain a schema. */
 bool kafka_registry_is_uri(const char *uri);
 
-/* Tracks a successful HTTP exchange, given its bodies. `uri` and `request` are NULL if unknown. First pass only. */
+/*
+ * Tracks a successful HTTP exchange, given its bodies. `uri` and `request` are NULL if unknown. `captured` is the size
+ * of the bodies on the wire, in bytes. First pass only.
+ */
 void kafka_registry_track_http(struct kafka_schemas *schemas, const char *uri, const char *request,
-                               const char *response, uint32_t frame);
+                               const char *response, size_t captured, uint32_t frame);
 
 #endif

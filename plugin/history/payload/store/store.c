@@ -7,6 +7,7 @@
 #include "history/containers/hash.h"
 #include "history/topics.h"
 #include "wire/payload/avro/schema.h"
+#include "wire/payload/json_scan.h"
 #include "wire/payload/protobuf/schema.h"
 #include "wire/text/uuid.h"
 #include "wire/topic_names.h"
@@ -32,7 +33,7 @@ static void free_json(void *json)
     json_decref(json);
 }
 
-struct kafka_schemas *kafka_store_new(const char *folder)
+struct kafka_schemas *kafka_store_new(const char *folder, const struct kafka_options *options)
 {
     wmem_allocator_t *scope = wmem_allocator_new(WMEM_ALLOCATOR_SIMPLE);
     struct kafka_schemas *schemas = wmem_new(scope, struct kafka_schemas);
@@ -48,6 +49,7 @@ struct kafka_schemas *kafka_store_new(const char *folder)
         .protobuf = g_ptr_array_new_with_free_func(free_protobuf),
         .connect = g_ptr_array_new_with_free_func(free_json),
     };
+    kafka_budget_init(&schemas->budget, options);
     return schemas;
 }
 
@@ -58,6 +60,7 @@ void kafka_store_free(struct kafka_schemas *schemas)
         g_ptr_array_unref(schemas->avro);
         g_ptr_array_unref(schemas->protobuf);
         g_ptr_array_unref(schemas->connect);
+        kafka_budget_clear(&schemas->budget);
         wmem_destroy_allocator(schemas->scope);
     }
 }
@@ -69,6 +72,8 @@ void kafka_store_forget_frames(struct kafka_schemas *schemas)
         stored->schema.source.frame = 0;
     }
     g_ptr_array_set_size(schemas->with_frame, 0);
+    kafka_budget_forget_frames(&schemas->budget);
+    schemas->read_frame = 0;
 }
 
 void kafka_store_set_problem(struct kafka_schemas *schemas, const char *source, const char *problem)
@@ -81,6 +86,16 @@ void kafka_store_set_problem(struct kafka_schemas *schemas, const char *source, 
 const char *kafka_schemas_problem(const struct kafka_schemas *schemas)
 {
     return schemas != NULL ? schemas->problem : NULL;
+}
+
+bool kafka_store_spend(struct kafka_schemas *schemas, size_t units)
+{
+    bool is_spent = kafka_budget_spend(&schemas->budget, &schemas->account, units);
+
+    if (!is_spent) {
+        kafka_store_set_problem(schemas, "schemas were skipped", KAFKA_BUDGET_ERROR);
+    }
+    return is_spent;
 }
 
 static bool reserve(struct kafka_schemas *schemas, size_t size)
@@ -99,6 +114,7 @@ static struct kafka_definition *copy_definition(wmem_allocator_t *scope, const s
 
     if (draft->text != NULL) {
         copy->text = draft->size > 0 ? wmem_memdup(scope, draft->text, draft->size) : "";
+        copy->values = kafka_json_count_values(draft->text, draft->size);
     }
     copy->directory = draft->directory != NULL ? wmem_strdup(scope, draft->directory) : NULL;
     copy->references = (const char **)wmem_alloc(scope, draft->reference_count * sizeof(char *));
@@ -129,6 +145,17 @@ struct kafka_definition *kafka_store_define(struct kafka_schemas *schemas, const
     return definition;
 }
 
+/* Any source but a write to _schemas confirms a schema. */
+static void note_source(struct kafka_schemas *schemas, struct kafka_stored_schema *stored)
+{
+    if (schemas->written == NULL) {
+        stored->schema.is_unconfirmed = false;
+    } else if (stored->schema.is_unconfirmed) {
+        stored->pending_writes++;
+        g_ptr_array_add(schemas->written, stored);
+    }
+}
+
 void kafka_store_add(struct kafka_schemas *schemas, const char *key, const struct kafka_payload_schema *schema,
                      struct kafka_definition *definition)
 {
@@ -141,10 +168,12 @@ void kafka_store_add(struct kafka_schemas *schemas, const char *key, const struc
             if (old->schema.source.id_kind != schema->source.id_kind) {
                 old->schema.source.id_kind = KAFKA_ID_ANY;
             }
+            note_source(schemas, old);
             return;
         }
         if (++count == MAX_DEFINITIONS_PER_KEY) {
             old->schema.has_dropped_conflict = true;
+            kafka_store_set_problem(schemas, "schemas were skipped", "an ID or name has too many definitions");
             return;
         }
         last = old;
@@ -154,7 +183,10 @@ void kafka_store_add(struct kafka_schemas *schemas, const char *key, const struc
         return;
     }
     struct kafka_stored_schema *stored = wmem_new(schemas->scope, struct kafka_stored_schema);
-    *stored = (struct kafka_stored_schema){.schema = *schema, .definition = definition};
+    *stored = (struct kafka_stored_schema){
+        .schema = *schema, .definition = definition, .key = wmem_strdup(schemas->scope, key)};
+    stored->schema.is_unconfirmed = true;
+    note_source(schemas, stored);
     stored->schema.format = definition->format;
     stored->schema.subject = schema->subject != NULL ? wmem_strdup(schemas->scope, schema->subject) : NULL;
     stored->schema.source.name = wmem_strdup(schemas->scope, schema->source.name);
@@ -165,8 +197,40 @@ void kafka_store_add(struct kafka_schemas *schemas, const char *key, const struc
         last->next = stored;
         last->schema.conflict = &stored->schema;
     } else {
-        wmem_map_insert(schemas->by_key, wmem_strdup(schemas->scope, key), stored);
+        wmem_map_insert(schemas->by_key, stored->key, stored);
     }
+    schemas->generation++;
+}
+
+/* Replaces `old` by its successor if it is the map's value for `key`. The map keeps its key. */
+static void unlink_first(wmem_map_t *map, const void *key, const struct kafka_stored_schema *old)
+{
+    if (wmem_map_lookup(map, key) != old) {
+        return;
+    }
+    if (old->next != NULL) {
+        wmem_map_insert(map, key, old->next);
+    } else {
+        wmem_map_remove(map, key);
+    }
+}
+
+void kafka_store_settle_write(struct kafka_schemas *schemas, struct kafka_stored_schema *stored, bool is_accepted)
+{
+    stored->schema.is_unconfirmed &= !is_accepted;
+    if (--stored->pending_writes > 0 || !stored->schema.is_unconfirmed) {
+        return;
+    }
+    for (struct kafka_stored_schema *each = wmem_map_lookup(schemas->by_key, stored->key); each != NULL;
+         each = each->next) {
+        if (each->next == stored) {
+            each->next = stored->next;
+            each->schema.conflict = stored->schema.conflict;
+            each->schema.has_dropped_conflict |= stored->schema.has_dropped_conflict;
+        }
+    }
+    unlink_first(schemas->by_key, stored->key, stored);
+    unlink_first(schemas->by_id, &stored->schema.id, stored);
     schemas->generation++;
 }
 

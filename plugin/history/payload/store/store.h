@@ -5,6 +5,7 @@
 
 #include <wsutil/wmem/wmem.h>
 
+#include "history/payload/budget.h"
 #include "history/payload/schemas.h"
 
 /* Limit for the text of one schema, in bytes. Registries default to about 1 MB. */
@@ -18,20 +19,23 @@ struct kafka_definition {
     enum kafka_schema_format format;
     const char *text; /* NULL for an unreadable file */
     size_t size;
+    size_t values;           /* kafka_json_count_values(); set by the store */
     const char *directory;   /* of its file, or NULL */
     const char **references; /* keys */
     unsigned reference_count;
     /* Private to compile.c. */
     struct kafka_compiled_schema compiled;
-    uint64_t generation;   /* of the store when the references were last looked up */
-    uint64_t visit;        /* the last traversal that reached this definition */
-    unsigned source_count; /* definitions that went into `compiled`, excluding imported files */
+    uint64_t generation; /* of the store when the references were last looked up */
+    uint64_t visit;      /* the last traversal that reached this definition */
+    uint64_t sources;    /* identifies the definitions that went into `compiled`, excluding imported files */
 };
 
 struct kafka_stored_schema {
     struct kafka_payload_schema schema; /* must be first */
     struct kafka_definition *definition;
     struct kafka_stored_schema *next; /* same as schema.conflict */
+    const char *key;
+    unsigned pending_writes; /* that define it and have not been rejected */
 };
 
 struct kafka_schemas {
@@ -44,15 +48,19 @@ struct kafka_schemas {
     GPtrArray *avro;         /* owns the compiled schemas */
     GPtrArray *protobuf;
     GPtrArray *connect;
+    GPtrArray *written; /* during a write to _schemas, receives the struct kafka_stored_schema that it defines */
+    struct kafka_budget budget;
+    struct kafka_account account; /* the bytes of all sources pay for storing and parsing the schemas */
+    uint32_t read_frame;          /* that account.read belongs to */
     size_t text_bytes;
     size_t compiled_bytes;
-    uint64_t generation; /* changes with every addition */
+    uint64_t generation; /* changes with every addition and removal */
     uint64_t visits;
     const char *problem;
 };
 
 /* Returns an empty store, to be freed with kafka_store_free(), which accepts NULL. Does not read `folder`. */
-struct kafka_schemas *kafka_store_new(const char *folder);
+struct kafka_schemas *kafka_store_new(const char *folder, const struct kafka_options *options);
 void kafka_store_free(struct kafka_schemas *schemas);
 
 /* Call when frame numbers start over. */
@@ -60,6 +68,15 @@ void kafka_store_forget_frames(struct kafka_schemas *schemas);
 
 /* Sets the text of kafka_schemas_problem(), unless there is one. */
 void kafka_store_set_problem(struct kafka_schemas *schemas, const char *source, const char *problem);
+
+/* Returns the units of the budget for parsing `size` bytes of schema text with that many JSON `values`. */
+static inline size_t kafka_store_parse_cost(size_t size, size_t values)
+{
+    return 64 + size / 8 + values;
+}
+
+/* Spends units of the store's account. Returns false after setting the problem. */
+bool kafka_store_spend(struct kafka_schemas *schemas, size_t units);
 
 /* Returns the store's copy of `draft`, or NULL if a limit is reached. */
 struct kafka_definition *kafka_store_define(struct kafka_schemas *schemas, const struct kafka_definition *draft);
@@ -74,6 +91,9 @@ void kafka_store_add(struct kafka_schemas *schemas, const char *key, const struc
 /* Like kafka_store_add(), under the schema's ID and under `guid`, as far as they are valid. `guid` may be NULL. */
 void kafka_store_add_ids(struct kafka_schemas *schemas, const char *guid, const struct kafka_payload_schema *schema,
                          struct kafka_definition *definition);
+
+/* Applies the response to a write that defined `stored`. A schema whose writes were all rejected is removed. */
+void kafka_store_settle_write(struct kafka_schemas *schemas, struct kafka_stored_schema *stored, bool is_accepted);
 
 /* Returns the decimal schema ID in `text`, or -1. */
 int64_t kafka_store_parse_id(const char *text);

@@ -58,11 +58,12 @@ static bool emit(struct decoder *decoder, const struct kafka_value_event *event)
 {
     struct kafka_value_walk *walk = decoder->walk;
     size_t cost = 1 + (event->name_length + event->size) / 16;
+    bool is_affordable = cost <= walk->budget;
 
-    if (cost > walk->budget || ++decoder->events > FREE_EVENTS + (uint64_t)decoder->cursor.offset * EVENTS_PER_BYTE) {
+    walk->budget -= MIN(cost, walk->budget);
+    if (!is_affordable || ++decoder->events > FREE_EVENTS + (uint64_t)decoder->cursor.offset * EVENTS_PER_BYTE) {
         return fail(decoder, KAFKA_VALUE_LIMIT, "too much data to decode");
     }
-    walk->budget -= cost;
     if (walk->callback != NULL) {
         walk->callback(walk->context, event);
     }
