@@ -11,8 +11,8 @@
 
 /*
  * Sets the label of an item in a visible tree. Replaces proto_item_set_text(), which costs more than all other work on
- * the item. `text` is copied and must be UTF-8 without control characters. No-op if `item` is NULL or `length` is
- * ITEM_LABEL_LENGTH or more.
+ * the item. `text` is copied; kafka_escape_labels() makes it safe to print later. No-op if `item` is NULL or `length`
+ * is ITEM_LABEL_LENGTH or more.
  */
 static inline void kafka_item_set_label(proto_item *item, const char *text, size_t length)
 {

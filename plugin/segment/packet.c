@@ -19,6 +19,7 @@
 #include "host/value_names.h"
 #include "view/message.h"
 #include "host/preferences.h"
+#include "host/escape.h"
 #include "host/printed_fields.h"
 #include "view/record/records.h"
 #include "view/record/summary.h"
@@ -115,8 +116,9 @@ static void set_columns(struct chunk_view *chunk, packet_info *pinfo, bool wants
     struct kafka_text text;
 
     if (header->partition >= 0) {
-        char *name =
-            wmem_strdup_printf(pinfo->pool, "%.*s-%d", (int)header->topic_length, header->topic, header->partition);
+        const char *name =
+            kafka_printable(pinfo->pool, wmem_strdup_printf(pinfo->pool, "%.*s-%d", (int)header->topic_length,
+                                                            header->topic, header->partition));
         set_address(&pinfo->src, AT_STRINGZ, (int)strlen(name) + 1, name);
     }
     col_set_str(pinfo->cinfo, COL_PROTOCOL, "Kafka");
@@ -128,7 +130,7 @@ static void set_columns(struct chunk_view *chunk, packet_info *pinfo, bool wants
         kafka_text_string(&text, problems.has_bad_index ? " [bad index]" : "");
         kafka_status_summarize(&text, pinfo, wmem_array_index(chunk->sets, 0));
         append_record_summary(&text, chunk);
-        col_add_str(pinfo->cinfo, COL_INFO, chunk->summary);
+        col_add_str(pinfo->cinfo, COL_INFO, kafka_printable(pinfo->pool, chunk->summary));
     }
 }
 
@@ -282,6 +284,7 @@ static int dissect_chunk(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, vo
         kafka_findings_track_log(kafka_capture->findings, &packet, chunk.sets, chunk.is_corrupt);
     }
     set_columns(&chunk, pinfo, col_get_writable(pinfo->cinfo, COL_INFO) || (kafka_tree_is_visible(tree)));
+    const proto_item *previous = kafka_tree_last_item(tree);
     bool is_hidden = kafka_hide_unprinted(pinfo, tree);
     TRY
     {
@@ -289,6 +292,7 @@ static int dissect_chunk(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, vo
     }
     FINALLY
     {
+        kafka_escape_labels(tree, previous);
         kafka_restore_unprinted(tree, is_hidden);
     }
     ENDTRY;

@@ -28,6 +28,7 @@
 #include "view/packet.h"
 #include "view/pdu/columns.h"
 #include "view/pdu/pdu.h"
+#include "host/escape.h"
 #include "host/preferences.h"
 #include "host/printed_fields.h"
 #include "stream/proxy.h"
@@ -325,6 +326,7 @@ static void show_guarded(tvbuff_t *tvb, const struct kafka_call *call, const str
                          const struct kafka_assumption *assumption)
 {
     proto_tree *tree = tree_unless_full(call);
+    const proto_item *previous = kafka_tree_last_item(call->tree);
     bool is_hidden = kafka_hide_unprinted(call->pinfo, tree);
 
     TRY
@@ -337,6 +339,7 @@ static void show_guarded(tvbuff_t *tvb, const struct kafka_call *call, const str
     }
     FINALLY
     {
+        kafka_escape_labels(call->tree, previous);
         /* Restore the tree even if an exception propagates to the caller. */
         kafka_restore_unprinted(tree, is_hidden);
     }

@@ -2,6 +2,7 @@
 #include "compat.h"
 
 #include "stream/proxy.h"
+#include "host/escape.h"
 #include "view/packet.h"
 
 #include <epan/address.h>
@@ -89,7 +90,7 @@ size_t kafka_proxy_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
     if (!pinfo->fd->visited) {
         kafka_connection_get(pinfo)->proxy_size = (uint32_t)header.length;
     }
-    const char *text = header_text(tvb, pinfo, &header);
+    const char *text = kafka_printable(pinfo->pool, header_text(tvb, pinfo, &header));
     proto_item *root = proto_tree_add_item(tree, proto_kafka, tvb, 0, (int)header.length, ENC_NA);
     proto_item_append_text(root, " (%s)", text);
     proto_tree_add_string(proto_item_add_subtree(root, ett_kafka), hf_kafka_proxy_header, tvb, 0, (int)header.length,

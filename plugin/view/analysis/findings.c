@@ -8,6 +8,7 @@
 #include "history/containers/hash.h"
 #include "history/containers/list.h"
 #include "host/process.h"
+#include "host/escape.h"
 #include "host/preferences.h"
 #include "host/printed_fields.h"
 #include "host/registration.h"
@@ -15,7 +16,6 @@
 #include "host/work_counts.h"
 #include "view/capture.h"
 #include "view/item/expert.h"
-#include "wire/text/escape.h"
 
 /* Bounds the tree: one response can be evidence for thousands of partitions. */
 #define MAX_PER_FRAME 100
@@ -138,11 +138,7 @@ static void refresh_marks(void)
 static void show_finding(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, const struct kafka_finding *finding)
 {
     const struct kafka_finding_type *type = &kafka_finding_types[finding->kind];
-    GString *escaped = g_string_new(NULL);
-
-    kafka_append_escaped(escaped, finding->summary, strlen(finding->summary), KAFKA_QUOTE_NONE);
-    const char *summary = wmem_strdup(pinfo->pool, escaped->str);
-    g_string_free(escaped, TRUE);
+    const char *summary = kafka_printable(pinfo->pool, finding->summary);
     proto_item *item = proto_tree_add_string(tree, hf_finding, tvb, 0, 0, type->name);
     proto_tree *details = proto_item_add_subtree(item, ett_finding);
     proto_item_set_generated(item);

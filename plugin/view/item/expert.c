@@ -4,10 +4,9 @@
 #include "view/item/expert.h"
 
 #include <stdarg.h>
-#include <string.h>
 
+#include "host/escape.h"
 #include "view/packet.h"
-#include "wire/text/builder.h"
 
 /* Wireshark queues at most 5,000 tap entries per packet and warns on stderr about each additional one. */
 #define MAX_EXPERTS 4000
@@ -130,17 +129,6 @@ void kafka_expert_add(packet_info *pinfo, proto_item *item, expert_field *ei)
     }
 }
 
-/* Truncates text in place to fit an item label. Wireshark could split a UTF-8 sequence, producing invalid XML. */
-static void truncate_to_label(char *text)
-{
-    static const char ellipsis[] = KAFKA_ELLIPSIS;
-
-    if (strlen(text) >= ITEM_LABEL_LENGTH) {
-        char *end = text + kafka_utf8_prefix(text, ITEM_LABEL_LENGTH, ITEM_LABEL_LENGTH - sizeof ellipsis);
-        memcpy(end, ellipsis, sizeof ellipsis);
-    }
-}
-
 void kafka_expert_add_format(packet_info *pinfo, proto_item *item, expert_field *ei, const char *format, ...)
 {
     va_list arguments;
@@ -152,6 +140,5 @@ void kafka_expert_add_format(packet_info *pinfo, proto_item *item, expert_field 
     va_start(arguments, format);
     char *text = wmem_strdup_vprintf(pinfo->pool, format, arguments);
     va_end(arguments);
-    truncate_to_label(text);
-    expert_add_info_format(pinfo, item, ei, "%s", text);
+    expert_add_info_format(pinfo, item, ei, "%s", kafka_printable_label(pinfo->pool, text));
 }

@@ -2,6 +2,7 @@
 #include "view/payload/contents.h"
 
 #include "host/custom_fields.h"
+#include "host/label.h"
 #include "view/payload/custom.h"
 #include "view/record/payload.h"
 #include "wire/payload/json_writer.h"
@@ -85,7 +86,7 @@ static void set_label(const struct builder *builder, proto_item *item, const str
         kafka_text_string(&label, " (default)");
         proto_item_set_generated(item);
     }
-    kafka_set_payload_label(item, &label, kafka_text_kind((const uint8_t *)buffer, label.used));
+    kafka_item_set_label(item, label.bytes, label.used);
 }
 
 static void open_container(struct builder *builder, const struct kafka_value_event *event)

@@ -5,6 +5,7 @@
 
 #include <epan/column-info.h>
 
+#include "host/escape.h"
 #include "view/packet.h"
 
 /* Maximum number of PDUs listed in Info; a frame can contain thousands. */
@@ -14,6 +15,7 @@ void kafka_columns_add(packet_info *pinfo, const char *text)
 {
     uint32_t index = kafka_frame_count_pdu(pinfo);
 
+    text = kafka_printable(pinfo->pool, text);
     if (index == 0) {
         col_set_str(pinfo->cinfo, COL_PROTOCOL, "Kafka");
         col_add_str(pinfo->cinfo, COL_INFO, text);

@@ -49,15 +49,6 @@ void kafka_append_text_preview(struct kafka_text *text, const uint8_t *bytes, si
     kafka_text_string(text, length > limit ? KAFKA_ELLIPSIS : "");
 }
 
-void kafka_set_payload_label(proto_item *item, const struct kafka_text *text, enum kafka_text_kind kind)
-{
-    if (kind == KAFKA_TEXT_PRINTABLE) {
-        kafka_item_set_label(item, text->bytes, text->used);
-    } else {
-        proto_item_set_text(item, "%s", text->bytes);
-    }
-}
-
 struct kafka_raw_payload kafka_payload_at(const struct kafka_records_view *view,
                                           const struct kafka_payload_field *field, size_t offset,
                                           const struct kafka_span *value)
@@ -126,7 +117,7 @@ static proto_item *add_text(const struct kafka_records_view *view, const struct 
         kafka_text_string(&label, field->label);
         kafka_text_string(&label, value->length > 0 ? ": " : ": (empty)");
         kafka_append_text_preview(&label, bytes, value->length, MAX_LABEL_TEXT);
-        kafka_set_payload_label(item, &label, payload->kind);
+        kafka_item_set_label(item, label.bytes, label.used);
     }
     return item;
 }
@@ -201,13 +192,8 @@ static void append_preview(struct kafka_text *text, const char *prefix, const st
     kafka_text_string(text, length > MAX_PREVIEW_BYTES ? KAFKA_ELLIPSIS : "");
 }
 
-static bool may_need_escaping(const struct kafka_raw_payload *payload)
-{
-    return payload != NULL && (payload->kind == KAFKA_TEXT || payload->preview != NULL);
-}
-
-enum kafka_text_kind kafka_append_payload_previews(struct kafka_text *text, const struct kafka_raw_payload *key,
-                                                   const struct kafka_raw_payload *value)
+void kafka_append_payload_previews(struct kafka_text *text, const struct kafka_raw_payload *key,
+                                   const struct kafka_raw_payload *value)
 {
     if (key != NULL && key->value->length > 0) {
         append_preview(text, ", key ", key);
@@ -217,7 +203,6 @@ enum kafka_text_kind kafka_append_payload_previews(struct kafka_text *text, cons
     } else if (value != NULL) {
         append_preview(text, value->value->length > 0 || value->preview != NULL ? ", value " : ", empty value", value);
     }
-    return may_need_escaping(key) || may_need_escaping(value) ? KAFKA_TEXT : KAFKA_TEXT_PRINTABLE;
 }
 
 bool kafka_append_record_summary(struct kafka_text *text, const struct kafka_records_view *view, int64_t offset,

@@ -59,10 +59,10 @@ void kafka_add_payload_length(const struct kafka_records_view *view, const char 
 
 /*
  * Appends a preview of key and value, at most KAFKA_PAYLOADS_SIZE bytes, to a record label. Either may be NULL if it
- * was not parsed. Returns the text kind to pass to kafka_set_payload_label().
+ * was not parsed.
  */
-enum kafka_text_kind kafka_append_payload_previews(struct kafka_text *text, const struct kafka_raw_payload *key,
-                                                   const struct kafka_raw_payload *value);
+void kafka_append_payload_previews(struct kafka_text *text, const struct kafka_raw_payload *key,
+                                   const struct kafka_raw_payload *value);
 #define KAFKA_PAYLOADS_SIZE 190
 
 /*
@@ -74,10 +74,5 @@ bool kafka_append_record_summary(struct kafka_text *text, const struct kafka_rec
 
 /* Appends at most `limit` bytes of UTF-8 text without splitting a character, plus an ellipsis if there is more. */
 void kafka_append_text_preview(struct kafka_text *text, const uint8_t *bytes, size_t length, size_t limit);
-
-/*
- * Sets a label that embeds packet text. Unless `kind` is KAFKA_TEXT_PRINTABLE, it goes through Wireshark's formatter.
- */
-void kafka_set_payload_label(proto_item *item, const struct kafka_text *text, enum kafka_text_kind kind);
 
 #endif

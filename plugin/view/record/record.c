@@ -66,14 +66,13 @@ static void label_header(proto_item *item, const uint8_t *key, size_t length)
 {
     char storage[sizeof "Header: " + MAX_LABEL_KEY + 3];
     struct kafka_text text;
-    enum kafka_text_kind kind = kafka_text_kind(key, length);
 
     kafka_text_init(&text, storage, sizeof storage);
     kafka_text_string(&text, "Header: ");
-    if (kind != KAFKA_NOT_TEXT || g_utf8_validate((const char *)key, (gssize)length, NULL)) {
+    if (g_utf8_validate((const char *)key, (gssize)length, NULL)) {
         kafka_append_text_preview(&text, key, length, MAX_LABEL_KEY);
     }
-    kafka_set_payload_label(item, &text, kind);
+    kafka_item_set_label(item, text.bytes, text.used);
 }
 
 static struct kafka_payload_origin origin_of(const struct kafka_record *record, const struct kafka_span *header_name)
@@ -344,12 +343,11 @@ static void label_record(proto_item *item, const struct kafka_records_view *view
         kafka_text_string(&text, kafka_view_has_offsets(view) ? "offset " : "offset delta ");
         kafka_text_number(&text, record->offset);
     }
-    enum kafka_text_kind kind = KAFKA_TEXT;
     if (record->status != KAFKA_ITEM_COMPLETE ||
         !kafka_append_record_summary(&text, view, record->offset, &record->key, &record->value)) {
-        kind = kafka_append_payload_previews(&text, payloads->key, payloads->value);
+        kafka_append_payload_previews(&text, payloads->key, payloads->value);
     }
-    kafka_set_payload_label(item, &text, kind);
+    kafka_item_set_label(item, text.bytes, text.used);
 }
 
 static bool is_control_record(const struct kafka_batch *batch, const struct kafka_record *record)
