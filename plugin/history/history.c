@@ -8,7 +8,6 @@
 #include "history/fetch/lag.h"
 #include "history/fetch/internal.h"
 #include "history/group/members.h"
-#include "history/payload/resolve.h"
 #include "history/produce/producers.h"
 #include "history/fetch/sessions.h"
 #include "history/group/session_timeouts.h"
@@ -37,7 +36,6 @@ struct kafka_history *kafka_history_new(wmem_allocator_t *scope)
     history->watermarks = kafka_watermarks_new(scope, history->topics);
     history->brokers = kafka_brokers_new(scope, history->topics);
     history->auto_create = kafka_auto_create_new(scope, history->topics);
-    history->findings_unchecked = wmem_new0(scope, struct kafka_unchecked);
     history->clients = wmem_map_new(scope, kafka_str_hash, g_str_equal);
     const struct kafka_trackers trackers = {history->topic_ids, history->brokers, history->producers,
                                             history->transactions, history->followers};

@@ -13,6 +13,13 @@
 
 #include <wsutil/wmem/wmem.h>
 
+/* Keys, values and headers that may be poison pills, but could not be checked. Must be zero-initialized. */
+struct kafka_unchecked {
+    uint64_t count;
+    uint32_t first_frame;
+    char first_reason[320];
+};
+
 struct kafka_history {
     wmem_allocator_t *scope; /* owns all tracked state */
     struct kafka_tcp_connections *tcp;
@@ -42,7 +49,7 @@ struct kafka_history {
     wmem_map_t *senders;                             /* private to findings/subjects.c */
     struct kafka_findings *findings;                 /* NULL unless the detectors run */
     uint64_t findings_dropped;                       /* items that a detector forgot or ignored because of a bound */
-    struct kafka_unchecked *findings_unchecked;      /* keys and values that the detectors could not check */
+    struct kafka_unchecked findings_unchecked;       /* keys and values that the detectors could not check */
     struct kafka_internal_log *internal;
     struct kafka_schemas *schemas; /* borrowed, because it can outlive `scope`; may be NULL */
     struct kafka_budget *budget;   /* the store's; needed to resolve payloads */

@@ -25,13 +25,6 @@ static inline bool kafka_payload_is_poison(enum kafka_payload_problem problem)
     return problem >= KAFKA_PAYLOAD_UNFRAMED;
 }
 
-/* Keys, values and headers that may be poison pills, but could not be checked. Must be zero-initialized. */
-struct kafka_unchecked {
-    uint64_t count;
-    uint32_t first_frame;
-    char first_reason[2 * KAFKA_VALUE_ERROR_SIZE];
-};
-
 /* Counts a resolved payload if a limit, an unusable schema or a failure to load schemas kept it from being checked. */
 void kafka_payload_count_unchecked(const struct kafka_payload_input *input, const struct kafka_payload *payload,
                                    struct kafka_unchecked *unchecked);

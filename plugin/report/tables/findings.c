@@ -263,9 +263,9 @@ static void collect(struct kafka_report *report)
     count_examined(report, examined);
     state->dropped += history->findings_dropped;
     if (state->unchecked.count == 0) {
-        state->unchecked = *history->findings_unchecked;
+        state->unchecked = history->findings_unchecked;
     } else {
-        state->unchecked.count += history->findings_unchecked->count;
+        state->unchecked.count += history->findings_unchecked.count;
     }
 }
 

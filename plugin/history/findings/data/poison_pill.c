@@ -126,7 +126,7 @@ static bool examine(struct state *state, const struct kafka_observation *seen, c
     state->sample->has_format[part] |= has_format;
     /* Plain JSON has no schema that it could violate. */
     if (has_format || payload.format != KAFKA_PAYLOAD_JSON) {
-        kafka_payload_count_unchecked(&input, &payload, seen->history->findings_unchecked);
+        kafka_payload_count_unchecked(&input, &payload, &seen->history->findings_unchecked);
     }
     /* A schema that is missing here may well be in the registry. */
     if (kafka_payload_is_poison(payload.problem) && payload.problem != KAFKA_PAYLOAD_UNKNOWN_ID) {
