@@ -8,11 +8,12 @@ cd "$(dirname "$0")"
 
 usage() {
     cat <<'END'
-Usage: ./test.sh [--sanitize] [CTEST_OPTION]...
+Usage: ./test.sh [--quick | --sanitize] [CTEST_OPTION]...
 
 Builds into build/ and runs every test there. Missing packages are installed with apt-get, and the dependencies of
-kafka-pcap with pip, in build/venv/. KAFKA_SKIP_PCAP=1 skips kafka-pcap, as does --sanitize.
+kafka-pcap with pip, in build/venv/. KAFKA_SKIP_PCAP=1 skips kafka-pcap, as do these two options:
 
+  --quick      lint the changed files, and run the unit tests and a smoke suite without LTO, in build-quick/
   --sanitize   build with AddressSanitizer and UndefinedBehaviorSanitizer, in build-asan/
   -R REGEX     run only matching tests, for example -R pytest-stream-framing (see ctest --help)
   --help       show this help
@@ -21,8 +22,16 @@ END
 
 dir=build
 sanitize=OFF
+lto=ON
+selection=()
 case ${1:-} in
     --help | -h) usage && exit ;;
+    --quick)
+        dir=build-quick
+        lto=OFF
+        selection=(-C quick -L '^(unit|smoke)$')
+        shift
+        ;;
     --sanitize)
         dir=build-asan
         sanitize=ON
@@ -35,7 +44,7 @@ install_packages "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}"
 
 # kafka-pcap's dependencies come from PyPI. CMake registers its test suite if this environment exists.
 requirements=tests/kafka_pcap/requirements.txt
-if [ $sanitize = OFF ] && [ "${KAFKA_SKIP_PCAP:-}" != 1 ] && ! cmp -s $requirements $dir/venv/requirements.txt; then
+if [ $dir = build ] && [ "${KAFKA_SKIP_PCAP:-}" != 1 ] && ! cmp -s $requirements $dir/venv/requirements.txt; then
     step "Installing the dependencies of kafka-pcap"
     python3 -c 'import ensurepip' 2>/dev/null || install_packages python3-venv
     python3 -m venv --clear $dir/venv
@@ -44,9 +53,15 @@ if [ $sanitize = OFF ] && [ "${KAFKA_SKIP_PCAP:-}" != 1 ] && ! cmp -s $requireme
 fi
 
 step "Building"
-configure $dir -DCMAKE_BUILD_TYPE=RelWithDebInfo -DKAFKA_SANITIZE=$sanitize -DKAFKA_TESTS=ON -DKAFKA_WARNINGS_AS_ERRORS=ON
+configure_tests $dir -DKAFKA_SANITIZE=$sanitize -DKAFKA_LTO=$lto
 build $dir
+trap end_steps EXIT
+
+if [ $dir = build-quick ]; then
+    step "Checking the changed files"
+    scripts/lint.sh --changed
+    scripts/tidy.sh --changed $dir
+fi
 
 step "Testing"
-trap end_steps EXIT
-ctest --test-dir $dir --output-on-failure --no-tests=error -j "$(nproc)" "$@"
+ctest --test-dir $dir --output-on-failure --no-tests=error -j "$(nproc)" "${selection[@]}" "$@"

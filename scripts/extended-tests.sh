@@ -6,7 +6,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/system.sh
 
-CHECKS=(schema conformance avro protobuf transport tls fuzz bookworm trixie forky)
+CHECKS=(schema conformance avro protobuf transport tls sanitizers fuzz bookworm trixie forky)
 
 usage() {
     cat <<'END'
@@ -20,6 +20,7 @@ Runs the given checks (default: all) and stops at the first failure. Missing pac
   protobuf      the Protobuf decoder against protoc on new schemas (KAFKA_PROTOBUF_SEED, default random)
   transport     the transport suite with more captures
   tls           the key logging recipes of docs/tls.md, against a real broker
+  sanitizers    all tests under the sanitizers
   fuzz          every fuzz target with a random seed (KAFKA_FUZZ_SECONDS per target, default 120)
   bookworm      install, unit tests and removal on a minimal Debian bookworm (Wireshark 4.0); needs root
   trixie        install and all tests on a minimal Debian trixie (Wireshark 4.4); needs root
@@ -72,6 +73,9 @@ run_check() {
             cmake --preset release
             cmake --build --preset release --target kafka
             python3 -m tests.stream.tls_recipes.check
+            ;;
+        sanitizers)
+            ./test.sh --sanitize
             ;;
         fuzz)
             install_packages "${FUZZ_PACKAGES[@]}"

@@ -115,6 +115,30 @@ configure() {
     cmake -S . -B "$dir" -G Ninja "$@" || fail "CMake could not configure the build; see the output above."
 }
 
+# configure_tests DIR OPTION...: configures DIR for the tests.
+configure_tests() {
+    configure "$@" -DCMAKE_BUILD_TYPE=RelWithDebInfo -DKAFKA_TESTS=ON -DKAFKA_WARNINGS_AS_ERRORS=ON
+}
+
+# source_files SCOPE: prints the files in the tree, one per line. With --changed as SCOPE, prints only those that differ
+# from KAFKA_BASE (default: where the branch left its upstream, or else main). Without Git, all files count as changed.
+source_files() {
+    local git=(git -c safe.directory='*' -c core.quotePath=false) base file
+    if ! "${git[@]}" ls-files --error-unmatch CMakeLists.txt >/dev/null 2>&1; then
+        find . \( -name .git -o -path './build*' \) -prune -o -type f -printf '%P\n'
+        return
+    fi
+    if [ "$1" = --changed ]; then
+        base=${KAFKA_BASE:-$("${git[@]}" merge-base HEAD '@{upstream}' 2>/dev/null ||
+            "${git[@]}" merge-base HEAD main 2>/dev/null || echo HEAD)}
+        "${git[@]}" diff --name-only --relative "$base" --
+    else
+        "${git[@]}" ls-files
+    fi | cat - <("${git[@]}" ls-files --others --exclude-standard) | while IFS= read -r file; do
+        [ ! -f "$file" ] || echo "$file"
+    done
+}
+
 build() {
     cmake --build "$1" || fail "the build failed; see the output above."
 }

@@ -108,6 +108,29 @@ if(KAFKA_SANITIZE)
 endif()
 
 file(GLOB_RECURSE KAFKA_PYTHON_TESTS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" CONFIGURE_DEPENDS test_*.py)
+
+function(kafka_add_pytest name python labels)
+    add_test(
+        NAME ${name}
+        COMMAND "${python}" -m pytest -q -p no:cacheprovider ${ARGN}
+        WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
+    set_tests_properties(${name} PROPERTIES ENVIRONMENT "${KAFKA_TEST_ENVIRONMENT}" LABELS "${labels}" TIMEOUT 3600)
+endfunction()
+
+# The smoke suite of ./test.sh --quick: fast tests of each layer. They are also part of their own suites, so they run
+# only with ctest -C quick.
+foreach(
+    path
+    project/structure project/docs host/test_registration.py wire/malformed/test_malformed.py
+    wire/records/test_dissector_checks.py stream/framing/test_streams.py stream/heuristics/test_roles.py
+    history/test_lag.py history/test_payloads.py history/test_schema_sources.py history/test_transactions.py
+    view/captures/test_golden.py view/masking/test_escapes.py view/sasl/test_captures.py report/test_tables.py
+    report/findings/test_cluster.py report/findings/test_data.py segment/test_files.py)
+    string(REGEX REPLACE "/(test_)?" "-" name "smoke/${path}")
+    string(REPLACE ".py" "" name "${name}")
+    kafka_add_pytest(${name} "${Python3_EXECUTABLE}" smoke tests/${path} CONFIGURATIONS quick)
+endforeach()
+
 set(KAFKA_PYTHON_DIRS)
 foreach(source IN LISTS KAFKA_PYTHON_TESTS)
     get_filename_component(directory "${source}" DIRECTORY)
@@ -127,20 +150,12 @@ foreach(directory IN LISTS KAFKA_PYTHON_DIRS)
     endif()
     # List the files, because a subdirectory is a separate suite.
     file(GLOB sources "${directory}/test_*.py")
-    add_test(
-        NAME pytest-${name}
-        COMMAND "${python}" -m pytest -q -p no:cacheprovider ${sources}
-        WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
-    set_tests_properties(
-        pytest-${name} PROPERTIES
-        ENVIRONMENT "${KAFKA_TEST_ENVIRONMENT}"
-        LABELS "python;${layer}"
-        TIMEOUT 3600)
+    kafka_add_pytest(pytest-${name} "${python}" "python;${layer}" ${sources})
 endforeach()
 
 # Start the slowest suites first to shorten parallel runs.
 set(cost 1000)
-foreach(name view-captures stream-recovery stream-framing wire-records)
+foreach(name report view-captures stream-recovery stream-framing wire-records)
     if(TEST pytest-${name})
         set_tests_properties(pytest-${name} PROPERTIES COST ${cost})
     endif()

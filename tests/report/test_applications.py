@@ -55,6 +55,7 @@ def test_records_in_one_pass(name: str) -> None:
 
 
 @each_recording
+@pytest.mark.sweep
 def test_status_option(name: str) -> None:
     for status in sorted({record.status for record in logged_records(name)}):
         selected = map(to_record, table(name, f"records,status={status}", "-2"))
@@ -86,6 +87,7 @@ def test_topics(name: str, options: list[str]) -> None:
 
 
 @each_recording
+@pytest.mark.sweep
 def test_tree(name: str) -> None:
     """The tree has the records of the table in the same order, each with the logged status."""
     packets = PLUGIN.fields(capture_path(name), ["kafka.record_status"], ["-2"])
@@ -117,6 +119,7 @@ SITUATIONS = {
 
 
 @each_recording
+@pytest.mark.sweep
 def test_capture_contains_situation(name: str) -> None:
     for display_filter in SITUATIONS[name.partition("-")[2]]:
         assert PLUGIN.fields(capture_path(name), ["frame.number"], ["-2", "-Y", display_filter]), display_filter

@@ -30,6 +30,7 @@ LONG = metadata_request(9, [f"topic-{number}" for number in range(400)])
 
 
 @pytest.mark.parametrize("sample", [s for s in captures() if s.name != "hard-reorder"], ids=lambda sample: sample.name)
+@pytest.mark.sweep
 def test_samples(tshark: Tshark, sample: SampleCapture) -> None:
     assert omissions(tshark, sample.path, sample.options) == INCOMPLETE_SAMPLES.get(sample.name, {})
 

@@ -34,10 +34,12 @@ def compare_with_tree(path: Path, options: list[str]) -> int:
     return in_tree.total()
 
 
+@pytest.mark.sweep
 def test_conformance_corpus() -> None:
     assert sum(compare_with_tree(path, []) for path in CORPUS) > 2000
 
 
+@pytest.mark.sweep
 def test_sample_captures() -> None:
     assert sum(compare_with_tree(sample.path, sample.options) for sample in captures()) > 500
 

@@ -122,6 +122,7 @@ def test_one_pass_gives_the_same_totals_as_two() -> None:
 
 
 @pytest.mark.parametrize("name", ["records", "topics"])
+@pytest.mark.sweep
 def test_followers(name: str) -> None:
     def clients(spec: str) -> set:
         return {row["client_id"] for row in table(case("incidents/drill-03"), spec)}
@@ -216,6 +217,7 @@ def test_timeout_starts_no_second_transaction(passes: list) -> None:
 
 
 @pytest.mark.parametrize("name", ["incidents/drill-11", "incidents/drill-16", "hard-loss2pct", "hard-reorder"])
+@pytest.mark.sweep
 def test_tables_agree_with_the_tree(tshark: Tshark, name: str) -> None:
     path, options = (case(name), ["-2"]) if "/" in name else (capture(name).path, ["-2", *capture(name).options])
     assert_agreement(tshark, path, options)
@@ -231,6 +233,7 @@ def assert_agreement(tshark: Tshark, path: Path, options: list) -> None:
     assert sum(row[column] or 0 for row in topics for column in columns) == len(tree)
 
 
+@pytest.mark.sweep
 def test_tables_agree_with_the_tree_on_the_conformance_corpus(tshark: Tshark) -> None:
     corpus = (REPO / "tests" / "wire" / "conformance").rglob("*.pcap*")
     paths = [path for path in corpus if path.name.startswith(("00-", "01-", "78-"))]

@@ -48,6 +48,7 @@ def shown_rows(packets: Iterator[Packet], directory: str) -> Iterator[Row]:
 @pytest.mark.parametrize(
     "archive", sorted(SEGMENTS.glob("*.tar.xz")), ids=lambda archive: archive.name.removesuffix(".tar.xz")
 )
+@pytest.mark.sweep
 def test_matches_kafka_dump_log(tshark: Tshark, archive: Path) -> None:
     directory = scratch_dir()
     compared = 0

@@ -34,6 +34,7 @@ def test_incident(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", HEALTHY)
+@pytest.mark.sweep
 def test_healthy(name: str) -> None:
     path, part = case(f"staged/{name}"), scratch_dir() / "slice.pcapng"
     assert table(path, "findings", check_stderr=False) == []

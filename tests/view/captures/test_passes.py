@@ -202,6 +202,7 @@ class Sharkd:
 
 
 @pytest.mark.parametrize("name", REDISSECTED)
+@pytest.mark.sweep
 def test_redissection_is_order_independent(tshark: Tshark, name: str) -> None:
     sample = capture(name)
     frames = sorted(View(sample, tshark).shown)

@@ -81,6 +81,7 @@ def test_all_fields_printed(tshark: Tshark, sample: SampleCapture, passes: list[
     assert printed_values(tshark, sample, options, names, types) == shown
 
 
+@pytest.mark.sweep
 def test_each_field_printed_alone(tshark: Tshark, types: dict[str, str]) -> None:
     shown = tree_values(tshark, ERRORS, ERRORS.options, types)
     names = sorted({name for _, name in shown})

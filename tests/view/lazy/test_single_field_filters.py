@@ -34,6 +34,7 @@ RECORDS = capture("java-4.4-produce-fetch-none")
         (INTERNAL, "kafka.tagged_field_tag"),
     ],
 )
+@pytest.mark.sweep
 def test_found_alone(tshark: Tshark, sample: SampleCapture, name: str) -> None:
     shown = [packet.number for packet in tshark.kafka(sample.path, sample.options) if any(packet.named(name))]
     found = tshark.read(sample.path, [*sample.options, "-Y", name]).text.splitlines()
@@ -49,6 +50,7 @@ def test_found_alone(tshark: Tshark, sample: SampleCapture, name: str) -> None:
         (capture("java-4.4-errors"), ()),
     ],
 )
+@pytest.mark.sweep
 def test_every_field_found_alone(tshark: Tshark, sample: SampleCapture, passes: tuple[str, ...]) -> None:
     """Filters on each field of a capture in turn, to check that skipping unwanted fields never skips a wanted one."""
     options = [*sample.options, *passes]

@@ -86,6 +86,7 @@ def is_text(payload: bytes) -> bool:
     return not CONTROL_CHARACTERS.search(text)
 
 
+@pytest.mark.sweep
 def test_text_payloads_are_shown_as_text(shown: dict[int, Message]) -> None:
     """The visible item is the text field for a text payload, and the bytes field otherwise."""
     found = 0

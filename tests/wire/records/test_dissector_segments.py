@@ -75,6 +75,7 @@ def shown_rows(sent: SentSegment, shown: dict[int, Message]) -> Iterator[Row]:
 
 
 @pytest.mark.parametrize("name", [path.name for path in ARCHIVES], ids=lambda name: name.removesuffix(".tar.xz"))
+@pytest.mark.sweep
 def test_matches_kafka_dump_log(archives: dict[str, Archive], name: str) -> None:
     compared = 0
     for sent in archives[name].sent:

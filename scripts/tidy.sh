@@ -1,0 +1,31 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Usage: scripts/tidy.sh [--changed] [BUILD_DIR]
+# Runs clang-tidy on the plugin and the unit tests, or only on the changed files. A changed header is checked through
+# the source file of the same name, or else the first one that includes it. BUILD_DIR (default: build) must have been
+# configured.
+set -euo pipefail
+
+cd "$(dirname "$0")/.."
+. scripts/system.sh
+
+scope=
+if [ "${1:-}" = --changed ]; then
+    scope=$1
+    shift
+fi
+dir=${1:-build}
+
+command -v clang-tidy >/dev/null || install_packages clang-tidy
+cmake --build "$dir" --target kafka_schema >/dev/null
+
+source_files "$scope" | while IFS= read -r file; do
+    case $file in
+        plugin/*.c | tests/unit/*.c) echo "$file" ;;
+        plugin/*.h | tests/unit/*.h)
+            name=${file#plugin/}
+            ls "${file%.h}.c" 2>/dev/null ||
+                grep -rlF --include='*.c' "#include \"${name#tests/unit/}\"" plugin tests/unit | sort | sed -n 1p || true
+            ;;
+    esac
+done | sort -u | xargs -r -d '\n' -n 1 -P "$(nproc)" clang-tidy --quiet -p "$dir"
