@@ -69,8 +69,13 @@ bool kafka_decoder_append_json(struct kafka_decoder *decoder, GString *json)
 
 struct kafka_cell kafka_decoder_guid(const struct kafka_decoder *decoder)
 {
-    const uint8_t *guid = decoder->payload.framing.guid;
+    const struct kafka_framing *framing = &decoder->payload.framing;
+    const uint8_t *guid = framing->guid;
 
+    if (framing->kind == KAFKA_FRAMING_AVRO_SINGLE) {
+        return kafka_cell_string(
+            wmem_strdup_printf(decoder->input.scope, "%016" PRIx64, kafka_load64(framing->id_bytes)));
+    }
     if (guid == NULL) {
         return kafka_cell_string(NULL);
     }

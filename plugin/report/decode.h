@@ -28,7 +28,7 @@ bool kafka_decoder_resolve(struct kafka_decoder *decoder, const struct kafka_dat
 /* Appends the payload as JSON. If it cannot be decoded, appends nothing and returns false. */
 bool kafka_decoder_append_json(struct kafka_decoder *decoder, GString *json);
 
-/* Returns the payload's schema GUID as a string that is valid for the current packet, or null. */
+/* Returns the payload's schema GUID or Avro fingerprint as a string that is valid for the current packet, or null. */
 struct kafka_cell kafka_decoder_guid(const struct kafka_decoder *decoder);
 
 /* Warns about keys and values that could not be checked, if there are any. */

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "wire/payload/avro/decode.h"
+#include "wire/payload/avro/fingerprint.h"
 #include "wire/payload/json_writer.h"
 
 #define BUDGET 2000
@@ -53,6 +54,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct kafka_avro_schema *schema = kafka_avro_schema_parse(sources, first < length ? 2 : 1, error);
     REQUIRE((schema == NULL) == (error[0] != '\0'));
     if (schema != NULL) {
+        (void)kafka_avro_fingerprint(schema, &(uint64_t){0});
         check_value(schema, data + length + 1, size - length - 1);
     }
     kafka_avro_schema_free(schema);

@@ -4,6 +4,7 @@
 
 #include "history/payload/resolve.h"
 #include "history/payload/rules.h"
+#include "history/payload/store/store.h"
 
 static void check_event(void *context, const struct kafka_value_event *event)
 {
@@ -60,17 +61,21 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                                        .max_decompressed_packet = 1 << 20,
                                                        .max_payload_work = 16});
     input.history->budget = &budget;
+    input.history->schemas = kafka_store_new("", &budget.options);
     if (data[0] <= KAFKA_PAYLOAD_SESSION_WINDOW) {
         kafka_payload_rules_add(input.history,
                                 &(struct kafka_payload_rule){"*", KAFKA_PART_VALUE, "", data[0], "", ""});
     }
     kafka_payload_resolve(&input, &payload);
     REQUIRE((payload.problem == KAFKA_PAYLOAD_OK) == (payload.error == NULL));
-    REQUIRE(payload.is_decompressed || payload.body_offset + payload.body_size == input.size);
+    size_t end = payload.body_offset + payload.body_size;
+    REQUIRE(payload.is_decompressed || end == input.size ||
+            (payload.framing.kind == KAFKA_FRAMING_AVRO_CONTAINER && end < input.size));
     REQUIRE(!payload.is_id_inferred || (input.size != 4 && input.size != 8));
     REQUIRE(!payload.is_decodable || kafka_payload_walk(&input, &payload, check_event, &payload));
     check_message_types(input.bytes, input.size);
     check_header(input.bytes, input.size);
+    kafka_store_free(input.history->schemas);
     kafka_budget_clear(&budget);
     wmem_destroy_allocator(scope);
     return 0;

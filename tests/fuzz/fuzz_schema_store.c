@@ -19,6 +19,7 @@ static void compile_all(struct kafka_schemas *schemas)
             REQUIRE(schema->id == id && results == (schema->format != KAFKA_SCHEMA_JSON));
         }
     }
+    (void)kafka_schemas_find_fingerprint(schemas, 0);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -232,6 +232,55 @@ FOLDERS = {
 }
 
 
+def dump(*documents: dict) -> dict[str, str]:
+    return {"schemas.json": json.dumps(documents)}
+
+
+MIXED = {
+    "registry imports file": (dump(PROTO_DUMP[0]) | {"shop/item.proto": ITEM_PROTO}, NESTED_PROTOBUF_VALUE),
+    "file imports registry": (
+        dump(registered(6, "shop/item.proto", ITEM_PROTO)) | {"7.proto": ORDER_PROTO},
+        NESTED_PROTOBUF_VALUE,
+    ),
+    "registry uses avsc": (dump(registered(7, "order", ORDER, "shop.Item")) | {"item.avsc": ITEM}, AVRO_VALUE),
+    "avsc uses registry": (dump(registered(6, "item", ITEM)) | {"7.avsc": ORDER}, AVRO_VALUE),
+}
+
+
+@pytest.mark.parametrize("name", MIXED)
+def test_sources_mix(traffic: Traffic, name: str) -> None:
+    files, value = MIXED[name]
+    (row,) = traffic.produce(value).rows(*folder(files))
+    assert row["payload"] == NESTED
+    assert "found by name" in row["decode_note"]
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "item", "value"),
+    [("7.proto", ORDER_PROTO, ITEM_PROTO, NESTED_PROTOBUF_VALUE), ("7.avsc", ORDER, ITEM, AVRO_VALUE)],
+    ids=["protobuf", "avro"],
+)
+def test_file_uses_the_only_version(traffic: Traffic, name: str, text: str, item: str, value: bytes) -> None:
+    traffic.produce(value).register(registered(5, "shop/item.proto", item))
+    traffic.produce(value).register(registered(6, "shop/item.proto", item.replace("count", "price"), version=2))
+    assert [row == NESTED for row in traffic.produce(value).values(*folder({name: text}))] == [False, True, False]
+
+
+@pytest.mark.parametrize("is_imported", [False, True])
+@pytest.mark.parametrize("path", ["../item.proto", "a/../../item.proto", "{root}/item.proto", "item.proto"])
+def test_capture_reads_nothing_outside_the_folder(traffic: Traffic, path: str, is_imported: bool) -> None:
+    files = {"item.proto": ITEM_PROTO, "schemas/1.proto": ""}
+    files |= {"schemas/7.proto": ORDER_PROTO} if is_imported else {}
+    root = folder(files)[1].partition(":")[2]
+    path = path.format(root=root)
+    if is_imported:
+        traffic.register(registered(6, "shop/item.proto", f'import "{path}";'))
+    else:
+        traffic.register(registered(7, "order", ORDER_PROTO.replace("shop/item.proto", path)))
+    (row,) = traffic.produce(NESTED_PROTOBUF_VALUE).rows("-o", f"kafka.schema_path:{root}/schemas")
+    assert "type Item is undefined" in row["decode_note"]
+
+
 @pytest.mark.parametrize("name", FOLDERS)
 def test_folder(traffic: Traffic, name: str) -> None:
     files, value, expected = FOLDERS[name]

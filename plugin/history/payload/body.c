@@ -16,6 +16,11 @@ void kafka_payload_fail(struct kafka_payload *payload, enum kafka_payload_proble
     payload->error = error;
 }
 
+void kafka_payload_add_guess(const struct kafka_payload_input *input, struct kafka_payload *payload, const char *text)
+{
+    payload->guess = payload->guess != NULL ? wmem_strdup_printf(input->scope, "%s; %s", payload->guess, text) : text;
+}
+
 void kafka_payload_skip(struct kafka_payload *payload, size_t size)
 {
     payload->body += size;
@@ -32,23 +37,33 @@ bool kafka_payload_spend(const struct kafka_payload_input *input, struct kafka_p
     return true;
 }
 
-static bool decompress(const struct kafka_payload_input *input, struct kafka_payload *payload)
+bool kafka_payload_decompress(const struct kafka_payload_input *input, struct kafka_payload *payload,
+                              enum kafka_codec codec, const uint8_t *bytes, size_t size, struct kafka_buffer *buffer)
 {
     struct kafka_budget *budget = input->history->budget;
     struct kafka_options options = kafka_budget_options(budget, input->account);
-    struct kafka_buffer buffer = {0};
     struct kafka_decompress_result result;
+    bool is_complete = kafka_reader_decompress(&options, &input->account->read, codec, bytes, size, buffer, &result);
 
-    payload->is_decompressed = kafka_reader_decompress(&options, &input->account->read, KAFKA_CODEC_ZLIB, payload->body,
-                                                       payload->body_size, &buffer, &result);
     kafka_budget_charge(budget, input->account, result.produced / KAFKA_BYTES_PER_UNIT);
+    if (!is_complete) {
+        bool is_limit = result.error == KAFKA_DECOMPRESS_LIMIT || result.error == KAFKA_DECOMPRESS_MEMORY ||
+                        result.error == KAFKA_DECOMPRESS_WINDOW;
+        kafka_payload_fail(payload, is_limit ? KAFKA_PAYLOAD_LIMIT : KAFKA_PAYLOAD_MISMATCH,
+                           kafka_decompress_error_text(result.error));
+    }
+    return is_complete;
+}
+
+static bool decompress(const struct kafka_payload_input *input, struct kafka_payload *payload)
+{
+    struct kafka_buffer buffer = {0};
+
+    payload->is_decompressed =
+        kafka_payload_decompress(input, payload, KAFKA_CODEC_ZLIB, payload->body, payload->body_size, &buffer);
     if (payload->is_decompressed) {
         payload->body = buffer.size > 0 ? wmem_memdup(input->scope, buffer.data, buffer.size) : payload->body;
         payload->body_size = buffer.size;
-    } else {
-        bool is_limit = result.error == KAFKA_DECOMPRESS_LIMIT || result.error == KAFKA_DECOMPRESS_MEMORY;
-        kafka_payload_fail(payload, is_limit ? KAFKA_PAYLOAD_LIMIT : KAFKA_PAYLOAD_MISMATCH,
-                           kafka_decompress_error_text(result.error));
     }
     kafka_buffer_free(&buffer);
     return payload->is_decompressed;
@@ -71,6 +86,9 @@ static enum kafka_value_status run_decoder(struct kafka_payload *payload, struct
         if (payload->framing.kind == KAFKA_FRAMING_CONFLUENT ||
             payload->framing.kind == KAFKA_FRAMING_CONFLUENT_HEADER) {
             return kafka_avro_decode_confluent(payload->type, payload->body, size, walk);
+        }
+        if (payload->framing.kind == KAFKA_FRAMING_AVRO_CONTAINER) {
+            return kafka_avro_decode_values(payload->type, payload->value_count, payload->body, size, walk);
         }
         return kafka_avro_decode(payload->type, payload->body, size, walk);
     case KAFKA_PAYLOAD_PROTOBUF:
@@ -101,7 +119,9 @@ bool kafka_payload_decode(const struct kafka_payload_input *input, struct kafka_
     }
     payload->is_decodable = status == KAFKA_VALUE_OK;
     payload->unknown_fields = walk.unknown_fields;
-    payload->guess = payload->guess != NULL ? payload->guess : walk.note;
+    if (callback == NULL && payload->is_decodable && walk.note != NULL) {
+        kafka_payload_add_guess(input, payload, walk.note);
+    }
     if (!payload->is_decodable) {
         kafka_payload_fail(payload, status == KAFKA_VALUE_LIMIT ? KAFKA_PAYLOAD_LIMIT : KAFKA_PAYLOAD_MISMATCH,
                            wmem_strdup(input->scope, walk.error));

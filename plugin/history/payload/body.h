@@ -11,8 +11,15 @@ void kafka_payload_fail(struct kafka_payload *payload, enum kafka_payload_proble
 /* Spends units of the budget. Returns false after setting a problem. */
 bool kafka_payload_spend(const struct kafka_payload_input *input, struct kafka_payload *payload, size_t units);
 
+/* Appends a text, which it may borrow, to what had to be assumed. */
+void kafka_payload_add_guess(const struct kafka_payload_input *input, struct kafka_payload *payload, const char *text);
+
 /* Removes `size` bytes from the start of the body. */
 void kafka_payload_skip(struct kafka_payload *payload, size_t size);
+
+/* Decompresses into `buffer`, which the caller frees, and charges the budget. Returns false after setting a problem. */
+bool kafka_payload_decompress(const struct kafka_payload_input *input, struct kafka_payload *payload,
+                              enum kafka_codec codec, const uint8_t *bytes, size_t size, struct kafka_buffer *buffer);
 
 /* Sets the framing, removes its prefix and decompresses the body. Returns false after setting a problem. */
 bool kafka_payload_unframe(const struct kafka_payload_input *input, struct kafka_payload *payload,

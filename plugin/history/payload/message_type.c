@@ -64,7 +64,8 @@ static void try_indexes(struct search *search, bool is_zigzag, bool is_reversed,
     if (with_maps != plain && with_maps != NULL) {
         try_type(search, with_maps, skip, fault);
         if (plain != NULL && fault == NULL) {
-            search->best->guess = "the message indexes name two types, depending on the client";
+            kafka_payload_add_guess(search->input, search->best,
+                                    "the message indexes name two types, depending on the client");
         }
     }
 }
@@ -106,19 +107,18 @@ static void try_default(struct search *search, const char *name)
     kafka_payload_fail(search->best, KAFKA_PAYLOAD_BAD_SCHEMA, "the schema has no such message type");
     try_type(search, default_type(search, name), 0, NULL);
     if (*name == '\0' && kafka_protobuf_find_indexes(search->schema, &second, 1, false) != NULL) {
-        search->best->guess = "no message type is named, so the first is used";
+        kafka_payload_add_guess(search->input, search->best, "no message type is named, so the first is used");
     }
 }
 
 static void note_missing_type(const struct search *search)
 {
     const char *name = kafka_protobuf_schema_missing_type(search->schema);
-    const char *guess = search->best->guess;
 
     if (name != NULL) {
-        search->best->guess =
-            wmem_strdup_printf(search->input->scope, "%s%stype %.200s is undefined, so fields of that type stay raw",
-                               guess != NULL ? guess : "", guess != NULL ? "; " : "", name);
+        kafka_payload_add_guess(search->input, search->best,
+                                wmem_strdup_printf(search->input->scope,
+                                                   "type %.200s is undefined, so fields of that type stay raw", name));
     }
 }
 

@@ -31,7 +31,7 @@ enum kafka_payload_problem {
     KAFKA_PAYLOAD_OK,
     KAFKA_PAYLOAD_NO_SCHEMA,  /* the ID is unknown, like all others of the topic; not worth a warning */
     KAFKA_PAYLOAD_BAD_SCHEMA, /* the schema is invalid or ambiguous, or a rule's file or type is missing */
-    KAFKA_PAYLOAD_LIMIT,      /* too large or too deep to decode; it may be valid */
+    KAFKA_PAYLOAD_LIMIT,      /* too large or too deep to decode, or an unsupported codec; it may be valid */
     /* Poison pills. */
     KAFKA_PAYLOAD_UNFRAMED,   /* no framing, in a topic that has it; the bytes may still decode as JSON or text */
     KAFKA_PAYLOAD_UNKNOWN_ID, /* the ID is unknown, although others of the topic resolve */
@@ -65,6 +65,7 @@ struct kafka_payload {
     size_t body_size;        /* includes the window */
     size_t body_offset;      /* of the body, or its compressed form, in the input */
     bool is_decompressed;    /* `body` is not part of the input */
+    uint64_t value_count;    /* in the body of an Avro container */
     enum kafka_payload_problem problem;
     const char *error;                             /* describes the problem; NULL if there is none */
     size_t error_offset;                           /* MISMATCH: in the body */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "history/payload/body.h"
+#include "history/payload/container.h"
 #include "history/payload/evidence.h"
 #include "history/payload/message_type.h"
 #include "history/payload/rules.h"
@@ -59,9 +60,13 @@ static void apply_schema(const struct kafka_payload_input *input, struct kafka_p
     } else {
         payload->type = compiled.avro != NULL ? (const void *)compiled.avro : compiled.connect;
         payload->type_name = compiled.avro != NULL ? kafka_avro_schema_name(compiled.avro) : NULL;
-        if (kafka_payload_decode(input, payload, NULL, NULL) && compiled.avro != NULL) {
+        if (kafka_payload_decode(input, payload, NULL, NULL) && compiled.avro != NULL &&
+            payload->framing.kind != KAFKA_FRAMING_AVRO_CONTAINER) {
             payload->type_name = kafka_avro_value_type(compiled.avro, payload->body, payload->body_size);
         }
+    }
+    if (compiled.is_by_name) {
+        kafka_payload_add_guess(input, payload, "a reference was found by name, so its version may differ");
     }
 }
 
@@ -123,12 +128,13 @@ static void apply_definitions(const struct kafka_payload_input *input, struct ka
         }
     }
     if (!is_unanimous) {
-        payload->guess = "the schema ID has conflicting definitions";
+        kafka_payload_add_guess(input, payload, "the schema ID has conflicting definitions");
     } else if (payload->schema->is_unconfirmed) {
-        payload->guess = KAFKA_UNCONFIRMED_SCHEMA;
+        kafka_payload_add_guess(input, payload, KAFKA_UNCONFIRMED_SCHEMA);
     } else if (payload->schema->source.id_kind ==
                (payload->framing.is_global_id ? KAFKA_ID_CONTENT : KAFKA_ID_GLOBAL)) {
-        payload->guess = "an Apicurio global ID was matched with a content ID of the same number";
+        kafka_payload_add_guess(input, payload,
+                                "an Apicurio global ID was matched with a content ID of the same number");
     }
 }
 
@@ -144,16 +150,27 @@ struct kafka_framing kafka_payload_find_framing(const struct kafka_payload_input
     return kafka_framing_of_prefix(input->bytes, input->size);
 }
 
+static const struct kafka_payload_schema *find_schema(struct kafka_schemas *schemas,
+                                                      const struct kafka_framing *framing)
+{
+    if (framing->kind == KAFKA_FRAMING_AVRO_SINGLE) {
+        return kafka_schemas_find_fingerprint(schemas, GUINT64_SWAP_LE_BE(kafka_load64(framing->id_bytes)));
+    }
+    return framing->guid != NULL ? kafka_schemas_find_guid(schemas, framing->guid)
+                                 : kafka_schemas_find_id(schemas, framing->id);
+}
+
 static void apply_framing(const struct kafka_payload_input *input, struct kafka_payload *payload,
                           const struct kafka_framing *framing)
 {
-    struct kafka_schemas *schemas = input->history->schemas;
+    bool is_container = framing->kind == KAFKA_FRAMING_AVRO_CONTAINER;
 
-    payload->schema = framing->guid != NULL ? kafka_schemas_find_guid(schemas, framing->guid)
-                                            : kafka_schemas_find_id(schemas, framing->id);
-    payload->is_id_inferred = payload->schema == NULL && framing->prefix_size > 0;
-    payload->evidence_kind = payload->schema != NULL ? KAFKA_EVIDENCE_KNOWN_ID : KAFKA_EVIDENCE_UNKNOWN_ID;
-    if (!kafka_payload_unframe(input, payload, framing)) {
+    payload->schema = find_schema(input->history->schemas, framing);
+    bool is_known = is_container || payload->schema != NULL;
+    payload->is_id_inferred = !is_known && framing->prefix_size > 0;
+    payload->evidence_kind = is_known ? KAFKA_EVIDENCE_KNOWN_ID : KAFKA_EVIDENCE_UNKNOWN_ID;
+    if (!kafka_payload_unframe(input, payload, framing) ||
+        (is_container && !kafka_payload_open_container(input, payload))) {
         return;
     }
     if (payload->schema != NULL) {
@@ -261,9 +278,9 @@ static void retry_framed(const struct kafka_payload_input *input, struct kafka_p
         attempt.problem = KAFKA_PAYLOAD_OK;
         attempt.error = NULL;
         apply_format(input, &attempt, rule);
-        attempt.guess = "the rule stands in for the unknown schema ID";
+        kafka_payload_add_guess(input, &attempt, "the rule stands in for the unknown schema ID");
     }
-    if (attempt.is_decodable && is_credible(input, &attempt, NULL)) {
+    if ((attempt.is_decodable || attempt.problem == KAFKA_PAYLOAD_LIMIT) && is_credible(input, &attempt, NULL)) {
         *payload = attempt;
     }
 }
@@ -285,8 +302,8 @@ static void apply_window(const struct kafka_payload_input *input, struct kafka_p
         kafka_payload_decode(&inner, payload, NULL, NULL);
     } else {
         detect_format(&inner, payload, NULL);
-        /* The window is worth showing even if the key remains bytes. A decompressed key has no window behind it. */
-        if (!payload->is_decodable || payload->is_decompressed) {
+        /* The window is worth showing even if the key remains bytes. It must directly follow the body. */
+        if (!payload->is_decodable || payload->body + payload->body_size != inner.bytes + inner.size) {
             reset(&inner, payload);
             payload->is_decodable = true;
         }

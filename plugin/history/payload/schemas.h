@@ -18,7 +18,7 @@ enum kafka_schema_format {
 
 /* Where a schema was first seen. */
 struct kafka_schema_source {
-    const char *name; /* "_schemas topic", "registry response" or a file name; valid UTF-8 */
+    const char *name; /* "_schemas topic", "registry response", "Avro container" or a file name; valid UTF-8 */
     uint32_t frame;   /* 0 for a file, and for a frame before the last state reset */
     /* Apicurio's global IDs are a separate sequence. Only a registry URI shows which kind an ID is. */
     enum { KAFKA_ID_ANY, KAFKA_ID_GLOBAL, KAFKA_ID_CONTENT } id_kind;
@@ -47,6 +47,7 @@ struct kafka_compiled_schema {
     struct kafka_protobuf_schema *protobuf;
     struct json_t *connect; /* the logical types of a JSON Schema, as a Connect schema */
     const char *error;      /* why the schema is unusable, or NULL */
+    bool is_by_name;        /* a file stands in for a registry's schema, or the reverse */
     bool is_limit;          /* the error is a resource limit; the schema may be valid */
 };
 
@@ -56,6 +57,9 @@ const struct kafka_payload_schema *kafka_schemas_find_id(struct kafka_schemas *s
 
 /* Finds a schema by Confluent's GUID or by AWS Glue's schema version UUID. */
 const struct kafka_payload_schema *kafka_schemas_find_guid(struct kafka_schemas *schemas, const uint8_t guid[16]);
+
+/* Finds an Avro schema by the CRC-64 of its canonical form. First compiles those that have no fingerprint yet. */
+const struct kafka_payload_schema *kafka_schemas_find_fingerprint(struct kafka_schemas *schemas, uint64_t fingerprint);
 
 /*
  * Reads a schema file at first use. `path` is absolute or relative to the schema folder. If the file is unreadable,

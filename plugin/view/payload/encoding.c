@@ -33,6 +33,8 @@ static proto_tree *show_framing(const struct kafka_payload_view *view)
 
     if (framing->guid != NULL && reserve(view, hf_kafka_schema_guid)) {
         item = proto_tree_add_item(tree, hf_kafka_schema_guid, records->tvb, offset, size, ENC_BIG_ENDIAN);
+    } else if (framing->kind == KAFKA_FRAMING_AVRO_SINGLE && reserve(view, hf_kafka_schema_fingerprint)) {
+        item = proto_tree_add_item(tree, hf_kafka_schema_fingerprint, records->tvb, offset, size, ENC_NA);
     } else if (framing->id >= 0 && reserve(view, hf_kafka_schema_id)) {
         item = proto_tree_add_int64(tree, hf_kafka_schema_id, records->tvb, offset, size, framing->id);
     }

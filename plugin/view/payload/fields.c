@@ -14,6 +14,7 @@ int hf_kafka_payload_type = -1;
 int hf_kafka_payload_guess = -1;
 int hf_kafka_schema_id = -1;
 int hf_kafka_schema_guid = -1;
+int hf_kafka_schema_fingerprint = -1;
 int hf_kafka_schema_inferred = -1;
 int hf_kafka_schema_subject = -1;
 int hf_kafka_schema_source = -1;
@@ -54,6 +55,9 @@ void kafka_payload_fields_register(int proto)
         {&hf_kafka_schema_guid,
          {"Schema GUID", "kafka.schema_guid", FT_GUID, BASE_NONE, NULL, 0,
           "Confluent schema GUID or AWS Glue schema version ID", HFILL}},
+        {&hf_kafka_schema_fingerprint,
+         {"Schema Fingerprint", "kafka.schema_fingerprint", FT_BYTES, BASE_NONE, NULL, 0,
+          "CRC-64 of the schema in Avro's single-object encoding, little-endian", HFILL}},
         {&hf_kafka_schema_inferred,
          {"Schema ID Inferred", "kafka.schema_inferred", FT_BOOLEAN, BASE_NONE, NULL, 0,
           "The schema is unknown, so the bytes may only resemble an ID", HFILL}},

@@ -13,6 +13,7 @@ extern int hf_kafka_payload_type;
 extern int hf_kafka_payload_guess;
 extern int hf_kafka_schema_id;
 extern int hf_kafka_schema_guid;
+extern int hf_kafka_schema_fingerprint;
 extern int hf_kafka_schema_inferred;
 extern int hf_kafka_schema_subject;
 extern int hf_kafka_schema_source;

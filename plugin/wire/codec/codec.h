@@ -13,7 +13,9 @@ enum kafka_codec {
     KAFKA_CODEC_SNAPPY,
     KAFKA_CODEC_LZ4,
     KAFKA_CODEC_ZSTD,
-    KAFKA_CODEC_ZLIB = 256, /* for AWS Glue payloads; no batch can name it */
+    /* No batch can name these. */
+    KAFKA_CODEC_ZLIB = 256, /* for AWS Glue payloads */
+    KAFKA_CODEC_DEFLATE,    /* without a header or checksum, for Avro containers */
 };
 
 /* The codec field has three bits; values 5 to 7 are unassigned. */

@@ -18,6 +18,8 @@ static bool dispatch(enum kafka_codec codec, struct kafka_decompressor *decompre
         return kafka_decompress_zstd(decompressor);
     case KAFKA_CODEC_ZLIB:
         return kafka_decompress_zlib(decompressor);
+    case KAFKA_CODEC_DEFLATE:
+        return kafka_decompress_deflate(decompressor);
     default:
         return kafka_decompressor_fail(decompressor, KAFKA_DECOMPRESS_UNKNOWN_CODEC, 0, NULL);
     }

@@ -31,6 +31,7 @@ bool kafka_decompressor_fits(struct kafka_decompressor *decompressor, uint64_t m
 /* Codec implementations. Each decompresses the entire input, or records an error and returns false. */
 bool kafka_decompress_gzip(struct kafka_decompressor *decompressor);
 bool kafka_decompress_zlib(struct kafka_decompressor *decompressor);
+bool kafka_decompress_deflate(struct kafka_decompressor *decompressor);
 bool kafka_decompress_snappy(struct kafka_decompressor *decompressor);
 bool kafka_decompress_lz4(struct kafka_decompressor *decompressor);
 bool kafka_decompress_zstd(struct kafka_decompressor *decompressor);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Decompresses one or more gzip members, or a zlib stream, with ISA-L, which is about three times as fast as zlib. */
+/* Decompresses gzip members, or a zlib or deflate stream, with ISA-L, which is about three times as fast as zlib. */
 #include "wire/codec/decompressor.h"
 
 #include <isa-l/igzip_lib.h>
@@ -73,7 +73,7 @@ static bool inflate_all(struct kafka_decompressor *decompressor, struct inflate_
             if (decompressor->offset == decompressor->size) {
                 return true;
             }
-            if (state->crc_flag == ISAL_ZLIB ||
+            if (state->crc_flag != ISAL_GZIP ||
                 !is_member(decompressor->input + decompressor->offset, decompressor->size - decompressor->offset)) {
                 decompressor->result->notes |= KAFKA_DECOMPRESS_NOTE_TRAILING_BYTES;
                 return true;
@@ -111,4 +111,9 @@ bool kafka_decompress_gzip(struct kafka_decompressor *decompressor)
 bool kafka_decompress_zlib(struct kafka_decompressor *decompressor)
 {
     return decompress(decompressor, ISAL_ZLIB);
+}
+
+bool kafka_decompress_deflate(struct kafka_decompressor *decompressor)
+{
+    return decompress(decompressor, ISAL_DEFLATE);
 }

@@ -3,11 +3,15 @@
 
 #include <string.h>
 
-#define GUID_SIZE 16
+#define GUID_SIZE        16
+#define FINGERPRINT_SIZE 8
 
 #define MAGIC_ID   0
 #define MAGIC_GUID 1
 #define MAGIC_GLUE 3
+
+#define MAGIC_AVRO_SINGLE    "\xc3\1"
+#define MAGIC_AVRO_CONTAINER "Obj\1"
 
 #define GLUE_PLAIN 0
 #define GLUE_ZLIB  5
@@ -24,6 +28,8 @@ const char *kafka_framing_name(enum kafka_framing_kind kind)
         [KAFKA_FRAMING_APICURIO] = "apicurio",
         [KAFKA_FRAMING_APICURIO_HEADER] = "apicurio-header",
         [KAFKA_FRAMING_GLUE] = "glue",
+        [KAFKA_FRAMING_AVRO_SINGLE] = "avro-single-object",
+        [KAFKA_FRAMING_AVRO_CONTAINER] = "avro-container",
     };
     return names[kind];
 }
@@ -50,6 +56,18 @@ static struct kafka_framing read_id(enum kafka_framing_kind kind, const uint8_t 
     return framing.id > 0 ? framing : KAFKA_NO_FRAMING;
 }
 
+static struct kafka_framing read_avro(enum kafka_framing_kind kind, const char *magic, size_t id_size,
+                                      const uint8_t *bytes, size_t size)
+{
+    size_t offset = strlen(magic);
+
+    if (size < offset + id_size || memcmp(bytes, magic, offset) != 0) {
+        return KAFKA_NO_FRAMING;
+    }
+    return (struct kafka_framing){
+        .kind = kind, .id = -1, .id_bytes = bytes + offset, .id_size = id_size, .prefix_size = offset + id_size};
+}
+
 struct kafka_framing kafka_framing_of_prefix(const uint8_t *bytes, size_t size)
 {
     if (size > sizeof(int32_t) && bytes[0] == MAGIC_ID) {
@@ -62,7 +80,11 @@ struct kafka_framing kafka_framing_of_prefix(const uint8_t *bytes, size_t size)
         framing.is_compressed = bytes[1] == GLUE_ZLIB;
         return framing;
     }
-    return KAFKA_NO_FRAMING;
+    struct kafka_framing single =
+        read_avro(KAFKA_FRAMING_AVRO_SINGLE, MAGIC_AVRO_SINGLE, FINGERPRINT_SIZE, bytes, size);
+    return single.kind != KAFKA_FRAMING_NONE
+               ? single
+               : read_avro(KAFKA_FRAMING_AVRO_CONTAINER, MAGIC_AVRO_CONTAINER, 0, bytes, size);
 }
 
 static bool is_named(const struct kafka_record_header *header, const uint8_t *data, const char *name)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The ways in which serializers attach a schema's identity to a key or value. Sources: the "Wire format" section of
- * Confluent's Schema Registry manual, Apicurio Registry's SerDes manual, and the AWS Glue Schema Registry library.
+ * Confluent's Schema Registry manual, Apicurio Registry's SerDes manual, the AWS Glue Schema Registry library, and
+ * the Avro specification.
  */
 #ifndef KAFKA_WIRE_PAYLOAD_FRAMING_H
 #define KAFKA_WIRE_PAYLOAD_FRAMING_H
@@ -15,14 +16,17 @@ enum kafka_framing_kind {
     KAFKA_FRAMING_APICURIO,         /* 0 and an 8-byte ID */
     KAFKA_FRAMING_APICURIO_HEADER,  /* apicurio.key.globalId, apicurio.value.contentId and so on: an 8-byte ID */
     KAFKA_FRAMING_GLUE,             /* 3, a compression byte and a schema version UUID */
+    KAFKA_FRAMING_AVRO_SINGLE,      /* C3 01 and the schema's fingerprint: 8 bytes, little-endian */
+    KAFKA_FRAMING_AVRO_CONTAINER,   /* "Obj", 1 and a header that contains the schema; there is no ID */
 };
 
 /* Pointers refer to the record. */
 struct kafka_framing {
     enum kafka_framing_kind kind;
-    int64_t id;              /* -1 if there is none */
-    const uint8_t *guid;     /* 16 bytes, or NULL */
-    const uint8_t *id_bytes; /* the encoded ID or GUID, in the prefix or in a header; NULL without framing */
+    int64_t id;          /* -1 if there is none */
+    const uint8_t *guid; /* 16 bytes, or NULL */
+    const uint8_t
+        *id_bytes; /* the encoded ID, GUID or fingerprint, in the prefix or in a header; NULL without framing */
     size_t id_size;
     size_t prefix_size;     /* bytes before the message indexes or the body; 0 if the ID is in a header */
     const uint8_t *indexes; /* CONFLUENT_HEADER: the rest of the header, which holds any message indexes */

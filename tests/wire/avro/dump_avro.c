@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Decodes Avro for test_fastavro.py. Each input line has a base64 value, a schema and its references, separated by
- * tabs. Each output line is the value as JSON, or an error message.
+ * tabs. Each output line is the schema's fingerprint, a space, and the value as JSON or an error message.
  */
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "wire/payload/avro/decode.h"
+#include "wire/payload/avro/fingerprint.h"
 #include "wire/payload/json_writer.h"
 
 static void dump(char **columns)
@@ -22,6 +24,8 @@ static void dump(char **columns)
         sources[i] = (struct kafka_avro_source){columns[i + 1], strlen(columns[i + 1])};
     }
     struct kafka_avro_schema *schema = kafka_avro_schema_parse(sources, count, walk.error);
+    uint64_t fingerprint = 0;
+    printf("%016" PRIx64 " ", schema != NULL && kafka_avro_fingerprint(schema, &fingerprint) ? fingerprint : 0);
     puts(schema != NULL && kafka_avro_decode(schema, data, size, &walk) == KAFKA_VALUE_OK ? writer.out->str
                                                                                           : walk.error);
     kafka_avro_schema_free(schema);

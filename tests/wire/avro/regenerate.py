@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Writes values of random schemas with fastavro, and records what it reads back. Needs `pip install fastavro`."""
+"""Writes values with fastavro, and records what it reads back. Needs `pip install fastavro[snappy,zstandard]`."""
 
 import argparse
 import base64
@@ -21,6 +21,11 @@ import fastavro
 # A schema, and a function that returns a random value of it.
 Type = tuple[Any, Callable[[], Any]]
 NOT_STRINGS = ("null", "boolean", "record")
+
+FRAMED = Path(__file__).parents[2] / "history" / "avro-framings.json.gz"
+FIELDS = [{"name": "sensor", "type": "string", "doc": "not in the canonical form"}, {"name": "value", "type": "double"}]
+READING = {"type": "record", "name": "Reading", "namespace": "plant", "fields": FIELDS}
+READINGS = [{"sensor": f"s-{i}", "value": 20.5 + i} for i in range(3)]
 
 
 def integer(bits: int) -> int:
@@ -163,6 +168,22 @@ def read(data: io.BytesIO, schema: Any, known: dict[str, Any], is_root: bool = F
     return dict(items) if kind == "map" else [item for (item,) in items]
 
 
+def inline(schema: Any, known: dict[str, Any], seen: set[str]) -> Any:
+    """Defines each named type where it is first used, as the canonical form requires."""
+    if isinstance(schema, list):
+        return [inline(branch, known, seen) for branch in schema]
+    name = schema if isinstance(schema, str) else schema.get("name")
+    if name in seen or (isinstance(schema, str) and name not in known):
+        return name
+    if name is not None:
+        seen.add(name)
+        schema = known[name]
+    inner = {key: inline(schema[key], known, seen) for key in ("items", "values") if key in schema}
+    if "fields" in schema:
+        inner["fields"] = [field | {"type": inline(field["type"], known, seen)} for field in schema["fields"]]
+    return {key: value for key, value in schema.items() if not key.startswith("__")} | inner
+
+
 def random_case() -> dict[str, Any]:
     generator, known, data = Generator(), {}, io.BytesIO()
     references = [generator.named("", 1)[0] for _ in range(random.randrange(3))]
@@ -175,7 +196,23 @@ def random_case() -> dict[str, Any]:
     value = read(io.BytesIO(data.getvalue()), parsed["fields"][0]["type"], known, is_root=True)
     random.shuffle(references)
     case = {"schemas": [schema, *references], "data": data.getvalue(), "value": value}
+    canonical = fastavro.schema.to_parsing_canonical_form(inline(parsed["fields"][0]["type"], known, set()))
+    case["fingerprint"] = fastavro.schema.fingerprint(canonical, "CRC-64-AVRO")
     return json.loads(json.dumps(case, default=to_json), parse_constant=str)
+
+
+def framed_values() -> dict[str, Any]:
+    """Returns two schemas with their fingerprints, and containers of READINGS in each codec, with two blocks."""
+    duration = {"type": "fixed", "name": "D", "size": 12, "logicalType": "duration"}
+    schemas = [READING, ["null", duration, {"type": "bytes", "logicalType": "big-decimal"}]]
+    forms = map(fastavro.schema.to_parsing_canonical_form, schemas)
+    containers = {}
+    for codec in ("null", "deflate", "snappy", "zstandard", "bzip2"):
+        data = io.BytesIO()
+        fastavro.writer(data, READING, READINGS, codec, sync_interval=20, sync_marker=bytes(range(16)))
+        containers[codec] = data.getvalue().hex()
+    fingerprints = [fastavro.schema.fingerprint(form, "CRC-64-AVRO") for form in forms]
+    return {"schemas": schemas, "fingerprints": fingerprints, "readings": READINGS, "containers": containers}
 
 
 def main() -> None:
@@ -187,6 +224,7 @@ def main() -> None:
     random.seed(options.seed)
     lines = "".join(json.dumps(random_case()) + "\n" for _ in range(options.count))
     options.output.write_bytes(gzip.compress(lines.encode(), mtime=0))
+    FRAMED.write_bytes(gzip.compress(json.dumps(framed_values()).encode(), mtime=0))
 
 
 if __name__ == "__main__":

@@ -34,4 +34,6 @@ def test_random_schemas() -> None:
     text = "".join("\t".join([case["data"], *map(json.dumps, case["schemas"])]) + "\n" for case in cases)
     output = subprocess.run([PROGRAM], input=text.encode(), stdout=subprocess.PIPE, check=True).stdout
     for case, line in zip(cases, output.splitlines(), strict=True):
-        assert same(json.loads(line), case["value"]), (line, case)
+        fingerprint, value = line.decode().split(" ", 1)
+        assert same(json.loads(value), case["value"]), (line, case)
+        assert bytes.fromhex(fingerprint)[::-1].hex() == case["fingerprint"], case

@@ -3,14 +3,13 @@
 
 #include <string.h>
 
+#include "history/payload/store/store.h"
 #include "wire/payload/avro/schema.h"
-
-#define KEY_PREFIX "type "
 
 static char *make_key(const char *name, const char *space)
 {
-    return strchr(name, '.') != NULL || *space == '\0' ? g_strconcat(KEY_PREFIX, name, NULL)
-                                                       : g_strdup_printf(KEY_PREFIX "%.256s.%s", space, name);
+    return strchr(name, '.') != NULL || *space == '\0' ? g_strconcat(KAFKA_AVRO_TYPE_KEY, name, NULL)
+                                                       : g_strdup_printf(KAFKA_AVRO_TYPE_KEY "%.256s.%s", space, name);
 }
 
 static char *make_definition_key(const json_t *type, const char *space)
@@ -30,6 +29,7 @@ static void use_name(const char *name, const char *space, json_t *seen, GPtrArra
     if (!g_strv_contains(keywords, name) && json_object_get(seen, key) == NULL) {
         (void)json_object_set_nocheck(seen, key, json_null());
         g_ptr_array_add(references, g_strdup(key));
+        g_ptr_array_add(references, g_strconcat(KAFKA_REGISTERED, key, NULL));
     }
     g_free(key);
 }
@@ -49,7 +49,7 @@ static void visit(const json_t *type, const char *space, json_t *seen, GPtrArray
     char *key = make_definition_key(type, space);
     if (key != NULL) {
         (void)json_object_set_nocheck(seen, key, json_null());
-        char *name = key + strlen(KEY_PREFIX);
+        char *name = key + strlen(KAFKA_AVRO_TYPE_KEY);
         char *dot = strrchr(name, '.');
         *(dot != NULL ? dot : name) = '\0';
         space = name;
@@ -70,7 +70,9 @@ char *kafka_avro_names_find(const char *text, size_t size, GPtrArray *references
     json_t *seen = json_object();
     char *key = make_definition_key(root, "");
 
-    visit(root, "", seen, references);
+    if (references != NULL) {
+        visit(root, "", seen, references);
+    }
     json_decref(seen);
     json_decref(root);
     return key;

@@ -5,9 +5,12 @@
 
 #include <glib.h>
 
+/* Begins the store key of the file that defines a type. The full name follows. */
+#define KAFKA_AVRO_TYPE_KEY "type "
+
 /*
- * Appends to `references` the store keys of the types that a schema uses without defining them. Returns the key of its
- * root type, or NULL if that has no name. Free all keys with g_free().
+ * Appends to `references` (may be NULL) two keys for each type that a schema uses without defining it, as in struct
+ * kafka_definition. Returns the key of its root type, or NULL if that has no name. Free all keys with g_free().
  */
 char *kafka_avro_names_find(const char *text, size_t size, GPtrArray *references);
 

@@ -14,12 +14,16 @@
 /* An upper estimate of the bytes that jansson allocates for each byte of a schema. */
 #define JSON_EXPANSION 32
 
+/* Units of the budget for looking for a file. */
+#define IMPORT_COST 256
+
 /* A definition followed by those it refers to, each once. */
 struct closure {
     struct kafka_schemas *schemas;
     struct kafka_definition *definitions[KAFKA_MAX_SCHEMA_REFERENCES + 1];
     unsigned count;
     const char *missing; /* key of a reference that is unknown, or NULL */
+    bool is_by_name;     /* see struct kafka_compiled_schema */
     bool is_limit;       /* the error is a resource limit */
     char error[KAFKA_VALUE_ERROR_SIZE];
 };
@@ -64,6 +68,19 @@ static bool is_ambiguous(const struct kafka_stored_schema *stored)
                              is_descriptor(other->definition) == is_descriptor(stored->definition));
 }
 
+/* A name with several versions is of no use. */
+static bool include_fallback(struct closure *closure, const char *key)
+{
+    const struct kafka_stored_schema *stored = wmem_map_lookup(closure->schemas->by_key, key);
+
+    if (stored == NULL || is_ambiguous(stored) || stored->definition->format != closure->definitions[0]->format) {
+        return false;
+    }
+    closure->is_by_name = true;
+    include(closure, stored->definition);
+    return true;
+}
+
 static bool include_references(struct closure *closure)
 {
     unsigned total = 0;
@@ -75,13 +92,14 @@ static bool include_references(struct closure *closure)
             return fail_by_limit(closure, "too many references");
         }
         for (unsigned j = 0; j < definition->reference_count; j++) {
-            const char *key = definition->references[j];
-            if (!spend(closure, 1 + strlen(key) / KAFKA_BYTES_PER_UNIT)) {
+            const char *key = definition->references[2 * (size_t)j];
+            const char *fallback = definition->references[2 * (size_t)j + 1];
+            if (!spend(closure, 1 + (strlen(key) + strlen(fallback)) / KAFKA_BYTES_PER_UNIT)) {
                 return false;
             }
             const struct kafka_stored_schema *stored = wmem_map_lookup(closure->schemas->by_key, key);
             if (stored == NULL) {
-                closure->missing = key;
+                closure->missing = include_fallback(closure, fallback) ? closure->missing : key;
             } else if (is_ambiguous(stored)) {
                 g_snprintf(closure->error, sizeof closure->error, "conflicting definitions of %s", key);
                 return false;
@@ -106,30 +124,80 @@ static bool include_file(struct closure *closure, const char *directory, const c
     return true;
 }
 
+/* Import paths start at an unknown root, so this tries a directory and its parents. */
+static bool include_nearby_file(struct closure *closure, const char *start, const char *name)
+{
+    char *directory = g_strdup(start);
+    bool may_exist = true;
+
+    while (may_exist && !include_file(closure, directory, name)) {
+        char *parent = g_path_get_dirname(directory);
+        may_exist = strlen(parent) < strlen(directory);
+        g_free(directory);
+        directory = parent;
+    }
+    g_free(directory);
+    return may_exist;
+}
+
+/* `name` may come from the capture, so it must not lead out of the schema folder. */
+static bool include_folder_file(struct closure *closure, const char *name)
+{
+    if (closure->schemas->folder[0] == '\0' || name[0] == '/' || strstr(name, "..") != NULL ||
+        name[strspn(name, G_CSET_A_2_Z G_CSET_a_2_z G_CSET_DIGITS "_-./")] != '\0') {
+        return false;
+    }
+    char *folder = g_canonicalize_filename(closure->schemas->folder, NULL);
+    bool is_found = include_file(closure, folder, name);
+    g_free(folder);
+    return is_found;
+}
+
+/* Makes an import of a file a reference to a registry's schema, which may also become known later. */
+static void refer_to_registry(struct closure *closure, struct kafka_definition *file, const char *name)
+{
+    wmem_allocator_t *scope = closure->schemas->scope;
+    size_t count = 2 * (size_t)file->reference_count;
+
+    for (size_t i = 1; i < count; i += 2) {
+        if (strcmp(file->references[i] + strlen(KAFKA_REGISTERED), name) == 0) {
+            return;
+        }
+    }
+    file->references = (const char **)wmem_realloc(scope, (void *)file->references, (count + 2) * sizeof(char *));
+    file->references[count] = wmem_strdup_printf(scope, "import %s", name);
+    file->references[count + 1] = wmem_strdup_printf(scope, KAFKA_REGISTERED "%s", name);
+    file->reference_count++;
+}
+
 /*
- * Import paths start at an unknown root, so this tries the file's directory and its parents. Schemas from the capture
- * have no directory and never cause a file to be read. Returns whether it found new files.
+ * Only the imports of files are looked for outside the schema folder. Files and a registry's schemas stand in for each
+ * other only if a type is missing. Returns whether it found new definitions or failed.
  */
 static bool include_imports(struct closure *closure, const struct kafka_protobuf_schema *schema)
 {
-    const char *start = closure->definitions[0]->directory;
+    bool is_incomplete = kafka_protobuf_schema_missing_type(schema) != NULL;
     unsigned count = closure->count;
-    const char *name;
+    const struct kafka_protobuf_import *import;
 
-    for (size_t i = 0;
-         start != NULL && i < KAFKA_MAX_SCHEMA_REFERENCES && (name = kafka_protobuf_schema_import(schema, i)) != NULL;
+    for (size_t i = 0; i < KAFKA_MAX_SCHEMA_REFERENCES && (import = kafka_protobuf_schema_import(schema, i)) != NULL;
          i++) {
-        char *directory = g_strdup(start);
-        bool may_exist = g_str_has_suffix(name, ".proto");
-        while (may_exist && !include_file(closure, directory, name)) {
-            char *parent = g_path_get_dirname(directory);
-            may_exist = strlen(parent) < strlen(directory);
-            g_free(directory);
-            directory = parent;
+        struct kafka_definition *importer = closure->definitions[import->source];
+        const char *start = closure->definitions[0]->directory;
+        if (!g_str_has_suffix(import->path, ".proto") || (importer->directory == NULL && !is_incomplete)) {
+            continue;
         }
-        g_free(directory);
+        if (!spend(closure, IMPORT_COST)) {
+            return true;
+        }
+        if (importer->directory == NULL) {
+            closure->is_by_name |= include_folder_file(closure, import->path);
+        } else if (!include_nearby_file(closure, start != NULL ? start : importer->directory, import->path) &&
+                   !include_folder_file(closure, import->path) && is_incomplete) {
+            refer_to_registry(closure, importer, import->path);
+        }
     }
-    return closure->count > count;
+    return !include_references(closure) || closure->count > count;
 }
 
 static bool charge_input(struct closure *closure)
@@ -176,7 +244,12 @@ static struct kafka_protobuf_schema *parse_protobuf(struct closure *closure)
         for (unsigned i = 0; i < closure->count; i++) {
             sources[i] = (struct kafka_protobuf_source){closure->definitions[i]->text, closure->definitions[i]->size};
         }
-        schema = charge_input(closure) ? kafka_protobuf_schema_new(sources, closure->count, closure->error) : NULL;
+        schema = closure->error[0] == '\0' && charge_input(closure)
+                     ? kafka_protobuf_schema_new(sources, closure->count, closure->error)
+                     : NULL;
+        /* The built-in types can be far larger than the sources. */
+        kafka_budget_charge(&closure->schemas->budget, &closure->schemas->account,
+                            schema != NULL ? kafka_protobuf_schema_size(schema) / KAFKA_BYTES_PER_UNIT : 0);
     } while (schema != NULL && include_imports(closure, schema));
     if (schema != NULL) {
         closure->schemas->compiled_bytes += kafka_protobuf_schema_size(schema);
@@ -250,6 +323,7 @@ static void update(struct kafka_schemas *schemas, struct kafka_definition *defin
         compiled.error = describe_failure(&closure, definition->compiled.error);
         compiled.is_limit = closure.is_limit;
     }
+    compiled.is_by_name = closure.is_by_name;
     definition->sources = sources;
     definition->compiled = compiled;
 }

@@ -57,7 +57,7 @@ static void add_schema(struct kafka_schemas *schemas, const struct file *file, e
         .size = file->size,
         .directory = format == KAFKA_SCHEMA_PROTOBUF ? directory : NULL,
         .references = (const char **)references->pdata,
-        .reference_count = references->len,
+        .reference_count = references->len / 2,
     };
     struct kafka_definition *definition = kafka_store_define(schemas, &draft);
     struct kafka_payload_schema schema = {.id = -1, .source.name = file->name};
@@ -65,7 +65,8 @@ static void add_schema(struct kafka_schemas *schemas, const struct file *file, e
     if (key == NULL) {
         schema.id = kafka_store_parse_id(file->stem);
         kafka_store_add_ids(schemas, file->stem, &schema, definition);
-        key = type;
+        /* A schema without a name, such as a union, can still be found by its fingerprint. */
+        key = type == NULL && format == KAFKA_SCHEMA_AVRO ? file->path : type;
     }
     if (key != NULL) {
         kafka_store_add(schemas, key, &schema, definition);
@@ -186,7 +187,7 @@ void kafka_store_read_folder(struct kafka_schemas *schemas)
         read_directory(schemas, partition);
     } else {
         read_file(schemas, path);
-        if (schemas->generation == 0) {
+        if (wmem_map_size(schemas->by_key) == 0) {
             char *name = g_filename_display_name(path);
             kafka_store_set_problem(schemas, name, "not a readable folder or a file with schema IDs");
             g_free(name);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "history/containers/list.h"
+#include "history/payload/store/avro_names.h"
 #include "history/payload/store/store.h"
 #include "history/produce/outcome.h"
 #include "history/topic_ids.h"
@@ -72,19 +73,23 @@ static struct kafka_definition *define(struct kafka_schemas *schemas, const json
 {
     const json_t *references = json_object_get(document, "references");
     const char *referrer = first_of(get_string(document, "subject"), "");
+    enum kafka_schema_format format =
+        find_format(first_of(get_string(document, "schemaType"), get_string(document, "DataFormat")), text);
     GPtrArray *keys = g_ptr_array_new_with_free_func(g_free);
 
     for (size_t i = 0; i < json_array_size(references) && i <= KAFKA_MAX_SCHEMA_REFERENCES; i++) {
         const json_t *reference = json_array_get(references, i);
         g_ptr_array_add(
             keys, make_subject_key(first_of(get_string(reference, "subject"), ""), get_version(reference), referrer));
+        const char *name = format == KAFKA_SCHEMA_AVRO ? get_string(reference, "name") : NULL;
+        g_ptr_array_add(keys, name != NULL ? g_strconcat(KAFKA_AVRO_TYPE_KEY, name, NULL) : g_strdup(""));
     }
     const struct kafka_definition draft = {
-        .format = find_format(first_of(get_string(document, "schemaType"), get_string(document, "DataFormat")), text),
+        .format = format,
         .text = text,
         .size = strlen(text),
         .references = (const char **)keys->pdata,
-        .reference_count = keys->len,
+        .reference_count = keys->len / 2,
     };
     struct kafka_definition *definition = kafka_store_define(schemas, &draft);
     g_ptr_array_unref(keys);
@@ -115,6 +120,27 @@ static bool is_within_limits(struct kafka_schemas *schemas, const json_t *docume
     return kafka_store_spend(schemas, kafka_store_parse_cost(strlen(text), values));
 }
 
+/* Lets files refer to the schema. By default, Confluent's serializers use an import path as the subject. */
+static void add_name(struct kafka_schemas *schemas, const struct kafka_payload_schema *schema,
+                     struct kafka_definition *definition)
+{
+    char *type = definition->format == KAFKA_SCHEMA_AVRO
+                     ? kafka_avro_names_find(definition->text, definition->size, NULL)
+                     : NULL;
+    const char *name = definition->format == KAFKA_SCHEMA_PROTOBUF ? schema->subject : type;
+
+    if (name != NULL) {
+        char *key = g_strconcat(KAFKA_REGISTERED, name, NULL);
+        const struct kafka_stored_schema *first = wmem_map_lookup(schemas->by_key, key);
+        /* Three definitions already make the name ambiguous. */
+        if (first == NULL || first->next == NULL || first->next->next == NULL) {
+            kafka_store_add(schemas, key, schema, definition);
+        }
+        g_free(key);
+    }
+    g_free(type);
+}
+
 /* Deleted schemas are kept, since records that use them remain. */
 static bool add_document(struct kafka_schemas *schemas, const json_t *document, const char *id,
                          const struct kafka_schema_source *source)
@@ -141,6 +167,9 @@ static bool add_document(struct kafka_schemas *schemas, const json_t *document, 
         char *key = make_subject_key(schema.subject, schema.version, "");
         kafka_store_add(schemas, key, &schema, definition);
         g_free(key);
+    }
+    if (definition != NULL) {
+        add_name(schemas, &schema, definition);
     }
     return true;
 }

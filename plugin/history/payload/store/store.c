@@ -45,6 +45,8 @@ struct kafka_schemas *kafka_store_new(const char *folder, const struct kafka_opt
         .by_id = wmem_map_new(scope, kafka_int64_hash, g_int64_equal),
         .definitions = wmem_map_new(scope, kafka_str_hash, g_str_equal),
         .with_frame = g_ptr_array_new(),
+        .generation = 1, /* a definition that was never compiled has 0 */
+        .unindexed = g_ptr_array_new(),
         .avro = g_ptr_array_new_with_free_func(free_avro),
         .protobuf = g_ptr_array_new_with_free_func(free_protobuf),
         .connect = g_ptr_array_new_with_free_func(free_json),
@@ -57,6 +59,7 @@ void kafka_store_free(struct kafka_schemas *schemas)
 {
     if (schemas != NULL) {
         g_ptr_array_unref(schemas->with_frame);
+        g_ptr_array_unref(schemas->unindexed);
         g_ptr_array_unref(schemas->avro);
         g_ptr_array_unref(schemas->protobuf);
         g_ptr_array_unref(schemas->connect);
@@ -117,8 +120,8 @@ static struct kafka_definition *copy_definition(wmem_allocator_t *scope, const s
         copy->values = kafka_json_count_values(draft->text, draft->size);
     }
     copy->directory = draft->directory != NULL ? wmem_strdup(scope, draft->directory) : NULL;
-    copy->references = (const char **)wmem_alloc(scope, draft->reference_count * sizeof(char *));
-    for (unsigned i = 0; i < draft->reference_count; i++) {
+    copy->references = (const char **)wmem_alloc(scope, 2 * sizeof(char *) * draft->reference_count);
+    for (unsigned i = 0; i < 2 * draft->reference_count; i++) {
         copy->references[i] = wmem_strdup(scope, draft->references[i]);
     }
     return copy;
@@ -131,7 +134,7 @@ struct kafka_definition *kafka_store_define(struct kafka_schemas *schemas, const
     g_string_printf(identity, "%d %d %zu %s\n", (int)draft->format, draft->text != NULL, draft->size,
                     draft->directory != NULL ? draft->directory : "");
     g_string_append_len(identity, draft->text != NULL ? draft->text : "", (gssize)draft->size);
-    for (unsigned i = 0; i < draft->reference_count; i++) {
+    for (unsigned i = 0; i < 2 * draft->reference_count; i++) {
         g_string_append_len(identity, draft->references[i], (gssize)strlen(draft->references[i]) + 1);
     }
     char *digest = g_compute_checksum_for_data(G_CHECKSUM_SHA256, (const uint8_t *)identity->str, identity->len);
@@ -193,6 +196,10 @@ void kafka_store_add(struct kafka_schemas *schemas, const char *key, const struc
     if (schema->source.frame != 0) {
         g_ptr_array_add(schemas->with_frame, stored);
     }
+    if (definition->format == KAFKA_SCHEMA_AVRO && !definition->has_key) {
+        g_ptr_array_add(schemas->unindexed, stored);
+    }
+    definition->has_key = true;
     if (last != NULL) {
         last->next = stored;
         last->schema.conflict = &stored->schema;
@@ -200,6 +207,24 @@ void kafka_store_add(struct kafka_schemas *schemas, const char *key, const struc
         wmem_map_insert(schemas->by_key, stored->key, stored);
     }
     schemas->generation++;
+}
+
+const struct kafka_payload_schema *kafka_store_embed(struct kafka_schemas *schemas, const char *text, size_t size,
+                                                     uint32_t frame)
+{
+    const struct kafka_definition draft = {.format = KAFKA_SCHEMA_AVRO, .text = text, .size = size};
+    struct kafka_definition *definition = schemas != NULL ? kafka_store_define(schemas, &draft) : NULL;
+
+    if (definition != NULL && definition->embedded == NULL) {
+        definition->embedded = wmem_new(schemas->scope, struct kafka_stored_schema);
+        *definition->embedded = (struct kafka_stored_schema){
+            .schema = {.format = KAFKA_SCHEMA_AVRO, .id = -1, .source = {"Avro container", frame, KAFKA_ID_ANY}},
+            .definition = definition};
+        g_ptr_array_add(schemas->with_frame, definition->embedded);
+        schemas->account.captured +=
+            1 + kafka_store_parse_cost(size, definition->values) / MAX(schemas->budget.options.max_payload_work, 1);
+    }
+    return definition != NULL ? &definition->embedded->schema : NULL;
 }
 
 /* Replaces `old` by its successor if it is the map's value for `key`. The map keeps its key. */

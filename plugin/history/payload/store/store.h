@@ -14,6 +14,10 @@
 /* Limit for the references of one schema, including indirect ones. */
 #define KAFKA_MAX_SCHEMA_REFERENCES 1024
 
+/* Begins the key of a registry's schema by the name that files use: a Protobuf import path or the key of an Avro type.
+ */
+#define KAFKA_REGISTERED "registered "
+
 /* The text of a schema, shared by all keys that it is stored under. */
 struct kafka_definition {
     enum kafka_schema_format format;
@@ -21,8 +25,11 @@ struct kafka_definition {
     size_t size;
     size_t values;           /* kafka_json_count_values(); set by the store */
     const char *directory;   /* of its file, or NULL */
-    const char **references; /* keys */
+    const char **references; /* two keys each; the second, which may be empty, is tried if the first is unknown */
     unsigned reference_count;
+    /* Private to store.c. */
+    struct kafka_stored_schema *embedded;
+    bool has_key;
     /* Private to compile.c. */
     struct kafka_compiled_schema compiled;
     uint64_t generation; /* of the store when the references were last looked up */
@@ -45,6 +52,7 @@ struct kafka_schemas {
     wmem_map_t *by_id;       /* int64_t → struct kafka_stored_schema; a faster index of by_key */
     wmem_map_t *definitions; /* digest → struct kafka_definition */
     GPtrArray *with_frame;   /* struct kafka_stored_schema whose source has a frame */
+    GPtrArray *unindexed;    /* struct kafka_stored_schema, one for each Avro definition that has no fingerprint yet */
     GPtrArray *avro;         /* owns the compiled schemas */
     GPtrArray *protobuf;
     GPtrArray *connect;
@@ -54,7 +62,8 @@ struct kafka_schemas {
     uint32_t read_frame;          /* that account.read belongs to */
     size_t text_bytes;
     size_t compiled_bytes;
-    uint64_t generation; /* changes with every addition and removal */
+    uint64_t generation;         /* changes with every addition and removal */
+    uint64_t indexed_generation; /* when `unindexed` was last examined */
     uint64_t visits;
     const char *problem;
 };
@@ -91,6 +100,13 @@ void kafka_store_add(struct kafka_schemas *schemas, const char *key, const struc
 /* Like kafka_store_add(), under the schema's ID and under `guid`, as far as they are valid. `guid` may be NULL. */
 void kafka_store_add_ids(struct kafka_schemas *schemas, const char *guid, const struct kafka_payload_schema *schema,
                          struct kafka_definition *definition);
+
+/*
+ * Returns the Avro schema that a record contains, or NULL if a limit is reached or `schemas` is NULL. No lookup finds
+ * it. The caller must have spent kafka_store_parse_cost(), which pays for compiling it.
+ */
+const struct kafka_payload_schema *kafka_store_embed(struct kafka_schemas *schemas, const char *text, size_t size,
+                                                     uint32_t frame);
 
 /* Applies the response to a write that defined `stored`. A schema whose writes were all rejected is removed. */
 void kafka_store_settle_write(struct kafka_schemas *schemas, struct kafka_stored_schema *stored, bool is_accepted);

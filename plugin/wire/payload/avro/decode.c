@@ -343,12 +343,26 @@ static bool read_value(struct decoder *decoder, const struct kafka_avro_member *
     return emit(decoder, &event);
 }
 
-static enum kafka_value_status decode(const struct kafka_avro_type *type, const uint8_t *data, size_t size,
-                                      struct kafka_value_walk *walk)
+static bool read_values(struct decoder *decoder, const struct kafka_avro_member *member, uint64_t count)
+{
+    struct kafka_value_event event = {.kind = KAFKA_VALUE_ARRAY};
+    bool is_valid = open_container(decoder, &event);
+
+    for (uint64_t i = 0; is_valid && i < count; i++) {
+        is_valid = read_value(decoder, member, decoder->cursor.offset);
+    }
+    event.length = decoder->cursor.offset;
+    return is_valid && emit(decoder, &event);
+}
+
+/* Decodes a single value if `count` is NULL. */
+static enum kafka_value_status decode(const struct kafka_avro_type *type, const uint64_t *count, const uint8_t *data,
+                                      size_t size, struct kafka_value_walk *walk)
 {
     struct decoder decoder = {.cursor = {size > 0 ? data : (const uint8_t *)"", 0, size, size}, .walk = walk};
+    const struct kafka_avro_member root = {.type = type};
 
-    if (read_value(&decoder, &(struct kafka_avro_member){.type = type}, 0)) {
+    if (count != NULL ? read_values(&decoder, &root, *count) : read_value(&decoder, &root, 0)) {
         decoder.start = decoder.cursor.offset;
         require(&decoder, decoder.start == size, "bytes left over after the value");
     }
@@ -358,7 +372,13 @@ static enum kafka_value_status decode(const struct kafka_avro_type *type, const 
 enum kafka_value_status kafka_avro_decode(const struct kafka_avro_schema *schema, const uint8_t *data, size_t size,
                                           struct kafka_value_walk *walk)
 {
-    return decode(schema->root, data, size, walk);
+    return decode(schema->root, NULL, data, size, walk);
+}
+
+enum kafka_value_status kafka_avro_decode_values(const struct kafka_avro_schema *schema, uint64_t count,
+                                                 const uint8_t *data, size_t size, struct kafka_value_walk *walk)
+{
+    return decode(schema->root, &count, data, size, walk);
 }
 
 enum kafka_value_status kafka_avro_decode_confluent(const struct kafka_avro_schema *schema, const uint8_t *data,
@@ -370,7 +390,7 @@ enum kafka_value_status kafka_avro_decode_confluent(const struct kafka_avro_sche
         root.encoding = KAFKA_AVRO_FIXED;
         root.size = (int32_t)MIN(size, INT32_MAX);
     }
-    return decode(&root, data, size, walk);
+    return decode(&root, NULL, data, size, walk);
 }
 
 const char *kafka_avro_value_type(const struct kafka_avro_schema *schema, const uint8_t *data, size_t size)

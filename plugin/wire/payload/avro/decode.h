@@ -21,6 +21,10 @@ enum kafka_value_status kafka_avro_decode(const struct kafka_avro_schema *schema
 enum kafka_value_status kafka_avro_decode_confluent(const struct kafka_avro_schema *schema, const uint8_t *data,
                                                     size_t size, struct kafka_value_walk *walk);
 
+/* Like kafka_avro_decode(), for the `count` consecutive values of a container, which it reports as an array. */
+enum kafka_value_status kafka_avro_decode_values(const struct kafka_avro_schema *schema, uint64_t count,
+                                                 const uint8_t *data, size_t size, struct kafka_value_walk *walk);
+
 /* Like kafka_avro_schema_name(), but if the root is a union, names the branch that the value selects. */
 const char *kafka_avro_value_type(const struct kafka_avro_schema *schema, const uint8_t *data, size_t size);
 

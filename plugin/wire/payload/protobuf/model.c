@@ -41,7 +41,7 @@ void kafka_pb_init(struct kafka_protobuf_schema *schema)
         .scopes = g_ptr_array_new(),
         .names = g_tree_new(compare_scopes),
         .fields = g_array_new(false, false, sizeof(struct kafka_pb_field)),
-        .imports = g_ptr_array_new(),
+        .imports = g_array_new(false, false, sizeof(struct kafka_protobuf_import)),
         .sorted = g_ptr_array_new(),
         .root.full_name = "",
         .package = &schema->root,
@@ -64,7 +64,7 @@ void kafka_pb_clear(struct kafka_protobuf_schema *schema)
         }
     }
     g_ptr_array_unref(schema->scopes);
-    g_ptr_array_unref(schema->imports);
+    g_array_unref(schema->imports);
     g_ptr_array_unref(schema->sorted);
     g_array_unref(schema->fields);
     g_tree_unref(schema->names);
@@ -105,8 +105,10 @@ char *kafka_pb_name(struct kafka_protobuf_schema *schema, const char *text, size
 
 void kafka_pb_add_import(struct kafka_protobuf_schema *schema, const char *text, size_t length)
 {
-    grow(schema, sizeof(char *));
-    g_ptr_array_add(schema->imports, copy(schema, text, length));
+    const struct kafka_protobuf_import import = {copy(schema, text, length), schema->source};
+
+    grow(schema, sizeof import);
+    g_array_append_val(schema->imports, import);
 }
 
 static const char *qualify(struct kafka_protobuf_schema *schema, const struct kafka_protobuf_message *scope,

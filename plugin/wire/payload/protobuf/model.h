@@ -6,6 +6,7 @@
 #include <glib.h>
 
 #include "wire/payload/event.h"
+#include "wire/payload/protobuf/import.h"
 
 #define KAFKA_PB_MAX_NAME   512  /* bytes in a full name */
 #define KAFKA_PB_MAX_ONEOFS 1024 /* per message */
@@ -91,12 +92,13 @@ struct kafka_protobuf_schema {
     GPtrArray *scopes; /* in order of declaration */
     GTree *names;      /* scopes by parent and name */
     GArray *fields;
-    GPtrArray *imports;
+    GArray *imports;   /* struct kafka_protobuf_import */
     GPtrArray *sorted; /* messages of the main file, by full name */
     struct kafka_protobuf_message root;
     const struct kafka_protobuf_message *package; /* of the main file */
     const char *missing_type;
     size_t size;          /* in bytes */
+    unsigned source;      /* index of the source being parsed */
     unsigned file;        /* index of the file being parsed */
     unsigned first_field; /* of that file */
     char error[KAFKA_VALUE_ERROR_SIZE];

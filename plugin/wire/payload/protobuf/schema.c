@@ -173,6 +173,7 @@ struct kafka_protobuf_schema *kafka_protobuf_schema_new(const struct kafka_proto
             kafka_pb_fail(schema, "the schema is too large");
             break;
         }
+        schema->source = (unsigned)i;
         parse_source(schema, sources[i].size > 0 ? sources[i].data : "", sources[i].size);
         where = i > 0 && !kafka_pb_ok(schema) ? "in an import: " : "";
     }
@@ -200,9 +201,10 @@ size_t kafka_protobuf_schema_size(const struct kafka_protobuf_schema *schema)
     return schema->size;
 }
 
-const char *kafka_protobuf_schema_import(const struct kafka_protobuf_schema *schema, size_t index)
+const struct kafka_protobuf_import *kafka_protobuf_schema_import(const struct kafka_protobuf_schema *schema,
+                                                                 size_t index)
 {
-    return index < schema->imports->len ? schema->imports->pdata[index] : NULL;
+    return index < schema->imports->len ? &g_array_index(schema->imports, struct kafka_protobuf_import, index) : NULL;
 }
 
 const char *kafka_protobuf_schema_missing_type(const struct kafka_protobuf_schema *schema)

@@ -4,6 +4,7 @@
 #define KAFKA_WIRE_PAYLOAD_PROTOBUF_SCHEMA_H
 
 #include "wire/payload/event.h"
+#include "wire/payload/protobuf/import.h"
 
 struct kafka_protobuf_schema;
 struct kafka_protobuf_message; /* a message type; owned by its schema */
@@ -33,8 +34,9 @@ void kafka_protobuf_schema_free(struct kafka_protobuf_schema *schema);
 /* Approximate memory use, in bytes. */
 size_t kafka_protobuf_schema_size(const struct kafka_protobuf_schema *schema);
 
-/* The file names that the sources import, by index from 0; NULL after the last. They are untrusted. */
-const char *kafka_protobuf_schema_import(const struct kafka_protobuf_schema *schema, size_t index);
+/* The imports of all sources, by index from 0; NULL after the last. The schema owns them. */
+const struct kafka_protobuf_import *kafka_protobuf_schema_import(const struct kafka_protobuf_schema *schema,
+                                                                 size_t index);
 
 /* The first type that is used but not defined, or NULL. */
 const char *kafka_protobuf_schema_missing_type(const struct kafka_protobuf_schema *schema);
