@@ -13,6 +13,7 @@
 #include "history/identity.h"
 #include "wire/cursor.h"
 #include "wire/guess.h"
+#include "wire/header.h"
 
 enum kafka_pdu_kind {
     KAFKA_PDU_REQUEST,
@@ -31,8 +32,23 @@ struct kafka_pdu {
     uint32_t sequence;       /* kafka_sequence_at() of the first byte */
     uint32_t size;           /* in bytes */
     uint32_t authentication; /* 1-based number of the authentication attempt, or 0 */
+    uint32_t valid_size;     /* if the parse fails, the bytes up to kafka_body_valid_end(); otherwise 0 */
     enum kafka_pdu_kind kind;
 };
+
+/*
+ * Returns the bytes of a PDU from which anything may be derived: a body whose parse fails appears truncated. `bytes` is
+ * positioned after the length prefix.
+ */
+static inline struct kafka_cursor kafka_pdu_valid_bytes(const struct kafka_pdu *pdu, const struct kafka_cursor *bytes)
+{
+    struct kafka_cursor valid = *bytes;
+
+    if (pdu->valid_size != 0) {
+        valid.captured = MIN(valid.captured, bytes->offset - KAFKA_LENGTH_SIZE + pdu->valid_size);
+    }
+    return valid;
+}
 
 /* Confidence in the position of the next message boundary. */
 enum kafka_sync {

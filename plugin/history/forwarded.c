@@ -57,13 +57,22 @@ struct kafka_forwarded *kafka_forwarded_track(wmem_allocator_t *scope, const str
     return forwarded;
 }
 
+/* Makes a body whose parse fails appear truncated. Returns true. */
+static bool keep_valid(struct kafka_body *inner, bool is_request)
+{
+    size_t end = kafka_body_valid_end(inner, is_request);
+
+    inner->cursor.captured = MIN(inner->cursor.captured, end);
+    return true;
+}
+
 bool kafka_forwarded_find_request(const struct kafka_body *body, struct kafka_body *inner)
 {
     struct kafka_key_fields key_fields;
 
     kafka_key_fields_read(body, &key_fields);
     const struct kafka_cursor cursor = kafka_enter_span(&body->cursor, &key_fields.envelope_request);
-    return kafka_find_request_body(&cursor, inner);
+    return kafka_find_request_body(&cursor, inner) && keep_valid(inner, true);
 }
 
 bool kafka_forwarded_find_response(const struct kafka_forwarded *forwarded, const struct kafka_body *body,
@@ -78,5 +87,5 @@ bool kafka_forwarded_find_response(const struct kafka_forwarded *forwarded, cons
     kafka_key_fields_read(body, &key_fields);
     const struct kafka_cursor cursor = kafka_enter_span(&body->cursor, &key_fields.envelope_response);
     return !key_fields.envelope_response.is_null &&
-           kafka_find_response_body(&cursor, api, forwarded->api_version, inner);
+           kafka_find_response_body(&cursor, api, forwarded->api_version, inner) && keep_valid(inner, false);
 }

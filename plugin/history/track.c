@@ -436,15 +436,41 @@ static void track_times(const struct kafka_history *history, struct kafka_connec
     kafka_times_track_response(history->scope, exchange, &connection->last_response, &response);
 }
 
+/* Sets pdu->valid_size. Secrets are the exception to it: a broker may echo those of a malformed request too. */
+static void check_body(struct kafka_history *history, struct kafka_pdu *pdu, const struct kafka_api *api,
+                       const struct kafka_cursor *bytes)
+{
+    struct kafka_tracking tracking = {.history = history, .exchange = pdu->exchange};
+    struct kafka_body *body = &tracking.info.body;
+    bool is_request = pdu->kind == KAFKA_PDU_REQUEST;
+    bool is_found = is_request ? kafka_find_request_body(bytes, body)
+                               : kafka_find_response_body(bytes, api, pdu->exchange->api_version, body);
+    size_t end = is_found ? kafka_body_valid_end(body, is_request) : SIZE_MAX;
+
+    if (end != SIZE_MAX) {
+        pdu->valid_size = (uint32_t)(end - bytes->offset + KAFKA_LENGTH_SIZE);
+        if (is_request) {
+            track_secrets(&tracking);
+        }
+    }
+}
+
 void kafka_track(struct kafka_history *history, const struct kafka_received_pdu *message)
 {
     struct kafka_connection *connection = message->connection;
     const struct kafka_arrival *arrival = &message->arrival;
-    const struct kafka_cursor *bytes = &message->bytes;
     struct kafka_pdu *pdu = message->pdu;
     struct kafka_exchange *exchange = pdu->exchange;
     struct kafka_wait wait = {0};
+    /* A request without a readable header has no exchange. */
+    const struct kafka_api *api = exchange != NULL ? kafka_api_find(exchange->api_key) : NULL;
+    bool is_message = api != NULL && (pdu->kind == KAFKA_PDU_REQUEST || pdu->kind == KAFKA_PDU_RESPONSE);
 
+    if (is_message) {
+        check_body(history, pdu, api, &message->bytes);
+    }
+    const struct kafka_cursor valid = kafka_pdu_valid_bytes(pdu, &message->bytes);
+    const struct kafka_cursor *bytes = &valid;
     if (pdu->kind == KAFKA_PDU_SASL_TOKEN) {
         const struct kafka_message_info token = {
             .at = arrival->last, .api_key = -1, .is_request = message->to_broker, .body.cursor = *bytes};
@@ -453,9 +479,7 @@ void kafka_track(struct kafka_history *history, const struct kafka_received_pdu 
     if (pdu->kind == KAFKA_PDU_REQUEST && exchange != NULL) {
         kafka_connection_track_identity(connection, exchange, bytes);
     }
-    /* A request without a readable header has no exchange. */
-    const struct kafka_api *api = exchange != NULL ? kafka_api_find(exchange->api_key) : NULL;
-    if (api != NULL && (pdu->kind == KAFKA_PDU_REQUEST || pdu->kind == KAFKA_PDU_RESPONSE)) {
+    if (is_message) {
         track_message(history, connection, pdu, api, &arrival->last, bytes, &wait);
         kafka_brokers_resolve(history->brokers, &connection->broker, api->key, arrival->last.frame);
     }

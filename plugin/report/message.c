@@ -40,27 +40,6 @@ bool kafka_tap_is_wanted(void)
     return is_wanted;
 }
 
-static void on_problem(void *context, const struct kafka_problem *problem)
-{
-    /* The other problems hide no fields, except for truncation, which is reported for the capture as a whole. */
-    if (problem->kind >= KAFKA_PROBLEM_SHORT && problem->kind <= KAFKA_PROBLEM_PRESENCE) {
-        *(bool *)context = true;
-    }
-}
-
-static bool is_malformed(const struct kafka_tapped *message)
-{
-    struct kafka_visitor visitor = kafka_noop_visitor;
-    struct kafka_body body;
-    bool has_problem = false;
-
-    visitor.problem = on_problem;
-    if (kafka_tapped_body(message, &body)) {
-        (void)kafka_walk(&body.cursor, body.message, body.version, &visitor, &has_problem);
-    }
-    return has_problem;
-}
-
 static void count_late_abort(const struct kafka_tapped *message)
 {
     const struct kafka_log_transaction *transaction =
@@ -91,7 +70,6 @@ void kafka_tap_message(packet_info *pinfo, const struct kafka_tapped *message)
     *tapped = *message;
     tapped->pinfo = pinfo;
     tapped->is_later_pass = pinfo->fd->visited;
-    tapped->is_malformed = is_malformed(tapped);
     count_late_abort(tapped);
     if (message->connection != NULL) {
         kafka_handles_observe(&message->connection->broker);
@@ -141,12 +119,13 @@ bool kafka_tapped_body(const struct kafka_tapped *message, struct kafka_body *bo
 {
     int16_t api_key;
     int16_t version;
+    const struct kafka_cursor bytes = kafka_pdu_valid_bytes(message->pdu, &message->bytes);
 
     if (message->pdu->kind == KAFKA_PDU_REQUEST) {
-        return kafka_find_request_body(&message->bytes, body);
+        return kafka_find_request_body(&bytes, body);
     }
     const struct kafka_api *api = kafka_tapped_api(message, &api_key, &version) ? kafka_api_find(api_key) : NULL;
-    return api != NULL && kafka_find_response_body(&message->bytes, api, version, body);
+    return api != NULL && kafka_find_response_body(&bytes, api, version, body);
 }
 
 struct kafka_error_totals kafka_tapped_errors(const struct kafka_tapped *message, kafka_error_cb *callback,

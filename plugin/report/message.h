@@ -36,7 +36,6 @@ struct kafka_tapped {
     /* Set by kafka_tap_message(). */
     uint64_t packet;    /* identifies the packet; unlike frame numbers, it does not restart with tshark -M */
     bool is_later_pass; /* pinfo->fd->visited is always set by the time taps run */
-    bool is_malformed;  /* fields of the body could not be decoded */
     const struct kafka_tapped *next; /* the packet's next message, or NULL */
 };
 

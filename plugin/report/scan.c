@@ -22,7 +22,7 @@ void kafka_scan_begin(struct kafka_scan *scan, const struct kafka_tapped *messag
     scan->bytes += message->bytes.captured;
     scan->reader.options = kafka_options();
     scan->reader.max_records = kafka_reader_max_records(kafka_max_items(), scan->bytes);
-    if (message->is_malformed) {
+    if (message->pdu->valid_size != 0) {
         count(&scan->messages, scan->frame);
     }
     if (message->problems.has_bad_offset) {

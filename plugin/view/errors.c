@@ -66,7 +66,7 @@ static void check_rejection_version(const struct kafka_value *value, int64_t cod
     const struct kafka_show *show = value->show;
 
     if (code == KAFKA_ERROR_UNSUPPORTED_VERSION && show->api_key == KAFKA_API_API_VERSIONS &&
-        show->decoded.version != 0) {
+        show->decoded.version != 0 && !show->has_failed) {
         kafka_expert_add_format(
             show->pinfo, value->item, &ei_kafka_unreadable_rejection,
             "This response must use version 0 so that any client can parse it (KIP-511), but uses version %d",

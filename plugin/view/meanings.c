@@ -210,3 +210,21 @@ const struct kafka_meaning_handlers kafka_handlers_by_meaning[KAFKA_MEANING_COUN
     [KAFKA_MEANING_CLIENT_ADDRESS] = {kafka_nested_show_address, NULL, NULL, NULL},
     [KAFKA_MEANING_SECRET] = {NULL, NULL, kafka_node_append_nothing, NULL},
 };
+
+bool kafka_annotation_is_analysis(enum kafka_meaning meaning)
+{
+    switch (meaning) {
+    case KAFKA_MEANING_ERROR_CODE:
+    case KAFKA_MEANING_ERROR_MESSAGE:
+    case KAFKA_MEANING_HOST:
+    case KAFKA_MEANING_OFFSET:
+    case KAFKA_MEANING_POSITION:
+    case KAFKA_MEANING_PRODUCER_ID:
+    case KAFKA_MEANING_SASL_MECHANISM:
+    case KAFKA_MEANING_SESSION_LIFETIME:
+    case KAFKA_MEANING_THROTTLE_TIME:
+        return true;
+    default:
+        return false;
+    }
+}

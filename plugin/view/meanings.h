@@ -18,4 +18,7 @@ struct kafka_meaning_handlers {
 
 extern const struct kafka_meaning_handlers kafka_handlers_by_meaning[KAFKA_MEANING_COUNT];
 
+/* Returns whether a meaning's annotate handler draws conclusions, rather than decoding, formatting or masking. */
+bool kafka_annotation_is_analysis(enum kafka_meaning meaning);
+
 #endif

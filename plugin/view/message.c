@@ -42,6 +42,7 @@ struct tree_builder {
     uint32_t omitted;
     struct kafka_field_state field_state;
     const char *matching_versions; /* cache for kafka_show_problem() */
+    struct kafka_summary *summary; /* show->summary, which is NULL during a walk that fails */
     bool owns_summary;             /* the summary contains no text from an enclosing message */
     struct kafka_node *nodes;      /* stack of MAX_NODES entries */
 };
@@ -145,6 +146,13 @@ static int find_short_name(const struct tree_builder *builder, const struct kafk
     return hf < 0 && infos->alias != NULL ? kafka_short_name(builder->show, infos->alias->id, leaf->offset) : hf;
 }
 
+/* Returns whether conclusions may be drawn from a value. See kafka_body_valid_end(). */
+static bool is_reliable(const struct kafka_show *show, const struct kafka_leaf *leaf)
+{
+    return !show->has_failed ||
+           (show->api_key == KAFKA_API_API_VERSIONS && leaf->field->meaning == KAFKA_MEANING_ERROR_CODE);
+}
+
 /* Runs the annotate handler for the value's meaning. `item` may be NULL. */
 static void annotate_value(struct tree_builder *builder, proto_item *item, const struct kafka_leaf *leaf,
                            struct kafka_span captured)
@@ -152,7 +160,7 @@ static void annotate_value(struct tree_builder *builder, proto_item *item, const
     struct kafka_value value = {builder->show, &builder->field_state, leaf, captured, top(builder)->tree, item};
     kafka_annotate_cb *annotate = kafka_handlers_by_meaning[leaf->field->meaning].annotate;
 
-    if (annotate != NULL) {
+    if (annotate != NULL && (is_reliable(builder->show, leaf) || !kafka_annotation_is_analysis(leaf->field->meaning))) {
         annotate(&value);
     }
 }
@@ -286,8 +294,10 @@ static void show_records(struct tree_builder *builder, const struct kafka_leaf *
     if (is_wanted(builder, hf_kafka_records_size)) {
         kafka_add_int(tree, hf_kafka_records_size, show->tvb, leaf->offset, value.offset - leaf->offset, size);
     }
-    kafka_lag_show_records(&builder->field_state.lag, show, tree, leaf);
-    kafka_show_ages(show, tree, leaf);
+    if (!show->has_failed) {
+        kafka_lag_show_records(&builder->field_state.lag, show, tree, leaf);
+        kafka_show_ages(show, tree, leaf);
+    }
     if (value.is_null) {
         if (item != NULL) {
             proto_item_set_text(item, "%s (null)", leaf->field->label);
@@ -456,8 +466,8 @@ static void on_leaf(void *context, const struct kafka_leaf *leaf)
     bool is_secret = kafka_may_be_secret(leaf->field) &&
                      kafka_is_secret(&builder->field_state.config, builder->show->data, leaf, builder->captured);
 
-    if (builder->show->summary != NULL && append != NULL && !is_secret) {
-        append(builder->show->summary, leaf, builder->captured, builder->struct_depth);
+    if (builder->summary != NULL && append != NULL && !is_secret && is_reliable(builder->show, leaf)) {
+        append(builder->summary, leaf, builder->captured, builder->struct_depth);
     }
     show_leaf(builder, leaf, is_secret);
 }
@@ -485,7 +495,9 @@ static void on_array_begin(void *context, const struct kafka_field *field, size_
         tree = proto_item_add_subtree(
             item, kafka_subtree_type(&ett_kafka_array, top(builder)->subtree_index + field->count_display));
     }
-    kafka_check_array(builder->show, item, field, count);
+    if (!builder->show->has_failed) {
+        kafka_check_array(builder->show, item, field, count);
+    }
     if (builder->visible) {
         struct kafka_node *node = push(builder, tree, item, field->label);
         node->number = count;
@@ -635,13 +647,6 @@ static void on_problem(void *context, const struct kafka_problem *problem)
 
     kafka_show_problem(builder->show, builder->show->tree != NULL ? top(builder)->tree : NULL, problem,
                        builder->captured, &builder->matching_versions);
-    if (builder->matching_versions != NULL && *builder->matching_versions != '\0' && builder->owns_summary) {
-        /* Discard the summary: values decoded with the wrong version are meaningless. */
-        kafka_summary_begin(builder->show->summary, builder->show->data, builder->show->is_request);
-        kafka_summary_add(
-            builder->show->summary,
-            wmem_strdup_printf(builder->show->pinfo->pool, "would parse as version %s", builder->matching_versions));
-    }
 }
 
 static void on_undecoded(void *context, size_t offset, size_t length)
@@ -668,6 +673,21 @@ static const struct kafka_visitor tree_visitor = {
     .undecoded = on_undecoded,
 };
 
+static void summarize_problems(const struct tree_builder *builder)
+{
+    const struct kafka_show *show = builder->show;
+
+    if (builder->matching_versions != NULL && *builder->matching_versions != '\0' && builder->owns_summary) {
+        /* Discard the summary: values decoded with the wrong version are meaningless. */
+        kafka_summary_begin(show->summary, show->data, show->is_request);
+        kafka_summary_add(show->summary,
+                          wmem_strdup_printf(show->pinfo->pool, "would parse as version %s", builder->matching_versions));
+    } else if (show->has_failed) {
+        bool has_error_code = show->api_key == KAFKA_API_API_VERSIONS && !show->is_request;
+        kafka_summary_add(show->summary, has_error_code ? "unreadable after the error code" : "unreadable body");
+    }
+}
+
 /* Shows the fields of `message`, or a header tag section if `message` is NULL. */
 static enum kafka_walk_result show_fields(struct kafka_show *show, struct kafka_cursor *cursor,
                                           const struct kafka_message *message)
@@ -677,15 +697,21 @@ static enum kafka_walk_result show_fields(struct kafka_show *show, struct kafka_
         .show = show,
         .captured = cursor->captured,
         .visible = kafka_tree_is_visible(show->tree),
+        .summary = show->summary,
         .nodes = nodes,
     };
     builder.owns_summary = show->summary != NULL && show->summary->line.used == 0;
     builder.wants_headings = builder.visible || (show->tree != NULL && kafka_wants_headings());
 
     kafka_node_init(&nodes[0], show->tree, NULL, "");
+    show->summary = show->has_failed ? NULL : show->summary;
     enum kafka_walk_result result = message != NULL
                                         ? kafka_walk(cursor, message, show->decoded.version, &tree_visitor, &builder)
                                         : kafka_walk_header_tags(cursor, &tree_visitor, &builder);
+    show->summary = builder.summary;
+    if (show->summary != NULL) {
+        summarize_problems(&builder);
+    }
     if (builder.omitted > 0) {
         kafka_expert_add_format(show->pinfo, show->item, &ei_kafka_items_omitted,
                                 "%u fields omitted: the limit per packet (preference kafka.max_items) is %u",

@@ -269,8 +269,10 @@ static void track_registration(const struct kafka_trackers *trackers, const stru
     struct registration registration = {.trackers = trackers, .data = record->data, .broker = -1, .broker_epoch = -1};
     struct kafka_visitor visitor = kafka_noop_visitor;
 
-    visitor.leaf = on_registration_leaf;
-    (void)kafka_internal_walk(record->topic, record->data, record->key, record->value, &visitor, &registration);
+    if (kafka_internal_walk(record->topic, record->data, record->key, record->value, &visitor, NULL)) {
+        visitor.leaf = on_registration_leaf;
+        (void)kafka_internal_walk(record->topic, record->data, record->key, record->value, &visitor, &registration);
+    }
 }
 
 /* State for iterating over a record set. */

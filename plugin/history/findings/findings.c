@@ -207,11 +207,12 @@ static bool find_body(const struct kafka_pdu *pdu, const struct kafka_cursor *by
     if (api == NULL) {
         return false;
     }
+    const struct kafka_cursor valid = kafka_pdu_valid_bytes(pdu, bytes);
     info->api_key = api->key;
     info->is_request = pdu->kind == KAFKA_PDU_REQUEST;
     info->start = bytes->offset - KAFKA_LENGTH_SIZE;
-    return info->is_request ? kafka_find_request_body(bytes, &info->body)
-                            : kafka_find_response_body(bytes, api, pdu->exchange->api_version, &info->body);
+    return info->is_request ? kafka_find_request_body(&valid, &info->body)
+                            : kafka_find_response_body(&valid, api, pdu->exchange->api_version, &info->body);
 }
 
 void kafka_findings_track(struct kafka_findings *findings, const struct kafka_findings_packet *packet,

@@ -93,6 +93,14 @@ void kafka_pdu_show_body(struct kafka_pdu_view *view, const struct kafka_message
         .declared_version = view->version,
         .start = view->cursor.offset,
     };
+    if (view->show.is_inner || view->version != version) {
+        /* The first pass has not checked this body. A newer version may end with more fields, like a request. */
+        const struct kafka_body body = {view->show.decoded.message, version, view->cursor};
+        bool may_have_more = view->show.is_request || kafka_is_newer_than_schema(&view->show.decoded);
+        view->show.has_failed |= kafka_body_valid_end(&body, may_have_more) != SIZE_MAX;
+    } else {
+        view->show.has_failed = view->show.pdu->valid_size != 0;
+    }
     kafka_pdu_end_header(view);
     kafka_show_body(&view->show, &view->cursor);
 }

@@ -12,7 +12,7 @@
 
 const struct kafka_record_set *kafka_status_find_set(struct kafka_show *show, size_t position)
 {
-    if (show->sets == NULL && !show->is_inner) {
+    if (show->sets == NULL && !show->is_inner && !show->has_failed) {
         const struct kafka_set_source source = {
             .history = kafka_capture,
             .exchange = show->pdu->exchange,
