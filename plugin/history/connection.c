@@ -208,6 +208,24 @@ struct kafka_exchange *kafka_connection_match_response(struct kafka_connection *
     return head;
 }
 
+/* Compares positions in the byte streams, since packets may be captured in any order. */
+void kafka_connection_check_order(struct kafka_connection *connection, const struct kafka_pdu *response)
+{
+    const struct kafka_pdu *latest = connection->latest_response;
+    struct kafka_exchange *exchange = response->exchange;
+
+    /* The match is in doubt if the correlation ID is in use again, or may be in a request that is missing. */
+    if (exchange->is_suspect || kafka_connection_peek(connection, exchange->correlation_id) != NULL ||
+        connection->lost_frame > exchange->request_frame) {
+        return;
+    }
+    if (latest == NULL || (int32_t)(exchange->request_sequence - latest->exchange->request_sequence) > 0) {
+        connection->latest_response = response;
+    } else if (exchange->number < latest->exchange->number && (int32_t)(response->sequence - latest->sequence) > 0) {
+        exchange->overtaken_frame = latest->frame;
+    }
+}
+
 /* Returns the block that contains a PDU. Assumes index < 2^32 - KAFKA_FIRST_PDU_BLOCK (frame numbers are 32 bits). */
 static unsigned find_block(uint32_t index)
 {

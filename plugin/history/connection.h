@@ -147,6 +147,7 @@ struct kafka_connection {
     struct kafka_in_flight in_flight;
     uint32_t request_count;         /* number of requests that expect a response */
     uint32_t last_answered;         /* number of the last answered request; brokers respond in order */
+    const struct kafka_pdu *latest_response; /* the response to the latest request that has one, or NULL */
     uint32_t last_responded;        /* kafka_connection_last_responded() at the latest request */
     int64_t response_floor;         /* offset in the broker's TCP stream before which all losses are accounted for */
     uint32_t request_count_at_loss; /* request_count when request bytes were last lost */
@@ -218,6 +219,12 @@ void kafka_connection_begin_response(const struct kafka_connection *connection, 
  */
 struct kafka_exchange *kafka_connection_match_response(struct kafka_connection *connection, uint32_t frame,
                                                        int32_t correlation_id);
+
+/*
+ * Sets exchange->overtaken_frame if a matched response violates the request order, which brokers guarantee (Kafka
+ * protocol guide, "Network"). First pass only.
+ */
+void kafka_connection_check_order(struct kafka_connection *connection, const struct kafka_pdu *response);
 
 /* Appends a framing decision. The pointer stays valid for the lifetime of the connection. First pass only. */
 struct kafka_pdu *kafka_pdu_store(struct kafka_connection *connection, uint32_t frame, enum kafka_pdu_kind kind,

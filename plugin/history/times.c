@@ -208,7 +208,8 @@ static struct kafka_times compute_times(const struct kafka_exchange *exchange,
     times.transfer = total - remaining.end;
     struct interval transfer = {.end = times.transfer};
     times.zero_window = consume_until(&transfer, response->arrival.zero_window);
-    if (previous->frame != 0) {
+    /* A request is never queued behind a later one. */
+    if (previous->frame != 0 && previous->request_frame <= exchange->request_frame && exchange->overtaken_frame == 0) {
         times.queued = consume_until(&remaining, kafka_time_between(&exchange->request_time, &previous->last));
         times.queued_frame = previous->request_frame != 0 ? previous->request_frame : previous->frame;
         times.queued_api = previous->api_key;

@@ -483,6 +483,9 @@ void kafka_track(struct kafka_history *history, const struct kafka_received_pdu 
         track_message(history, connection, pdu, api, &arrival->last, bytes, &wait);
         kafka_brokers_resolve(history->brokers, &connection->broker, api->key, arrival->last.frame);
     }
+    if (pdu->kind == KAFKA_PDU_RESPONSE && exchange != NULL) {
+        kafka_connection_check_order(connection, pdu);
+    }
     if (!message->to_broker) {
         track_times(history, connection, exchange, api, arrival, bytes, &wait);
     } else if (exchange != NULL) {

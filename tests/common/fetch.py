@@ -34,3 +34,9 @@ def fetch_response(
 
     encoded = [string(name) + array([partition(*row) for row in rows]) for name, rows in topics]
     return response(correlation_id, int32(0) + int16(error) + int32(session) + array(encoded))
+
+
+def offset_commit(correlation_id: int, *partitions: tuple[str, int, int]) -> bytes:
+    """Builds an OffsetCommit v2 request from (topic, partition, offset) tuples."""
+    topics = [string(t) + array([int32(number) + int64(offset) + string(None)]) for t, number, offset in partitions]
+    return request(8, 2, correlation_id, string("g") + int32(1) + string("m") + int64(-1) + array(topics))

@@ -4,7 +4,7 @@
 from pathlib import Path
 
 from tests.common.dissection import Dissection, dissect
-from tests.common.fetch import fetch_request, fetch_response
+from tests.common.fetch import fetch_request, fetch_response, offset_commit
 from tests.common.manifest import capture
 from tests.common.marks import PASSES
 from tests.common.messages import (
@@ -19,12 +19,6 @@ from tests.common.messages import (
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import Batch, marker, sample_batch
 from tests.common.tshark import Tshark
-
-
-def offset_commit(correlation_id: int, *partitions: tuple[str, int, int]) -> bytes:
-    """Builds an OffsetCommit v2 request from (topic, partition, offset) tuples."""
-    topics = [string(t) + array([int32(number) + int64(offset) + string(None)]) for t, number, offset in partitions]
-    return request(8, 2, correlation_id, string("g") + int32(1) + string("m") + int64(-1) + array(topics))
 
 
 @PASSES
@@ -92,7 +86,7 @@ def test_lag_in_a_session(tshark: Tshark, scratch: Path, passes: tuple[str, ...]
 
 @PASSES
 def test_commit_lag(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -> None:
-    """The high watermark may come from another connection. Partitions that were never fetched have no lag."""
+    """The high watermark may come from another connection. Partitions never fetched, or stale, have no lag."""
     pcap = Capture()
     fetching = Connection(pcap).open()
     committing = Connection(pcap, client_port=50001).open()
@@ -108,11 +102,11 @@ def test_commit_lag(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -> N
     commits = [pdu for pdu in dissection.pdus if pdu.api_key == 8]
     assert [pdu.item.display_values("kafka.commit_lag") for pdu in commits] == [
         [],
-        ["10", "0", "-2"],
-        ["30", "0", "-2"],
+        ["10", "0"],
+        ["30", "0"],
     ]
     assert [pdu.item.display_values("kafka.high_watermark_frame") for pdu in commits[1:]] == [
-        [str(f)] * 3 for f in frames
+        [str(f)] * 2 for f in frames
     ]
 
 

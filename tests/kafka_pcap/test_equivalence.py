@@ -16,7 +16,7 @@ from tests.common.tshark import REPO, scratch_dir
 pytestmark = pytest.mark.usefixtures("installed")
 
 # A chunk may lack the history for these columns.
-HISTORY = {"queued", "throttled", "waiting", "processing", "network", "transfer", "fetch_offset", "lag"}
+HISTORY = {"queued", "throttled", "waiting", "processing", "network", "transfer", "fetch_offset", "fetch_lag", "lag"}
 
 
 def ingest(path: Path, *options: str) -> duckdb.DuckDBPyConnection:

@@ -12,10 +12,10 @@ import pytest
 
 from kafka_pcap.cli import main
 from kafka_pcap.sql import QUERIES, summary
-from tests.common.fetch import fetch_request, fetch_response
+from tests.common.fetch import fetch_request, fetch_response, offset_commit
 from tests.common.messages import array, int32, request, string
 from tests.common.pcap_writer import Capture, Connection
-from tests.common.records import Batch
+from tests.common.records import Batch, sample_batch
 from tests.common.tshark import REPO, scratch_dir
 from tests.project.docs.example_capture import ORDERS, produce_request, produce_response
 
@@ -58,7 +58,8 @@ def sql(tables, capsys):
 
 EXPECTED = {
     "errors": ("api, error, client_id, responses", ["Produce,REQUEST_TIMED_OUT,shop,1"]),
-    "lag": ("topic, partition, max_lag, last_lag", ["orders,0,48,48"]),
+    "fetch-lag": ("topic, partition, max_fetch_lag, last_fetch_lag", ["orders,0,48,48"]),
+    "lag": ("count(*)", ["0"]),
     "latency": ("api, responses, p50::INT, p99::INT", ["Fetch,1,0,0", "Produce,2,0,2"]),
     "old-versions": ("client_id, api, api_version, min_version, requests", ["legacy,OffsetFetch,0,1,1"]),
     "retries": ("topic, producer_id, base_sequence, attempts", ["orders,7,0,2"]),
@@ -73,6 +74,18 @@ def test_named_query(sql, name: str) -> None:
     columns, rows = EXPECTED[name]
     assert sql(f"SELECT {columns} FROM ({QUERIES[name].read_text()})")[1:] == rows
     assert f"| `{name}` | {summary(name)} |" in PAGE
+
+
+def test_lag_is_the_committed_lag(sql, scratch: Path) -> None:
+    """The consumer has prefetched everything. The high watermark of partition 2 is stale."""
+    capture = Capture()
+    client = Connection(capture).open()
+    client.request(fetch_request(1, 0, -1, [("orders", [0, 1, 2])]))
+    client.response(fetch_response(1, 0, [("orders", [(n, 900, sample_batch(898, 2)) for n in range(3)])]))
+    client.request(offset_commit(2, ("orders", 0, 5), ("orders", 1, 5), ("orders", 2, 5)))
+    client.request(offset_commit(3, ("orders", 0, 209), ("orders", 1, 100), ("orders", 2, 901)))
+    assert main(["ingest", str(capture.write(scratch / "made.pcap")), "-o", str(scratch / "out")]) == 0
+    assert sql("lag", directory=scratch / "out")[-1].split(",")[1:] == ["g", "orders", "1491", "800", "3", "1"]
 
 
 def test_old_versions_match_the_schema() -> None:

@@ -67,6 +67,14 @@ bool kafka_commit_lag_is_valid(const struct kafka_watermarks *watermarks, const 
             kafka_topic_intern_name(watermarks->topics, &lag->topic_id->ref) == lag->topic_partition.topic);
 }
 
+const struct kafka_commit_lag *kafka_commit_lag_at(const struct kafka_watermarks *watermarks, wmem_array_t *lags,
+                                                   uint32_t index)
+{
+    const struct kafka_commit_lag *lag = index < kafka_list_count(lags) ? wmem_array_index(lags, index) : NULL;
+
+    return lag != NULL && kafka_commit_lag_is_valid(watermarks, lag) ? lag : NULL;
+}
+
 /* Returns whether the name belongs to topics in several clusters, or to one that was recreated. */
 static bool is_ambiguous(const struct kafka_watermarks *watermarks, const struct watermark *watermark)
 {
@@ -93,7 +101,8 @@ static void on_leaf(void *context, const struct kafka_partition_ref *ref, const 
                                         ref->partition};
     const struct watermark *watermark = key.topic != NULL ? wmem_map_lookup(watermarks->all, &key) : NULL;
     struct kafka_commit_lag lag = {.topic_partition = key, .offset = leaf->integer};
-    if (watermark != NULL && leaf->integer >= 0 && !is_ambiguous(watermarks, watermark)) {
+    /* A high watermark below the committed offset is stale. */
+    if (watermark != NULL && leaf->integer >= 0 && leaf->integer <= watermark->offset && !is_ambiguous(watermarks, watermark)) {
         lag.topic_id = watermark->has_id ? watermark->id : NULL;
         lag.lag = watermark->offset - leaf->integer;
         lag.frame = watermark->frame;

@@ -23,7 +23,7 @@ uint32_t kafka_watermarks_update(struct kafka_watermarks *watermarks, const stru
 
 /* The distance from a committed offset to the high watermark. */
 struct kafka_commit_lag {
-    int64_t lag;
+    int64_t lag; /* never negative */
     const struct kafka_topic *topic_id; /* the ID under which the high watermark was fetched, or NULL */
     uint32_t frame;                     /* frame that reported the high watermark; 0 if the lag is unknown */
     struct kafka_topic_partition topic_partition;
@@ -38,5 +38,9 @@ wmem_array_t *kafka_watermarks_track_commit(const struct kafka_watermarks *water
 
 /* Returns whether the lag is known and does not depend on an inferred topic name that has since been withdrawn. */
 bool kafka_commit_lag_is_valid(const struct kafka_watermarks *watermarks, const struct kafka_commit_lag *lag);
+
+/* Returns an element of a result of kafka_watermarks_track_commit(), or NULL if there is none or it is not valid. */
+const struct kafka_commit_lag *kafka_commit_lag_at(const struct kafka_watermarks *watermarks, wmem_array_t *lags,
+                                                   uint32_t index);
 
 #endif

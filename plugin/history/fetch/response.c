@@ -261,23 +261,26 @@ void kafka_track_fetch_response(const struct kafka_tracking *tracking)
     }
 }
 
-bool kafka_fetch_lag_find(const struct kafka_state *state, struct kafka_cursor records, size_t offset,
-                          int64_t high_watermark, int64_t *lag)
+struct kafka_fetch_lag kafka_fetch_lag_find(const struct kafka_state *state, struct kafka_cursor records, size_t offset,
+                                            int64_t high_watermark)
 {
+    struct kafka_fetch_lag found = {.lag = -1};
     int64_t last;
 
-    if (high_watermark < 0 || kafka_record_set_may_have_more(&records)) {
-        return false;
+    if (high_watermark < 0) {
+        return found;
     }
     if (find_last_offset(records, &last)) {
+        found.exceeds_watermark = last >= high_watermark;
         /* ~last equals -(last + 1) but does not overflow at INT64_MAX. */
-        *lag = kafka_add64(high_watermark, ~last);
-        return true;
+        found.lag = kafka_add64(high_watermark, ~last);
+    } else {
+        /* Without records, the consumer's position is still the fetch offset. */
+        int64_t fetch_offset = kafka_fetch_offset_find(state, offset);
+        found.lag = fetch_offset >= 0 ? high_watermark - fetch_offset : -1;
     }
-    /* Without records, the consumer's position is still the fetch offset. */
-    int64_t fetch_offset = kafka_fetch_offset_find(state, offset);
-    *lag = kafka_subtract64(high_watermark, fetch_offset);
-    return fetch_offset >= 0;
+    found.lag = kafka_record_set_may_have_more(&records) ? -1 : MAX(found.lag, -1);
+    return found;
 }
 
 int64_t kafka_fetch_offset_find(const struct kafka_state *state, size_t offset)

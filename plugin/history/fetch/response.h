@@ -17,12 +17,17 @@ struct kafka_fetch_position {
 /* Returns the fetch offset for the records field at byte `offset` of the PDU, or -1 if unknown. `state` may be NULL. */
 int64_t kafka_fetch_offset_find(const struct kafka_state *state, size_t offset);
 
+struct kafka_fetch_lag {
+    int64_t lag;            /* offsets up to the high watermark; -1 if unknown, or if the position is beyond it */
+    bool exceeds_watermark; /* there are records at or after the high watermark, as a follower may receive */
+};
+
 /*
- * Computes the consumer's lag in one partition of a Fetch response. `records` covers the record set, and `offset` is
- * the byte offset of its field in the PDU. `state` may be NULL. Returns false if the lag is unknown.
+ * Computes the fetch lag in one partition of a Fetch response. `records` covers the record set, and `offset` is the
+ * byte offset of its field in the PDU. `state` may be NULL, and `high_watermark` negative if it is unknown.
  */
-bool kafka_fetch_lag_find(const struct kafka_state *state, struct kafka_cursor records, size_t offset,
-                          int64_t high_watermark, int64_t *lag);
+struct kafka_fetch_lag kafka_fetch_lag_find(const struct kafka_state *state, struct kafka_cursor records, size_t offset,
+                                            int64_t high_watermark);
 
 /* Tracks a Fetch response and sets *tracking->wait if the broker may have waited for data. First pass only. */
 void kafka_track_fetch_response(const struct kafka_tracking *tracking);

@@ -511,6 +511,7 @@ struct kafka_fetch_request kafka_sessions_track_request(struct kafka_sessions *s
         found.max_wait = request.max_wait > 0 ? request.max_wait : 0;
         found.min_bytes = request.min_bytes;
         found.replica = request.replica;
+        found.is_consumer = request.replica == -1 && !request.is_truncated;
         found.reads_committed = request.reads_committed;
         if (!request.has_epoch || (!is_share && request.id == 0 && request.epoch != KAFKA_SESSION_EPOCH_INITIAL)) {
             found.offsets = copy_fetch_offsets(&request);

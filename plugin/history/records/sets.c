@@ -48,6 +48,7 @@ static struct kafka_record_set empty_set(enum kafka_set_origin origin)
         .high_watermark = -1,
         .last_stable_offset = -1,
         .log_start_offset = -1,
+        .fetch_lag = -1,
         .assigned_offset = -1,
         .append_time = -1,
     };
@@ -137,11 +138,12 @@ static void describe_fetch(struct walk_context *ctx, size_t field_offset)
     set->status = KAFKA_STATUS_DELIVERED;
     set->fetch_offset = kafka_fetch_offset_find(state, field_offset);
     set->is_inferred = set->fetch_offset < 0;
-    set->has_fetch_lag = kafka_fetch_lag_find(state, set->records, field_offset, set->high_watermark, &set->fetch_lag);
+    const struct kafka_fetch_lag lag = kafka_fetch_lag_find(state, set->records, field_offset, set->high_watermark);
+    set->fetch_lag = lag.lag;
     /* Without the request: only followers receive records beyond the high watermark. */
     set->is_replication = state != NULL ? state->fetch.replica >= 0
                                         : (source->connection != NULL && source->connection->is_replication) ||
-                                              (set->has_fetch_lag && set->fetch_lag < 0);
+                                              lag.exceeds_watermark;
     /* Brokers list aborted transactions only for read_committed, so the list suffices without the request. */
     bool reads_committed = state != NULL ? state->fetch.reads_committed : ctx->aborted != NULL;
     if (reads_committed && kafka_remaining(&set->records) > 0) {

@@ -43,7 +43,6 @@ struct kafka_record_set {
     int64_t high_watermark;
     int64_t last_stable_offset;
     int64_t log_start_offset;
-    bool has_fetch_lag;
     int64_t fetch_lag;       /* offsets between the end of the set and the high watermark */
     int64_t assigned_offset; /* Produce: offset that the broker gave the first record */
     int64_t append_time;     /* Produce: LogAppendTime in milliseconds since the Unix epoch, or -1 */

@@ -3,6 +3,7 @@
 
 #include "report/tables/tables.h"
 
+#include "history/fetch/lag.h"
 #include "report/source.h"
 
 enum {
@@ -23,8 +24,9 @@ enum {
     COLUMN_HIGH_WATERMARK,
     COLUMN_LAST_STABLE_OFFSET,
     COLUMN_LOG_START_OFFSET,
-    COLUMN_LAG,
+    COLUMN_FETCH_LAG,
     COLUMN_COMMITTED_OFFSET,
+    COLUMN_LAG,
     COLUMN_FOLLOWER,
     COLUMN_ASSUMED,
     COLUMN_COUNT
@@ -56,10 +58,12 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
                                    .text = KAFKA_SHOW_NEVER},
     [COLUMN_LOG_START_OFFSET] = {"log_start_offset", KAFKA_CELL_INTEGER, "Log start offset in a Fetch response",
                                  .text = KAFKA_SHOW_NEVER},
-    [COLUMN_LAG] = {"lag", KAFKA_CELL_INTEGER, "Offsets between the end of the fetched records and the high watermark",
+    [COLUMN_FETCH_LAG] = {"fetch_lag", KAFKA_CELL_INTEGER, "Offsets between the end of the fetched records and the high watermark",
                     .text = KAFKA_SHOW_IF_ROOM},
     [COLUMN_COMMITTED_OFFSET] = {"committed_offset", KAFKA_CELL_INTEGER,
                                  "Offset in an OffsetCommit or TxnOffsetCommit request", .text = KAFKA_SHOW_IF_ROOM},
+    [COLUMN_LAG] = {"lag", KAFKA_CELL_INTEGER, "Last high watermark seen minus `committed_offset`; null if it is stale",
+                    .text = KAFKA_SHOW_IF_ROOM},
     [COLUMN_FOLLOWER] = {"follower", KAFKA_CELL_BOOLEAN, "Replication between brokers", .text = KAFKA_SHOW_NEVER},
     [COLUMN_ASSUMED] = KAFKA_ASSUMED_COLUMN,
 };
@@ -71,6 +75,7 @@ struct walk {
     struct kafka_cell row[COLUMN_COUNT];
     const struct kafka_field *offset_field; /* the field that completes a row */
     struct kafka_cell *offset;              /* its cell */
+    uint32_t offset_count;                  /* such fields so far */
 };
 
 static void add_row(struct walk *walk, const struct kafka_partition_ref *ref)
@@ -119,7 +124,7 @@ static void add_set(struct walk *walk, const struct kafka_record_set *set)
     row[COLUMN_HIGH_WATERMARK] = kafka_cell_nonnegative(set->high_watermark);
     row[COLUMN_LAST_STABLE_OFFSET] = kafka_cell_nonnegative(set->last_stable_offset);
     row[COLUMN_LOG_START_OFFSET] = kafka_cell_nonnegative(set->log_start_offset);
-    row[COLUMN_LAG] = kafka_cell_if(set->has_fetch_lag, kafka_cell_integer(set->fetch_lag));
+    row[COLUMN_FETCH_LAG] = kafka_cell_nonnegative(set->fetch_lag);
     row[COLUMN_FOLLOWER] = kafka_cell_follower(walk->message, set);
     kafka_scan_entries(&walk->report->scan, walk->message, set, on_entry, &row[COLUMN_RECORDS]);
     add_row(walk, &set->ref);
@@ -132,7 +137,11 @@ static void on_leaf(void *context, const struct kafka_partition_ref *ref, const 
     if (leaf->field->meaning == KAFKA_MEANING_ERROR_CODE) {
         walk->row[COLUMN_ERROR] = kafka_cell_error(leaf->integer);
     } else if (leaf->field == walk->offset_field) {
+        const struct kafka_tapped *message = walk->message;
+        const struct kafka_commit_lag *commit =
+            kafka_commit_lag_at(message->history->watermarks, kafka_tapped_state(message)->commits, walk->offset_count++);
         *walk->offset = kafka_cell_nonnegative(leaf->integer);
+        walk->row[COLUMN_LAG] = kafka_cell_nonnegative(commit != NULL ? commit->lag : -1);
         add_row(walk, ref);
     }
 }
@@ -180,7 +189,7 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
 const struct kafka_table kafka_partitions_table = {
     .name = "kafka,partitions",
     .title = "Partitions",
-    .dialog_order = "frame api direction client_id topic partition records bytes lag error",
+    .dialog_order = "frame api direction client_id topic partition records bytes fetch_lag lag error",
     .columns = columns,
     .column_count = array_length(columns),
     .default_format = "json",

@@ -248,8 +248,8 @@ static void free_row(void *row)
 
 static void add_fetch(struct row *row, const struct kafka_record_set *set, uint32_t port, uint64_t clock)
 {
-    if (set->has_fetch_lag && set->error == 0) {
-        row->fetch_lag = (struct sample){MAX(set->fetch_lag, 0), clock};
+    if (set->high_watermark >= 0 && set->error == 0) {
+        row->fetch_lag = (struct sample){set->fetch_lag, clock};
     }
     if (row->out_of_range >= 0 && set->fetch_offset > row->out_of_range) {
         row->skipped = kafka_add64(row->skipped, set->fetch_offset - row->out_of_range);

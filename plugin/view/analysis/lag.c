@@ -4,19 +4,22 @@
 #include "view/analysis/lag.h"
 
 #include "history/fetch/response.h"
+#include "history/fetch/internal.h"
 #include "history/fetch/lag.h"
-#include "history/containers/list.h"
 #include "history/state.h"
 #include "view/generated.h"
+#include "view/item/expert.h"
 #include "view/item/fields.h"
 #include "host/value_items.h"
 #include "view/show.h"
 #include "view/capture.h"
+#include "view/summary/summary.h"
 
 static int hf_fetch_lag = -1;
 static int hf_commit_lag = -1;
 static int hf_watermark_frame = -1;
 static int ett_lag = -1;
+static expert_field ei_beyond_watermark = EI_INIT;
 
 static const struct kafka_field *fetch_watermark;
 static const struct kafka_field *committed;
@@ -44,31 +47,52 @@ void kafka_lag_show_offset(struct kafka_lag_walk *walk, struct kafka_show *show,
         return;
     }
     wmem_array_t *lags = show->state != NULL && show->is_request ? show->state->commits : NULL;
-    uint32_t index = walk->commits++;
-    const struct kafka_commit_lag *lag = index < kafka_list_count(lags) ? wmem_array_index(lags, index) : NULL;
-    if (lag != NULL && kafka_commit_lag_is_valid(kafka_capture->watermarks, lag)) {
+    const struct kafka_commit_lag *lag = kafka_commit_lag_at(kafka_capture->watermarks, lags, walk->commits++);
+    if (lag != NULL) {
         show_committed(show, tree, item, leaf, lag);
     }
+}
+
+static struct kafka_fetch_lag find_fetch_lag(const struct kafka_lag_walk *walk, const struct kafka_show *show,
+                                             const struct kafka_leaf *leaf)
+{
+    const struct kafka_span *records = &leaf->value;
+    const struct kafka_cursor cursor = {show->data, records->offset, records->offset + records->length,
+                                        tvb_captured_length(show->tvb)};
+
+    return kafka_fetch_lag_find(show->state, cursor, leaf->offset, walk->has_high_watermark ? walk->high_watermark : -1);
 }
 
 void kafka_lag_show_records(const struct kafka_lag_walk *walk, struct kafka_show *show, proto_tree *tree,
                             const struct kafka_leaf *leaf)
 {
-    const struct kafka_span *records = &leaf->value;
-    struct kafka_cursor cursor = {show->data, records->offset, records->offset + records->length,
-                                  tvb_captured_length(show->tvb)};
-    int64_t lag;
+    int64_t lag = kafka_is_wanted(show, hf_fetch_lag) ? find_fetch_lag(walk, show, leaf).lag : -1;
 
-    if (show->api_key != KAFKA_API_FETCH || show->is_request || !walk->has_high_watermark ||
-        !kafka_is_wanted(show, hf_fetch_lag)) {
-        return;
-    }
-    if (kafka_fetch_lag_find(show->state, cursor, leaf->offset, walk->high_watermark, &lag)) {
+    if (lag >= 0) {
         kafka_generate_int64(show, tree, hf_fetch_lag, leaf->offset, 0, lag);
     }
 }
 
-void kafka_lag_register(void)
+void kafka_lag_check_records(const struct kafka_lag_walk *walk, const struct kafka_show *show, proto_item *item,
+                             const struct kafka_topic_ref *topic, const struct kafka_leaf *leaf)
+{
+    if (show->state == NULL || !show->state->fetch.is_consumer || !find_fetch_lag(walk, show, leaf).exceeds_watermark) {
+        return;
+    }
+    /* KRaft observers replicate the metadata log without a replica ID (KIP-595). */
+    const struct kafka_record_topic *internal = kafka_internal_topic_find(kafka_capture->topic_ids, topic);
+    if (internal != NULL && strcmp(internal->name, "__cluster_metadata") == 0) {
+        return;
+    }
+    kafka_expert_add_format(show->pinfo, item != NULL ? item : show->item, &ei_beyond_watermark,
+                            "A consumer must receive only offsets below the high watermark, which is %" PRId64,
+                            walk->high_watermark);
+    if (show->summary != NULL) {
+        kafka_summary_add_to_partition(show->summary, "beyond high watermark");
+    }
+}
+
+void kafka_lag_register(int proto)
 {
     const struct kafka_field_row fields[] = {
         {&hf_fetch_lag,
@@ -84,9 +108,15 @@ void kafka_lag_register(void)
           "Frame with the high watermark used to compute the lag", HFILL}},
     };
     static int *etts[] = {&ett_lag};
+    static ei_register_info infos[] = {
+        {&ei_beyond_watermark,
+         {"kafka.beyond_high_watermark", PI_PROTOCOL, PI_WARN, "A consumer received records beyond the high watermark",
+          EXPFILL}},
+    };
 
     kafka_register_rows(fields, array_length(fields));
     proto_register_subtree_array(etts, array_length(etts));
+    expert_register_field_array(expert_register_protocol(proto), infos, array_length(infos));
     fetch_watermark = kafka_field_at(kafka_apis[KAFKA_API_FETCH].response, "Responses.Partitions.HighWatermark");
     committed = kafka_field_at(kafka_apis[KAFKA_API_OFFSET_COMMIT].request, "Topics.Partitions.CommittedOffset");
     committed_in_transaction =

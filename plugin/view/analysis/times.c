@@ -36,6 +36,7 @@ static int hf_zero_window = -1;
 static int hf_arrival = -1;
 static int ett_time = -1;
 static expert_field ei_throttled = EI_INIT;
+static expert_field ei_out_of_order = EI_INIT;
 
 #define NANOSECONDS_PER_SECOND INT64_C(1000000000)
 
@@ -65,6 +66,11 @@ void kafka_times_show(struct kafka_show *show, proto_item *time_item, const stru
     const struct kafka_times times = kafka_times_get(exchange);
     proto_tree *tree = time_item != NULL ? proto_item_add_subtree(time_item, ett_time) : show->tree;
 
+    if (exchange->overtaken_frame != 0) {
+        kafka_expert_add_format(show->pinfo, show->item, &ei_out_of_order,
+                                "The broker must respond in request order, but responded to a later request in frame %u",
+                                exchange->overtaken_frame);
+    }
     if (show->tree == NULL) {
         return;
     }
@@ -98,6 +104,10 @@ void kafka_times_append_slow_reason(struct kafka_text *text, packet_info *pinfo,
     int64_t threshold = kafka_options().slow_response * (NANOSECONDS_PER_SECOND / 1000);
     nstime_t elapsed;
 
+    if (exchange->overtaken_frame != 0) {
+        kafka_text_begin(text);
+        kafka_text_string(text, ", out of order");
+    }
     nstime_delta(&elapsed, &pinfo->abs_ts, &exchange->request_time);
     if (threshold != 0 && kafka_times_busy(&times, &elapsed) >= threshold) {
         kafka_text_begin(text);
@@ -186,6 +196,7 @@ void kafka_times_register(int proto)
     static int *etts[] = {&ett_time};
     static ei_register_info infos[] = {
         {&ei_throttled, {"kafka.throttled", PI_SEQUENCE, PI_NOTE, "The broker throttles the client", EXPFILL}},
+        {&ei_out_of_order, {"kafka.response_out_of_order", PI_PROTOCOL, PI_WARN, "Response out of order", EXPFILL}},
     };
 
     kafka_register_rows(fields, array_length(fields));

@@ -52,8 +52,7 @@ static void track_partition(const struct detector *detector, const struct kafka_
     const struct kafka_commit_lag *previous = &partition->latest;
     int64_t assumed = 0;
 
-    /* Negative if the high watermark is out of date. */
-    commit.lag = CLAMP(commit.lag, 0, MAX_OFFSET);
+    commit.lag = MIN(commit.lag, MAX_OFFSET);
     /* Neither the backlog of a new partition nor a rewind is growth. */
     if (previous->frame == 0) {
         group->partitions++;

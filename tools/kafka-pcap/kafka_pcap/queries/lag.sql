@@ -1,10 +1,16 @@
 -- SPDX-License-Identifier: GPL-2.0-or-later
--- How far each consumer is behind the high watermark after a fetch, by minute
--- This is not the committed lag: clients prefetch, and a consumer that stops fetching has no rows.
-SELECT date_trunc('minute', time) AS minute, client_address, client_id, coalesce(topic, topic_id) AS topic, partition,
-    max(lag) AS max_lag,
-    arg_max(lag, time) AS last_lag
-FROM partitions
-WHERE lag IS NOT NULL AND follower IS NOT TRUE
+-- How far each group's committed offsets are behind the high watermarks, by minute and topic
+-- The lag is the sum over the partitions committed in that minute, each at its last commit. It leaves out the
+-- unknown_partitions, whose high watermark was stale or not captured.
+WITH commits AS (
+    SELECT date_trunc('minute', time) AS minute, group_id, coalesce(topic, topic_id) AS topic, partition,
+        last(lag ORDER BY time, frame) AS lag
+    FROM partitions
+    WHERE committed_offset IS NOT NULL
+    GROUP BY ALL
+)
+SELECT minute, group_id, topic, sum(lag) AS lag, max(lag) AS max_partition_lag,
+    count(*) AS partitions, count(*) - count(lag) AS unknown_partitions
+FROM commits
 GROUP BY ALL
 ORDER BY ALL
