@@ -7,6 +7,14 @@ from pathlib import Path
 import pytest
 
 from tests.common.cases import CASES, case
+from tests.common.internal_topics import (
+    OFFSETS,
+    TRANSACTIONS,
+    batch,
+    offset_commit_key,
+    offset_commit_value,
+    transaction_value,
+)
 from tests.common.messages import (
     FETCH,
     array,
@@ -30,7 +38,7 @@ OFFSET_COMMIT = 8
 ID_1, ID_2 = "AQEBAQEBAQEBAQEBAQEBAQ", "AgICAgICAgICAgICAgICAg"
 
 
-def fetch(connection: Connection, topic: int, offset: int = 0, count: int = 10) -> None:
+def fetch(connection: Connection, topic: int, offset: int = 0, count: int = 10, records: bytes = b"") -> None:
     """Adds a Fetch v13 exchange for the topic ID whose bytes all equal `topic`."""
 
     def topics(partition: bytes) -> bytes:
@@ -39,7 +47,7 @@ def fetch(connection: Connection, topic: int, offset: int = 0, count: int = 10) 
     body = int32(-1) + int32(500) + int32(1) + int32(10**6) + int8(0) + int32(0) + int32(-1)
     body += topics(int32(-1) + int64(offset) + int32(-1) + int64(-1) + int32(10**6)) + b"\1\1\0"
     connection.request(request(FETCH, 13, 1, body, tags=b"\0"))
-    partition = int16(0) + int64(900) * 2 + int64(0) + b"\0" + int32(-1) + compact(sample_batch(offset, count))
+    partition = int16(0) + int64(900) * 2 + int64(0) + b"\0" + int32(-1) + compact(records or sample_batch(offset, count))
     connection.response(response(1, int32(0) + int16(0) + int32(0) + topics(partition) + b"\0", b"\0"))
 
 
@@ -164,3 +172,32 @@ def test_topic_from_a_directory_is_marked(scratch: Path, directory: str, is_infe
     log.parent.mkdir()
     log.write_bytes(sample_batch(0, 1))
     assert ("inferred from the directory name" in run_table(log, "topics").stderr) == is_inferred
+
+
+COMMIT = (offset_commit_key("billing", "orders", 3), offset_commit_value(3, 4711))
+TRANSACTION = (int16(0) + string("wallet"), transaction_value(1))
+
+
+@pytest.mark.parametrize(
+    ("batches", "name"),
+    [
+        ([[COMMIT], [(COMMIT[0], None)]], OFFSETS),
+        ([[(TRANSACTION[0], None), TRANSACTION]], TRANSACTIONS),
+        ([[(COMMIT[0], None)]], None),
+        ([[(bytes(4), bytes(len(TRANSACTION[1])))]], None),
+        ([[(COMMIT[0], COMMIT[1] + b"!")]], None),
+        ([[(b"key", b"value"), COMMIT]], None),
+        ([[COMMIT], [TRANSACTION]], None),
+        ([[COMMIT], [(b"key", b"value")], [COMMIT]], None),
+    ],
+)
+def test_internal_topic_by_contents(tshark: Tshark, scratch: Path, batches: list, name: str | None) -> None:
+    path = write(scratch, [(fetch, 1, 0, 0, batch(records)) for records in batches])
+    row = tshark.fields(path, ["_ws.col.Info", "kafka.topic_name_inferred", "kafka.record_type"], ["-2"])[4]
+    assert (f"{name} (inferred)" in row["_ws.col.Info"][0]) == bool(name)
+    assert bool(row["kafka.topic_name_inferred"]) == bool(row["kafka.record_type"]) == bool(name)
+
+
+def test_recognized_records_are_tracked_at_once(tshark: Tshark, scratch: Path) -> None:
+    path = write(scratch, [(fetch, 1, 0, 0, batch([TRANSACTION, (TRANSACTION[0], transaction_value(2))]))])
+    assert "Ongoing → PrepareCommit" in tshark.columns(path)[4][2]

@@ -156,13 +156,14 @@ static void track_records(struct walk_context *ctx, const struct kafka_partition
     const struct kafka_tracking *tracking = ctx->tracking;
     const struct kafka_cursor records = kafka_enter_span(&tracking->info.body.cursor, &leaf->value);
 
-    kafka_internal_track(tracking->history->internal, ref, &records, &ctx->budget, tracking->info.at.frame, false);
     kafka_registry_track_records(tracking->history, &ref->topic, &records, tracking->info.at.frame);
     kafka_transaction_log_track_fetch(tracking->history->transaction_log, &tracking->info, ref, leaf, &ctx->markers);
     int64_t fetch_offset = track_position(ctx, ref, leaf);
     if (ctx->high_watermark >= 0 && !scan_records(ctx, ref, &leaf->value)) {
         ctx->has_more_data = ctx->has_more_data || (fetch_offset >= 0 && fetch_offset < ctx->end);
     }
+    /* The scan may have recognized an internal topic. */
+    kafka_internal_track(tracking->history->internal, ref, &records, &ctx->budget, tracking->info.at.frame, false);
     if (ctx->high_watermark >= 0 && reads_committed(ctx)) {
         track_progress(ctx, ref, leaf, fetch_offset);
     }

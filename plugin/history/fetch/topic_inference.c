@@ -6,6 +6,8 @@
 #include "history/clients.h"
 #include "history/containers/hash.h"
 #include "history/topic_ids.h"
+#include "wire/record/internal.h"
+#include "wire/record/reader.h"
 
 /* Number of recent batches that can be recognized. Each replaces the previous one in its slot. */
 #define BATCH_SLOTS 8192
@@ -27,6 +29,9 @@ struct node {
         unsigned matches;
         uint32_t frame; /* frame that reached the required number of matches, or 0 */
     } evidence[EVIDENCE_KINDS];
+    const struct kafka_record_topic *internal; /* the internal topic that all records so far fit, or NULL */
+    uint32_t internal_frame;                   /* frame of the first of them */
+    bool is_ordinary;                          /* the contents need no further examination */
 };
 
 /* Has no padding. The checksum covers the records, their timestamps and the producer's ID and sequence. */
@@ -112,7 +117,10 @@ static void publish(const struct kafka_history *history, const struct node *id)
 {
     const struct evidence *evidence = id != NULL && id->topic->ref.is_id ? strongest_evidence(id) : NULL;
 
-    if (evidence != NULL && evidence->partner != NULL) {
+    if (evidence != NULL && id->internal != NULL) {
+        const struct kafka_topic_ref name = {(const uint8_t *)id->internal->name, strlen(id->internal->name), false};
+        kafka_topic_ids_set_inferred(history->topic_ids, id->topic->ref.bytes, &name, id->internal_frame);
+    } else if (evidence != NULL && evidence->partner != NULL) {
         const struct evidence *reverse = strongest_evidence(evidence->partner);
         const struct kafka_topic_ref *name = &evidence->partner->topic->ref;
         bool is_conclusive = evidence->frame != 0 && !evidence->is_ambiguous && !reverse->is_ambiguous &&
@@ -203,6 +211,39 @@ static void extend_range(const struct kafka_history *history, struct reader_key 
     range->end = MAX(range->end, end);
 }
 
+static void on_record(void *context, const struct kafka_data_record *record)
+{
+    struct node *node = context;
+
+    if (node->internal != NULL) {
+        node->is_ordinary |=
+            !kafka_internal_walk(node->internal, record->data, &record->key, &record->value, &kafka_noop_visitor, NULL);
+    } else if (!node->is_ordinary && !record->value.is_null) {
+        node->internal = kafka_internal_recognize(record->data, &record->key, &record->value);
+        node->is_ordinary = node->internal == NULL;
+    }
+}
+
+/* Coordinators do not compress by default, so at most one batch of an ordinary topic is read, and none decompressed. */
+static void match_contents(const struct kafka_tracking *tracking, struct node *node,
+                           const struct kafka_record_set_entry *entry)
+{
+    const struct kafka_record_topic *previous = node->internal;
+    struct kafka_reader reader = {.options.show_passwords = true, .max_records = UINT32_MAX};
+
+    if (kafka_attributes_codec(entry->batch.attributes) != KAFKA_CODEC_NONE) {
+        node->is_ordinary = true;
+    } else {
+        (void)kafka_reader_read(&reader, entry, tracking->info.body.cursor.data, NULL, on_record, node);
+    }
+    node->internal = node->is_ordinary ? NULL : node->internal;
+    if (node->internal != previous) {
+        node->internal_frame = tracking->info.at.frame;
+        kafka_topic_ids_set_inferred(tracking->history->topic_ids, node->topic->ref.bytes, NULL, 0);
+        publish(tracking->history, node);
+    }
+}
+
 void kafka_topic_inference_track_entry(const struct kafka_tracking *tracking, const struct kafka_partition_ref *ref,
                                        const struct kafka_record_set_entry *entry)
 {
@@ -213,6 +254,9 @@ void kafka_topic_inference_track_entry(const struct kafka_tracking *tracking, co
     bool is_consumer = !tracking->info.is_request && !tracking->connection->is_replication;
     const struct reader_key key = {is_consumer ? kafka_client_state_get(tracking) : NULL, ref->partition};
 
+    if (ref->topic.is_id && !node->is_ordinary && !tracking->info.is_request && !kafka_entry_is_control(entry)) {
+        match_contents(tracking, node, entry);
+    }
     match_batch(tracking, node, ref->partition, &entry->batch);
     if (key.client != NULL) {
         extend_range(tracking->history, key, node, &entry->batch);

@@ -5,6 +5,7 @@
 
 #include "wire/fit.h"
 #include "wire/secret.h"
+#include "wire/text/kind.h"
 #include "wire/walk.h"
 
 /* The only frame version defined for metadata records. */
@@ -126,6 +127,30 @@ bool kafka_internal_walk(const struct kafka_record_topic *topic, const uint8_t *
             walk_part(data, in_key, in_key->versions.first, key, record.key_start, visitor, context)) &&
            (value->is_null || walk_part(data, record.definition->value, record.version.value, value, record.value_start,
                                         visitor, context));
+}
+
+static void on_name_leaf(void *name, const struct kafka_leaf *leaf)
+{
+    if (leaf->field->meaning == KAFKA_MEANING_GROUP_ID || leaf->field->meaning == KAFKA_MEANING_TRANSACTIONAL_ID) {
+        *(struct kafka_span *)name = leaf->value;
+    }
+}
+
+const struct kafka_record_topic *kafka_internal_recognize(const uint8_t *data, const struct kafka_span *key,
+                                                          const struct kafka_span *value)
+{
+    struct kafka_visitor visitor = kafka_noop_visitor;
+
+    visitor.leaf = on_name_leaf;
+    for (size_t i = 0; i < kafka_record_topic_count && !value->is_null; i++) {
+        const struct kafka_record_topic *topic = &kafka_record_topics[i];
+        struct kafka_span name = {0};
+        if (topic->types[0].key != NULL && kafka_internal_walk(topic, data, key, value, &visitor, &name) &&
+            name.length > 0 && kafka_is_text(data + name.offset, name.length)) {
+            return topic;
+        }
+    }
+    return NULL;
 }
 
 bool kafka_internal_has_secrets(const struct kafka_record_topic *topic)

@@ -47,6 +47,13 @@ enum kafka_status kafka_internal_read(const struct kafka_record_topic *topic, co
 bool kafka_internal_walk(const struct kafka_record_topic *topic, const uint8_t *data, const struct kafka_span *key,
                          const struct kafka_span *value, const struct kafka_visitor *visitor, void *context);
 
+/*
+ * Returns the coordinator topic whose schema fits a record exactly, or NULL. Tombstones and records whose key names no
+ * group or transactional ID are not recognized, because ordinary data could fit by chance.
+ */
+const struct kafka_record_topic *kafka_internal_recognize(const uint8_t *data, const struct kafka_span *key,
+                                                          const struct kafka_span *value);
+
 /* Returns whether any record type of the topic can contain secrets. */
 bool kafka_internal_has_secrets(const struct kafka_record_topic *topic);
 
