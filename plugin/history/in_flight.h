@@ -31,7 +31,7 @@ struct kafka_exchange {
     uint32_t request_size;     /* in bytes, including the length prefix */
     uint32_t request_frame;
     uint32_t response_frame;          /* 0 until a response is seen */
-    uint32_t overtaken_frame; /* response to a later request that the broker sent first, or 0 */
+    uint32_t overtaken_frame;         /* response to a later request that the broker sent first, or 0 */
     uint32_t number;                  /* 1-based position among the requests that expect a response */
     uint32_t in_flight_after_request; /* number of requests in flight after this one was sent */
     uint32_t in_flight_after_response;

@@ -681,8 +681,8 @@ static void summarize_problems(const struct tree_builder *builder)
     if (builder->matching_versions != NULL && *builder->matching_versions != '\0' && builder->owns_summary) {
         /* Discard the summary: values decoded with the wrong version are meaningless. */
         kafka_summary_begin(show->summary, show->data, show->is_request);
-        kafka_summary_add(show->summary,
-                          wmem_strdup_printf(show->pinfo->pool, "would parse as version %s", builder->matching_versions));
+        kafka_summary_add(show->summary, wmem_strdup_printf(show->pinfo->pool, "would parse as version %s",
+                                                            builder->matching_versions));
     } else if (show->has_failed) {
         bool has_error_code = show->api_key == KAFKA_API_API_VERSIONS && !show->is_request;
         kafka_summary_add(show->summary, has_error_code ? "unreadable after the error code" : "unreadable body");

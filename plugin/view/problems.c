@@ -5,7 +5,6 @@
 
 #include <string.h>
 
-#include "wire/body.h"
 #include "wire/header.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
@@ -92,10 +91,8 @@ static proto_item *add_problem_item(struct kafka_show *show, proto_tree *tree, c
 
 static bool is_stray(const struct kafka_show *show, const struct kafka_problem *problem, size_t captured)
 {
-    const struct kafka_body body = {
-        show->decoded.message, show->decoded.version, {.data = show->data, .captured = captured}};
-
-    return kafka_body_has_stray_bytes(&body, problem);
+    return show->api_key == KAFKA_API_API_VERSIONS && show->decoded.version == 0 && problem->length == 4 &&
+           problem->offset + 4 <= captured && kafka_load32(show->data + problem->offset) == 0;
 }
 
 void kafka_show_problem(struct kafka_show *show, proto_tree *tree, const struct kafka_problem *problem, size_t captured,

@@ -3,6 +3,7 @@
 
 #include "wire/fit.h"
 #include "wire/header.h"
+#include "wire/walk.h"
 
 bool kafka_find_request_body(const struct kafka_cursor *bytes, struct kafka_body *body)
 {
@@ -34,19 +35,7 @@ bool kafka_find_response_body(const struct kafka_cursor *bytes, const struct kaf
     return is_known || body->version == 0;
 }
 
-static bool is_api_versions_response(const struct kafka_body *body)
-{
-    return body->message == kafka_apis[KAFKA_API_API_VERSIONS].response;
-}
-
-bool kafka_body_has_stray_bytes(const struct kafka_body *body, const struct kafka_problem *trailing)
-{
-    return is_api_versions_response(body) && body->version == 0 && trailing->length == 4 &&
-           trailing->offset + 4 <= body->cursor.captured && kafka_load32(body->cursor.data + trailing->offset) == 0;
-}
-
 struct check {
-    const struct kafka_body *body;
     bool is_request;
     bool has_failed;
 };
@@ -56,7 +45,7 @@ static void on_problem(void *context, const struct kafka_problem *problem)
     struct check *check = context;
 
     if (problem->kind == KAFKA_PROBLEM_TRAILING_BYTES) {
-        check->has_failed |= !check->is_request && !kafka_body_has_stray_bytes(check->body, problem);
+        check->has_failed |= !check->is_request;
     } else {
         check->has_failed |= problem->kind >= KAFKA_PROBLEM_SHORT && problem->kind <= KAFKA_PROBLEM_COUNT;
     }
@@ -66,9 +55,10 @@ size_t kafka_body_valid_end(const struct kafka_body *body, bool is_request)
 {
     struct kafka_visitor visitor = kafka_noop_visitor;
     struct kafka_cursor cursor = body->cursor;
-    struct check check = {.body = body, .is_request = is_request};
+    struct check check = {.is_request = is_request};
+    bool has_error_code = body->message == kafka_apis[KAFKA_API_API_VERSIONS].response;
 
     visitor.problem = on_problem;
     (void)kafka_walk(&cursor, body->message, body->version, &visitor, &check);
-    return check.has_failed ? body->cursor.offset + (is_api_versions_response(body) ? sizeof(int16_t) : 0) : SIZE_MAX;
+    return check.has_failed ? body->cursor.offset + (has_error_code ? sizeof(int16_t) : 0) : SIZE_MAX;
 }

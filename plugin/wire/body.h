@@ -5,7 +5,6 @@
 
 #include "wire/cursor.h"
 #include "wire/schema/schema.h"
-#include "wire/walk.h"
 
 struct kafka_body {
     const struct kafka_message *message;
@@ -28,15 +27,13 @@ bool kafka_find_response_body(const struct kafka_cursor *bytes, const struct kaf
                               struct kafka_body *body);
 
 /*
- * Returns the offset in the body's data up to which its values can be relied on, or SIZE_MAX if the parse does not fail.
+ * Returns the offset in the body's data up to which its values can be relied on, or SIZE_MAX if the parse does not
+ * fail.
  *
- * It fails at a bad length, count or varint, and at the trailing bytes of a response. The cause, such as a wrong version,
- * may lie anywhere before that, so only the error code of ApiVersions remains: it comes first in every version
+ * It fails at a bad length, count or varint, and at the trailing bytes of a response. The cause, such as a wrong
+ * version, may lie anywhere before that, so only the error code of ApiVersions remains: it comes first in every version
  * (KIP-511). Truncation is no failure, nor are the trailing bytes of a request, which brokers ignore.
  */
 size_t kafka_body_valid_end(const struct kafka_body *body, bool is_request);
-
-/* Returns whether a body's trailing bytes are the 4 zero bytes that some brokers append to ApiVersions v0. */
-bool kafka_body_has_stray_bytes(const struct kafka_body *body, const struct kafka_problem *trailing);
 
 #endif

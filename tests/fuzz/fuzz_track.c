@@ -108,16 +108,15 @@ static void query_records(struct query *query, const struct kafka_partition_ref 
 {
     const struct kafka_cursor records = kafka_enter_span(&query->message->bytes, &leaf->value);
     size_t budget = KAFKA_FIND_MAX_BYTES;
-    int64_t lag;
 
     query->topic = kafka_internal_topic_find(query->history->topic_ids, &partition_ref->topic);
     query->partition = partition_ref->partition;
     if (query->topic != NULL) {
         kafka_find_records(&records, &budget, on_record, query);
     }
-    if (query->exchange != NULL &&
-        kafka_fetch_lag_find(query->exchange->state, records, leaf->offset, query->high_watermark, &lag)) {
-        fuzz_sink = (unsigned)lag;
+    if (query->exchange != NULL) {
+        fuzz_sink =
+            (unsigned)kafka_fetch_lag_find(query->exchange->state, records, leaf->offset, query->high_watermark).lag;
     }
 }
 

@@ -47,7 +47,9 @@ def fetch(connection: Connection, topic: int, offset: int = 0, count: int = 10, 
     body = int32(-1) + int32(500) + int32(1) + int32(10**6) + int8(0) + int32(0) + int32(-1)
     body += topics(int32(-1) + int64(offset) + int32(-1) + int64(-1) + int32(10**6)) + b"\1\1\0"
     connection.request(request(FETCH, 13, 1, body, tags=b"\0"))
-    partition = int16(0) + int64(900) * 2 + int64(0) + b"\0" + int32(-1) + compact(records or sample_batch(offset, count))
+    partition = (
+        int16(0) + int64(900) * 2 + int64(0) + b"\0" + int32(-1) + compact(records or sample_batch(offset, count))
+    )
     connection.response(response(1, int32(0) + int16(0) + int32(0) + topics(partition) + b"\0", b"\0"))
 
 
@@ -148,6 +150,7 @@ def test_real_traffic_without_metadata(tshark: Tshark, scratch: Path, drill: int
     path.write_bytes(
         tshark.read(case(f"incidents/drill-{drill:02}"), ["-Y", "!(kafka.api_key == 3)", "-w", "-"]).stdout
     )
+    truth |= {"k1G6vmYJSuqaRoTF04M3jg": OFFSETS, "9Ici7XnXS3OGHD1rGFrjWw": TRANSACTIONS}
     names = inferred(path)
     assert names and names.items() <= truth.items()
 
@@ -200,4 +203,4 @@ def test_internal_topic_by_contents(tshark: Tshark, scratch: Path, batches: list
 
 def test_recognized_records_are_tracked_at_once(tshark: Tshark, scratch: Path) -> None:
     path = write(scratch, [(fetch, 1, 0, 0, batch([TRANSACTION, (TRANSACTION[0], transaction_value(2))]))])
-    assert "Ongoing → PrepareCommit" in tshark.columns(path)[4][2]
+    assert "ongoing → prepare commit" in tshark.columns(path)[4][2]

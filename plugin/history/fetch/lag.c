@@ -102,7 +102,8 @@ static void on_leaf(void *context, const struct kafka_partition_ref *ref, const 
     const struct watermark *watermark = key.topic != NULL ? wmem_map_lookup(watermarks->all, &key) : NULL;
     struct kafka_commit_lag lag = {.topic_partition = key, .offset = leaf->integer};
     /* A high watermark below the committed offset is stale. */
-    if (watermark != NULL && leaf->integer >= 0 && leaf->integer <= watermark->offset && !is_ambiguous(watermarks, watermark)) {
+    if (watermark != NULL && leaf->integer >= 0 && leaf->integer <= watermark->offset &&
+        !is_ambiguous(watermarks, watermark)) {
         lag.topic_id = watermark->has_id ? watermark->id : NULL;
         lag.lag = watermark->offset - leaf->integer;
         lag.frame = watermark->frame;

@@ -23,7 +23,7 @@ uint32_t kafka_watermarks_update(struct kafka_watermarks *watermarks, const stru
 
 /* The distance from a committed offset to the high watermark. */
 struct kafka_commit_lag {
-    int64_t lag; /* never negative */
+    int64_t lag;                        /* never negative */
     const struct kafka_topic *topic_id; /* the ID under which the high watermark was fetched, or NULL */
     uint32_t frame;                     /* frame that reported the high watermark; 0 if the lag is unknown */
     struct kafka_topic_partition topic_partition;

@@ -44,7 +44,7 @@ struct kafka_fetch_request {
     int32_t max_wait;     /* maximum time to wait for data, in milliseconds */
     int32_t min_bytes;    /* amount of data that ends the wait */
     int32_t replica;      /* broker ID of the follower, or -1 for a consumer */
-    bool is_consumer; /* certainly not a replica, whose ID may be at the end of the request (KIP-903) */
+    bool is_consumer;     /* certainly not a replica, whose ID may be at the end of the request (KIP-903) */
     bool reads_committed; /* reads up to the last stable offset instead of the high watermark */
 };
 

@@ -229,9 +229,10 @@ static void match_contents(const struct kafka_tracking *tracking, struct node *n
                            const struct kafka_record_set_entry *entry)
 {
     const struct kafka_record_topic *previous = node->internal;
+    const struct kafka_topic_name *name = kafka_topic_ids_find(tracking->history->topic_ids, node->topic->ref.bytes);
     struct kafka_reader reader = {.options.show_passwords = true, .max_records = UINT32_MAX};
 
-    if (kafka_attributes_codec(entry->batch.attributes) != KAFKA_CODEC_NONE) {
+    if ((name != NULL && !name->is_inferred) || kafka_attributes_codec(entry->batch.attributes) != KAFKA_CODEC_NONE) {
         node->is_ordinary = true;
     } else {
         (void)kafka_reader_read(&reader, entry, tracking->info.body.cursor.data, NULL, on_record, node);

@@ -9,7 +9,8 @@
  * Evidence counts only while it pairs one name with one ID. Results go to kafka_topic_ids_set_inferred(), and are
  * withdrawn if later evidence is ambiguous.
  *
- * The internal topics of coordinators are named by their contents, as long as every fetched record fits. First pass only.
+ * The internal topics of coordinators are named by their contents, as long as every fetched record fits. First pass
+ * only.
  */
 #ifndef KAFKA_HISTORY_FETCH_TOPIC_INFERENCE_H
 #define KAFKA_HISTORY_FETCH_TOPIC_INFERENCE_H

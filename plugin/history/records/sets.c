@@ -141,9 +141,9 @@ static void describe_fetch(struct walk_context *ctx, size_t field_offset)
     const struct kafka_fetch_lag lag = kafka_fetch_lag_find(state, set->records, field_offset, set->high_watermark);
     set->fetch_lag = lag.lag;
     /* Without the request: only followers receive records beyond the high watermark. */
-    set->is_replication = state != NULL ? state->fetch.replica >= 0
-                                        : (source->connection != NULL && source->connection->is_replication) ||
-                                              lag.exceeds_watermark;
+    set->is_replication =
+        state != NULL ? state->fetch.replica >= 0
+                      : (source->connection != NULL && source->connection->is_replication) || lag.exceeds_watermark;
     /* Brokers list aborted transactions only for read_committed, so the list suffices without the request. */
     bool reads_committed = state != NULL ? state->fetch.reads_committed : ctx->aborted != NULL;
     if (reads_committed && kafka_remaining(&set->records) > 0) {

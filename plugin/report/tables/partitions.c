@@ -58,8 +58,9 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
                                    .text = KAFKA_SHOW_NEVER},
     [COLUMN_LOG_START_OFFSET] = {"log_start_offset", KAFKA_CELL_INTEGER, "Log start offset in a Fetch response",
                                  .text = KAFKA_SHOW_NEVER},
-    [COLUMN_FETCH_LAG] = {"fetch_lag", KAFKA_CELL_INTEGER, "Offsets between the end of the fetched records and the high watermark",
-                    .text = KAFKA_SHOW_IF_ROOM},
+    [COLUMN_FETCH_LAG] = {"fetch_lag", KAFKA_CELL_INTEGER,
+                          "Offsets between the end of the fetched records and the high watermark",
+                          .text = KAFKA_SHOW_IF_ROOM},
     [COLUMN_COMMITTED_OFFSET] = {"committed_offset", KAFKA_CELL_INTEGER,
                                  "Offset in an OffsetCommit or TxnOffsetCommit request", .text = KAFKA_SHOW_IF_ROOM},
     [COLUMN_LAG] = {"lag", KAFKA_CELL_INTEGER, "Last high watermark seen minus `committed_offset`; null if it is stale",
@@ -138,8 +139,8 @@ static void on_leaf(void *context, const struct kafka_partition_ref *ref, const 
         walk->row[COLUMN_ERROR] = kafka_cell_error(leaf->integer);
     } else if (leaf->field == walk->offset_field) {
         const struct kafka_tapped *message = walk->message;
-        const struct kafka_commit_lag *commit =
-            kafka_commit_lag_at(message->history->watermarks, kafka_tapped_state(message)->commits, walk->offset_count++);
+        const struct kafka_commit_lag *commit = kafka_commit_lag_at(
+            message->history->watermarks, kafka_tapped_state(message)->commits, walk->offset_count++);
         *walk->offset = kafka_cell_nonnegative(leaf->integer);
         walk->row[COLUMN_LAG] = kafka_cell_nonnegative(commit != NULL ? commit->lag : -1);
         add_row(walk, ref);

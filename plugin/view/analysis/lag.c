@@ -60,7 +60,8 @@ static struct kafka_fetch_lag find_fetch_lag(const struct kafka_lag_walk *walk, 
     const struct kafka_cursor cursor = {show->data, records->offset, records->offset + records->length,
                                         tvb_captured_length(show->tvb)};
 
-    return kafka_fetch_lag_find(show->state, cursor, leaf->offset, walk->has_high_watermark ? walk->high_watermark : -1);
+    return kafka_fetch_lag_find(show->state, cursor, leaf->offset,
+                                walk->has_high_watermark ? walk->high_watermark : -1);
 }
 
 void kafka_lag_show_records(const struct kafka_lag_walk *walk, struct kafka_show *show, proto_tree *tree,

@@ -67,9 +67,10 @@ void kafka_times_show(struct kafka_show *show, proto_item *time_item, const stru
     proto_tree *tree = time_item != NULL ? proto_item_add_subtree(time_item, ett_time) : show->tree;
 
     if (exchange->overtaken_frame != 0) {
-        kafka_expert_add_format(show->pinfo, show->item, &ei_out_of_order,
-                                "The broker must respond in request order, but responded to a later request in frame %u",
-                                exchange->overtaken_frame);
+        kafka_expert_add_format(
+            show->pinfo, show->item, &ei_out_of_order,
+            "The broker must respond in request order, but responded to a later request in frame %u",
+            exchange->overtaken_frame);
     }
     if (show->tree == NULL) {
         return;

@@ -90,23 +90,21 @@ static void test_empty_commit(void **state)
     assert_null(kafka_watermarks_track_commit(log.watermarks, &info.body));
 }
 
-/* A corrupt batch can have offset INT64_MAX. The lag is then meaningless, but must wrap without undefined behavior. */
+/* A corrupt batch can have offset INT64_MAX. The lag is then unknown, without overflow. */
 static void test_fetch_lag(void **state)
 {
     static const struct {
         int64_t offset;
         int64_t lag;
-    } cases[] = {{20, 4}, {24, 0}, {INT64_MAX, INT64_MIN + 25}};
+    } cases[] = {{20, 4}, {24, 0}, {25, -1}, {INT64_MAX, -1}};
 
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         const struct batch_values values = {.base_offset = cases[i].offset};
         struct builder set = {.size = 0};
-        int64_t lag = 0;
         put_batch(&set, &values, NULL, 0);
         const struct kafka_cursor records = {.data = set.data, .limit = set.size, .captured = set.size};
-        assert_true(kafka_fetch_lag_find(NULL, records, 0, 25, &lag));
-        assert_int_equal(lag, cases[i].lag);
+        assert_int_equal(kafka_fetch_lag_find(NULL, records, 0, 25).lag, cases[i].lag);
     }
 }
 

@@ -65,10 +65,10 @@ def capture() -> Path:
 
 @pytest.fixture(scope="module")
 def names(tshark: Tshark) -> list[str]:
-    """The Info column and all Kafka string and bytes fields."""
+    """The Info column and all Kafka string and bytes fields, except those of findings, which need -2."""
     rows = (row.split("\t") for row in tshark.run(["-G", "fields"]).text.splitlines())
     kafka = {row[2] for row in rows if row[2].startswith("kafka.") and row[3] in ("FT_STRING", "FT_BYTES")}
-    return ["_ws.col.Info", *sorted(kafka)]
+    return ["_ws.col.Info", *sorted(name for name in kafka if not name.startswith("kafka.finding"))]
 
 
 def leaking_fields(tshark: Tshark, capture: Path, names: list[str], *options: str) -> set[str]:

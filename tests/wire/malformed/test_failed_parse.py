@@ -45,7 +45,7 @@ def test_only_the_error_code_of_api_versions_is_used(tshark: Tshark, scratch: Pa
     rows = tshark.fields(path, ["_ws.expert.message", "kafka.time.throttled"], ["-Y", "kafka"])
     assert [text.split(":")[0] for text in rows[1]["_ws.expert.message"]] == ["UNSUPPORTED_VERSION", TRAILING]
     assert rows[3]["kafka.time.throttled"] == []
-    assert tshark.columns(path)[4][2] == "ApiVersions v3 Response, UNSUPPORTED_VERSION, unreadable after the error code"
+    assert tshark.columns(path)[4][2] == "ApiVersions v3 Response, unreadable after the error code, UNSUPPORTED_VERSION"
     assert [row["error"] for row in table_with_warnings(path, "errors")[0]] == ["UNSUPPORTED_VERSION"]
 
 
@@ -53,7 +53,10 @@ def test_no_errors_lag_or_records(tshark: Tshark, scratch: Path) -> None:
     offsets = array([string("a") + array([int32(0) + int64(5) + string(None)])])
     path = write(
         scratch,
-        (fetch_request(1, 0, -1, [("a", [0])]), with_trailing_bytes(fetch_response(1, 0, [("a", [(0, 9, sample_batch(0, 5))])]))),
+        (
+            fetch_request(1, 0, -1, [("a", [0])]),
+            with_trailing_bytes(fetch_response(1, 0, [("a", [(0, 9, sample_batch(0, 5))])])),
+        ),
         (
             request(8, 2, 2, string("g") + int32(1) + string("m") + int64(-1) + offsets),
             with_trailing_bytes(response(2, array([string("a") + array([int32(0) + int16(29)])]))),
