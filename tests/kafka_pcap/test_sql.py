@@ -126,7 +126,7 @@ def test_formats(sql, output: str, lines: list[str]) -> None:
 def test_errors(tables, tmp_path, capsys) -> None:
     for directory, query, message in [
         (tmp_path, "lag", "has no tables"),
-        (tables, "lags", "one of errors, lag,"),
+        (tables, "lags", "one of errors, fetch-lag, lag,"),
         (tables, "SELECT (chr(27) || 'x')::INT", r"\x1bx"),
     ]:
         assert main(["sql", str(directory), query]) == 1

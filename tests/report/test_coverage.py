@@ -13,7 +13,14 @@ import pytest
 from tests.common.cases import case
 from tests.common.coverage import OUT_OF_ORDER, omissions, parse_omissions
 from tests.common.manifest import SampleCapture, capture, captures
-from tests.common.messages import heartbeat_request, heartbeat_response, metadata_request, request, response
+from tests.common.messages import (
+    heartbeat_request,
+    heartbeat_response,
+    metadata_request,
+    metadata_response,
+    request,
+    response,
+)
 from tests.common.pcap_writer import ACK, CLIENT, RST, SERVER, Capture, Connection
 from tests.common.tables import TABLES
 from tests.common.tls import Tls
@@ -245,7 +252,8 @@ def test_tls_beside_plaintext(
     encrypt = Tls(keys, ssl.TLSVersion.TLSv1_3).connection()
     other = Connection(connection.capture, client_port=50001, server_port=port).open()
     for number in range(4):
-        payloads = encrypt(True, heartbeat_request(number)) + encrypt(False, response(number, bytes(40)))
+        payloads = encrypt(True, metadata_request(number, ["orders"]))
+        payloads += encrypt(False, metadata_response(number, ["orders"]))
         for is_client, payload in payloads:
             other.send(CLIENT if is_client else SERVER, payload)
     keys.write_text("".join(line for line in keys.read_text().splitlines(True) if withheld not in line))

@@ -90,7 +90,7 @@ def test_partial_last_batch_is_not_counted(tshark: Tshark, scratch: Path) -> Non
 def test_malformed_message_is_reported(scratch: Path) -> None:
     response = fetch_response(1, 0, [("orders", [(0, 3, sample_batch(0, 3)), (1, 3, sample_batch(0, 3))])])
     rows, warnings = table_with_warnings(fetched(scratch / "short.pcap", framed(response[4:-10])), "records")
-    assert len(rows) == 3
+    assert not rows
     assert "1 malformed message" in warnings[0]
 
 

@@ -114,8 +114,8 @@ def test_partition_offsets() -> None:
     rows = [row for row in table(GZIP, "partitions") if row["partition"] == 0]
     assert [row["base_offset"] for row in rows if row["base_offset"] is not None] == [0, 13]
     fetch = next(row for row in rows if row["api"] == "Fetch")
-    assert pick(fetch, "records", "bytes", "fetch_offset", "high_watermark", "lag") == (25, 1046, 0, 25, 0)
-    assert pick(rows[-1], "group_id", "topic", "committed_offset") == ("g-jp-gzip", "jp-gzip", 25)
+    assert pick(fetch, "records", "bytes", "fetch_offset", "high_watermark", "fetch_lag") == (25, 1046, 0, 25, 0)
+    assert pick(rows[-1], "group_id", "topic", "committed_offset", "lag") == ("g-jp-gzip", "jp-gzip", 25, 0)
 
 
 @pytest.mark.parametrize("spec", ["partitions", "batches", "records,source=yes"])
