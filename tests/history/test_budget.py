@@ -15,9 +15,9 @@ from tests.common.tshark import Tshark
 from tests.common.work_counters import count_work
 
 # A low limit keeps the tests fast.
-UNITS_PER_BYTE = 16
+UNITS_PER_BYTE = 32
 LOW = ["-o", f"kafka.max_payload_work:{UNITS_PER_BYTE}"]
-RESERVE_BYTES = 16384
+RESERVE_BYTES = 8192
 
 
 def units(path, *options):

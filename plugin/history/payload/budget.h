@@ -14,7 +14,7 @@
 #include "wire/record/reader.h"
 
 /* The reserve is worth this many captured bytes. */
-#define KAFKA_RESERVE_BYTES 16384
+#define KAFKA_RESERVE_BYTES 8192
 
 /* Bytes that one unit decompresses, hashes or scans. */
 #define KAFKA_BYTES_PER_UNIT 64
