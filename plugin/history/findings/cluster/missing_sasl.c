@@ -40,7 +40,7 @@ static void *create(struct kafka_history *history)
     struct state *state = wmem_new(history->scope, struct state);
 
     state->requests = kafka_keyed_new(history, sizeof(struct request), KAFKA_KEYED_LIMIT);
-    state->open_listeners = kafka_keyed_new_window(history, sizeof(bool), KAFKA_KEYED_LIMIT);
+    state->open_listeners = kafka_keyed_new(history, sizeof(bool), KAFKA_KEYED_LIMIT);
     return state;
 }
 

@@ -17,6 +17,7 @@
 
 struct sample {
     wmem_array_t *leading; /* struct suspect, or NULL */
+    unsigned unstored;     /* suspects that did not fit in `leading` */
     uint64_t resolved[KAFKA_PART_VALUE + 1];
     uint64_t unframed[KAFKA_PART_VALUE + 1];
     bool has_format[KAFKA_PART_VALUE + 1];
@@ -70,7 +71,7 @@ static void *create(struct kafka_history *history)
     state->samples = kafka_keyed_new_window(history, sizeof(struct sample), KAFKA_KEYED_LIMIT);
     state->partitions = kafka_keyed_new(history, sizeof(struct partition), KAFKA_KEYED_LIMIT);
     state->counted = kafka_keyed_new(history, sizeof(bool), KAFKA_KEYED_LIMIT);
-    state->fitting = kafka_keyed_new_window(history, sizeof(bool), KAFKA_KEYED_LIMIT);
+    state->fitting = kafka_keyed_new(history, sizeof(bool), KAFKA_KEYED_LIMIT);
     return state;
 }
 
@@ -190,9 +191,15 @@ static void check_part(struct state *state, const struct kafka_observation *seen
     bool is_early = sample->unframed[part] <= LEADING_RECORDS && sample->resolved[part] <= SAMPLE_SIZE;
     if (is_framed && is_early) {
         classify_leading(state);
+        seen->history->findings_dropped += sample->unstored;
+        sample->unstored = 0;
     }
     bool is_pill = suspect.pill.problem != KAFKA_PAYLOAD_OK;
-    bool is_leading = !is_framed && is_early && state->leading_count < KAFKA_KEYED_LIMIT;
+    bool is_leading = !is_framed && is_early;
+    if (is_leading && !is_pill && state->leading_count == KAFKA_KEYED_LIMIT) {
+        sample->unstored++;
+        return;
+    }
     if ((!is_pill && !is_leading) ||
         (!is_produced && !kafka_status_is_normal(kafka_record_status(set, record->offset).status))) {
         return;

@@ -3,8 +3,7 @@
 
 void kafka_writes_init(struct kafka_writes *writes, struct kafka_history *history)
 {
-    *writes = (struct kafka_writes){.pending =
-                                        kafka_keyed_new_window(history, sizeof(struct kafka_write), KAFKA_KEYED_LIMIT)};
+    *writes = (struct kafka_writes){.pending = kafka_keyed_new(history, sizeof(struct kafka_write), KAFKA_KEYED_LIMIT)};
 }
 
 void kafka_writes_add(struct kafka_writes *writes, const struct kafka_observation *seen,

@@ -45,7 +45,7 @@ static void *create(struct kafka_history *history)
     struct detector *detector = wmem_new0(history->scope, struct detector);
 
     detector->racks = kafka_keyed_new(history, sizeof(const char *), KAFKA_KEYED_LIMIT);
-    detector->placements = kafka_keyed_new_window(history, sizeof(struct placement), 4 * KAFKA_KEYED_LIMIT);
+    detector->placements = kafka_keyed_new(history, sizeof(struct placement), 4 * KAFKA_KEYED_LIMIT);
     detector->routes = kafka_keyed_new(history, sizeof(struct route), KAFKA_KEYED_LIMIT);
     return detector;
 }

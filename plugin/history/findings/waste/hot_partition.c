@@ -67,8 +67,8 @@ static void *create(struct kafka_history *history)
 
     detector->latest = kafka_keyed_new(history, sizeof(int32_t), KAFKA_KEYED_LIMIT);
     detector->partitions = kafka_keyed_new(history, sizeof(struct partition), KAFKA_KEYED_LIMIT);
-    detector->leaders = kafka_keyed_new_window(history, sizeof(int64_t), KAFKA_KEYED_LIMIT);
-    detector->paths = kafka_keyed_new_window(history, 0, KAFKA_KEYED_LIMIT);
+    detector->leaders = kafka_keyed_new(history, sizeof(int64_t), KAFKA_KEYED_LIMIT);
+    detector->paths = kafka_keyed_new(history, 0, KAFKA_KEYED_LIMIT);
     detector->leader_field = kafka_field_at(kafka_apis[KAFKA_API_METADATA].response, "Topics.Partitions.LeaderId");
     return detector;
 }

@@ -30,7 +30,7 @@ struct series {
 
 static void *create(struct kafka_history *history)
 {
-    return kafka_keyed_new_window(history, sizeof(struct use), KAFKA_KEYED_LIMIT);
+    return kafka_keyed_new(history, sizeof(struct use), KAFKA_KEYED_LIMIT);
 }
 
 static void on_error(void *state, const struct kafka_observation *seen,
