@@ -54,7 +54,8 @@ static struct kafka_authentication *begin_with_handshake(struct kafka_authentica
 
     if (mechanism->length > 0) {
         authentication->mechanism =
-            wmem_strndup(list->scope, (const char *)info->body.cursor.data + mechanism->offset, mechanism->length);
+            (const char *)kafka_name_copy(list->scope, info->body.cursor.data + mechanism->offset, mechanism->length)
+                .bytes;
         authentication->family = kafka_sasl_family_find(authentication->mechanism, strlen(authentication->mechanism));
     }
     return authentication;
@@ -171,7 +172,7 @@ static void track_user(const struct kafka_authentications *list, struct kafka_au
                         : kafka_sasl_user(authentication->family, token, user);
 
     if (length > 0) {
-        authentication->user = (struct kafka_name){wmem_memdup(list->scope, user, length), length};
+        authentication->user = kafka_name_copy(list->scope, user, length);
         authentication->user_frame = frame;
     }
     wmem_free(NULL, user);

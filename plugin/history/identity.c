@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "wire/schema/limits.h"
+#include "wire/text/builder.h"
 #include "wire/walk.h"
 
 /* Number of recent identities searched for a match. Clients alternate between a few kinds of request. */
@@ -101,6 +103,27 @@ bool kafka_names_equal(const struct kafka_name *one, const struct kafka_name *ot
 {
     return one->length == other->length &&
            (one->length == 0 || one->bytes == other->bytes || memcmp(one->bytes, other->bytes, one->length) == 0);
+}
+
+struct kafka_name kafka_name_copy(wmem_allocator_t *scope, const void *bytes, size_t length)
+{
+    size_t kept = kafka_utf8_prefix(bytes, length, KAFKA_MAX_STORED_NAME);
+    const char *suffix = kept < length ? KAFKA_ELLIPSIS : "";
+    size_t suffix_length = strlen(suffix);
+    uint8_t *copy = wmem_alloc(scope, kept + suffix_length + 1);
+
+    memcpy(copy, bytes, kept);
+    memcpy(copy + kept, suffix, suffix_length + 1);
+    return (struct kafka_name){copy, kept + suffix_length};
+}
+
+char *kafka_name_to_text(wmem_allocator_t *scope, const void *bytes, size_t length)
+{
+    char *valid = g_utf8_make_valid(bytes, (gssize)kafka_utf8_prefix(bytes, length, KAFKA_TOPIC_NAME_MAX));
+    char *text = wmem_strdup_printf(scope, "%s%s", valid, length > KAFKA_TOPIC_NAME_MAX ? KAFKA_ELLIPSIS : "");
+
+    g_free(valid);
+    return text;
 }
 
 static bool is_same(const struct kafka_identity *identity, const struct kafka_name *names)

@@ -16,6 +16,9 @@ struct kafka_name {
     size_t length;
 };
 
+/* Limit for a name that one message defines and any number of later ones repeat. Real names are far shorter. */
+#define KAFKA_MAX_STORED_NAME 1024
+
 /* Coordinator types (KIP-98). Share coordinators are ignored: their keys are not plain group IDs (KIP-932). */
 enum { KAFKA_COORDINATOR_GROUP, KAFKA_COORDINATOR_TRANSACTION };
 
@@ -35,6 +38,12 @@ struct kafka_identity {
 
 /* Compares two names byte by byte. An absent name equals an empty one. */
 bool kafka_names_equal(const struct kafka_name *one, const struct kafka_name *other);
+
+/* Returns a NUL-terminated copy in `scope`. A name longer than KAFKA_MAX_STORED_NAME is truncated with an ellipsis. */
+struct kafka_name kafka_name_copy(wmem_allocator_t *scope, const void *bytes, size_t length);
+
+/* Returns a name as valid UTF-8 in `scope`. A name longer than KAFKA_TOPIC_NAME_MAX is truncated with an ellipsis. */
+char *kafka_name_to_text(wmem_allocator_t *scope, const void *bytes, size_t length);
 
 /*
  * Returns the identity of a request, reusing a recent one from the connection's list *known (initially NULL) or

@@ -12,6 +12,7 @@ struct kafka_topics {
     wmem_map_t *all; /* struct kafka_topic_ref → struct kafka_topic */
 };
 
+/* Omits is_id, so at most two keys share their bytes. */
 static unsigned hash_ref(const void *key)
 {
     const struct kafka_topic_ref *ref = key;

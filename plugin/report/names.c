@@ -7,22 +7,10 @@
 
 #include "wire/schema/errors.h"
 #include "wire/topic_names.h"
-#include "wire/text/builder.h"
-
-static const char *name_text(wmem_allocator_t *scope, const uint8_t *bytes, size_t length)
-{
-    const char *name = (const char *)bytes;
-    bool is_truncated = length > KAFKA_TOPIC_NAME_MAX;
-    char *valid = g_utf8_make_valid(name, (gssize)kafka_utf8_prefix(name, length, KAFKA_TOPIC_NAME_MAX));
-    const char *text = wmem_strdup_printf(scope, "%s%s", valid, is_truncated ? KAFKA_ELLIPSIS : "");
-
-    g_free(valid);
-    return text;
-}
 
 const char *kafka_name_text(const struct kafka_tapped *message, const uint8_t *bytes, size_t length)
 {
-    return name_text(message->pinfo->pool, bytes, length);
+    return kafka_name_to_text(message->pinfo->pool, bytes, length);
 }
 
 const char *kafka_client_address(const struct kafka_tapped *message)
@@ -49,7 +37,7 @@ const char *kafka_exchange_name(wmem_allocator_t *scope, const struct kafka_exch
     const struct kafka_name *name =
         exchange != NULL && exchange->identity != NULL ? &exchange->identity->names[kind] : NULL;
 
-    return name != NULL && name->length > 0 ? name_text(scope, name->bytes, name->length) : NULL;
+    return name != NULL && name->length > 0 ? kafka_name_to_text(scope, name->bytes, name->length) : NULL;
 }
 
 struct topic_walk {

@@ -10,18 +10,22 @@ import pytest
 
 from tests.common.fetch import fetch_request, fetch_response
 from tests.common.messages import (
+    array,
     compact,
     compact_array,
     heartbeat_request,
     heartbeat_response,
+    int16,
     int32,
+    int64,
     produce_request,
     request,
     response,
+    string,
 )
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import GZIP, Record, compressed_batch, sample_batch
-from tests.common.tables import pick, table, table_with_warnings
+from tests.common.tables import pick, run_table, table, table_with_warnings
 from tests.common.tshark import Tshark
 
 
@@ -88,3 +92,43 @@ def test_packet_limits_when_every_frame_is_number_1(scratch: Path) -> None:
         connection.capture.write(scratch / "m.pcap"), "topics,decompress=yes", options
     )
     assert row["records"] == 20 and "oversized" not in str(warnings)
+
+
+def test_every_transaction_of_a_large_request(scratch: Path) -> None:
+    entries = [compact(f"t{i}") + int64(i) + int16(0) + b"\0" + compact_array([]) + b"\0" for i in range(1100)]
+    connection = Connection(Capture()).open()
+    connection.request(request(24, 4, 1, compact_array(entries) + b"\0", tags=b"\0"))
+    assert len(table(connection.capture.write(scratch / "many.pcap"), "transactions", check_stderr=False)) == 1100
+
+
+def test_names_that_later_messages_repeat_are_truncated(tshark: Tshark, scratch: Path) -> None:
+    long, stored = "x" * 2000, "x" * 1024 + "\N{HORIZONTAL ELLIPSIS}"
+    token = f"\0{long}\0password".encode()
+    connection = Connection(Capture()).open()
+    connection.request(request(17, 1, 1, string("PLAIN")))
+    connection.request(request(36, 0, 2, int32(len(token)) + token))
+    for number in (3, 4):
+        connection.request(request(26, 0, number, string(f"{long}{number}") + int64(number) + int16(0) + b"\1"))
+    path = connection.capture.write(scratch / "long.pcap")
+    fields = ["-Y", "kafka.transaction", "-T", "fields", "-e", "kafka.sasl_user", "-e", "kafka.transaction.id"]
+    assert tshark.read(path, fields).text.split() == [stored] * 4
+    assert [row["producer_id"] for row in table(path, "transactions", check_stderr=False)] == [3, 4]
+
+
+def test_truncated_client_id_is_marked(scratch: Path) -> None:
+    connection = Connection(Capture()).open()
+    records = sample_batch(0, 1)
+    topics = array([string("topic") + array([int32(0) + int32(len(records)) + records])])
+    connection.request(request(0, 3, 1, string(None) + int16(0) + int32(0) + topics, "c" * 300))
+    path = connection.capture.write(scratch / "long.pcap")
+    for name in ("topics", "clients"):
+        assert [row["client_id"] for row in table(path, name)] == ["c" * 249 + "\N{HORIZONTAL ELLIPSIS}"]
+
+
+def test_forgotten_leaders_are_a_gap(scratch: Path) -> None:
+    partitions = array([int16(0) + int32(i) + int32(1) + array([]) * 2 for i in range(65536 + 3)])
+    connection = Connection(Capture()).open()
+    connection.request(request(3, 0, 1, array([])))
+    connection.response(response(1, array([]) + array([int16(0) + string("topic") + partitions])), 60000)
+    result = run_table(connection.capture.write(scratch / "large.pcap"), "findings", (), "text", check_stderr=False)
+    assert "gaps: 3 untracked items" in result.text

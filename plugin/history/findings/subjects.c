@@ -6,26 +6,23 @@
 #include <wsutil/inet_addr.h>
 
 #include "history/containers/hash.h"
-#include "wire/text/builder.h"
 #include "wire/topic_names.h"
 
 const char *kafka_subject_intern(struct kafka_history *history, struct kafka_name name)
 {
-    const char *bytes = (const char *)name.bytes;
-
     if (name.length == 0) {
         return NULL;
     }
     if (history->subjects == NULL) {
         history->subjects = wmem_map_new(history->scope, kafka_str_hash, g_str_equal);
     }
-    char *valid = g_utf8_make_valid(bytes, (gssize)kafka_utf8_prefix(bytes, name.length, KAFKA_TOPIC_NAME_MAX));
+    char *valid = kafka_name_to_text(NULL, name.bytes, name.length);
     char *interned = wmem_map_lookup(history->subjects, valid);
     if (interned == NULL) {
         interned = wmem_strdup(history->scope, valid);
         wmem_map_insert(history->subjects, interned, interned);
     }
-    g_free(valid);
+    wmem_free(NULL, valid);
     return interned;
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "history/containers/hash.h"
+#include "history/identity.h"
 #include "wire/key_fields.h"
 
 /* Returns NULL for a null or empty string. */
@@ -12,7 +13,7 @@ static const char *copy_string(wmem_allocator_t *scope, const struct kafka_body 
     if (span->length == 0) {
         return NULL;
     }
-    return wmem_strndup(scope, (const char *)body->cursor.data + span->offset, span->length);
+    return (const char *)kafka_name_copy(scope, body->cursor.data + span->offset, span->length).bytes;
 }
 
 static bool strings_equal(const char *one, const char *other)

@@ -270,7 +270,7 @@ void kafka_members_track_response(struct kafka_members *members, const struct ka
 
 static bool name_equals(const char *text, const struct kafka_name *name)
 {
-    return text != NULL && name->length > 0 && strlen(text) == name->length &&
+    return text != NULL && name->length > 0 && memchr(text, '\0', name->length + 1) == text + name->length &&
            memcmp(text, name->bytes, name->length) == 0;
 }
 

@@ -15,9 +15,6 @@ struct walk_context {
     wmem_array_t *offsets;
 };
 
-/* Longer group IDs are truncated, since the ID is hashed for each partition. */
-#define MAX_GROUP_LENGTH 1024
-
 static unsigned hash_offset(const void *key)
 {
     const struct kafka_group_offset *offset = key;
@@ -57,9 +54,7 @@ void kafka_offsets_apply(const struct kafka_tracking *tracking, wmem_array_t *of
 
 static void set_group(struct walk_context *ctx, const uint8_t *bytes, size_t length)
 {
-    ctx->group = length > 0
-                     ? wmem_strndup(ctx->tracking->history->scope, (const char *)bytes, MIN(length, MAX_GROUP_LENGTH))
-                     : NULL;
+    ctx->group = length > 0 ? (const char *)kafka_name_copy(ctx->tracking->history->scope, bytes, length).bytes : NULL;
 }
 
 static struct kafka_topic_partition intern(struct walk_context *ctx, const struct kafka_partition_ref *ref)

@@ -5,15 +5,13 @@
 
 #include "history/containers/hash.h"
 #include "history/containers/list.h"
+#include "history/identity.h"
 #include "history/topics.h"
 #include "wire/fit.h"
 #include "wire/partitions.h"
 
 /* From this EndTxn version on, every transaction bumps the epoch, and its markers carry the new one (KIP-890). */
 #define END_TXN_BUMPS_EPOCH 5
-
-/* Limit on transactions tracked per message. Brokers batch fewer than this. */
-#define MAX_REFS 1000
 
 struct kafka_transactions {
     wmem_allocator_t *scope;
@@ -34,7 +32,6 @@ struct walk_context {
     bool is_committed;
     bool has_error;
     int16_t error;
-    uint32_t count; /* transactions so far */
 };
 
 struct kafka_transactions *kafka_transactions_new(wmem_allocator_t *scope)
@@ -55,8 +52,8 @@ static struct kafka_transaction_history *ensure_history(struct kafka_transaction
 
     if (history == NULL) {
         history = wmem_new0(transactions->scope, struct kafka_transaction_history);
-        history->id = wmem_strdup(transactions->scope, key);
-        wmem_map_insert(transactions->histories, history->id, history);
+        history->id = (const char *)kafka_name_copy(transactions->scope, id, length).bytes;
+        wmem_map_insert(transactions->histories, wmem_strdup(transactions->scope, key), history);
     }
     wmem_free(NULL, key);
     return history;
@@ -278,13 +275,10 @@ static bool is_fenced(const struct kafka_transaction_history *history, const str
 }
 
 /* Tracks the transaction identified by the fields collected in `ctx`. */
-static void track_request(struct walk_context *ctx)
+static void track_request(const struct walk_context *ctx)
 {
-    if (ctx->count == MAX_REFS) {
-        return;
-    }
-    ctx->count++;
     struct kafka_transaction_history *history = ensure_history(ctx->transactions, ctx->id, ctx->id_length);
+
     if (is_fenced(history, ctx)) {
         ctx->refs->fenced_frame = history->last->init_frame;
         if (history->aborted != NULL && history->aborted->epoch == ctx->epoch) {

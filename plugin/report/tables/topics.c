@@ -170,10 +170,10 @@ static gboolean keys_equal(const void *a, const void *b)
 
 static const char *intern_name(const struct topics *topics, const void *bytes, size_t length)
 {
-    char *name = length > 0 ? g_utf8_make_valid(bytes, (gssize)MIN(length, KAFKA_TOPIC_NAME_MAX)) : NULL;
+    char *name = length > 0 ? kafka_name_to_text(NULL, bytes, length) : NULL;
     const char *interned = kafka_intern(topics->strings, name);
 
-    g_free(name);
+    wmem_free(NULL, name);
     return interned;
 }
 

@@ -18,8 +18,13 @@ static const char *sanitize(const struct kafka_show *show, const char *text)
 {
     struct kafka_show text_show = *show;
 
-    text_show.data = (const uint8_t *)text;
-    return text != NULL ? kafka_get_display_text(&text_show, (struct kafka_span){.length = strlen(text)}) : NULL;
+    if (text == NULL) {
+        return NULL;
+    }
+    const char *start = wmem_strndup(show->pinfo->pool, text, KAFKA_MAX_STORED_NAME + 1);
+    const struct kafka_name name = kafka_name_copy(show->pinfo->pool, start, strlen(start));
+    text_show.data = name.bytes;
+    return kafka_get_display_text(&text_show, (struct kafka_span){.length = name.length});
 }
 
 /* Names a member by client ID ("client worker") or, failing that, by member ID ("member worker-1-9f3c..."). */
