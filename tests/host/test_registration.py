@@ -68,7 +68,7 @@ def test_filters_are_usable(tshark: Tshark) -> None:
     step = 150
     for start in range(0, len(names), step):
         expression = " or ".join(names[start : start + step])
-        tshark.read(path, ["-Y", expression, "-T", "fields", "-e", "frame.number"])
+        tshark.read(path, ["-2", "-Y", expression, "-T", "fields", "-e", "frame.number"])
 
 
 def test_names_are_lower_case(tshark: Tshark) -> None:

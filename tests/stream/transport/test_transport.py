@@ -57,7 +57,8 @@ def failures(tshark: Tshark, options: tuple[str, ...]) -> dict[str, str]:
     scenarios = {name: scenario for name, scenario in SCENARIOS.items() if scenario.options == options}
     replay = Replay(sample_traffic(), {**REFERENCES, **scenarios}, scratch_dir() / "carried.pcapng", options)
     found: dict[str, list[str]] = defaultdict(list)
-    for passes, args in (("one pass", ()), ("two passes", ("-2",))):
+    # Findings concern the whole capture, so they differ between the copies of a conversation.
+    for passes, args in (("one pass", ()), ("two passes", ("-2", "-o", "kafka.detect_findings:off"))):
         shown = replay.read(tshark, args)
         for name, scenario in scenarios.items():
             if name == "retransmitted later" and tshark.version() >= (4, 6, 0):

@@ -60,7 +60,7 @@ static void test_names(void **state)
     assert_null(kafka_protobuf_find_name(*state, "shop.E"));
     assert_null(kafka_protobuf_find_name(*state, "shop"));
     assert_string_equal(kafka_protobuf_schema_missing_type(*state), "x.Y");
-    assert_string_equal(kafka_protobuf_schema_import(*state, 0), "x.proto");
+    assert_string_equal(kafka_protobuf_schema_import(*state, 0)->path, "x.proto");
     assert_null(kafka_protobuf_schema_import(*state, 1));
 }
 

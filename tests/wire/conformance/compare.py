@@ -158,7 +158,9 @@ class Comparison:
                 continue
             severity = next((child.show for child in item.children if child.name == "_ws.expert.severity"), "")
             kinds = {child.name for child in item.children if not child.name.startswith(EXPERT)}
-            if severity in PROBLEM_SEVERITIES and not any(kind.startswith(ERROR_CODES) for kind in kinds):
+            # Error codes are random, and so are high watermarks.
+            is_random = any(kind.startswith(ERROR_CODES) or kind == "kafka.beyond_high_watermark" for kind in kinds)
+            if severity in PROBLEM_SEVERITIES and not is_random:
                 text = next((child.show for child in item.children if child.name == "_ws.expert.message"), "")
                 yield f"expert info {', '.join(sorted(kinds))}: {text}"
 
