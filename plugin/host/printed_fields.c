@@ -206,25 +206,23 @@ static struct printed_field *field_at(unsigned index)
 
 bool kafka_hide_unprinted(const packet_info *pinfo, proto_tree *tree)
 {
-    if (tree == NULL || !kafka_tree_is_visible(tree) || kafka_wants_expert(pinfo, tree)) {
-        return false;
-    }
     ensure_output_mode();
-    if (!printed.only_values) {
+    if (!kafka_tree_is_visible(tree) || wmem_array_get_count(printed.fields) == 0) {
         return false;
     }
+    bool may_hide = printed.only_values && !kafka_wants_expert(pinfo, tree);
     for (unsigned i = 0; i < wmem_array_get_count(printed.fields); i++) {
         struct printed_field *field = field_at(i);
         field->saved_ref = field->info->ref_type;
         field->info->ref_type = MAX(field->saved_ref, field->needed_ref);
     }
-    proto_tree_set_visible(tree, FALSE);
+    proto_tree_set_visible(tree, !may_hide);
     return true;
 }
 
-void kafka_restore_unprinted(proto_tree *tree, bool is_hidden)
+void kafka_restore_unprinted(proto_tree *tree, bool is_changed)
 {
-    if (!is_hidden) {
+    if (!is_changed) {
         return;
     }
     proto_tree_set_visible(tree, TRUE);

@@ -11,12 +11,12 @@
 #include "compat.h"
 
 /*
- * If tshark prints only the values of its -e fields, makes `tree` invisible and marks those fields as referenced, as a
- * filter would. Does nothing if `tree` is NULL or expert infos are wanted, since they can concern any field. Returns
- * whether it hid the tree; pass the result to kafka_restore_unprinted(), even after an exception.
+ * Marks tshark's -e fields as referenced in a visible `tree`, as a filter would and as tshark does itself from 4.4 on.
+ * If only their values are printed and no expert infos are wanted, also makes the tree invisible. Returns whether it
+ * changed anything; pass the result to kafka_restore_unprinted(), even after an exception. `tree` may be NULL.
  */
 bool kafka_hide_unprinted(const packet_info *pinfo, proto_tree *tree);
-void kafka_restore_unprinted(proto_tree *tree, bool is_hidden);
+void kafka_restore_unprinted(proto_tree *tree, bool is_changed);
 
 /* Returns whether hidden items in a visible tree can appear in the output. By default, "tshark -V" omits them. */
 bool kafka_shows_hidden_items(void);

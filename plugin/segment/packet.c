@@ -285,7 +285,7 @@ static int dissect_chunk(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, vo
     }
     set_columns(&chunk, pinfo, col_get_writable(pinfo->cinfo, COL_INFO) || (kafka_tree_is_visible(tree)));
     const proto_item *previous = kafka_tree_last_item(tree);
-    bool is_hidden = kafka_hide_unprinted(pinfo, tree);
+    bool is_changed = kafka_hide_unprinted(pinfo, tree);
     TRY
     {
         show_chunk(&chunk, pinfo, tree);
@@ -293,7 +293,7 @@ static int dissect_chunk(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, vo
     FINALLY
     {
         kafka_escape_labels(tree, previous);
-        kafka_restore_unprinted(tree, is_hidden);
+        kafka_restore_unprinted(tree, is_changed);
     }
     ENDTRY;
     kafka_findings_show(tvb, pinfo, tree);

@@ -327,7 +327,7 @@ static void show_guarded(tvbuff_t *tvb, const struct kafka_call *call, const str
 {
     proto_tree *tree = tree_unless_full(call);
     const proto_item *previous = kafka_tree_last_item(call->tree);
-    bool is_hidden = kafka_hide_unprinted(call->pinfo, tree);
+    bool is_changed = kafka_hide_unprinted(call->pinfo, tree);
 
     TRY
     {
@@ -341,7 +341,7 @@ static void show_guarded(tvbuff_t *tvb, const struct kafka_call *call, const str
     {
         kafka_escape_labels(call->tree, previous);
         /* Restore the tree even if an exception propagates to the caller. */
-        kafka_restore_unprinted(tree, is_hidden);
+        kafka_restore_unprinted(tree, is_changed);
     }
     ENDTRY;
 }

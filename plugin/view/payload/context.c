@@ -19,7 +19,7 @@ bool kafka_payload_reserve_items(const struct kafka_payload_view *view, uint64_t
         budget->decoded_limit_reported = true;
         /* Exempt from the limit on expert infos, so that the omission is never silent. */
         expert_add_info_format(show->pinfo, view->item, &ei_kafka_payload_limit,
-                               "Decoded contents omitted here and possibly in later records: per-packet limit "
+                               "Some decoded fields omitted here and possibly in later records: per-packet limit "
                                "kafka.max_items (%u); kafka,records,decode=yes is not subject to it",
                                show->max_items);
     }

@@ -154,7 +154,7 @@ def test_decodes_only_on_demand(display_filter: str, count: int) -> None:
 def test_contents_leave_room_for_records() -> None:
     large = framed(1, b"\0\x64" + b"\x02x" * 50 + b"\0")
     tree = output(capture(*[large] * 30), "-V", "-o", "kafka.max_items:2000")
-    assert "Decoded contents omitted" in tree
+    assert "Some decoded fields omitted" in tree
     assert tree.count("Record: offset") == 30
 
 
@@ -173,6 +173,8 @@ def test_decoding_can_be_turned_off(mode: str) -> None:
     [
         "-q -z kafka,schemas -z kafka,records,decode=yes -z kafka,findings -z expert",
         "-Tfields -e kafka.decoded -e kafka.field.amount -e json.value.string -e kafka.payload.unframed",
+        "-Tfields -e kafka.decoded -e kafka.field.amount -e _ws.expert.message",
+        "--disable-protocol dns -Tjson -e kafka.decoded",
     ],
 )
 def test_requested_results_ignore_the_preference(options: str) -> None:
