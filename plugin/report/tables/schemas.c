@@ -43,7 +43,7 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
                             .text = KAFKA_SHOW_IF_NOTABLE},
     [COLUMN_INFERRED] = {"inferred", KAFKA_CELL_BOOLEAN, "No schema confirms that the first bytes are a schema ID",
                          .text = KAFKA_SHOW_IF_NOTABLE},
-    [COLUMN_TYPE] = {"type", KAFKA_CELL_STRING, "Avro record or Protobuf message type", .text = KAFKA_SHOW_IF_ROOM},
+    [COLUMN_TYPE] = {"type", KAFKA_CELL_STRING, "Avro record or Protobuf message type", .text = KAFKA_SHOW_IF_NOTABLE},
     [COLUMN_GUESSED] = {"guessed", KAFKA_CELL_BOOLEAN, "The schema or type is a guess", .text = KAFKA_SHOW_IF_NOTABLE},
     [COLUMN_PROBLEM] =
         {"problem", KAFKA_CELL_STRING,
