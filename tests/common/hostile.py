@@ -127,6 +127,28 @@ def large_references(size: int) -> Capture:
     return producer.capture
 
 
+def ambiguous_references(size: int) -> Capture:
+    """Each reference has two definitions, of which one is 7 MB."""
+    producer = Producer()
+    producer.produce("_schemas", batch([schema(2, text, "PROTOBUF") for text in ("a b", "A" * 7_000_000)]))
+    references = [{"subject": "s2", "version": 1}] * 1000
+    producer.produce("_schemas", batch([schema(i, " " * i, "PROTOBUF", references=references) for i in range(10, 38)]))
+    for i in range(5 * size):
+        producer.produce("_schemas", batch([schema(100 + i, '"int"')]))
+        producer.produce("t", batch([framed(i, b"\0") for i in range(10, 38)]))
+    return producer.capture
+
+
+def long_canonical_forms(size: int) -> Capture:
+    """A fingerprint covers the full name of every reference to a type."""
+    producer = Producer()
+    for i in range(10 * size):
+        fields = [{"name": "a", "type": {"type": "fixed", "name": "a", "size": 1}}, {"name": "u", "type": ["a"] * 5000}]
+        text = json.dumps({"type": "record", "name": f"R{i}", "namespace": "n" * 1000, "fields": fields})
+        producer.produce("_schemas", batch([schema(i, text)]))
+    return producer.repeat(1, "t", batch([b"\xc3\1" + bytes(9)]))
+
+
 def repeated_records(size: int) -> Capture:
     """The records all have one offset, so they take no space when compressed."""
     payload = zstd_compress(bytes(Record(0, None, framed(9, b"{}"))) * 800_000)
@@ -159,5 +181,7 @@ PAYLOAD_CASES = [
     long_subjects,
     many_references,
     large_references,
+    ambiguous_references,
+    long_canonical_forms,
 ]
 CASES = [*PAYLOAD_CASES, repeated_records, client_id_collisions, tcp_collisions]

@@ -6,7 +6,7 @@ import pytest
 from tests.common.hostile import ORDER, Producer, batch, framed, schema, write
 from tests.common.tables import pick, table
 
-TOPIC_AUTHORIZATION_FAILED = 29
+REQUEST_TIMED_OUT, TOPIC_AUTHORIZATION_FAILED = 7, 29
 RIGHT, WRONG = batch([schema(1, ORDER)]), batch([schema(1, '"boolean"')])
 UNCONFIRMED = "the write of the schema to _schemas was not acknowledged"
 
@@ -44,11 +44,43 @@ def test_a_rejected_reference_is_replaced():
     assert results(producer.produce("_schemas", batch([schema(2, ORDER)]))) == ({"id": "a"}, None, [])
 
 
-def test_an_unacknowledged_write_is_a_guess():
-    right, wrong = Producer(), Producer()
-    right.send("_schemas", RIGHT)
-    wrong.send("_schemas", WRONG)
+def without_response(text):
+    producer = Producer()
+    producer.send("_schemas", batch([schema(1, text)]))
+    return producer
+
+
+def timed_out(text):
+    return Producer().produce("_schemas", batch([schema(1, text)]), error=REQUEST_TIMED_OUT)
+
+
+def referenced(text):
+    producer = Producer()
+    producer.produce("_schemas", batch([schema(1, '"Order"', references=[{"subject": "s2", "version": 1}])]))
+    producer.send("_schemas", batch([schema(2, text)]))
+    return producer
+
+
+@pytest.mark.parametrize("build", [without_response, timed_out, referenced])
+def test_an_unacknowledged_write_is_a_guess(build):
+    right, wrong = build(ORDER), build(ORDER.replace("string", "boolean"))
     assert results(right) == ({"id": "a"}, f"value: {UNCONFIRMED}", [])
     ((confidence, summary),) = results(wrong)[2]
     assert confidence == "likely"
     assert summary.endswith(UNCONFIRMED)
+
+
+@pytest.mark.parametrize(("errors", "is_known"), [([29], False), ([0], True), ([29, 0], True)])
+def test_only_an_accepted_schema_has_a_fingerprint(errors, is_known):
+    producer = Producer()
+    for error in errors:
+        producer.produce("_schemas", batch([schema(1, '"int"')]), error=error)
+    # The fingerprint of "int" is from the test vectors of the Avro specification.
+    path = write(producer.repeat(1, "t", batch([b"\xc3\1" + (8247732601305521295).to_bytes(8, "little") + b"\2"])))
+    assert (table(path, "records,decode=yes,topic=t")[0]["value_format"] == "avro") == is_known
+
+
+def test_a_value_that_may_fit_an_omitted_definition_is_unchecked():
+    definitions = [schema(1, '"boolean"' + " " * i) for i in range(8)] + [schema(1, ORDER)]
+    payload, _, pills = results(Producer().produce("_schemas", batch(definitions)))
+    assert (payload, pills) == ("value: the schema ID has too many definitions", [])

@@ -113,7 +113,7 @@ bool kafka_payload_decode(const struct kafka_payload_input *input, struct kafka_
         payload->work = allowed - walk.budget;
         kafka_budget_charge(input->history->budget, input->account, payload->work);
         if (status == KAFKA_VALUE_LIMIT && walk.budget == 0 && allowed < maximum) {
-            input->account->refusals++;
+            input->account->shortfalls++;
             g_strlcpy(walk.error, KAFKA_BUDGET_ERROR, sizeof walk.error);
         }
     }

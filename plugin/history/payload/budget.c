@@ -69,12 +69,12 @@ void kafka_budget_charge(struct kafka_budget *budget, struct kafka_account *acco
 {
     uint64_t own = funds(budget, account);
 
+    kafka_units_spent += units;
     if (account->spent + units > own) {
         size_t available = kafka_budget_available(budget, account);
         units = MIN(units, available);
     }
     account->spent += units;
-    kafka_units_spent += units;
     if (units > 0 && account->spent > own) {
         uint64_t *loan = find_loan(budget, account);
         if (loan == NULL) {
@@ -89,7 +89,7 @@ void kafka_budget_charge(struct kafka_budget *budget, struct kafka_account *acco
 bool kafka_budget_spend(struct kafka_budget *budget, struct kafka_account *account, size_t units)
 {
     if (units > kafka_budget_available(budget, account)) {
-        account->refusals++;
+        account->shortfalls++;
         return false;
     }
     kafka_budget_charge(budget, account, units);

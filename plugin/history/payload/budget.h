@@ -32,11 +32,11 @@ struct kafka_account {
     uint32_t frame;                /* 0 for the schema store */
     uint64_t captured;             /* bytes that pay for the work; the owner adds them before it starts */
     uint64_t spent;                /* units */
-    uint64_t refusals;             /* how often work was skipped or stopped for lack of units */
+    uint64_t shortfalls;           /* how often work was skipped or stopped for lack of units */
     struct kafka_read_budget read; /* what it decompressed in the current frame */
 };
 
-/* Units spent since the process started, for tests. */
+/* Units of work since the process started, whether or not they were available, for tests. */
 extern uint64_t kafka_units_spent;
 
 /* Release the budget with kafka_budget_clear(). */
@@ -55,7 +55,7 @@ struct kafka_options kafka_budget_options(const struct kafka_budget *budget, con
 /* Spends units for work that has been done, as far as they are available. */
 void kafka_budget_charge(struct kafka_budget *budget, struct kafka_account *account, size_t units);
 
-/* Spends `units` and returns true. If fewer are available, spends nothing, counts a refusal and returns false. */
+/* Spends `units` and returns true. If fewer are available, spends nothing, counts a shortfall and returns false. */
 bool kafka_budget_spend(struct kafka_budget *budget, struct kafka_account *account, size_t units);
 
 #endif

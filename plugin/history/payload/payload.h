@@ -55,8 +55,9 @@ struct kafka_payload {
     enum kafka_payload_format format; /* STRING for plain text, BYTES if unknown; of the inner key in a window */
     enum kafka_payload_format window; /* KAFKA_PAYLOAD_BYTES unless this is a windowed key */
     bool is_from_rule;
-    bool is_envelope;                          /* JSON in a Connect envelope; the events are those of its payload */
-    bool is_decodable;                         /* the body fits `format`; kafka_payload_walk() may be called */
+    bool is_unconfirmed; /* the schema or one of its references is; see struct kafka_payload_schema */
+    bool is_envelope;    /* JSON in a Connect envelope; the events are those of its payload */
+    bool is_decodable;   /* the body fits `format`; kafka_payload_walk() may be called */
     const struct kafka_payload_schema *schema; /* with its source; NULL if there is none */
     const char *type_name;                     /* of the Avro type or union branch, or Protobuf message; or NULL */
     const char *guess;       /* what had to be assumed, such as "message indexes are missing", or NULL */

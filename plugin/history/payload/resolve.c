@@ -52,6 +52,7 @@ static void apply_schema(const struct kafka_payload_input *input, struct kafka_p
     struct kafka_compiled_schema compiled = kafka_schemas_compile(input->history->schemas, schema);
 
     payload->schema = schema;
+    payload->is_unconfirmed = schema->is_unconfirmed || compiled.is_unconfirmed;
     payload->format = formats[schema->format];
     if (compiled.error != NULL) {
         kafka_payload_fail(payload, compiled.is_limit ? KAFKA_PAYLOAD_LIMIT : KAFKA_PAYLOAD_BAD_SCHEMA, compiled.error);
@@ -126,10 +127,13 @@ static void apply_definitions(const struct kafka_payload_input *input, struct ka
                                   : other.is_decodable || other.problem == KAFKA_PAYLOAD_LIMIT) {
             *payload = other;
         }
+        if (schema->has_dropped_conflict && !payload->is_decodable) {
+            kafka_payload_fail(payload, KAFKA_PAYLOAD_LIMIT, "the schema ID has too many definitions");
+        }
     }
     if (!is_unanimous) {
         kafka_payload_add_guess(input, payload, "the schema ID has conflicting definitions");
-    } else if (payload->schema->is_unconfirmed) {
+    } else if (payload->is_unconfirmed) {
         kafka_payload_add_guess(input, payload, KAFKA_UNCONFIRMED_SCHEMA);
     } else if (payload->schema->source.id_kind ==
                (payload->framing.is_global_id ? KAFKA_ID_CONTENT : KAFKA_ID_GLOBAL)) {
@@ -278,7 +282,7 @@ static void retry_framed(const struct kafka_payload_input *input, struct kafka_p
         attempt.problem = KAFKA_PAYLOAD_OK;
         attempt.error = NULL;
         apply_format(input, &attempt, rule);
-        kafka_payload_add_guess(input, &attempt, "the rule stands in for the unknown schema ID");
+        kafka_payload_add_guess(input, &attempt, "the rule is used instead of the unknown schema ID");
     }
     if ((attempt.is_decodable || attempt.problem == KAFKA_PAYLOAD_LIMIT) && is_credible(input, &attempt, NULL)) {
         *payload = attempt;
@@ -314,7 +318,7 @@ static void apply_window(const struct kafka_payload_input *input, struct kafka_p
 
 void kafka_payload_resolve(const struct kafka_payload_input *input, struct kafka_payload *payload)
 {
-    uint64_t refusals = input->account->refusals;
+    uint64_t shortfalls = input->account->shortfalls;
 
     reset(input, payload);
     if (!kafka_payload_spend(input, payload, 1 + (input->size + input->topic.length) / KAFKA_BYTES_PER_UNIT)) {
@@ -333,7 +337,7 @@ void kafka_payload_resolve(const struct kafka_payload_input *input, struct kafka
     }
     payload->is_from_rule = rule != NULL;
     /* An attempt that was stopped early might have succeeded. */
-    if (input->account->refusals != refusals && !payload->is_decodable) {
+    if (input->account->shortfalls != shortfalls && !payload->is_decodable) {
         kafka_payload_fail(payload, KAFKA_PAYLOAD_LIMIT, KAFKA_BUDGET_ERROR);
     }
 }

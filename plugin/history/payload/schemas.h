@@ -47,7 +47,8 @@ struct kafka_compiled_schema {
     struct kafka_protobuf_schema *protobuf;
     struct json_t *connect; /* the logical types of a JSON Schema, as a Connect schema */
     const char *error;      /* why the schema is unusable, or NULL */
-    bool is_by_name;        /* a file stands in for a registry's schema, or the reverse */
+    bool is_by_name;        /* a file is used instead of a registry's schema, or the reverse */
+    bool is_unconfirmed;    /* a reference is; see struct kafka_payload_schema */
     bool is_limit;          /* the error is a resource limit; the schema may be valid */
 };
 

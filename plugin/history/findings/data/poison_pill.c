@@ -35,6 +35,7 @@ struct pills {
     enum kafka_payload_problem problem;
     const struct kafka_payload_schema *schema; /* or NULL */
     const void *format;                        /* identifies the schema, or else the topic's keys or values */
+    bool is_unconfirmed;                       /* as in struct kafka_payload */
 };
 
 /* A key or value that is a poison pill, or may turn out to be one. */
@@ -134,6 +135,7 @@ static bool examine(struct state *state, const struct kafka_observation *seen, c
         suspect->pill.problem = payload.problem;
     }
     suspect->pill.schema = payload.schema;
+    suspect->pill.is_unconfirmed = payload.is_unconfirmed;
     suspect->pill.format = payload.schema != NULL ? (const void *)payload.schema : &state->sample->has_format[part];
     if (has_format && payload.is_decodable) {
         (void)kafka_keyed_get(state->fitting, &(struct kafka_key){.refs = {suspect->pill.format}});
@@ -236,7 +238,7 @@ static void set_confidence(const struct state *state, const struct kafka_finding
     const struct kafka_payload_schema *schema = mismatch->schema;
 
     finding->is_likely = mismatch->problem != KAFKA_PAYLOAD_MISMATCH;
-    if (!finding->is_likely && schema != NULL && schema->is_unconfirmed) {
+    if (!finding->is_likely && mismatch->is_unconfirmed) {
         finding->is_likely = true;
         finding->summary = wmem_strdup_printf(report->scope, "%s; %s", finding->summary, KAFKA_UNCONFIRMED_SCHEMA);
     }

@@ -24,7 +24,8 @@ struct closure {
     unsigned count;
     const char *missing; /* key of a reference that is unknown, or NULL */
     bool is_by_name;     /* see struct kafka_compiled_schema */
-    bool is_limit;       /* the error is a resource limit */
+    bool is_unconfirmed;
+    bool is_limit; /* the error is a resource limit */
     char error[KAFKA_VALUE_ERROR_SIZE];
 };
 
@@ -54,9 +55,10 @@ static void include(struct closure *closure, struct kafka_definition *definition
     }
 }
 
-static bool is_descriptor(const struct kafka_definition *definition)
+static void include_stored(struct closure *closure, const struct kafka_stored_schema *stored)
 {
-    return definition->format == KAFKA_SCHEMA_PROTOBUF && memchr(definition->text, ' ', definition->size) == NULL;
+    closure->is_unconfirmed |= stored->schema.is_unconfirmed;
+    include(closure, stored->definition);
 }
 
 /* A registry serves a Protobuf schema as text or as a descriptor in base64, whichever the client asks for. */
@@ -65,7 +67,7 @@ static bool is_ambiguous(const struct kafka_stored_schema *stored)
     const struct kafka_stored_schema *other = stored->next;
 
     return other != NULL && (other->next != NULL || other->schema.id != stored->schema.id ||
-                             is_descriptor(other->definition) == is_descriptor(stored->definition));
+                             other->definition->is_descriptor == stored->definition->is_descriptor);
 }
 
 /* A name with several versions is of no use. */
@@ -77,7 +79,7 @@ static bool include_fallback(struct closure *closure, const char *key)
         return false;
     }
     closure->is_by_name = true;
-    include(closure, stored->definition);
+    include_stored(closure, stored);
     return true;
 }
 
@@ -104,7 +106,7 @@ static bool include_references(struct closure *closure)
                 g_snprintf(closure->error, sizeof closure->error, "conflicting definitions of %s", key);
                 return false;
             } else {
-                include(closure, stored->definition);
+                include_stored(closure, stored);
             }
         }
     }
@@ -171,7 +173,7 @@ static void refer_to_registry(struct closure *closure, struct kafka_definition *
 }
 
 /*
- * Only the imports of files are looked for outside the schema folder. Files and a registry's schemas stand in for each
+ * Only the imports of files are looked for outside the schema folder. A file and a registry's schema replace each
  * other only if a type is missing. Returns whether it found new definitions or failed.
  */
 static bool include_imports(struct closure *closure, const struct kafka_protobuf_schema *schema)
@@ -218,6 +220,12 @@ static bool charge_input(struct closure *closure)
     return spend(closure, kafka_store_parse_cost(size, values));
 }
 
+/* The result can be far larger than the sources, because of full names and built-in types. */
+static void charge_output(struct closure *closure, size_t size)
+{
+    kafka_budget_charge(&closure->schemas->budget, &closure->schemas->account, size / KAFKA_BYTES_PER_UNIT);
+}
+
 static struct kafka_avro_schema *parse_avro(struct closure *closure)
 {
     struct kafka_avro_source sources[G_N_ELEMENTS(closure->definitions)] = {0};
@@ -228,6 +236,7 @@ static struct kafka_avro_schema *parse_avro(struct closure *closure)
     struct kafka_avro_schema *schema =
         charge_input(closure) ? kafka_avro_schema_parse(sources, closure->count, closure->error) : NULL;
     if (schema != NULL) {
+        charge_output(closure, kafka_avro_schema_size(schema));
         closure->schemas->compiled_bytes += kafka_avro_schema_size(schema);
         g_ptr_array_add(closure->schemas->avro, schema);
     }
@@ -247,9 +256,7 @@ static struct kafka_protobuf_schema *parse_protobuf(struct closure *closure)
         schema = closure->error[0] == '\0' && charge_input(closure)
                      ? kafka_protobuf_schema_new(sources, closure->count, closure->error)
                      : NULL;
-        /* The built-in types can be far larger than the sources. */
-        kafka_budget_charge(&closure->schemas->budget, &closure->schemas->account,
-                            schema != NULL ? kafka_protobuf_schema_size(schema) / KAFKA_BYTES_PER_UNIT : 0);
+        charge_output(closure, schema != NULL ? kafka_protobuf_schema_size(schema) : 0);
     } while (schema != NULL && include_imports(closure, schema));
     if (schema != NULL) {
         closure->schemas->compiled_bytes += kafka_protobuf_schema_size(schema);
@@ -258,8 +265,7 @@ static struct kafka_protobuf_schema *parse_protobuf(struct closure *closure)
     return schema;
 }
 
-/* Returns NULL without an error if the JSON Schema has no logical types or is invalid: decoding does not depend on it.
- */
+/* Returns NULL without an error if the JSON Schema is invalid or has no logical types: decoding works without it. */
 static json_t *parse_json_schema(struct closure *closure, const struct kafka_definition *definition)
 {
     json_t *document = charge_input(closure) ? json_loadb(definition->text, definition->size,
@@ -310,6 +316,7 @@ static void update(struct kafka_schemas *schemas, struct kafka_definition *defin
     bool is_resolved = definition->format == KAFKA_SCHEMA_JSON || include_references(&closure);
     uint64_t sources = is_resolved ? identify_sources(&closure) : 0;
     if (is_resolved && sources == definition->sources && !definition->compiled.is_limit) {
+        definition->compiled.is_unconfirmed = closure.is_unconfirmed;
         return;
     }
     if (definition->format == KAFKA_SCHEMA_JSON) {
@@ -324,6 +331,7 @@ static void update(struct kafka_schemas *schemas, struct kafka_definition *defin
         compiled.is_limit = closure.is_limit;
     }
     compiled.is_by_name = closure.is_by_name;
+    compiled.is_unconfirmed = closure.is_unconfirmed;
     definition->sources = sources;
     definition->compiled = compiled;
 }

@@ -5,6 +5,9 @@
 #include "history/payload/store/store.h"
 #include "wire/payload/avro/fingerprint.h"
 
+/* Of the budget; the checksum is computed bit by bit. */
+#define BYTES_PER_UNIT 8
+
 #define KEY_SIZE sizeof "fingerprint 0123456789abcdef"
 
 static char *make_key(uint64_t fingerprint, char key[KEY_SIZE])
@@ -20,6 +23,9 @@ static bool index_schema(struct kafka_schemas *schemas, const struct kafka_store
     uint64_t fingerprint;
     char key[KEY_SIZE];
 
+    if (compiled.avro != NULL && !kafka_store_spend(schemas, kafka_avro_schema_size(compiled.avro) / BYTES_PER_UNIT)) {
+        return true;
+    }
     if (compiled.avro != NULL && kafka_avro_fingerprint(compiled.avro, &fingerprint)) {
         const struct kafka_payload_schema *first = &stored->schema;
         const struct kafka_payload_schema schema = {.id = first->id,

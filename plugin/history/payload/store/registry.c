@@ -202,12 +202,26 @@ static json_t *load(struct kafka_schemas *schemas, const char *text, size_t size
 struct record_context {
     struct kafka_schemas *schemas;
     const struct kafka_schema_source *source;
+    struct kafka_reader reader;
 };
+
+/* Charges what the reader has decompressed and parsed since the last call. */
+static void charge_reader(struct record_context *ctx)
+{
+    struct kafka_account *account = &ctx->schemas->account;
+    struct kafka_read_budget *done = &ctx->reader.budget;
+
+    kafka_budget_charge(&ctx->schemas->budget, account,
+                        done->records - account->read.records +
+                            (done->decompressed - account->read.decompressed) / KAFKA_BYTES_PER_UNIT);
+    account->read = *done;
+}
 
 static void on_record(void *context, const struct kafka_data_record *record)
 {
-    const struct record_context *ctx = context;
+    struct record_context *ctx = context;
 
+    charge_reader(ctx);
     if (record->value.length > KAFKA_MAX_SCHEMA_SIZE) {
         kafka_store_set_problem(ctx->schemas, ctx->source->name, "a record is too large");
     } else if (record->value.length > 0) {
@@ -220,31 +234,30 @@ static void on_record(void *context, const struct kafka_data_record *record)
 static enum kafka_read_result read_entry(struct record_context *ctx, const struct kafka_record_set_entry *entry,
                                          const uint8_t *data)
 {
-    struct kafka_budget *budget = &ctx->schemas->budget;
-    struct kafka_account *account = &ctx->schemas->account;
-    struct kafka_reader reader = {
-        .options = kafka_budget_options(budget, account),
-        .max_records = (uint32_t)MIN(kafka_budget_available(budget, account), UINT32_MAX),
-        .budget.decompressed = account->read.decompressed,
-    };
+    const struct kafka_budget *budget = &ctx->schemas->budget;
+    const struct kafka_account *account = &ctx->schemas->account;
+    struct kafka_reader *reader = &ctx->reader;
 
-    reader.options.verify_checksums = true;
-    reader.options.show_passwords = true;
-    enum kafka_read_result result = kafka_reader_check(&reader.options, entry, data);
+    *reader = (struct kafka_reader){
+        .options = kafka_budget_options(budget, account),
+        .max_records = (uint32_t)MIN(account->read.records + kafka_budget_available(budget, account), UINT32_MAX),
+        .budget = account->read,
+    };
+    reader->options.verify_checksums = true;
+    reader->options.show_passwords = true;
+    enum kafka_read_result result = kafka_reader_check(&reader->options, entry, data);
     if (result == KAFKA_READ_OK) {
-        result = kafka_reader_read(&reader, entry, data, NULL, on_record, ctx);
+        result = kafka_reader_read(reader, entry, data, NULL, on_record, ctx);
     }
-    size_t decompressed = reader.budget.decompressed - account->read.decompressed;
-    account->read.decompressed = reader.budget.decompressed;
-    kafka_budget_charge(budget, account, reader.budget.records + decompressed / KAFKA_BYTES_PER_UNIT);
-    kafka_buffer_free(&reader.buffer);
+    charge_reader(ctx);
+    kafka_buffer_free(&reader->buffer);
     return result;
 }
 
 void kafka_registry_add_records(struct kafka_schemas *schemas, const struct kafka_cursor *records,
                                 const struct kafka_schema_source *source)
 {
-    struct record_context ctx = {schemas, source};
+    struct record_context ctx = {.schemas = schemas, .source = source};
     struct kafka_cursor cursor = *records;
     struct kafka_record_set_entry entry;
 
@@ -317,9 +330,14 @@ void kafka_registry_track_outcome(const struct kafka_history *history, const str
 
     for (uint32_t i = 0; i < kafka_list_count(writes); i++) {
         const struct schema_write *write = wmem_array_index(writes, i);
-        enum kafka_record_status status = kafka_outcome_find(history, exchange, &write->partition).status;
-        if (status != KAFKA_STATUS_UNACKNOWLEDGED) {
-            kafka_store_settle_write(history->schemas, write->stored, status != KAFKA_STATUS_FAILED);
+        struct kafka_produce_outcome outcome = kafka_outcome_find(history, exchange, &write->partition);
+        /* After these errors, the broker may still have stored the record. */
+        bool is_open = outcome.status == KAFKA_STATUS_UNACKNOWLEDGED ||
+                       outcome.error == KAFKA_ERROR_REQUEST_TIMED_OUT ||
+                       outcome.error == KAFKA_ERROR_NOT_ENOUGH_REPLICAS_AFTER_APPEND ||
+                       outcome.error == KAFKA_ERROR_NOT_LEADER_OR_FOLLOWER;
+        if (!is_open) {
+            kafka_store_settle_write(history->schemas, write->stored, outcome.status != KAFKA_STATUS_FAILED);
         }
     }
 }

@@ -117,6 +117,7 @@ static struct kafka_definition *copy_definition(wmem_allocator_t *scope, const s
 
     if (draft->text != NULL) {
         copy->text = draft->size > 0 ? wmem_memdup(scope, draft->text, draft->size) : "";
+        copy->is_descriptor = draft->format == KAFKA_SCHEMA_PROTOBUF && memchr(copy->text, ' ', copy->size) == NULL;
         copy->values = kafka_json_count_values(draft->text, draft->size);
     }
     copy->directory = draft->directory != NULL ? wmem_strdup(scope, draft->directory) : NULL;
@@ -148,11 +149,23 @@ struct kafka_definition *kafka_store_define(struct kafka_schemas *schemas, const
     return definition;
 }
 
+static void confirm(struct kafka_schemas *schemas, struct kafka_stored_schema *stored)
+{
+    struct kafka_definition *definition = stored->definition;
+
+    if (definition->format == KAFKA_SCHEMA_AVRO && !definition->is_confirmed) {
+        g_ptr_array_add(schemas->unindexed, stored);
+    }
+    definition->is_confirmed = true;
+    schemas->generation += stored->schema.is_unconfirmed;
+    stored->schema.is_unconfirmed = false;
+}
+
 /* Any source but a write to _schemas confirms a schema. */
 static void note_source(struct kafka_schemas *schemas, struct kafka_stored_schema *stored)
 {
     if (schemas->written == NULL) {
-        stored->schema.is_unconfirmed = false;
+        confirm(schemas, stored);
     } else if (stored->schema.is_unconfirmed) {
         stored->pending_writes++;
         g_ptr_array_add(schemas->written, stored);
@@ -176,7 +189,6 @@ void kafka_store_add(struct kafka_schemas *schemas, const char *key, const struc
         }
         if (++count == MAX_DEFINITIONS_PER_KEY) {
             old->schema.has_dropped_conflict = true;
-            kafka_store_set_problem(schemas, "schemas were skipped", "an ID or name has too many definitions");
             return;
         }
         last = old;
@@ -196,10 +208,6 @@ void kafka_store_add(struct kafka_schemas *schemas, const char *key, const struc
     if (schema->source.frame != 0) {
         g_ptr_array_add(schemas->with_frame, stored);
     }
-    if (definition->format == KAFKA_SCHEMA_AVRO && !definition->has_key) {
-        g_ptr_array_add(schemas->unindexed, stored);
-    }
-    definition->has_key = true;
     if (last != NULL) {
         last->next = stored;
         last->schema.conflict = &stored->schema;
@@ -242,7 +250,9 @@ static void unlink_first(wmem_map_t *map, const void *key, const struct kafka_st
 
 void kafka_store_settle_write(struct kafka_schemas *schemas, struct kafka_stored_schema *stored, bool is_accepted)
 {
-    stored->schema.is_unconfirmed &= !is_accepted;
+    if (is_accepted) {
+        confirm(schemas, stored);
+    }
     if (--stored->pending_writes > 0 || !stored->schema.is_unconfirmed) {
         return;
     }

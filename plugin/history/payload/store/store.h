@@ -24,12 +24,13 @@ struct kafka_definition {
     const char *text; /* NULL for an unreadable file */
     size_t size;
     size_t values;           /* kafka_json_count_values(); set by the store */
+    bool is_descriptor;      /* Protobuf that is not source text; set by the store */
     const char *directory;   /* of its file, or NULL */
     const char **references; /* two keys each; the second, which may be empty, is tried if the first is unknown */
     unsigned reference_count;
     /* Private to store.c. */
     struct kafka_stored_schema *embedded;
-    bool has_key;
+    bool is_confirmed; /* under at least one key */
     /* Private to compile.c. */
     struct kafka_compiled_schema compiled;
     uint64_t generation; /* of the store when the references were last looked up */
@@ -52,7 +53,7 @@ struct kafka_schemas {
     wmem_map_t *by_id;       /* int64_t → struct kafka_stored_schema; a faster index of by_key */
     wmem_map_t *definitions; /* digest → struct kafka_definition */
     GPtrArray *with_frame;   /* struct kafka_stored_schema whose source has a frame */
-    GPtrArray *unindexed;    /* struct kafka_stored_schema, one for each Avro definition that has no fingerprint yet */
+    GPtrArray *unindexed;    /* struct kafka_stored_schema, one per confirmed Avro definition without a fingerprint */
     GPtrArray *avro;         /* owns the compiled schemas */
     GPtrArray *protobuf;
     GPtrArray *connect;
@@ -62,7 +63,7 @@ struct kafka_schemas {
     uint32_t read_frame;          /* that account.read belongs to */
     size_t text_bytes;
     size_t compiled_bytes;
-    uint64_t generation;         /* changes with every addition and removal */
+    uint64_t generation;         /* changes with every addition, confirmation and removal */
     uint64_t indexed_generation; /* when `unindexed` was last examined */
     uint64_t visits;
     const char *problem;
