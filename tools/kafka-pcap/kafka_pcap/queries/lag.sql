@@ -1,6 +1,6 @@
 -- SPDX-License-Identifier: GPL-2.0-or-later
 -- How far each group's committed offsets are behind the high watermarks, by minute and topic
--- The lag is the sum over the partitions committed in that minute, each at its last commit. It leaves out the
+-- The lag is the sum over the partitions committed in that minute, each at its last commit. It omits the
 -- unknown_partitions, whose high watermark was stale or not captured.
 WITH commits AS (
     SELECT date_trunc('minute', time) AS minute, group_id, coalesce(topic, topic_id) AS topic, partition,
