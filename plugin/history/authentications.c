@@ -212,12 +212,18 @@ uint32_t kafka_authentications_track(struct kafka_authentications **authenticati
         struct kafka_cursor token;
         bool has_token = find_token(info, &key_fields, &token);
         current = find_authentication(list, has_token && info->is_request ? &token : NULL);
-        if (has_token) {
-            track_nonce(list, current, &token, info);
-        }
+        bool is_valid = has_token &&
+                        (info->body.message == NULL || kafka_body_valid_end(&info->body, info->is_request) == SIZE_MAX);
         if (has_token && info->is_request) {
             track_secret(list, current, &token);
+        }
+        if (is_valid) {
+            track_nonce(list, current, &token, info);
+        }
+        if (is_valid && info->is_request) {
             track_user(list, current, &token, info->at.frame);
+        } else if (info->is_request && current->unread_frame == 0) {
+            current->unread_frame = info->at.frame;
         }
     }
     if (!info->is_request && info->api_key == KAFKA_API_SASL_AUTHENTICATE && key_fields.has_error) {

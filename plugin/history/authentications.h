@@ -26,6 +26,7 @@ struct kafka_authentication {
     const struct kafka_authentication *previous; /* last successful authentication before this one, or NULL */
     const uint8_t *secret;                       /* sensitive part of the client's tokens, or NULL */
     size_t secret_length;
+    uint32_t unread_frame; /* first request that is malformed or whose token was not found, or 0 */
     bool is_secret_exact;  /* the secret was fully captured and its bounds are known */
     bool has_public_token; /* the client sent a token that contains no secret */
 };
@@ -38,7 +39,7 @@ struct kafka_authentications;
  * *authentications in `scope` on first use. First pass only.
  *
  * info->body.message is NULL for an unknown API version. For a raw token, info->api_key is -1 and info->body.cursor
- * covers the token.
+ * covers the token. Pass a malformed SaslAuthenticate request in full, so that its secret is stored.
  */
 uint32_t kafka_authentications_track(struct kafka_authentications **authentications, wmem_allocator_t *scope,
                                      const struct kafka_message_info *info);

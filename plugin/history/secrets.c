@@ -69,6 +69,9 @@ static void walk(struct search *search, const struct kafka_body *body)
 
     visitor.leaf = on_leaf;
     (void)kafka_walk(&cursor, body->message, body->version, &visitor, search);
+    /* Secrets may follow the point at which the parse fails. Brokers do not echo produced records. */
+    search->found.has_more |= body->message != kafka_apis[KAFKA_API_PRODUCE].request &&
+                              kafka_has_secrets(body->message->body) && kafka_body_valid_end(body, true) != SIZE_MAX;
 }
 
 struct kafka_secrets *kafka_secrets_track(wmem_allocator_t *scope, const struct kafka_body *body)
@@ -79,5 +82,6 @@ struct kafka_secrets *kafka_secrets_track(wmem_allocator_t *scope, const struct 
     walk(&search, body);
     search.wants_passwords = search.is_inner = false;
     walk(&search, body);
-    return search.found.count > 0 ? wmem_memdup(scope, &search.found, sizeof search.found) : NULL;
+    return search.found.count > 0 || search.found.has_more ? wmem_memdup(scope, &search.found, sizeof search.found)
+                                                           : NULL;
 }

@@ -18,10 +18,10 @@ struct kafka_secret {
 struct kafka_secrets {
     struct kafka_secret all[KAFKA_MAX_SECRETS];
     size_t count;
-    bool has_more; /* the request has more than KAFKA_MAX_SECRETS secrets */
+    bool has_more; /* the request has more than KAFKA_MAX_SECRETS secrets, or is malformed and may have others */
 };
 
-/* Copies a request's secrets, including those inside an Envelope, into `scope`. Returns NULL if there are none. */
+/* Copies a request's secrets, including those inside an Envelope, into `scope`. Returns NULL if it can have none. */
 struct kafka_secrets *kafka_secrets_track(wmem_allocator_t *scope, const struct kafka_body *body);
 
 #endif

@@ -449,7 +449,7 @@ static void check_body(struct kafka_history *history, struct kafka_pdu *pdu, con
 
     if (end != SIZE_MAX) {
         pdu->valid_size = (uint32_t)(end - bytes->offset + KAFKA_LENGTH_SIZE);
-        if (is_request) {
+        if (is_request && api->key != KAFKA_API_SASL_AUTHENTICATE) {
             track_secrets(&tracking);
         }
     }
@@ -480,7 +480,8 @@ void kafka_track(struct kafka_history *history, const struct kafka_received_pdu 
         kafka_connection_track_identity(connection, exchange, bytes);
     }
     if (is_message) {
-        track_message(history, connection, pdu, api, &arrival->last, bytes, &wait);
+        bool has_token = pdu->kind == KAFKA_PDU_REQUEST && api->key == KAFKA_API_SASL_AUTHENTICATE;
+        track_message(history, connection, pdu, api, &arrival->last, has_token ? &message->bytes : bytes, &wait);
         kafka_brokers_resolve(history->brokers, &connection->broker, api->key, arrival->last.frame);
     }
     if (pdu->kind == KAFKA_PDU_RESPONSE && exchange != NULL) {

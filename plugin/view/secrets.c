@@ -222,7 +222,8 @@ static void mask_token(struct search *search, const struct kafka_authentication 
     bool is_harmless = authentication != NULL && authentication->has_public_token && authentication->secret == NULL &&
                        (authentication->family == KAFKA_SASL_SCRAM || authentication->family == KAFKA_SASL_GSSAPI);
 
-    if (authentication == NULL || (!authentication->is_secret_exact && !is_harmless)) {
+    if (authentication == NULL || (!authentication->is_secret_exact && !is_harmless) ||
+        (authentication->unread_frame != 0 && authentication->unread_frame <= search->pinfo->num)) {
         mask_long_words(search);
     }
     if (authentication != NULL) {

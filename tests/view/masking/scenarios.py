@@ -299,6 +299,14 @@ def send_with_wrong_length(connection: Connection, side: str, message: bytes) ->
     connection.send(side, int32(30) + message[4:])
 
 
+def send_malformed_requests(connection: Connection, side: str, message: bytes) -> None:
+    connection.send(side, framed(message[4:-1]) if side == CLIENT else message)
+
+
+def send_malformed_responses(connection: Connection, side: str, message: bytes) -> None:
+    connection.send(side, framed(message[4:] + b"\0") if side == SERVER else message)
+
+
 SENDERS: list[Callable[[Connection, str, bytes], None]] = [
     send_intact,
     send_segmented,
@@ -306,6 +314,8 @@ SENDERS: list[Callable[[Connection, str, bytes], None]] = [
     send_with_gap,
     send_reordered,
     send_with_wrong_length,
+    send_malformed_requests,
+    send_malformed_responses,
 ]
 
 
