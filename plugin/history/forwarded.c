@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "wire/key_fields.h"
+#include "wire/fit.h"
 #include "wire/header.h"
 #include "wire/nested.h"
 #include "wire/partitions.h"
@@ -46,7 +47,7 @@ struct kafka_forwarded *kafka_forwarded_track(wmem_allocator_t *scope, const str
     }
     struct kafka_cursor inner = kafka_enter_span(&body->cursor, &key_fields.envelope_request);
     /* If the payload is not shown as a request, the reply must not be parsed as a response. */
-    if (!kafka_is_plausible_request(&inner) || kafka_read_request_header(&inner, &header) != KAFKA_OK) {
+    if (!kafka_is_forwarded_request(&inner) || kafka_read_request_header(&inner, &header) != KAFKA_OK) {
         return NULL;
     }
     struct kafka_forwarded *forwarded = wmem_new0(scope, struct kafka_forwarded);

@@ -19,6 +19,18 @@ bool kafka_is_stream_start(const struct kafka_call *call, size_t offset)
     return kafka_tcp_is_first_byte(call->connection, call->pinfo, sequence);
 }
 
+/* Returns whether the call starts with a request that is valid as far as it was captured, whatever its client ID. */
+static bool starts_with_valid_request(const struct kafka_call *call)
+{
+    int32_t length;
+
+    if (!call->to_broker || kafka_probe_length(call, 0, &length) != KAFKA_MATCH_YES) {
+        return false;
+    }
+    struct kafka_cursor bytes = kafka_pdu_at(call, 0, length);
+    return kafka_fit_known_request(&bytes) != KAFKA_FIT_NONE;
+}
+
 /*
  * Returns whether to claim the first bytes that a client sends to a Kafka port. This is lenient with binary data: an
  * invalid length deserves an expert info, and a header with an unknown API key or body is still Kafka. Text is left to
@@ -39,7 +51,8 @@ static bool should_claim_stream_start(const struct kafka_call *call)
     }
     struct kafka_cursor bytes = kafka_pdu_at(call, 0, length);
     /* Kafka 0.9 clients start with a raw GSSAPI token. */
-    return kafka_may_begin_request(&bytes) || kafka_has_request_shape(&bytes) || kafka_sasl_is_gssapi(&bytes);
+    return kafka_may_begin_request(&bytes) || kafka_has_request_shape(&bytes) || kafka_sasl_is_gssapi(&bytes) ||
+           starts_with_valid_request(call);
 }
 
 bool kafka_is_first_message(const struct kafka_call *call)
@@ -56,9 +69,9 @@ bool kafka_should_claim(struct kafka_call *call)
     size_t unsure;
 
     if (!call->has_sequence) {
-        direction->sync =
-            kafka_probe(call, 0, KAFKA_HINT_SEGMENT) != KAFKA_MATCH_NO ? KAFKA_SYNC_CONFIRMED : KAFKA_SYNC_LOST;
-        return direction->sync != KAFKA_SYNC_LOST;
+        bool is_kafka = kafka_probe(call, 0, KAFKA_HINT_SEGMENT) != KAFKA_MATCH_NO || starts_with_valid_request(call);
+        direction->sync = is_kafka ? KAFKA_SYNC_CONFIRMED : KAFKA_SYNC_LOST;
+        return is_kafka;
     }
     if (direction->sync != KAFKA_SYNC_LOST) {
         return true;

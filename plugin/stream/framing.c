@@ -186,7 +186,7 @@ static bool is_token_to_broker(struct kafka_call *call, const struct kafka_curso
 
     bool may_be_token =
         connection->sasl_tokens || connection->sasl_handshake_pending || kafka_sasl_guess(bytes) != KAFKA_SASL_UNKNOWN;
-    connection->sasl_tokens = may_be_token && kafka_fit_request(bytes) < KAFKA_FIT_HEADER;
+    connection->sasl_tokens = may_be_token && kafka_fit_known_request(bytes) < KAFKA_FIT_HEADER;
     return connection->sasl_tokens;
 }
 

@@ -7,6 +7,7 @@
 
 #include <wsutil/str_util.h>
 
+#include "wire/fit.h"
 #include "wire/header.h"
 #include "wire/nested.h"
 #include "view/item/expert.h"
@@ -206,7 +207,7 @@ static void show_forwarded(const struct container *container)
         report_undecoded(container, "An Envelope cannot contain another Envelope");
         return;
     }
-    if (show->is_request && !kafka_is_plausible_request(&container->bytes)) {
+    if (show->is_request && !kafka_is_forwarded_request(&container->bytes)) {
         report_undecoded(container, "Not a valid request");
         return;
     }

@@ -79,6 +79,11 @@ enum kafka_fit kafka_fit_known_request(const struct kafka_cursor *bytes)
     return kafka_can_be_request(bytes) ? fit_request(bytes, kafka_check_fit) : KAFKA_FIT_NONE;
 }
 
+bool kafka_is_forwarded_request(const struct kafka_cursor *bytes)
+{
+    return kafka_is_plausible_request(bytes) || kafka_fit_known_request(bytes) >= KAFKA_FIT_HEADER;
+}
+
 enum kafka_fit kafka_fit_request_strict(const struct kafka_cursor *bytes)
 {
     return kafka_may_begin_request(bytes) ? fit_request(bytes, check_request) : KAFKA_FIT_NONE;

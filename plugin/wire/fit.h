@@ -26,6 +26,9 @@ enum kafka_fit kafka_fit_request(const struct kafka_cursor *bytes);
 /* Grades the bytes at a known message boundary as a request. The client ID may contain anything. */
 enum kafka_fit kafka_fit_known_request(const struct kafka_cursor *bytes);
 
+/* Returns whether the payload of an Envelope is a request: it has a plausible header, or else a valid body. */
+bool kafka_is_forwarded_request(const struct kafka_cursor *bytes);
+
 /* Grades the bytes as a response of the given API and request version. The correlation ID is ignored. */
 enum kafka_fit kafka_fit_response(const struct kafka_cursor *bytes, const struct kafka_api *api, int16_t version);
 

@@ -4,7 +4,7 @@
 /* How far a version may exceed the newest known one and still be considered plausible. */
 #define VERSION_HEADROOM 100
 
-/* Maximum plausible client ID length in bytes. No longer ones have been observed. */
+/* Maximum client ID length in bytes where a message boundary has to be guessed. */
 #define CLIENT_ID_MAX 512
 
 static enum kafka_status read_client_id(struct kafka_cursor *cursor, struct kafka_span *client_id)
