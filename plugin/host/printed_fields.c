@@ -28,6 +28,7 @@ static struct {
     bool only_text;       /* trees are printed as plain text, if at all */
     bool no_analysis;     /* nothing that is printed depends on the detectors */
     bool names_findings;  /* an -e field is one of the findings */
+    bool reads_findings;  /* the read filter names one of them */
     wmem_array_t *fields; /* struct printed_field; NULL until the command line is parsed */
 } printed;
 
@@ -117,6 +118,8 @@ static void parse_argument(struct command_line *line, wmem_array_t *fields, char
     } else if (option == 'e') {
         line->needs_tree |= !add_fields(fields, argument);
         printed.names_findings |= g_str_has_prefix(argument, "kafka.finding");
+    } else if (option == 'R') {
+        printed.reads_findings = strstr(argument, "kafka.finding") != NULL;
     } else if (option == 'X') {
         line->needs_tree = true;
     } else if (option == 'z') {
@@ -197,6 +200,12 @@ bool kafka_prints_finding_fields(void)
 {
     ensure_output_mode();
     return printed.names_findings;
+}
+
+bool kafka_read_filter_has_findings(void)
+{
+    ensure_output_mode();
+    return printed.reads_findings;
 }
 
 static struct printed_field *field_at(unsigned index)

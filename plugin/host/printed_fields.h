@@ -27,4 +27,7 @@ bool kafka_output_may_use_analysis(void);
 /* Returns whether the command line seems to print a kafka.finding field. This is a guess, fit only for a warning. */
 bool kafka_prints_finding_fields(void);
 
+/* Returns whether tshark's read filter (-R) is known to name a field of the findings. */
+bool kafka_read_filter_has_findings(void);
+
 #endif

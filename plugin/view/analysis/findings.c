@@ -77,6 +77,8 @@ static bool start_if_wanted(packet_info *pinfo)
         }
         if (!has_later_pass) {
             warn_if_used("findings are known only after a first pass, so this field is empty; add -2");
+        } else if (kafka_read_filter_has_findings()) {
+            warn_if_used("findings are not known yet when the read filter runs; use -Y instead of -R");
         }
     }
     return kafka_capture->findings != NULL;
@@ -160,7 +162,7 @@ void kafka_findings_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
         return;
     }
     if (kafka_capture->findings == NULL) {
-        warn_if_used("the detectors did not run, so this field is empty; set kafka.detect_findings to on");
+        warn_if_used("the detectors did not run, so this field is empty; set kafka.detect_findings to auto");
         return;
     }
     if (marks.scope == NULL || (marks.is_stale && g_get_monotonic_time() >= marks.keep_until)) {

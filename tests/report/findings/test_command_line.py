@@ -75,15 +75,19 @@ def test_fields_are_filled_however_they_are_requested(tshark: Tshark, renamed: s
     [
         (FIELD, "add -2"),
         (["-Y", "kafka.finding.offset_reset"], "add -2"),
-        (["-2", *OFF, *FIELD], "kafka.detect_findings"),
+        (["-2", *OFF, *FIELD], "kafka.detect_findings to auto"),
         (["-2", *OFF, "-Y", "kafka.finding"], "kafka.detect_findings"),
-        ([*OFF, "-q", "-z", "kafka,findings"], "kafka.detect_findings"),
+        ([*OFF, "-q", "-z", "kafka,findings"], "kafka.detect_findings) to auto"),
     ],
 )
 def test_empty_findings_come_with_a_warning(tshark: Tshark, renamed: str, options: list[str], remedy: str) -> None:
     result = tshark.read(RESET, options, program=renamed, check_stderr=False)
     assert not result.text.strip()
     assert len(result.warnings) == 1 and remedy in result.stderr
+
+
+def test_read_filter_comes_with_a_warning(tshark: Tshark) -> None:
+    assert "use -Y" in tshark.read(RESET, ["-2", "-R", "kafka.finding"], check_stderr=False).stderr
 
 
 def test_preference_on_marks_the_packet_list(tshark: Tshark) -> None:
