@@ -85,6 +85,7 @@ def test_tls(ingest, query) -> None:
 def test_log_file_beside_a_capture(ingest, query, scratch) -> None:
     log = scratch / f"{0:020}.log"
     log.write_bytes(sample_batch(0, 3) + sample_batch(3, 2))
+    assert f"named individually, as in {scratch.resolve()}/*.log" in ingest(scratch, status=1)
     ingest(log)
     assert query("SELECT sum(records), (SELECT count(*) FROM messages) FROM batches") == "5,0"
     ingest(log, REPO / "captures/java-4.4-produce-fetch-gzip.pcapng")

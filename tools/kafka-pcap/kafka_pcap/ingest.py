@@ -150,6 +150,8 @@ def _prune(job: Job, current: list[Path], paths: list[Path]) -> None:
 def run(args: argparse.Namespace) -> int:
     paths, skipped = captures.discover(args.captures, exclude=args.output)
     warnings = [f"skipped files that are not captures: {len(skipped)}, such as {skipped[0]}"] if skipped else []
+    if logs := [path for path in skipped if path.suffix == ".log" and path.stem.isdigit()]:
+        warnings.append(f"log segments are read only if named individually, as in {logs[0].parent / '*.log'}")
     if not paths:
         raise Error("; ".join(["no captures were found", *warnings]))
     job = _job(args)
