@@ -6,7 +6,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/system.sh
 
-CHECKS=(schema conformance avro protobuf transport tls sanitizers fuzz bookworm trixie forky)
+CHECKS=(sweeps windows schema conformance avro protobuf transport tls sanitizers fuzz bookworm trixie forky)
 
 usage() {
     cat <<'END'
@@ -14,6 +14,8 @@ Usage: scripts/extended-tests.sh [CHECK]...
 
 Runs the given checks (default: all) and stops at the first failure. Missing packages are installed with apt-get.
 
+  sweeps        all tests, including those marked "sweep"
+  windows       cross-compile for Windows and Wireshark 4.4
   schema        regenerate the schema from Kafka's released jars and compare it with schema/
   conformance   the conformance suite on a new corpus (KAFKA_CONFORMANCE_SEED, default random)
   avro          the Avro decoder against fastavro on new schemas (KAFKA_AVRO_SEED, default random)
@@ -35,6 +37,13 @@ install_java() {
 
 run_check() {
     case $1 in
+        sweeps)
+            ./test.sh
+            ;;
+        windows)
+            install_packages "${BOOTSTRAP_PACKAGES[@]}"
+            scripts/release/build.sh windows-x64 4.4
+            ;;
         schema)
             install_java
             tools/schema/update.sh --check

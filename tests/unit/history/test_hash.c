@@ -15,7 +15,7 @@ static void assert_spread(unsigned (*hash_of)(uint32_t number))
     for (uint32_t i = 0; i < KEYS; i++) {
         g_hash_table_add(seen, GUINT_TO_POINTER(hash_of(i)));
     }
-    assert_in_range(g_hash_table_size(seen), KEYS - KEYS / 100, KEYS);
+    assert_true(g_hash_table_size(seen) >= KEYS - KEYS / 100);
     g_hash_table_destroy(seen);
 }
 
