@@ -32,9 +32,11 @@ set_target_properties(kafka_wire PROPERTIES POSITION_INDEPENDENT_CODE ON)
 target_include_directories(kafka_wire PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}/plugin" "${KAFKA_GENERATED_DIR}")
 target_link_libraries(kafka_wire PUBLIC kafka_libraries PRIVATE kafka_compiler)
 
-# plugin/history tracks state across messages. It needs wsutil (wmem, nstime) but not epan, so unit tests and fuzzers
-# can link it too.
-file(GLOB_RECURSE KAFKA_HISTORY_SOURCES CONFIGURE_DEPENDS plugin/history/*.c)
+# The layers that keep state across messages need wsutil (wmem, nstime) but not epan, so unit tests and fuzzers can
+# link them too.
+file(
+    GLOB_RECURSE KAFKA_HISTORY_SOURCES CONFIGURE_DEPENDS
+    plugin/net/*.c plugin/model/*.c plugin/history/*.c plugin/payload/*.c plugin/findings/*.c)
 add_library(kafka_history STATIC EXCLUDE_FROM_ALL ${KAFKA_HISTORY_SOURCES})
 set_target_properties(kafka_history PROPERTIES POSITION_INDEPENDENT_CODE ON)
 target_include_directories(kafka_history SYSTEM PUBLIC "${Wireshark_INCLUDE_DIR}")

@@ -5,7 +5,7 @@
 
 #include <wsutil/wsjson.h>
 
-#include "history/containers/list.h"
+#include "containers/list.h"
 #include "wire/key_fields.h"
 #include "wire/header.h"
 #include "wire/iam.h"

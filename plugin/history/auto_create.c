@@ -2,7 +2,7 @@
 #include "history/auto_create.h"
 
 #include "history/connection.h"
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "history/topics.h"
 
 /*

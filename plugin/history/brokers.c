@@ -6,7 +6,7 @@
 #include <wsutil/inet_addr.h>
 
 #include "history/authentications.h"
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "history/topics.h"
 #include "wire/header.h"
 #include "wire/walk.h"

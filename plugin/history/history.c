@@ -3,7 +3,7 @@
 
 #include "history/brokers.h"
 #include "history/auto_create.h"
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "history/fetch/followers.h"
 #include "history/fetch/lag.h"
 #include "history/fetch/internal.h"

@@ -3,7 +3,7 @@
 
 #include <glib.h>
 
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 
 static void *correlation_key(int32_t correlation_id)
 {

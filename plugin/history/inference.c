@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "history/tcp/coverage.h"
 
 uint64_t kafka_assumptions_made;

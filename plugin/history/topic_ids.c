@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "wire/text/uuid.h"
 
 /* No API has a version that exceeds the mask. */

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "history/topic_ids.h"
 
 struct kafka_topics {

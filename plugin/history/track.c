@@ -15,7 +15,7 @@
 #include "history/group/rebalances.h"
 #include "history/group/session_timeouts.h"
 #include "history/clients.h"
-#include "history/payload/store/registry.h"
+#include "payload/store/registry.h"
 #include "history/produce/acks.h"
 #include "history/produce/request.h"
 #include "history/secrets.h"

@@ -5,7 +5,7 @@
 
 #include <epan/uat.h>
 
-#include "history/payload/rules.h"
+#include "payload/rules.h"
 
 #define HEADER_PREFIX "header:"
 

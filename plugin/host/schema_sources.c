@@ -9,10 +9,10 @@
 #include <epan/proto_data.h>
 #include <wsutil/report_message.h>
 
-#include "history/containers/hash.h"
-#include "history/payload/store/files.h"
-#include "history/payload/store/registry.h"
-#include "history/payload/store/store.h"
+#include "containers/hash.h"
+#include "payload/store/files.h"
+#include "payload/store/registry.h"
+#include "payload/store/store.h"
 #include "host/preferences.h"
 #include "host/process.h"
 #include "host/tcp_hook.h"

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #include "history/inference.h"
-#include "history/payload/budget.h"
+#include "payload/budget.h"
 
 struct kafka_work kafka_work;
 

@@ -3,7 +3,7 @@
 
 #include <wsutil/str_util.h>
 
-#include "history/payload/schemas.h"
+#include "payload/schemas.h"
 #include "host/work_counts.h"
 #include "wire/payload/json_writer.h"
 #include "wire/payload/text.h"

@@ -3,7 +3,7 @@
 #ifndef KAFKA_REPORT_DECODE_H
 #define KAFKA_REPORT_DECODE_H
 
-#include "history/payload/resolve.h"
+#include "payload/resolve.h"
 #include "report/row.h"
 #include "report/scan.h"
 

@@ -9,7 +9,7 @@
 #include "report/frontends.h"
 
 #include "host/process.h"
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "report/output/window.h"
 
 /* A menu item, for which several dialogs can be open. */

@@ -5,7 +5,7 @@
 
 #include <epan/to_str.h>
 
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "history/topic_ids.h"
 #include "wire/text/uuid.h"
 

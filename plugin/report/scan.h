@@ -3,7 +3,7 @@
 #ifndef KAFKA_REPORT_SCAN_H
 #define KAFKA_REPORT_SCAN_H
 
-#include "history/containers/list.h"
+#include "containers/list.h"
 #include "history/records/entries.h"
 #include "report/message.h"
 #include "report/warnings.h"

@@ -3,7 +3,7 @@
 
 #include <wsutil/str_util.h>
 
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "wire/record/record_set.h"
 
 void kafka_topic_selection_init(struct kafka_topic_selection *selection, const char *text)

@@ -9,7 +9,7 @@
 #include "report/message.h"
 #include "segment/index_items.h"
 #include "segment/summary.h"
-#include "history/payload/store/registry.h"
+#include "payload/store/registry.h"
 #include "history/tcp/coverage.h"
 #include "view/analysis/findings.h"
 #include "view/capture.h"

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 
 /* Maximum size of a message tail saved after a gap. If the tail is longer, the message is shown without it. */
 #define MAX_TAIL_SIZE 4096

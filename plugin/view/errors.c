@@ -3,7 +3,7 @@
 
 #include "view/errors.h"
 
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "view/generated.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"

@@ -7,7 +7,7 @@
 
 #include "history/authentications.h"
 #include "history/connection.h"
-#include "history/payload/resolve.h"
+#include "payload/resolve.h"
 #include "wire/record/reader.h"
 
 /* Call once, during handoff. */

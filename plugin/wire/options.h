@@ -15,7 +15,7 @@ struct kafka_options {
     uint32_t max_records;             /* records displayed per packet */
     uint32_t max_decompressed_batch;  /* decompressed bytes per batch */
     uint32_t max_decompressed_packet; /* decompressed bytes per packet */
-    uint32_t max_payload_work;        /* units per captured byte; see history/payload/budget.h */
+    uint32_t max_payload_work;        /* units per captured byte; see payload/budget.h */
     uint32_t slow_response;           /* milliseconds from which Info explains a response time; 0 for never */
 };
 

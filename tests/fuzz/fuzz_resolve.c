@@ -2,9 +2,9 @@
 /* Fuzzes framings, message indexes and rules. The first byte selects a rule's format; the rest is a value. */
 #include "fuzz.h"
 
-#include "history/payload/resolve.h"
-#include "history/payload/rules.h"
-#include "history/payload/store/store.h"
+#include "payload/resolve.h"
+#include "payload/rules.h"
+#include "payload/store/store.h"
 
 static void check_event(void *context, const struct kafka_value_event *event)
 {

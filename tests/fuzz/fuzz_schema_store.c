@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "fuzz.h"
-#include "history/payload/store/avro_names.h"
-#include "history/payload/store/registry.h"
-#include "history/payload/store/store.h"
+#include "payload/store/avro_names.h"
+#include "payload/store/registry.h"
+#include "payload/store/store.h"
 
 #define MAX_LINES 8
 

@@ -4,7 +4,7 @@
 #define KAFKA_TESTS_FUZZ_STATUS_INVARIANTS_H
 
 #include "fuzz.h"
-#include "history/containers/list.h"
+#include "containers/list.h"
 #include "history/records/entries.h"
 #include "history/records/offset_set.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/fetch/blocked.h"
 
-#include "history/containers/list.h"
+#include "containers/list.h"
 
 struct kafka_connection_blocks {
     wmem_map_t *current; /* struct kafka_topic_partition → struct kafka_block that has not ended */

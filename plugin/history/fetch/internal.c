@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "history/brokers.h"
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "history/fetch/followers.h"
 #include "history/produce/producers.h"
 #include "history/produce/transactions.h"

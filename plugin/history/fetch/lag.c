@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "history/containers/list.h"
+#include "containers/list.h"
 #include "wire/topic_names.h"
 
 /* The last high watermark seen for a partition. */

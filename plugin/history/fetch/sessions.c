@@ -5,7 +5,7 @@
 
 #include <glib.h>
 
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "wire/session.h"
 #include "wire/walk.h"
 

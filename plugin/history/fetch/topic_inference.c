@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "history/clients.h"
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "history/topic_ids.h"
 #include "wire/record/internal.h"
 #include "wire/record/reader.h"

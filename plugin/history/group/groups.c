@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "history/identity.h"
 #include "wire/key_fields.h"
 

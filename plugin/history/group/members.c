@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "wire/partitions.h"
 #include "wire/walk.h"
 

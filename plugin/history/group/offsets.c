@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "history/fetch/lag.h"
-#include "history/containers/list.h"
+#include "containers/list.h"
 
 struct walk_context {
     const struct kafka_tracking *tracking;

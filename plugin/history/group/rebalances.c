@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "history/clients.h"
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "history/group/groups.h"
 #include "history/group/members.h"
-#include "history/containers/list.h"
+#include "containers/list.h"
 
 /* An assignment with more elements than this is carried over to at most this many epochs, to keep the output linear. */
 #define MAX_CARRIED 64

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/group/session_timeouts.h"
 
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "wire/key_fields.h"
 #include "history/times.h"
 

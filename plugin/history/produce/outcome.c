@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/produce/outcome.h"
 
-#include "history/containers/hash.h"
-#include "history/containers/list.h"
+#include "containers/hash.h"
+#include "containers/list.h"
 #include "wire/schema/errors.h"
 
 /* One transmission of a batch that was sent more than once. */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/produce/producers.h"
 
-#include "history/containers/hash.h"
-#include "history/containers/list.h"
+#include "containers/hash.h"
+#include "containers/list.h"
 
 /* All releases allocate producer IDs to brokers in blocks of this size, from 0 (KIP-730, and ZooKeeper before it). */
 #define BLOCK_SIZE 1000

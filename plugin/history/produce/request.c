@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/produce/request.h"
 
-#include "history/payload/store/registry.h"
+#include "payload/store/registry.h"
 #include "history/produce/producers.h"
 #include "history/produce/transactions.h"
 #include "wire/partitions.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/produce/transaction_log.h"
 
-#include "history/containers/list.h"
+#include "containers/list.h"
 #include "wire/header.h"
 #include "wire/record/control.h"
 #include "wire/record/record_set.h"

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "history/containers/hash.h"
-#include "history/containers/list.h"
+#include "containers/hash.h"
+#include "containers/list.h"
 #include "history/identity.h"
 #include "history/topics.h"
 #include "wire/fit.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/records/log_transactions.h"
 
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "wire/record/control.h"
 
 struct kafka_log_transactions {

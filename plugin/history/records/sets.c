@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/records/sets.h"
 
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "history/fetch/response.h"
-#include "history/containers/list.h"
+#include "containers/list.h"
 #include "history/records/log_transactions.h"
 #include "wire/record/control.h"
 

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "wire/tls.h"
 
 /* The rest of one message can alternate with the peer's pipelined messages, of which there are five by default. */

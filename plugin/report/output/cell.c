@@ -3,7 +3,7 @@
 
 #include "report/output/cell.h"
 
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "wire/text/escape.h"
 #include "wire/text/builder.h"
 #include "wire/text/kind.h"

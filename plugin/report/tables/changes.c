@@ -6,10 +6,10 @@
 #include <epan/to_str.h>
 
 #include "history/auto_create.h"
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "history/forwarded.h"
 #include "history/group/members.h"
-#include "history/containers/list.h"
+#include "containers/list.h"
 #include "history/state.h"
 #include "report/tables/resources.h"
 

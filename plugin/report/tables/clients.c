@@ -4,7 +4,7 @@
 #include "report/tables/tables.h"
 
 #include "history/authentications.h"
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "history/fetch/racks.h"
 #include "wire/partitions.h"
 #include "wire/schema/removed.h"

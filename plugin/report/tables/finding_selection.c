@@ -3,8 +3,8 @@
 
 #include "report/tables/finding_selection.h"
 
-#include "history/containers/hash.h"
-#include "history/findings/subjects.h"
+#include "containers/hash.h"
+#include "findings/subjects.h"
 
 /* Frames are ascending arrays of uint32_t. */
 struct kafka_finding_selection {

@@ -8,7 +8,7 @@
 
 #include "report/message.h"
 
-#include "history/findings/finding.h"
+#include "findings/finding.h"
 
 /* The frames that passed the filter, by subject. It must be replaced when the history is reset. */
 struct kafka_finding_selection;

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* kafka,findings: what is wrong. The detectors run in the first pass (history/findings/); this only renders. */
+/* kafka,findings: what is wrong. The detectors run in the first pass (findings/); this only renders. */
 #include "compat.h"
 
 #include "report/tables/tables.h"
 
-#include "history/containers/hash.h"
-#include "history/findings/findings.h"
+#include "containers/hash.h"
+#include "findings/findings.h"
 #include "host/process.h"
 #include "host/preferences.h"
 #include "report/coverage.h"

@@ -3,10 +3,10 @@
 
 #include "report/tables/tables.h"
 
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "history/group/members.h"
 #include "history/group/rebalances.h"
-#include "history/containers/list.h"
+#include "containers/list.h"
 #include "wire/text/builder.h"
 
 enum {

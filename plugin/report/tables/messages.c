@@ -3,7 +3,7 @@
 
 #include "report/tables/tables.h"
 
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "report/source.h"
 #include "wire/key_fields.h"
 

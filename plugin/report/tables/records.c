@@ -5,14 +5,14 @@
 
 #include <wsutil/str_util.h>
 
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "wire/text/escape.h"
 #include "report/decode.h"
 #include "report/source.h"
 #include "report/topic_selection.h"
 #include "wire/record/record.h"
 #include "wire/text/kind.h"
-#include "history/payload/evidence.h"
+#include "payload/evidence.h"
 
 /* The names follow kcat -J. Adding KAFKA_PART_VALUE to a key's column gives the value's. */
 enum {

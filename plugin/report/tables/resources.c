@@ -3,9 +3,9 @@
 
 #include <wsutil/str_util.h>
 
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "history/group/offsets.h"
-#include "history/containers/list.h"
+#include "containers/list.h"
 #include "host/value_names.h"
 
 #define ARROW " \xe2\x86\x92 "

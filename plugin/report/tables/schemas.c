@@ -3,7 +3,7 @@
 
 #include "report/tables/tables.h"
 
-#include "history/payload/evidence.h"
+#include "payload/evidence.h"
 #include "report/decode.h"
 
 #define MAX_ROWS 100000 /* random bytes can look like any number of schema IDs */

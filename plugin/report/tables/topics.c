@@ -4,7 +4,7 @@
 
 #include "report/tables/tables.h"
 
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "history/group/offsets.h"
 #include "report/topic_selection.h"
 #include "report/totals.h"

@@ -3,7 +3,7 @@
 
 #include "report/tables/tables.h"
 
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "history/group/offsets.h"
 #include "history/produce/transaction.h"
 #include "history/records/log_transactions.h"

@@ -5,8 +5,8 @@
 
 #include <stdio.h>
 
-#include "history/containers/hash.h"
-#include "history/containers/list.h"
+#include "containers/hash.h"
+#include "containers/list.h"
 #include "host/process.h"
 #include "host/escape.h"
 #include "host/preferences.h"

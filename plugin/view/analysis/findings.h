@@ -5,7 +5,7 @@
 
 #include "compat.h"
 
-#include "history/findings/findings.h"
+#include "findings/findings.h"
 
 /* Returns whether the detectors run, starting them if needed, and if so describes the packet. First pass only. */
 bool kafka_findings_prepare(packet_info *pinfo, struct kafka_findings_packet *packet);

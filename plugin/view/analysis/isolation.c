@@ -4,7 +4,7 @@
 #include "view/analysis/isolation.h"
 
 #include "history/fetch/blocked.h"
-#include "history/containers/list.h"
+#include "containers/list.h"
 #include "history/records/sets.h"
 #include "view/generated.h"
 #include "view/item/expert.h"

@@ -3,7 +3,7 @@
 
 #include "view/analysis/producers.h"
 
-#include "history/containers/list.h"
+#include "containers/list.h"
 #include "history/produce/outcome.h"
 #include "history/produce/request.h"
 #include "history/produce/producers.h"

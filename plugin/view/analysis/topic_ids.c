@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 #include "view/generated.h"
 #include "view/capture.h"
 #include "view/item/expert.h"

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "history/containers/list.h"
+#include "containers/list.h"
 #include "history/history.h"
 #include "history/state.h"
 #include "history/produce/transaction_log.h"

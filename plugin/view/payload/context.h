@@ -3,7 +3,7 @@
 #ifndef KAFKA_VIEW_PAYLOAD_CONTEXT_H
 #define KAFKA_VIEW_PAYLOAD_CONTEXT_H
 
-#include "history/payload/resolve.h"
+#include "payload/resolve.h"
 #include "view/record/context.h"
 
 struct kafka_payload_view {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "view/payload/encoding.h"
 
-#include "history/payload/schemas.h"
+#include "payload/schemas.h"
 #include "view/item/expert.h"
 
 static bool reserve(const struct kafka_payload_view *view, int hf)

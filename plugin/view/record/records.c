@@ -4,7 +4,7 @@
 #include "view/record/records.h"
 
 #include "wire/record/record_set.h"
-#include "history/containers/list.h"
+#include "containers/list.h"
 #include "view/capture.h"
 #include "view/packet.h"
 #include "view/item/expert.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "view/record/status.h"
 
-#include "history/containers/list.h"
+#include "containers/list.h"
 #include "history/records/entries.h"
 #include "host/preferences.h"
 #include "view/capture.h"

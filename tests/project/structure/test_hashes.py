@@ -6,7 +6,7 @@ import re
 from tests.common.tshark import REPO
 
 PLUGIN = REPO / "plugin"
-HEADER = "history/containers/hash.h"
+HEADER = "containers/hash.h"
 SOURCES = {path.relative_to(PLUGIN).as_posix(): path.read_text(encoding="utf-8") for path in PLUGIN.rglob("*.[ch]")}
 TABLE = re.compile(r"(?:wmem_(?:multi)?map_new\(\s*[^,]+,|g_hash_table_new(?:_full)?\()\s*(\w+)")
 HASH_FUNCTION = re.compile(r"^[\w ]*unsigned (\w+)\(const void \*\w+\)\n\{\n(.*?)^\}", re.MULTILINE | re.DOTALL)

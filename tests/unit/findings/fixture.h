@@ -5,7 +5,7 @@
 
 #include "history/fixture.h"
 
-#include "history/findings/detector.h"
+#include "findings/detector.h"
 
 struct rig {
     const struct kafka_detector *detector;

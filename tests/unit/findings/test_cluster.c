@@ -2,7 +2,7 @@
 /* Thresholds of the cluster detectors. Those that need TCP or message bodies are in tests/report/findings/. */
 #include "findings/fixture.h"
 
-#include "history/findings/cluster/detectors.h"
+#include "findings/cluster/detectors.h"
 
 static void fail_produce(struct rig *rig, int16_t code, int64_t time_ms)
 {

@@ -2,7 +2,7 @@
 /* Folding of symptoms into causes. */
 #include "findings/fixture.h"
 
-#include "history/findings/fold.h"
+#include "findings/fold.h"
 
 /* A finding that lasts from second `from` to second `to`. */
 #define FINDING(name, from, to, ...)                                                                                   \

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "findings/fixture.h"
 
-#include "history/findings/data/detectors.h"
+#include "findings/data/detectors.h"
 #include "history/group/offsets.h"
-#include "history/containers/list.h"
+#include "containers/list.h"
 #include "wire/schema/errors.h"
 
 /* The log has the offsets from 20 to 50. */

@@ -2,7 +2,7 @@
 /* The thresholds of a run of wasteful requests. */
 #include "history/fixture.h"
 
-#include "history/findings/waste/streak.h"
+#include "findings/waste/streak.h"
 
 /* Returns the length of the run among evenly spaced requests, of which every `period`th is not wasteful. */
 static int64_t run_length(int requests, int interval_ms, int period)

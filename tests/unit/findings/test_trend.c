@@ -2,7 +2,7 @@
 /* The thresholds of lag-growing. */
 #include "builder.h"
 
-#include "history/findings/consumers/trend.h"
+#include "findings/consumers/trend.h"
 
 /* The lag grows by `rate` per second and falls to zero every `period` seconds. */
 static bool rises(int64_t seconds, int64_t rate, int64_t period, int64_t throughput)

@@ -3,7 +3,7 @@
 #include "fixture.h"
 
 #include "history/brokers.h"
-#include "history/containers/hash.h"
+#include "containers/hash.h"
 
 #define KEYS 4096
 

@@ -2,7 +2,7 @@
 /* Tests sequence tracking per producer and partition. See tests/unit/wire/test_producer.c for the sequence rules. */
 #include "fixture.h"
 
-#include "history/containers/list.h"
+#include "containers/list.h"
 #include "history/produce/producers.h"
 #include "history/topic_ids.h"
 

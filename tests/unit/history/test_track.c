@@ -5,7 +5,7 @@
 #include "history/track.h"
 #include "history/fetch/response.h"
 #include "history/fetch/lag.h"
-#include "history/containers/list.h"
+#include "containers/list.h"
 #include "history/produce/acks.h"
 #include "history/produce/request.h"
 #include "history/produce/producers.h"

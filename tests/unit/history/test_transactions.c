@@ -2,7 +2,7 @@
 /* Tests transaction tracking: the requests and log markers that belong to a transaction, and its outcome. */
 #include "fixture.h"
 
-#include "history/containers/list.h"
+#include "containers/list.h"
 #include "history/topic_ids.h"
 #include "history/produce/transaction_log.h"
 #include "history/produce/transactions.h"

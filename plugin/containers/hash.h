@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The hash function of every hash table. It is seeded at random for each process, so that a capture cannot contain
+ * keys that are known to collide. Output must therefore never depend on the iteration order of a table.
+ *
+ * A function for a composite key must cover every member that the equality function compares.
+ */
+#ifndef KAFKA_CONTAINERS_HASH_H
+#define KAFKA_CONTAINERS_HASH_H
+
+#include <stdint.h>
+#include <string.h>
+
+#include <wsutil/wmem/wmem.h>
+
+/* Hashes `size` bytes, which must not include uninitialized padding. */
+static inline unsigned kafka_hash(const void *bytes, size_t size)
+{
+    return wmem_strong_hash(bytes, size);
+}
+
+/* Hashes a list of integers of up to 64 bits, such as addresses (uintptr_t) and the results of other hash calls. */
+#define KAFKA_HASH_WORDS(...) kafka_hash((const uint64_t[]){__VA_ARGS__}, sizeof((const uint64_t[]){__VA_ARGS__}))
+
+/* For NUL-terminated strings; use with g_str_equal(). */
+static inline unsigned kafka_str_hash(const void *key)
+{
+    return kafka_hash(key, strlen(key));
+}
+
+/* For pointers to 64-bit integers; use with g_int64_equal(). */
+static inline unsigned kafka_int64_hash(const void *key)
+{
+    return kafka_hash(key, sizeof(int64_t));
+}
+
+/* For addresses, and for integers stored in a pointer; use with g_direct_equal(). */
+static inline unsigned kafka_direct_hash(const void *key)
+{
+    return kafka_hash((const void *)&key, sizeof key);
+}
+
+/* Returns an empty set for kafka_intern(). Destroying it with g_hash_table_destroy() frees its strings. */
+static inline GHashTable *kafka_string_set_new(void)
+{
+    return g_hash_table_new_full(kafka_str_hash, g_str_equal, g_free, NULL);
+}
+
+/* Returns the set's copy of `text`, adding it if needed, or NULL if `text` is NULL. */
+static inline const char *kafka_intern(GHashTable *set, const char *text)
+{
+    char *copy = text != NULL ? g_hash_table_lookup(set, text) : NULL;
+
+    if (text != NULL && copy == NULL) {
+        copy = g_strdup(text);
+        g_hash_table_add(set, copy);
+    }
+    return copy;
+}
+
+#endif

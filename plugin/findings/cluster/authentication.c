@@ -1,0 +1,164 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* authentication-failing: brokers reject a client's SASL logins, or its TLS handshakes fail. */
+#include <inttypes.h>
+
+#include "containers/hash.h"
+#include "findings/cluster/detectors.h"
+#include "findings/cluster/tally.h"
+#include "history/authentications.h"
+#include "history/tcp/coverage.h"
+#include "history/tcp/tls.h"
+#include "wire/schema/errors.h"
+
+/* Fewer failures count only if no success follows: many clients exit after the first one. */
+#define MIN_FAILURES 3
+
+/* The logins of a user from one address, or from any. */
+struct logins {
+    struct kafka_tally failures;
+    const char *mechanism;
+    int16_t code;
+    const struct kafka_sender *accepted; /* of the latest success, or NULL */
+    uint32_t accepted_frame;
+};
+
+static void *create(struct kafka_history *history)
+{
+    return kafka_keyed_new(history, sizeof(struct logins), KAFKA_KEYED_LIMIT);
+}
+
+static void on_error(void *state, const struct kafka_observation *seen, const struct kafka_response_error *error)
+{
+    const struct kafka_authentication *attempt =
+        kafka_authentications_find(seen->connection->authentications, seen->pdu->authentication);
+
+    if (attempt == NULL) {
+        return;
+    }
+    const struct kafka_key key = {.refs = {kafka_subject_intern(seen->history, attempt->user), seen->sender->address}};
+    struct logins *logins = kafka_keyed_get(state, &key);
+    kafka_evidence_add_frame(&logins->failures.evidence, attempt->user_frame);
+    kafka_tally_add(&logins->failures, seen, -1);
+    logins->mechanism = attempt->mechanism;
+    logins->code = error->code;
+}
+
+/* A login may take several round trips, so only a response to another API proves that it succeeded. */
+static void on_message(void *state, const struct kafka_observation *seen)
+{
+    const struct kafka_sender *sender = seen->sender;
+
+    if (seen->info.is_request || seen->connection->authentications == NULL || kafka_is_sasl_api(seen->info.api_key)) {
+        return;
+    }
+    /* A failed mechanism negotiation has no user. */
+    const struct kafka_key keys[] = {
+        {.refs = {sender->user}}, {.refs = {sender->user, sender->address}}, {.refs = {NULL, sender->address}}};
+    for (size_t i = 0; i < G_N_ELEMENTS(keys); i++) {
+        struct logins *logins = kafka_keyed_get(state, &keys[i]);
+        logins->accepted = sender;
+        logins->accepted_frame = seen->info.at.frame;
+    }
+}
+
+static void report_sasl(const struct kafka_keyed *all, const struct logins *logins, struct kafka_finding_report *report)
+{
+    const struct kafka_tally *failures = &logins->failures;
+    const char *user = kafka_keyed_key(logins)->refs[0];
+    const struct logins *anywhere = user != NULL ? kafka_keyed_find(all, &(struct kafka_key){.refs = {user}}) : NULL;
+    const struct kafka_error *error = kafka_error_find(logins->code);
+    wmem_strbuf_t *text = wmem_strbuf_new(report->scope, error != NULL ? error->name : "an unknown error");
+
+    if (user != NULL) {
+        wmem_strbuf_append_printf(text, " for user %s", user);
+    }
+    if (logins->mechanism != NULL && g_str_is_ascii(logins->mechanism)) {
+        wmem_strbuf_append_printf(text, " (%.20s)", logins->mechanism);
+    }
+    if (anywhere != NULL && anywhere->accepted != NULL) {
+        wmem_strbuf_append_printf(text, "; that user was accepted from %s",
+                                  kafka_report_client(report, anywhere->accepted));
+    }
+    struct kafka_finding *finding = kafka_report_add(report, KAFKA_FINDING_AUTHENTICATION_FAILING, &failures->evidence,
+                                                     "%" PRId64 " SASL login%s from %s failed with %s", failures->count,
+                                                     kafka_report_plural(failures->count),
+                                                     kafka_tally_clients(report, failures), wmem_strbuf_get_str(text));
+    kafka_tally_describe(report, failures, finding);
+    finding->error = logins->code;
+}
+
+/* A health check may close its connection during the handshake, so that alone is not a failure. */
+static bool is_tls_rejected(const struct kafka_finding_report *report, const struct kafka_tls_failure *failure)
+{
+    const struct kafka_coverage_settings settings = {.is_kafka_port = report->history->tcp->is_kafka_port};
+
+    return failure != NULL && (!failure->by_client || failure->kind == KAFKA_TLS_FAILED_ALERT) &&
+           kafka_is_related_port(report->history->tcp, &settings, kafka_tcp_peer(failure->client)->sender.port);
+}
+
+/* The failed handshakes of one client address that have the same name. */
+struct handshakes {
+    const struct kafka_tls_failure *failure;
+    struct kafka_evidence evidence;
+    int64_t count;
+};
+
+static void report_handshakes(void *key, void *value, void *context)
+{
+    const struct handshakes *failed = value;
+    const struct kafka_tls_failure *failure = failed->failure;
+    bool is_certain = !failure->is_inferred &&
+                      (failure->kind == KAFKA_TLS_FAILED_ALERT || failure->kind == KAFKA_TLS_FAILED_PLAINTEXT);
+
+    if (is_certain || failed->count >= MIN_FAILURES) {
+        struct kafka_finding *finding = kafka_report_add(
+            context, KAFKA_FINDING_AUTHENTICATION_FAILING, &failed->evidence, "%" PRId64 " TLS handshake%s %s",
+            failed->count, kafka_report_plural(failed->count), (const char *)key);
+        finding->count = failed->count;
+        finding->is_likely = !is_certain;
+        finding->settings = "security.protocol, ssl.truststore.location, ssl.keystore.location, ssl.client.auth";
+    }
+}
+
+static void report_tls(struct kafka_finding_report *report)
+{
+    wmem_map_t *by_text = wmem_map_new(report->scope, kafka_str_hash, g_str_equal);
+
+    for (const struct kafka_tcp *tcp = report->history->tcp->newest; tcp != NULL; tcp = tcp->previous) {
+        const struct kafka_tls_failure *failure = tcp->tls_failure;
+        if (!is_tls_rejected(report, failure)) {
+            continue;
+        }
+        const char *text = wmem_strdup_printf(
+            report->scope, "from %s to port %u failed with %s, ended by the %s",
+            kafka_report_address(report, &failure->client->sender), kafka_tcp_peer(failure->client)->sender.port,
+            kafka_tls_failure_name(report->scope, failure), failure->by_client ? "client" : "broker");
+        struct handshakes *failed = wmem_map_lookup(by_text, text);
+        if (failed == NULL) {
+            failed = wmem_new0(report->scope, struct handshakes);
+            wmem_map_insert(by_text, text, failed);
+        }
+        failed->failure = failure;
+        failed->count++;
+        kafka_evidence_add(&failed->evidence, &failure->at);
+    }
+    wmem_map_foreach(by_text, report_handshakes, report);
+}
+
+static void report_findings(const void *state, struct kafka_finding_report *report)
+{
+    for (const struct logins *logins = kafka_keyed_next(state, NULL); logins != NULL;
+         logins = kafka_keyed_next(state, logins)) {
+        if (logins->failures.count >= MIN_FAILURES || logins->failures.evidence.last.frame > logins->accepted_frame) {
+            report_sasl(state, logins, report);
+        }
+    }
+    report_tls(report);
+}
+
+const struct kafka_detector kafka_authentication_detector = {
+    .create = create,
+    .on_error = on_error,
+    .on_message = on_message,
+    .report = report_findings,
+};

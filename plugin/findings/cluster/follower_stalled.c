@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* follower-stalled: writes with acks=all wait for a follower that has stopped fetching (fetch/followers.h). */
+#include <inttypes.h>
+
+#include "findings/cluster/detectors.h"
+#include "findings/cluster/tally.h"
+
+#define MIN_WAIT (1500 * KAFKA_MILLISECOND)
+
+struct waits {
+    struct kafka_tally tally;
+    int64_t longest;
+};
+
+static void *create(struct kafka_history *history)
+{
+    return kafka_keyed_new(history, sizeof(struct waits), KAFKA_KEYED_LIMIT);
+}
+
+static void on_message(void *state, const struct kafka_observation *seen)
+{
+    if (seen->info.is_request || !seen->exchange->awaits_followers) {
+        return;
+    }
+    const struct kafka_times times = kafka_times_get(seen->exchange);
+    if (times.replication.kind != KAFKA_CAUSE_STALLED_FOLLOWER || times.waiting < MIN_WAIT) {
+        return;
+    }
+    struct waits *waits = kafka_keyed_get(state, &(struct kafka_key){.numbers = {times.replication.follower}});
+    kafka_evidence_add_frame(&waits->tally.evidence, times.replication.frame);
+    kafka_evidence_add(&waits->tally.evidence,
+                       &(struct kafka_frame_time){seen->exchange->request_frame, seen->exchange->request_time});
+    kafka_tally_add(&waits->tally, seen, -1);
+    waits->longest = MAX(waits->longest, times.waiting);
+}
+
+static void report_findings(const void *state, struct kafka_finding_report *report)
+{
+    for (const struct waits *waits = kafka_keyed_next(state, NULL); waits != NULL;
+         waits = kafka_keyed_next(state, waits)) {
+        int32_t follower = (int32_t)kafka_keyed_key(waits)->numbers[0];
+        struct kafka_finding *finding = kafka_report_add(
+            report, KAFKA_FINDING_FOLLOWER_STALLED, &waits->tally.evidence,
+            "%" PRId64 " Produce request%s with acks=all waited up to %s for broker %d, which had stopped fetching",
+            waits->tally.count, kafka_report_plural(waits->tally.count), kafka_report_duration(report, waits->longest),
+            follower);
+        finding->broker = follower;
+        finding->count = waits->tally.count;
+    }
+}
+
+const struct kafka_detector kafka_follower_stalled_detector = {
+    .create = create,
+    .on_message = on_message,
+    .report = report_findings,
+};

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tracks when each broker listener sent no responses, and whether clients still needed it then. */
+#ifndef KAFKA_FINDINGS_CLUSTER_LISTENERS_H
+#define KAFKA_FINDINGS_CLUSTER_LISTENERS_H
+
+#include "findings/cluster/metadata.h"
+
+#define KAFKA_MIN_SILENCE (2000 * KAFKA_MILLISECOND)
+#define KAFKA_SILENCES    16
+
+/* The time between two responses. An event that was not captured has frame 0. */
+struct kafka_silence {
+    struct kafka_frame_time start;
+    struct kafka_frame_time end;
+    struct kafka_frame_time listed; /* latest Metadata response in it that advertises the listener */
+    struct kafka_frame_time led;    /* the same, as the leader of a partition */
+    struct kafka_advertised leader; /* the partitions that it led in this time, or else before */
+    const struct kafka_tcp *tcp;    /* carried the response at `start`; may be NULL */
+    bool is_abrupt;                 /* it was serving Fetch requests and had not given up any partitions */
+};
+
+/* An endpoint without an address stands for all listeners that are advertised by host name with its port. */
+struct kafka_listener {
+    const struct kafka_broker_peer *peer; /* of the latest response, or NULL */
+    struct kafka_advertised advertised;   /* preferably as a leader; `host` is NULL if it never was */
+    const struct kafka_sender *recipient; /* of `advertised` */
+    uint32_t advertised_frame;            /* the first one */
+    uint32_t last_advertised_frame;
+    const struct kafka_endpoint *source; /* sender of that frame */
+    bool is_shared;                      /* advertised for several brokers */
+    bool is_only_broker;
+    struct kafka_frame_time first_fetch; /* Fetch responses, except those of the metadata quorum */
+    struct kafka_frame_time last_fetch;
+    struct kafka_frame_time handover;              /* latest error that shows a leader change */
+    struct kafka_silence silences[KAFKA_SILENCES]; /* [0] is ongoing; the others are the longest that have ended */
+};
+
+/* Detector hooks. The state is a struct kafka_keyed of struct kafka_listener, by kafka_endpoint_key(). */
+void *kafka_listeners_new(struct kafka_history *history);
+void kafka_listeners_on_error(void *state, const struct kafka_observation *seen,
+                              const struct kafka_response_error *error);
+void kafka_listeners_on_message(void *state, const struct kafka_observation *seen);
+
+#endif

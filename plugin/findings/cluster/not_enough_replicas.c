@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* not-enough-replicas: writes to a topic fail because its ISR is smaller than min.insync.replicas. */
+#include <inttypes.h>
+
+#include "findings/cluster/detectors.h"
+#include "findings/cluster/tally.h"
+
+enum { NOT_ENOUGH_REPLICAS = 19, NOT_ENOUGH_REPLICAS_AFTER_APPEND = 20 };
+
+/* Brokers also return error 19 if they cannot verify a transaction while its coordinator moves (KIP-890). */
+#define MIN_TRANSACTIONAL_DURATION (5000 * KAFKA_MILLISECOND)
+
+struct failures {
+    struct kafka_tally tally;
+    bool is_certain;
+    int16_t code; /* the latest one */
+};
+
+static void *create(struct kafka_history *history)
+{
+    return kafka_keyed_new(history, sizeof(struct failures), KAFKA_KEYED_LIMIT);
+}
+
+static void on_error(void *state, const struct kafka_observation *seen, const struct kafka_response_error *error)
+{
+    if (error->api_key != KAFKA_API_PRODUCE ||
+        (error->code != NOT_ENOUGH_REPLICAS && error->code != NOT_ENOUGH_REPLICAS_AFTER_APPEND)) {
+        return;
+    }
+    const struct kafka_key key = {.refs = {kafka_topic_intern_name(seen->history->topics, &error->ref.topic)}};
+    struct failures *failures = kafka_keyed_get(state, &key);
+    kafka_tally_add(&failures->tally, seen, error->ref.partition);
+    failures->is_certain |= seen->sender->transactional_id == NULL || error->code != NOT_ENOUGH_REPLICAS;
+    failures->code = error->code;
+}
+
+static void report_findings(const void *state, struct kafka_finding_report *report)
+{
+    for (const struct failures *failures = kafka_keyed_next(state, NULL); failures != NULL;
+         failures = kafka_keyed_next(state, failures)) {
+        const struct kafka_tally *tally = &failures->tally;
+        if (!failures->is_certain && kafka_evidence_duration(&tally->evidence) < MIN_TRANSACTIONAL_DURATION) {
+            continue;
+        }
+        const char *topic = kafka_report_topic(report, kafka_keyed_key(failures)->refs[0]);
+        struct kafka_finding *finding = kafka_report_add(
+            report, KAFKA_FINDING_NOT_ENOUGH_REPLICAS, &tally->evidence,
+            "%" PRId64 " Produce request%s from %s failed because %s had too few in-sync replicas", tally->count,
+            kafka_report_plural(tally->count), kafka_tally_clients(report, tally),
+            tally->partition >= 0 ? kafka_report_partition(report, kafka_keyed_key(failures)->refs[0], tally->partition)
+                                  : wmem_strdup_printf(report->scope, "several partitions of %s", topic));
+        kafka_tally_describe(report, tally, finding);
+        finding->topic = topic;
+        finding->error = failures->code;
+        finding->is_likely = !failures->is_certain;
+    }
+}
+
+const struct kafka_detector kafka_not_enough_replicas_detector = {
+    .create = create,
+    .on_error = on_error,
+    .report = report_findings,
+};

@@ -1,0 +1,312 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * broker-down and advertised-unreachable: TCP cannot reach a listener that clients need. Refused connections alone
+ * prove no outage, because a controlled shutdown moves the leadership first.
+ */
+#include <inttypes.h>
+
+#include "containers/hash.h"
+#include "findings/cluster/detectors.h"
+#include "findings/cluster/listeners.h"
+#include "history/tcp/close.h"
+#include "history/tcp/coverage.h"
+
+#define MIN_ATTEMPTS 3
+
+/* For this long, the other brokers may still name a leader that has shut down in an orderly way. */
+#define METADATA_DELAY (1000 * KAFKA_MILLISECOND)
+
+/* Applies if no Metadata response shows that the broker was still needed. */
+#define MIN_UNCONFIRMED (5000 * KAFKA_MILLISECOND)
+
+/* By default, a cluster stops advertising a dead broker after 9 s (KRaft) or 18 s (ZooKeeper). */
+#define MAX_FENCING_DELAY (20000 * KAFKA_MILLISECOND)
+
+/* Stands for any endpoint with a Kafka port, in a capture in which no broker could be reached at all. */
+static const struct kafka_listener unknown_listener = {.advertised.id = -1};
+
+/* The failures to reach an endpoint during one silence. */
+struct outage {
+    const struct kafka_listener *listener;
+    const struct kafka_silence *silence;
+    const struct kafka_endpoint *endpoint;
+    struct kafka_evidence evidence;
+    int64_t attempts; /* SYNs that were not accepted */
+    int64_t stuck;    /* connections that retransmitted data in vain */
+    bool has_data;    /* the endpoint sent data on a connection that it accepted in this silence */
+};
+
+struct scan {
+    const struct kafka_keyed *listeners;
+    struct kafka_finding_report *report;
+    wmem_map_t *outages; /* endpoint and silence, as text → struct outage */
+    bool has_traffic;    /* some connection to a Kafka port was accepted or carried data */
+};
+
+static const struct kafka_listener *find_listener(const struct scan *scan, const struct kafka_endpoint *endpoint)
+{
+    const struct kafka_key key = kafka_endpoint_key(endpoint);
+
+    return kafka_keyed_find(scan->listeners, &key);
+}
+
+static const struct kafka_listener *find_named(const struct scan *scan, uint16_t port)
+{
+    return find_listener(scan, &(struct kafka_endpoint){.port = port});
+}
+
+static bool has_kafka_port(const struct scan *scan, const struct kafka_endpoint *server)
+{
+    const struct kafka_tcp_connections *all = scan->report->history->tcp;
+
+    return kafka_is_related_port(all, &(struct kafka_coverage_settings){.is_kafka_port = all->is_kafka_port},
+                                 server->port);
+}
+
+/* Returns the outage that a packet in `frame` would belong to, or NULL if `server` is not a silent listener. */
+static struct outage *get_outage(const struct scan *scan, const struct kafka_endpoint *server, uint32_t frame)
+{
+    const struct kafka_listener *listener = find_listener(scan, server);
+
+    listener = listener != NULL ? listener : find_named(scan, server->port);
+    if (listener == NULL && !scan->has_traffic && has_kafka_port(scan, server)) {
+        listener = &unknown_listener;
+    }
+    for (unsigned i = 0; listener != NULL && i < KAFKA_SILENCES; i++) {
+        const struct kafka_silence *silence = &listener->silences[i];
+        if (frame <= silence->start.frame || (i > 0 && frame >= silence->end.frame)) {
+            continue;
+        }
+        const char *key =
+            wmem_strdup_printf(scan->report->scope, "%s %u", kafka_report_endpoint(scan->report, server), i);
+        struct outage *outage = wmem_map_lookup(scan->outages, key);
+        if (outage == NULL) {
+            outage = wmem_new(scan->report->scope, struct outage);
+            *outage = (struct outage){.listener = listener, .silence = silence, .endpoint = server};
+            wmem_map_insert(scan->outages, key, outage);
+        }
+        return outage;
+    }
+    return NULL;
+}
+
+static void scan_attempt(const struct scan *scan, const struct kafka_tcp_flow *client)
+{
+    const struct kafka_tcp_flow *server = kafka_tcp_peer(client);
+    struct outage *outage = get_outage(scan, &server->sender, client->syn.frame);
+
+    if (outage == NULL) {
+        return;
+    }
+    outage->has_data |= server->sent.end > 1;
+    if (!server->has_origin) {
+        outage->attempts += client->syn_count;
+        kafka_evidence_add(&outage->evidence, &client->syn);
+        kafka_evidence_add(&outage->evidence, &client->last);
+    }
+}
+
+/* A host that has lost power sends no RST, and clients keep their connections until a request times out. */
+static void scan_retransmissions(const struct scan *scan, const struct kafka_tcp_flow *client)
+{
+    const struct kafka_period *loss = kafka_periods_get(&client->losses, 0);
+    struct outage *outage = loss != NULL && kafka_period_length(*loss) >= KAFKA_MIN_SILENCE
+                                ? get_outage(scan, &kafka_tcp_peer(client)->sender, client->loss_frame)
+                                : NULL;
+
+    /* After a long pause, a firewall may merely have forgotten the connection. */
+    if (outage != NULL && ABS(kafka_time_between(&outage->silence->start.time, &loss->start)) < MIN_UNCONFIRMED) {
+        outage->stuck++;
+        kafka_evidence_add(&outage->evidence, &outage->silence->start);
+        kafka_evidence_add(&outage->evidence, &(struct kafka_frame_time){client->loss_frame, loss->end});
+    }
+}
+
+static bool is_after_failure(const struct outage *outage, const struct kafka_frame_time *event)
+{
+    return event->frame != 0 && kafka_time_between(&outage->evidence.first.time, &event->time) >= METADATA_DELAY;
+}
+
+/* Returns whether Metadata named the broker as a leader after it had closed its connection, as the failures began. */
+static bool closed_as_leader(const struct outage *outage)
+{
+    const struct kafka_silence *silence = outage->silence;
+
+    if (silence->tcp == NULL) {
+        return false;
+    }
+    const struct kafka_close_info closed = kafka_tcp_find_close(silence->tcp);
+    return closed.frame != 0 && !closed.by_client && silence->led.frame > closed.frame &&
+           kafka_time_between(&silence->led.time, &outage->evidence.first.time) < METADATA_DELAY;
+}
+
+static const char *describe_failures(const struct kafka_finding_report *report, const struct outage *outage)
+{
+    int64_t count = outage->attempts > 0 ? outage->attempts : outage->stuck;
+
+    return wmem_strdup_printf(report->scope, "%" PRId64 " %s%s", count,
+                              outage->attempts > 0 ? "failed connection attempt" : "unresponsive connection",
+                              kafka_report_plural(count));
+}
+
+static const char *describe_end(const struct outage *outage)
+{
+    if (outage->silence->end.frame != 0) {
+        return outage->silence->start.frame != 0 ? "responded again later" : "responded later";
+    }
+    return outage->listener == &unknown_listener ? "never responded" : "did not respond again";
+}
+
+/* A Metadata response covers only the topics that were requested, so the broker may lead more. */
+static void name_partitions(const struct kafka_finding_report *report, const struct kafka_advertised *broker,
+                            const char *verb, struct kafka_finding *finding)
+{
+    uint32_t named = MIN(broker->led, G_N_ELEMENTS(broker->first_led));
+
+    if (named == 0) {
+        return;
+    }
+    wmem_strbuf_t *text = wmem_strbuf_new(report->scope, finding->summary);
+    wmem_strbuf_append_printf(text, "; it %s at least", verb);
+    for (uint32_t i = 0; i < named; i++) {
+        wmem_strbuf_append_printf(
+            text, "%s %s", i > 0 ? "," : "",
+            kafka_report_partition(report, broker->first_led[i].topic, broker->first_led[i].partition));
+    }
+    if (broker->led > named) {
+        wmem_strbuf_append_printf(text, " and %u more", broker->led - named);
+    }
+    finding->summary = wmem_strbuf_get_str(text);
+    finding->topic = kafka_report_topic(report, broker->first_led->topic);
+    finding->partition = broker->first_led->partition;
+}
+
+static void report_down(const struct scan *scan, const struct outage *outage)
+{
+    struct kafka_finding_report *report = scan->report;
+    const struct kafka_silence *silence = outage->silence;
+    const struct kafka_listener *named = find_named(scan, outage->endpoint->port);
+    int64_t duration = kafka_evidence_duration(&outage->evidence);
+    bool is_leader = is_after_failure(outage, &silence->led);
+    bool is_alone = (silence->start.frame != 0 || duration >= MIN_UNCONFIRMED) &&
+                    (outage->listener == &unknown_listener || outage->listener->is_only_broker ||
+                     (named != NULL && named->is_only_broker && !named->is_shared));
+    bool has_vanished = outage->stuck > 0 && outage->stuck + outage->attempts > 1 &&
+                        (outage->listener->advertised.led > 0 || named != NULL);
+    bool is_sudden = (silence->is_abrupt || has_vanished || closed_as_leader(outage)) && duration >= MIN_UNCONFIRMED &&
+                     kafka_time_between(&silence->start.time, &outage->evidence.first.time) < MIN_UNCONFIRMED;
+
+    if (!is_leader && !is_alone && !is_sudden) {
+        return;
+    }
+    struct kafka_evidence evidence = {0};
+    kafka_evidence_add_frame(&evidence, silence->start.frame);
+    kafka_evidence_add(&evidence, &outage->evidence.first);
+    kafka_evidence_add_frame(&evidence, silence->led.frame);
+    kafka_evidence_add_frame(&evidence, silence->end.frame);
+    kafka_evidence_merge(&evidence, &outage->evidence);
+    int32_t id = outage->listener->peer != NULL ? kafka_report_broker_id(report, outage->listener->peer)
+                                                : outage->listener->advertised.id;
+    struct kafka_finding *finding = kafka_report_add(
+        report, KAFKA_FINDING_BROKER_DOWN, &evidence, "%s at %s was unreachable for at least %s (%s) and %s",
+        id >= 0 ? wmem_strdup_printf(report->scope, "Broker %d", id) : "The broker",
+        kafka_report_endpoint(report, outage->endpoint), kafka_report_duration(report, duration),
+        describe_failures(report, outage), describe_end(outage));
+    finding->broker = id;
+    finding->count = outage->attempts;
+    finding->is_likely = !is_leader || outage->attempts == 0;
+    finding->address = kafka_report_address(report, outage->endpoint);
+    if (!outage->listener->is_shared) {
+        name_partitions(report, &silence->leader, is_leader ? "was still the leader of" : "had been the leader of",
+                        finding);
+    }
+}
+
+static void report_unreachable(struct kafka_finding_report *report, const struct outage *outage)
+{
+    const struct kafka_listener *listener = outage->listener;
+    const struct kafka_advertised *broker = &listener->advertised;
+    bool is_named = broker->endpoint.length == 0;
+    bool is_current = is_after_failure(outage, &outage->silence->listed);
+    bool is_alive = is_current && (listener->is_only_broker ||
+                                   kafka_time_between(&outage->evidence.first.time, &outage->silence->listed.time) >=
+                                       MAX_FENCING_DELAY);
+
+    /* With host names, failures that precede the Metadata response may be those of a stale bootstrap address. */
+    if (broker->host == NULL || outage->has_data ||
+        (is_named && outage->evidence.first.frame < listener->advertised_frame) ||
+        (!is_current && kafka_evidence_duration(&outage->evidence) < MIN_UNCONFIRMED)) {
+        return;
+    }
+    struct kafka_evidence evidence = {0};
+    kafka_evidence_add_frame(&evidence, listener->advertised_frame);
+    kafka_evidence_add(&evidence, &outage->evidence.first);
+    kafka_evidence_merge(&evidence, &outage->evidence);
+    struct kafka_finding *finding = kafka_report_add(
+        report, KAFKA_FINDING_ADVERTISED_UNREACHABLE, &evidence,
+        "%s is advertised to %s %s %s, which never responded (%s in %s)%s",
+        listener->is_shared ? "A broker" : wmem_strdup_printf(report->scope, "Broker %d", broker->id),
+        kafka_report_client(report, listener->recipient), is_named ? "by a host name that appears to resolve to" : "as",
+        kafka_report_endpoint(report, outage->endpoint), describe_failures(report, outage),
+        kafka_report_duration(report, kafka_evidence_duration(&evidence)),
+        is_alive ? "" : "; the broker itself may be down");
+    finding->client_id = listener->recipient->client_id;
+    finding->count = outage->attempts;
+    finding->is_likely = is_named || !is_alive;
+    finding->address = kafka_report_address(report, outage->endpoint);
+    finding->broker = listener->is_shared ? -1 : broker->id;
+    if (!listener->is_shared) {
+        name_partitions(report, broker, "leads", finding);
+    }
+}
+
+/* Returns whether later Metadata responses omit the listener, which shows that the cluster has lost the broker too. */
+static bool is_withdrawn(const struct scan *scan, const struct kafka_listener *listener)
+{
+    const struct kafka_listener *source = listener->source != NULL ? find_listener(scan, listener->source) : NULL;
+
+    return source != NULL && !listener->is_shared && source->last_advertised_frame > listener->last_advertised_frame;
+}
+
+static void report_outage(void *key, void *value, void *context)
+{
+    const struct scan *scan = context;
+    const struct outage *outage = value;
+
+    (void)key;
+    if ((outage->attempts < MIN_ATTEMPTS && outage->stuck == 0) ||
+        kafka_evidence_duration(&outage->evidence) < KAFKA_MIN_SILENCE) {
+        return;
+    }
+    if (outage->listener->peer != NULL || outage->listener == &unknown_listener ||
+        is_withdrawn(scan, outage->listener)) {
+        report_down(scan, outage);
+    } else {
+        report_unreachable(scan->report, outage);
+    }
+}
+
+static void report_findings(const void *state, struct kafka_finding_report *report)
+{
+    struct scan scan = {state, report, wmem_map_new(report->scope, kafka_str_hash, g_str_equal), false};
+
+    for (const struct kafka_tcp *tcp = report->history->tcp->newest; tcp != NULL; tcp = tcp->previous) {
+        scan.has_traffic |=
+            (tcp->first_payload_frame != 0 || (tcp->flows[0].syn_count > 0 && tcp->flows[1].syn_count > 0)) &&
+            (has_kafka_port(&scan, &tcp->flows[0].sender) || has_kafka_port(&scan, &tcp->flows[1].sender));
+    }
+    for (const struct kafka_tcp *tcp = report->history->tcp->newest; tcp != NULL; tcp = tcp->previous) {
+        if (tcp->client != NULL) {
+            scan_attempt(&scan, tcp->client);
+            scan_retransmissions(&scan, tcp->client);
+        }
+    }
+    wmem_map_foreach(scan.outages, report_outage, &scan);
+}
+
+const struct kafka_detector kafka_outage_detector = {
+    .create = kafka_listeners_new,
+    .on_error = kafka_listeners_on_error,
+    .on_message = kafka_listeners_on_message,
+    .report = report_findings,
+};

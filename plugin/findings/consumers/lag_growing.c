@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Finds groups whose committed offsets fall ever further behind. Fetch offsets would hide that: clients fetch ahead. */
+#include <inttypes.h>
+
+#include "history/fetch/lag.h"
+#include "findings/consumers/detectors.h"
+#include "findings/consumers/trend.h"
+#include "containers/list.h"
+#include "history/topic_ids.h"
+
+#define MAX_GROUPS 8192
+#define MAX_OFFSET (INT64_C(1) << 59)
+
+struct detector {
+    struct kafka_keyed *groups;     /* group → struct group */
+    struct kafka_keyed *partitions; /* group, topic, partition → struct partition */
+};
+
+struct partition {
+    struct kafka_commit_lag latest;
+    int64_t assumed; /* offsets presumably written since the high watermark was reported */
+};
+
+struct group {
+    struct kafka_trend trend;
+    int64_t lag; /* sum over the partitions */
+    uint32_t partitions;
+    struct kafka_commit_lag worst; /* the partition that is furthest behind */
+    const char *client_id;         /* which committed it */
+};
+
+static void *create(struct kafka_history *history)
+{
+    struct detector *detector = wmem_new(history->scope, struct detector);
+
+    detector->groups = kafka_keyed_new(history, sizeof(struct group), MAX_GROUPS);
+    detector->partitions = kafka_keyed_new(history, sizeof(struct partition), KAFKA_KEYED_LIMIT);
+    return detector;
+}
+
+static void add(int64_t *total, int64_t change)
+{
+    *total = CLAMP(*total + change, -MAX_OFFSET, MAX_OFFSET);
+}
+
+static void track_partition(const struct detector *detector, const struct kafka_sender *sender, struct group *group,
+                            struct kafka_commit_lag commit, struct kafka_lag_sample *sample)
+{
+    const struct kafka_topic_partition *at = &commit.topic_partition;
+    struct partition *partition =
+        kafka_keyed_get(detector->partitions, &(struct kafka_key){{sender->group, at->topic}, {at->partition}});
+    const struct kafka_commit_lag *previous = &partition->latest;
+    int64_t assumed = 0;
+
+    commit.lag = MIN(commit.lag, MAX_OFFSET);
+    /* Neither the backlog of a new partition nor a rewind is growth. */
+    if (previous->frame == 0) {
+        group->partitions++;
+    } else if (commit.offset >= previous->offset) {
+        add(&sample->growth, commit.lag - previous->lag);
+        add(&sample->consumed, MIN(commit.offset - previous->offset, MAX_OFFSET));
+        /* A slow consumer rarely fetches. Until it does, working through its buffer does not show that it catches up.
+         */
+        if (commit.frame == previous->frame && commit.lag > 0) {
+            assumed = CLAMP(partition->assumed + previous->lag - commit.lag, 0, MAX_OFFSET);
+        }
+    }
+    add(&sample->growth, assumed - partition->assumed);
+    add(&sample->assumed, assumed - partition->assumed);
+    add(&group->lag, commit.lag - previous->lag);
+    *partition = (struct partition){commit, assumed};
+    if (commit.lag >= group->worst.lag || kafka_topic_partitions_equal(at, &group->worst.topic_partition)) {
+        group->worst = commit;
+        group->client_id = sender->client_id;
+    }
+}
+
+static void on_message(void *state, const struct kafka_observation *seen)
+{
+    const struct detector *detector = state;
+
+    if (!seen->info.is_request || seen->state->commits == NULL || seen->sender->group == NULL) {
+        return;
+    }
+    struct group *group = kafka_keyed_get(detector->groups, &(struct kafka_key){.refs = {seen->sender->group}});
+    struct kafka_lag_sample sample = group->trend.latest;
+    for (uint32_t i = 0; i < kafka_list_count(seen->state->commits); i++) {
+        const struct kafka_commit_lag *commit = wmem_array_index(seen->state->commits, i);
+        if (kafka_commit_lag_is_valid(seen->history->watermarks, commit)) {
+            track_partition(detector, seen->sender, group, *commit, &sample);
+            sample.at = seen->info.at;
+        }
+    }
+    if (sample.at.frame == seen->info.at.frame) {
+        kafka_trend_add(&group->trend, &sample);
+    }
+}
+
+static void add_finding(struct kafka_finding_report *report, const struct group *group,
+                        const struct kafka_lag_sample *start)
+{
+    const struct kafka_lag_sample *end = &group->trend.latest;
+    const struct kafka_topic_partition *worst = &group->worst.topic_partition;
+    const char *name = kafka_keyed_key(group)->refs[0];
+    const char *topic = kafka_report_topic(report, worst->topic);
+    const char *several = wmem_strdup_printf(report->scope, "%u partitions including ", group->partitions);
+    struct kafka_evidence evidence = {0};
+
+    kafka_evidence_add(&evidence, &start->at);
+    kafka_evidence_add(&evidence, &end->at);
+    kafka_evidence_add_frame(&evidence, group->worst.frame);
+    struct kafka_finding *finding = kafka_report_add(
+        report, KAFKA_FINDING_LAG_GROWING, &evidence,
+        "The lag of group %s on %s%s grew by %" PRId64 " offsets in %s, reaching %s%" PRId64
+        ", while its commits advanced by %" PRId64,
+        name, group->partitions > 1 ? several : "", kafka_report_partition(report, worst->topic, worst->partition),
+        end->growth - end->assumed - start->growth, kafka_report_duration(report, kafka_evidence_duration(&evidence)),
+        end->assumed > 0 ? "at least " : "", group->lag, end->consumed - start->consumed);
+    finding->is_likely = group->worst.topic_id != NULL &&
+                         kafka_topic_ids_is_inferred(report->history->topic_ids, &group->worst.topic_id->ref);
+    finding->group = name;
+    finding->client_id = group->client_id;
+    finding->topic = topic;
+    finding->partition = group->worst.lag > group->lag - group->lag / 4 ? worst->partition : -1;
+    finding->offset = finding->partition >= 0 ? group->worst.offset : -1;
+    finding->count = group->lag;
+}
+
+static void report_findings(const void *state, struct kafka_finding_report *report)
+{
+    const struct detector *detector = state;
+
+    for (const struct group *group = NULL; (group = kafka_keyed_next(detector->groups, group)) != NULL;) {
+        const struct kafka_lag_sample *start = kafka_trend_find_rise(&group->trend);
+        if (start != NULL && kafka_commit_lag_is_valid(report->history->watermarks, &group->worst)) {
+            add_finding(report, group, start);
+        }
+    }
+}
+
+const struct kafka_detector kafka_lag_growing_detector = {
+    .create = create,
+    .on_message = on_message,
+    .report = report_findings,
+};

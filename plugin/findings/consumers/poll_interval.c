@@ -1,0 +1,282 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Finds members that drop out of their group while their process lives on. Clients with a poll timer leave by
+ * themselves (KIP-62). Others are evicted, because they send no heartbeats or do not rejoin while they process records.
+ */
+#include <inttypes.h>
+#include <string.h>
+
+#include "findings/consumers/detectors.h"
+#include "history/group/offsets.h"
+#include "history/group/rebalances.h"
+#include "history/group/session_timeouts.h"
+#include "containers/list.h"
+
+#define MIN_DROPOUTS 2 /* unless the client states the reason */
+#define MIN_BUSY_MS  2000
+#define MAX_LISTED   3
+
+/* A stuck consumer can still commit twice: on the auto-commit timer, and when it gives up its partitions. */
+#define RECENT_COMMITS 3
+
+struct detector {
+    struct kafka_keyed *groups;    /* group → struct group */
+    struct kafka_keyed *consumers; /* group, connection → struct consumer */
+    struct kafka_keyed *members;   /* group, member ID → struct member */
+};
+
+struct group {
+    uint32_t stated;      /* leaves that give the poll timeout as their reason */
+    uint32_t unexplained; /* leaves after a stall that were followed by a join */
+    uint32_t pending;     /* further such leaves by the same consumers, with no join yet */
+    uint32_t evictions;
+    const struct kafka_member_event *join;              /* the latest one, for its timeouts */
+    const struct kafka_sender *clients[MAX_LISTED + 1]; /* the first to drop out */
+    unsigned client_count;
+    const struct kafka_topic *topic;
+    bool has_several_topics;
+    struct kafka_evidence evidence;
+};
+
+struct consumer {
+    const struct kafka_member_event *join;
+    const struct kafka_member_event *leave;          /* without a reason, since `join` */
+    struct kafka_frame_time commits[RECENT_COMMITS]; /* that advanced an offset, latest first */
+    bool has_dropped_out;                            /* ever, on this connection */
+    bool is_pending;                                 /* `leave` counts in group.pending */
+};
+
+struct member {
+    struct kafka_frame_time notified; /* of a rebalance that it has not joined yet */
+    bool is_gone;
+};
+
+static void *create(struct kafka_history *history)
+{
+    struct detector *detector = wmem_new(history->scope, struct detector);
+
+    detector->groups = kafka_keyed_new(history, sizeof(struct group), KAFKA_KEYED_LIMIT);
+    detector->consumers = kafka_keyed_new_window(history, sizeof(struct consumer), KAFKA_KEYED_LIMIT);
+    detector->members = kafka_keyed_new_window(history, sizeof(struct member), KAFKA_KEYED_LIMIT);
+    return detector;
+}
+
+static void *get(struct kafka_keyed *map, const struct kafka_observation *seen, const void *within_group)
+{
+    return kafka_keyed_get(map, &(struct kafka_key){.refs = {seen->sender->group, within_group}});
+}
+
+/* An event that was not captured counts as long ago. */
+static bool has_elapsed(const struct kafka_frame_time *from, const struct kafka_frame_time *to, int64_t milliseconds)
+{
+    return from->frame == 0 || kafka_time_between(&from->time, &to->time) / KAFKA_MILLISECOND >= milliseconds;
+}
+
+static void add_dropout(struct group *group, uint32_t *counter, const struct kafka_observation *seen,
+                        const struct kafka_frame_time *at)
+{
+    (*counter)++;
+    kafka_evidence_add(&group->evidence, at);
+    for (unsigned i = 0; i < group->client_count; i++) {
+        if (group->clients[i]->client_id == seen->sender->client_id &&
+            group->clients[i]->address == seen->sender->address) {
+            return;
+        }
+    }
+    if (group->client_count < G_N_ELEMENTS(group->clients)) {
+        group->clients[group->client_count++] = seen->sender;
+    }
+}
+
+/* Distinguishes a poll timeout from a deliberate unsubscribe. `timeout` is the rebalance timeout in milliseconds. */
+static bool was_stuck(const struct consumer *consumer, int64_t timeout)
+{
+    const struct kafka_frame_time joined = consumer->join != NULL ? consumer->join->at : (struct kafka_frame_time){0};
+    const struct kafka_frame_time *left = &consumer->leave->at;
+    const struct kafka_frame_time *delivery = &consumer->leave->last_delivery;
+    bool had_records = delivery->frame > joined.frame || consumer->commits[0].frame != 0;
+
+    if (had_records && timeout > 0 && has_elapsed(&joined, left, timeout) &&
+        has_elapsed(&consumer->commits[RECENT_COMMITS - 1], left, timeout)) {
+        return true;
+    }
+    /* In some clients, such as aiokafka, the rebalance timeout is unrelated to the poll interval. */
+    return delivery->frame > MAX(joined.frame, consumer->commits[0].frame) && has_elapsed(delivery, left, MIN_BUSY_MS);
+}
+
+static void track_event(const struct detector *detector, const struct kafka_observation *seen,
+                        const struct kafka_member_event *event)
+{
+    struct group *group = get(detector->groups, seen, NULL);
+    struct consumer *consumer = get(detector->consumers, seen, seen->connection);
+
+    if (!event->is_leave) {
+        if (consumer->leave != NULL && !consumer->leave->is_rejected && was_stuck(consumer, event->rebalance_timeout)) {
+            add_dropout(group, &group->unexplained, seen, &consumer->leave->at);
+            consumer->has_dropped_out = true;
+        }
+        group->pending -= consumer->is_pending && group->pending > 0;
+        *consumer = (struct consumer){.join = event, .has_dropped_out = consumer->has_dropped_out};
+        group->join = event;
+    } else if (event->reason == NULL) {
+        consumer->leave = event;
+        if (consumer->has_dropped_out && !consumer->is_pending &&
+            was_stuck(consumer, consumer->join->rebalance_timeout)) {
+            consumer->is_pending = true;
+            add_dropout(group, &group->pending, seen, &event->at);
+        }
+    } else if (strstr(event->reason, "poll timeout") != NULL) {
+        add_dropout(group, &group->stated, seen, &event->at);
+    }
+    if (event->is_leave) {
+        ((struct member *)get(detector->members, seen, seen->sender->member))->is_gone = true;
+    }
+}
+
+static void track_commit(struct consumer *consumer, const struct kafka_observation *seen)
+{
+    for (uint32_t i = 0; consumer->leave == NULL && i < kafka_list_count(seen->state->offsets); i++) {
+        const struct kafka_group_offset *offset = wmem_array_index(seen->state->offsets, i);
+        if (offset->offset > offset->previous) {
+            memmove(consumer->commits + 1, consumer->commits, sizeof consumer->commits - sizeof consumer->commits[0]);
+            consumer->commits[0] = seen->info.at;
+            return;
+        }
+    }
+}
+
+static void track_assignment(struct group *group, struct kafka_topics *topics, wmem_array_t *assignment)
+{
+    struct kafka_topic_cache cache = {0};
+
+    for (uint32_t i = 0; i < kafka_list_count(assignment); i++) {
+        const struct kafka_assigned *assigned = wmem_array_index(assignment, i);
+        const struct kafka_topic *topic =
+            assigned->is_task ? NULL : kafka_topic_intern_cached(topics, &cache, &assigned->ref.topic);
+        if (group->topic != NULL && group->topic != topic) {
+            group->has_several_topics |= kafka_topic_intern_name(topics, &group->topic->ref) != topic;
+        }
+        group->topic = topic;
+    }
+}
+
+static void on_message(void *state, const struct kafka_observation *seen)
+{
+    const struct detector *detector = state;
+    const struct kafka_member_event *event = seen->state->member_event;
+
+    if (seen->sender->group == NULL) {
+        return;
+    }
+    if (seen->info.is_request) {
+        if (event != NULL && !event->is_removal) {
+            track_event(detector, seen, event);
+        }
+    } else if (seen->info.api_key == KAFKA_API_OFFSET_COMMIT) {
+        track_commit(get(detector->consumers, seen, seen->connection), seen);
+    } else if (seen->state->member_change != NULL) {
+        track_assignment(get(detector->groups, seen, NULL), seen->history->topics,
+                         seen->state->member_change->membership.assignment);
+        kafka_keyed_remove(detector->members, &(struct kafka_key){.refs = {seen->sender->group, seen->sender->member}});
+    }
+}
+
+static void on_error(void *state, const struct kafka_observation *seen, const struct kafka_response_error *error)
+{
+    const struct detector *detector = state;
+
+    if (seen->sender->group == NULL || seen->sender->member == NULL) {
+        return;
+    }
+    struct member *member = get(detector->members, seen, seen->sender->member);
+    if (error->code == KAFKA_ERROR_REBALANCE_IN_PROGRESS && member->notified.frame == 0) {
+        member->notified = seen->info.at;
+    } else if (error->code == KAFKA_ERROR_UNKNOWN_MEMBER_ID && !member->is_gone) {
+        struct group *group = get(detector->groups, seen, NULL);
+        /* The rebalance began up to a heartbeat interval before the member learned of it. */
+        int64_t late = MAX(group->join != NULL ? group->join->rebalance_timeout / 2 : 0, MIN_BUSY_MS);
+        member->is_gone = true;
+        if (seen->state->session_timeout != NULL ||
+            (member->notified.frame != 0 && has_elapsed(&member->notified, &seen->info.at, late))) {
+            add_dropout(group, &group->evictions, seen, &seen->info.at);
+        }
+    }
+}
+
+static const char *list_clients(const struct kafka_finding_report *report, const struct group *group)
+{
+    wmem_strbuf_t *text = wmem_strbuf_new(report->scope, kafka_report_client(report, group->clients[0]));
+
+    for (unsigned i = 1; i < group->client_count; i++) {
+        wmem_strbuf_append(text, i + 1 < group->client_count ? ", " : " and ");
+        wmem_strbuf_append(text, i < MAX_LISTED ? kafka_report_client(report, group->clients[i]) : "others");
+    }
+    return wmem_strbuf_get_str(text);
+}
+
+static const char *describe(const struct kafka_finding_report *report, const struct group *group)
+{
+    const char *rejoined = wmem_strdup_printf(report->scope, "and rejoined %u time%s without restarting",
+                                              group->unexplained, kafka_report_plural(group->unexplained));
+    const struct {
+        uint32_t count;
+        const char *before;
+        const char *after;
+    } ways[] = {
+        {group->stated, "left", "because the poll timeout expired"},
+        {group->unexplained + group->pending, "left after a stall", rejoined},
+        {group->evictions, group->client_count > 1 ? "were evicted" : "was evicted",
+         "after missing heartbeats or a rebalance while still running"},
+    };
+    wmem_strbuf_t *text = wmem_strbuf_new(report->scope, "");
+
+    for (size_t i = 0; i < G_N_ELEMENTS(ways); i++) {
+        if (ways[i].count > 0) {
+            wmem_strbuf_append_printf(text, "%s%s %u time%s %s", wmem_strbuf_get_len(text) > 0 ? ", and " : "",
+                                      ways[i].before, ways[i].count, kafka_report_plural(ways[i].count), ways[i].after);
+        }
+    }
+    /* Only a client that states the reason is known to send its poll interval as the rebalance timeout. */
+    if ((group->stated > 0 || group->evictions > 0) && group->join != NULL && group->join->rebalance_timeout > 0) {
+        wmem_strbuf_append_printf(text, " (%s %" PRId64 " ms",
+                                  group->stated > 0 ? "maximum poll interval" : "rebalance timeout",
+                                  group->join->rebalance_timeout);
+        if (group->evictions > 0 && group->join->session_timeout > 0) {
+            wmem_strbuf_append_printf(text, ", session timeout %" PRId64 " ms", group->join->session_timeout);
+        }
+        wmem_strbuf_append_c(text, ')');
+    }
+    return wmem_strbuf_get_str(text);
+}
+
+static void report_findings(const void *state, struct kafka_finding_report *report)
+{
+    const struct detector *detector = state;
+
+    for (const struct group *group = NULL; (group = kafka_keyed_next(detector->groups, group)) != NULL;) {
+        const char *name = kafka_keyed_key(group)->refs[0];
+        int64_t count = (int64_t)group->stated + group->unexplained + group->evictions;
+        if (group->stated == 0 && count < MIN_DROPOUTS) {
+            continue;
+        }
+        struct kafka_finding *finding =
+            kafka_report_add(report, KAFKA_FINDING_POLL_INTERVAL, &group->evidence, "In group %s, %s %s", name,
+                             list_clients(report, group), describe(report, group));
+        finding->is_likely = group->stated == 0;
+        finding->group = name;
+        finding->client_id = group->clients[0]->client_id;
+        finding->topic =
+            group->topic != NULL && !group->has_several_topics ? kafka_report_topic(report, group->topic) : NULL;
+        finding->count = count + group->pending;
+        if (group->evictions > 0) {
+            finding->settings = wmem_strdup_printf(report->scope, "%s, session.timeout.ms", finding->settings);
+        }
+    }
+}
+
+const struct kafka_detector kafka_poll_interval_detector = {
+    .create = create,
+    .on_error = on_error,
+    .on_message = on_message,
+    .report = report_findings,
+};

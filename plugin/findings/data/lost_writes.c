@@ -1,0 +1,314 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * acked-records-lost, from the producer's side: offsets that one leader acknowledged are assigned again, or that leader
+ * must truncate them when it becomes a follower (KIP-595).
+ */
+#include <string.h>
+
+#include "findings/data/detectors.h"
+#include "findings/data/place.h"
+#include "findings/data/writes.h"
+
+/* Per partition. Recent acknowledgments remain separate runs, so that the evidence starts at the first lost one. */
+#define MAX_RUNS    4096
+#define RECENT_RUNS 1024
+#define MERGED_RUNS 2048
+
+/* Consecutive offsets that were acknowledged on one connection. */
+struct run {
+    int64_t first;
+    int64_t end;
+    const struct kafka_connection *connection;
+    const struct kafka_sender *sender;
+    struct kafka_frame_time at; /* of the latest response */
+    uint32_t crc;               /* of the latest batch */
+    bool awaits_followers;
+};
+
+struct log {
+    struct run *runs; /* in order of acknowledgment */
+    uint32_t count;
+    uint32_t capacity;
+    const struct kafka_topic *id; /* the topic ID in requests, or NULL */
+    int64_t end;                  /* highest in `runs` */
+    uint32_t loss_frame;          /* identifies the latest loss */
+    bool is_ambiguous;            /* several clusters have this partition */
+};
+
+struct loss {
+    struct run lost;                        /* the first run, widened to all lost offsets */
+    const struct kafka_connection *witness; /* whose acknowledgment was contradicted */
+    int64_t count;
+    bool is_lower_bound;
+    bool has_several_clients;
+    struct kafka_evidence evidence;
+};
+
+struct state {
+    struct kafka_writes writes;
+    struct kafka_keyed *logs;   /* by topic and partition */
+    struct kafka_keyed *losses; /* by topic, partition and frame */
+    const struct kafka_field *diverging_end;
+    const struct kafka_observation *seen; /* during a walk */
+};
+
+static void *create(struct kafka_history *history)
+{
+    struct state *state = wmem_new0(history->scope, struct state);
+
+    kafka_writes_init(&state->writes, history);
+    state->logs = kafka_keyed_new(history, sizeof(struct log), KAFKA_KEYED_LIMIT);
+    state->losses = kafka_keyed_new(history, sizeof(struct loss), KAFKA_KEYED_LIMIT);
+    state->diverging_end =
+        kafka_field_at(kafka_apis[KAFKA_API_FETCH].response, "Responses.Partitions.DivergingEpoch.EndOffset");
+    return state;
+}
+
+/* A log stays under its topic ID if the name was learned later, which is typical of a leader change. */
+static struct log *find_log(const struct state *state, const struct kafka_topic *topic,
+                            const struct kafka_topic *wire_topic, int32_t partition)
+{
+    struct log *log = kafka_keyed_find(state->logs, &(struct kafka_key){{wire_topic}, {partition}});
+
+    return log != NULL ? log : kafka_keyed_find(state->logs, &(struct kafka_key){{topic}, {partition}});
+}
+
+static struct kafka_key loss_key(const struct log *log)
+{
+    struct kafka_key key = *kafka_keyed_key(log);
+
+    key.numbers[1] = log->loss_frame;
+    return key;
+}
+
+static bool is_same_broker(const struct kafka_connection *one, const struct kafka_connection *other)
+{
+    const struct kafka_endpoint *a = &one->broker.endpoint;
+    const struct kafka_endpoint *b = &other->broker.endpoint;
+
+    return (a->port == b->port && memcmp(a->address, b->address, sizeof a->address) == 0) ||
+           (one->broker.frame != 0 && other->broker.frame != 0 && one->broker.id >= 0 &&
+            one->broker.id == other->broker.id);
+}
+
+static void add_lost(struct loss *loss, const struct run *run, int64_t first)
+{
+    if (loss->count == 0) {
+        loss->lost = *run;
+        loss->lost.first = first;
+    }
+    loss->lost.first = MIN(loss->lost.first, first);
+    loss->lost.end = MAX(loss->lost.end, run->end);
+    loss->lost.awaits_followers |= run->awaits_followers;
+    loss->has_several_clients |= run->sender->client_id != loss->lost.sender->client_id;
+    loss->count = kafka_add64(loss->count, run->end - first);
+    kafka_evidence_add(&loss->evidence, &run->at);
+}
+
+/* Moves what the broker of `leader` acknowledged from `offset` onward to a new loss. */
+static void truncate_log(struct state *state, const struct kafka_observation *seen, struct log *log,
+                         const struct kafka_connection *leader, int64_t offset)
+{
+    log->loss_frame = seen->info.at.frame;
+    const struct kafka_key key = loss_key(log);
+    struct loss *loss = kafka_keyed_get(state->losses, &key);
+    uint32_t kept = 0;
+
+    kafka_evidence_add(&loss->evidence, &seen->info.at);
+    loss->witness = leader;
+    loss->is_lower_bound = offset <= log->runs[0].first;
+    log->end = 0;
+    for (uint32_t i = 0; i < log->count; i++) {
+        struct run run = log->runs[i];
+        if (run.end > offset && is_same_broker(run.connection, leader)) {
+            add_lost(loss, &run, MAX(run.first, offset));
+            run.end = offset;
+        }
+        if (run.first < run.end) {
+            log->runs[kept++] = run;
+            log->end = MAX(log->end, run.end);
+        }
+    }
+    log->count = kept;
+}
+
+/*
+ * Truncates the log if the client received one of these offsets before, on another connection. Different clients may
+ * be using different clusters, and the same batch at the same offset has passed through a proxy.
+ */
+static void check_overlap(struct state *state, const struct kafka_observation *seen, struct log *log,
+                          const struct run *run)
+{
+    for (uint32_t i = log->count; i-- > 0;) {
+        const struct run *old = &log->runs[i];
+        if (old->connection == run->connection) {
+            if (old->end > run->first) {
+                log->count = 0; /* The broker stayed up, so the topic was created again. */
+                log->end = 0;
+                return;
+            }
+        } else if (old->first < run->end && run->first < old->end && old->sender->address == run->sender->address &&
+                   old->sender->client_id == run->sender->client_id) {
+            if ((old->end != run->end || old->crc != run->crc) && old->at.frame < seen->exchange->request_frame) {
+                truncate_log(state, seen, log, old->connection, run->first);
+            }
+            return;
+        }
+    }
+}
+
+/* Returns whether the run continues the truncated log. */
+static bool continues_loss(struct state *state, const struct kafka_observation *seen, struct log *log,
+                           const struct run *run)
+{
+    const struct kafka_key key = loss_key(log);
+    struct loss *loss = log->loss_frame != 0 ? kafka_keyed_find(state->losses, &key) : NULL;
+
+    if (loss == NULL || run->first != loss->lost.end || run->first == log->end ||
+        !is_same_broker(run->connection, loss->lost.connection)) {
+        return false;
+    }
+    /* A client does not return to a deposed leader, but other clients may have stale metadata. */
+    if (seen->exchange->request_frame > log->loss_frame && run->connection == loss->witness) {
+        log->is_ambiguous = true;
+        kafka_keyed_remove(state->losses, &key);
+    } else {
+        add_lost(loss, run, run->first);
+    }
+    return true;
+}
+
+/* Makes room in a full log by merging all but the recent runs and, if too many remain, dropping the oldest. */
+static void compact(struct log *log)
+{
+    struct run *runs = log->runs;
+    uint32_t kept = 1;
+
+    for (uint32_t i = 1; i < MAX_RUNS; i++) {
+        struct run run = runs[i];
+        if (i < MAX_RUNS - RECENT_RUNS && runs[kept - 1].connection == run.connection &&
+            runs[kept - 1].end == run.first) {
+            run.first = runs[--kept].first;
+        }
+        runs[kept++] = run;
+    }
+    log->count = MIN(kept, MERGED_RUNS + RECENT_RUNS);
+    memmove(runs, runs + (kept - log->count), log->count * sizeof *runs);
+}
+
+static void append(wmem_allocator_t *scope, struct log *log, struct run run)
+{
+    if (log->count == MAX_RUNS) {
+        compact(log);
+    } else if (log->count == log->capacity) {
+        log->capacity = MAX(2 * log->capacity, 1);
+        log->runs = wmem_realloc(scope, log->runs, log->capacity * sizeof run);
+    }
+    log->runs[log->count++] = run;
+    log->end = MAX(log->end, run.end);
+}
+
+static void on_write(void *context, const struct kafka_observation *seen, const struct kafka_write *write)
+{
+    struct state *state = context;
+    const struct kafka_topic *id = write->wire_topic->ref.is_id ? write->wire_topic : NULL;
+    struct log *log = find_log(state, write->topic, write->wire_topic, write->partition);
+    const struct run run = {write->first,
+                            write->end,
+                            seen->connection,
+                            seen->sender,
+                            seen->info.at,
+                            write->crc,
+                            seen->exchange->awaits_followers};
+
+    log = kafka_keyed_get(state->logs,
+                          log != NULL ? kafka_keyed_key(log) : &(struct kafka_key){{write->topic}, {write->partition}});
+    if (log->is_ambiguous || continues_loss(state, seen, log, &run)) {
+        return;
+    }
+    bool is_new_topic = id != NULL && log->id != NULL ? id != log->id : run.first == 0;
+    if (is_new_topic) {
+        log->count = 0;
+        log->end = 0;
+    } else if (run.first < log->end) {
+        check_overlap(state, seen, log, &run);
+    }
+    log->id = id != NULL ? id : log->id;
+    append(seen->history->scope, log, run);
+}
+
+/* Returns whether the Fetch request came from the broker at the other end of `leader`. */
+static bool is_follower(const struct kafka_observation *seen, const struct kafka_connection *leader)
+{
+    int32_t id = kafka_brokers_find(seen->history->brokers, &leader->broker, seen->info.at.frame, true);
+    const uint8_t *address = leader->broker.endpoint.address;
+    size_t size = sizeof leader->broker.endpoint.address;
+
+    return id >= 0 ? id == seen->state->fetch.replica
+                   : memcmp(address, seen->connection->client_endpoint.address, size) == 0 &&
+                         memcmp(address, seen->connection->broker.endpoint.address, size) != 0;
+}
+
+static void on_fetch_leaf(void *context, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)
+{
+    struct state *state = context;
+    const struct kafka_observation *seen = state->seen;
+
+    if (leaf->field != state->diverging_end || leaf->integer < 0) {
+        return;
+    }
+    struct kafka_topics *topics = seen->history->topics;
+    struct log *log = find_log(state, kafka_topic_intern_name(topics, &ref->topic),
+                               kafka_topic_find(topics, &ref->topic), ref->partition);
+    for (uint32_t i = 0; log != NULL && !log->is_ambiguous && i < log->count; i++) {
+        const struct run *run = &log->runs[i];
+        if (run->end > leaf->integer && run->at.frame < seen->exchange->request_frame &&
+            is_follower(seen, run->connection)) {
+            truncate_log(state, seen, log, run->connection, leaf->integer);
+            return;
+        }
+    }
+}
+
+static void on_message(void *context, const struct kafka_observation *seen)
+{
+    struct state *state = context;
+
+    kafka_writes_complete(&state->writes, seen, on_write, state);
+    if (seen->info.api_key == KAFKA_API_FETCH && !seen->info.is_request && seen->connection->is_replication) {
+        state->seen = seen;
+        (void)kafka_walk_partitions(&seen->info.body, on_fetch_leaf, state);
+    }
+}
+
+static void on_set(void *context, const struct kafka_observation *seen, const struct kafka_record_set *set,
+                   const struct kafka_topic *topic)
+{
+    struct state *state = context;
+
+    kafka_writes_add(&state->writes, seen, set, topic);
+}
+
+static void report_losses(const void *context, struct kafka_finding_report *report)
+{
+    const struct state *state = context;
+
+    for (const struct loss *loss = NULL; (loss = kafka_keyed_next(state->losses, loss)) != NULL;) {
+        const struct kafka_key *key = kafka_keyed_key(loss);
+        const struct run *lost = &loss->lost;
+        struct kafka_finding *finding = kafka_report_add(
+            report, KAFKA_FINDING_ACKED_RECORDS_LOST, &loss->evidence,
+            "%s%" PRId64 " record%s acknowledged by %s (%s, offsets %" PRId64 " to %" PRId64
+            ", acks=%s) %s lost when the log was truncated",
+            loss->is_lower_bound ? "At least " : "", loss->count, kafka_report_plural(loss->count),
+            kafka_report_broker(report, &lost->connection->broker), kafka_place_name(report, key), lost->first,
+            lost->end - 1, lost->awaits_followers ? "all" : "1", loss->count == 1 ? "was" : "were");
+        kafka_place_describe(report, finding, key, lost->first, loss->count);
+        finding->client_id = loss->has_several_clients ? NULL : lost->sender->client_id;
+        finding->broker = kafka_report_broker_id(report, &lost->connection->broker);
+        finding->is_likely = loss->is_lower_bound;
+    }
+}
+
+const struct kafka_detector kafka_lost_writes_detector = {
+    .create = create, .on_message = on_message, .on_set = on_set, .report = report_losses};

@@ -1,0 +1,297 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * poison-pill: a key or value does not fit its schema, or lacks the framing of its topic. Resolving the records also
+ * collects the evidence (payload/evidence.h) by which later passes classify them.
+ */
+#include "findings/data/detectors.h"
+#include "findings/data/place.h"
+#include "containers/list.h"
+#include "payload/evidence.h"
+#include "payload/resolve.h"
+
+/* After this many keys or values with neither a schema ID nor a rule, only those that look framed are resolved. */
+#define SAMPLE_SIZE 256
+
+/* Up to this many unframed records are reclassified when framed ones follow. More are the topic's earlier format. */
+#define LEADING_RECORDS 32
+
+struct sample {
+    wmem_array_t *leading; /* struct suspect, or NULL */
+    unsigned unstored;     /* suspects that did not fit in `leading` */
+    uint64_t resolved[KAFKA_PART_VALUE + 1];
+    uint64_t unframed[KAFKA_PART_VALUE + 1];
+    bool has_format[KAFKA_PART_VALUE + 1];
+};
+
+/* The poison pills of a partition that were either produced or read. */
+struct pills {
+    int64_t count;
+    /* The first one. */
+    const struct kafka_sender *sender;
+    const struct kafka_exchange *exchange;
+    const struct kafka_topic *wire_topic;
+    int64_t offset; /* if produced, relative to the acknowledged one */
+    enum kafka_payload_part part;
+    enum kafka_payload_problem problem;
+    const struct kafka_payload_schema *schema; /* or NULL */
+    const void *format;                        /* identifies the schema, or else the topic's keys or values */
+    bool is_unconfirmed;                       /* as in struct kafka_payload */
+};
+
+/* A key or value that is a poison pill, or may turn out to be one. */
+struct suspect {
+    struct pills pill;
+    struct kafka_key partition;
+    int64_t identity; /* negative if produced, otherwise the offset */
+    struct kafka_frame_time at;
+    const struct kafka_payload_evidence *evidence;
+    enum kafka_evidence_kind kind;
+};
+
+struct partition {
+    struct pills produced;
+    struct pills read;
+    struct pills mismatch; /* the first one that does not fit; `problem` is KAFKA_PAYLOAD_OK if there is none */
+    struct kafka_evidence evidence;
+};
+
+struct state {
+    struct kafka_keyed *samples;
+    struct kafka_keyed *partitions;
+    struct kafka_keyed *counted; /* bool per offset, because clients fetch a poison pill again */
+    struct kafka_keyed *fitting; /* bool per pills.format that some record fits */
+    struct sample *sample;       /* of the current entry */
+    struct kafka_account account;
+    unsigned leading_count;
+};
+
+static void *create(struct kafka_history *history)
+{
+    struct state *state = wmem_new0(history->scope, struct state);
+
+    state->samples = kafka_keyed_new_window(history, sizeof(struct sample), KAFKA_KEYED_LIMIT);
+    state->partitions = kafka_keyed_new(history, sizeof(struct partition), KAFKA_KEYED_LIMIT);
+    state->counted = kafka_keyed_new(history, sizeof(bool), KAFKA_KEYED_LIMIT);
+    state->fitting = kafka_keyed_new(history, sizeof(bool), KAFKA_KEYED_LIMIT);
+    return state;
+}
+
+static void on_set(void *context, const struct kafka_observation *seen, const struct kafka_record_set *set,
+                   const struct kafka_topic *topic _U_)
+{
+    struct state *state = context;
+
+    if (state->account.frame != seen->info.at.frame) {
+        state->account = (struct kafka_account){.frame = seen->info.at.frame};
+    }
+    state->account.captured += kafka_captured_remaining(&set->records);
+}
+
+static bool on_entry(void *context, const struct kafka_observation *seen _U_, const struct kafka_entries *entries _U_,
+                     const struct kafka_topic *topic)
+{
+    struct state *state = context;
+
+    state->sample = kafka_keyed_get(state->samples, &(struct kafka_key){.refs = {topic}});
+    return true;
+}
+
+/* Returns whether the key or value was resolved, and if so sets the suspect's problem, evidence and kind. */
+static bool examine(struct state *state, const struct kafka_observation *seen, const struct kafka_record_set *set,
+                    const struct kafka_data_record *record, struct suspect *suspect)
+{
+    enum kafka_payload_part part = suspect->pill.part;
+    const struct kafka_span *span = part == KAFKA_PART_KEY ? &record->key : &record->value;
+    struct kafka_payload payload;
+
+    if (span->is_null) {
+        return false;
+    }
+    const struct kafka_payload_input input = {
+        .history = seen->history,
+        .scope = seen->pool,
+        .account = &state->account,
+        .topic = set->ref.topic,
+        .part = part,
+        .bytes = part == KAFKA_PART_KEY ? record->data + span->offset : record->value_bytes,
+        .size = span->length,
+        .record = record->v2,
+        .data = record->data,
+    };
+    if (state->sample->resolved[part] >= SAMPLE_SIZE && !state->sample->has_format[part] &&
+        kafka_payload_find_framing(&input).kind == KAFKA_FRAMING_NONE) {
+        return false;
+    }
+    kafka_payload_resolve(&input, &payload);
+    bool has_format = payload.is_from_rule || payload.framing.kind != KAFKA_FRAMING_NONE;
+    state->sample->resolved[part]++;
+    state->sample->has_format[part] |= has_format;
+    /* Plain JSON has no schema that it could violate. */
+    if (has_format || payload.format != KAFKA_PAYLOAD_JSON) {
+        kafka_payload_count_unchecked(&input, &payload, &seen->history->findings_unchecked);
+    }
+    /* A schema that is missing here may well be in the registry. */
+    if (kafka_payload_is_poison(payload.problem) && payload.problem != KAFKA_PAYLOAD_UNKNOWN_ID) {
+        suspect->pill.problem = payload.problem;
+    }
+    suspect->pill.schema = payload.schema;
+    suspect->pill.is_unconfirmed = payload.is_unconfirmed;
+    suspect->pill.format = payload.schema != NULL ? (const void *)payload.schema : &state->sample->has_format[part];
+    if (has_format && payload.is_decodable) {
+        (void)kafka_keyed_get(state->fitting, &(struct kafka_key){.refs = {suspect->pill.format}});
+    }
+    suspect->evidence = payload.evidence;
+    suspect->kind = payload.evidence_kind;
+    return true;
+}
+
+static void count_pill(struct state *state, const struct suspect *suspect)
+{
+    struct kafka_key key = suspect->partition;
+    struct partition *partition = kafka_keyed_get(state->partitions, &key);
+    struct pills *pills = suspect->identity < 0 ? &partition->produced : &partition->read;
+
+    if (pills->count == 0) {
+        *pills = suspect->pill;
+    }
+    key.numbers[1] = suspect->identity;
+    bool *is_counted = kafka_keyed_get(state->counted, &key);
+    pills->count += !*is_counted;
+    *is_counted = true;
+    if (suspect->pill.problem == KAFKA_PAYLOAD_MISMATCH && partition->mismatch.problem == KAFKA_PAYLOAD_OK) {
+        partition->mismatch = suspect->pill;
+    }
+    kafka_evidence_add(&partition->evidence, &suspect->at);
+}
+
+static void classify_leading(struct state *state)
+{
+    for (unsigned i = 0; i < kafka_list_count(state->sample->leading); i++) {
+        struct suspect *suspect = wmem_array_index(state->sample->leading, i);
+        if (suspect->pill.problem == KAFKA_PAYLOAD_OK &&
+            kafka_evidence_classify(suspect->evidence, suspect->kind) == KAFKA_PAYLOAD_UNFRAMED) {
+            suspect->pill.problem = KAFKA_PAYLOAD_UNFRAMED;
+            count_pill(state, suspect);
+        }
+    }
+}
+
+static void check_part(struct state *state, const struct kafka_observation *seen, const struct kafka_entries *entries,
+                       const struct kafka_data_record *record, enum kafka_payload_part part)
+{
+    const struct kafka_record_set *set = entries->set;
+    struct sample *sample = state->sample;
+    struct suspect suspect = {.pill = {.sender = seen->sender, .exchange = seen->exchange, .part = part},
+                              .at = seen->info.at};
+    bool is_produced = set->origin == KAFKA_SET_PRODUCE;
+
+    if (!examine(state, seen, set, record, &suspect)) {
+        return;
+    }
+    bool is_framed = suspect.kind >= KAFKA_EVIDENCE_UNKNOWN_ID;
+    sample->unframed[part] += !is_framed;
+    bool is_early = sample->unframed[part] <= LEADING_RECORDS && sample->resolved[part] <= SAMPLE_SIZE;
+    if (is_framed && is_early) {
+        classify_leading(state);
+        seen->history->findings_dropped += sample->unstored;
+        sample->unstored = 0;
+    }
+    bool is_pill = suspect.pill.problem != KAFKA_PAYLOAD_OK;
+    bool is_leading = !is_framed && is_early;
+    if (is_leading && !is_pill && state->leading_count == KAFKA_KEYED_LIMIT) {
+        sample->unstored++;
+        return;
+    }
+    if ((!is_pill && !is_leading) ||
+        (!is_produced && !kafka_status_is_normal(kafka_record_status(set, record->offset).status))) {
+        return;
+    }
+    const struct kafka_key key = {{kafka_keyed_key(sample)->refs[0]}, {set->ref.partition}};
+    suspect.partition = kafka_place_locate(state->partitions, key, seen, set);
+    suspect.pill.wire_topic = kafka_topic_intern(seen->history->topics, &set->ref.topic);
+    suspect.pill.offset = is_produced ? record->index : record->offset;
+    /* A batch that is sent again has the same checksum. */
+    uint32_t batch = record->v2 != NULL ? entries->entry.batch.crc : entries->entry.legacy_record.crc;
+    suspect.identity = is_produced ? ~((record->index & INT32_MAX) << 32 | batch) : record->offset & INT64_MAX;
+    if (is_pill) {
+        count_pill(state, &suspect);
+        return;
+    }
+    if (sample->leading == NULL) {
+        sample->leading = wmem_array_new(seen->history->scope, sizeof suspect);
+    }
+    wmem_array_append_one(sample->leading, suspect);
+    state->leading_count++;
+}
+
+static void on_record(void *state, const struct kafka_observation *seen, const struct kafka_entries *entries,
+                      const struct kafka_data_record *record)
+{
+    check_part(state, seen, entries, record, KAFKA_PART_KEY);
+    check_part(state, seen, entries, record, KAFKA_PART_VALUE);
+}
+
+/* A schema file or rule that no record fits may be the wrong one, such as a schema from another registry. */
+static void set_confidence(const struct state *state, const struct kafka_finding_report *report,
+                           const struct pills *mismatch, struct kafka_finding *finding)
+{
+    const struct kafka_payload_schema *schema = mismatch->schema;
+
+    finding->is_likely = mismatch->problem != KAFKA_PAYLOAD_MISMATCH;
+    if (!finding->is_likely && mismatch->is_unconfirmed) {
+        finding->is_likely = true;
+        finding->summary = wmem_strdup_printf(report->scope, "%s; %s", finding->summary, KAFKA_UNCONFIRMED_SCHEMA);
+    }
+    if (finding->is_likely || (schema != NULL && schema->source.frame != 0) ||
+        kafka_keyed_find(state->fitting, &(struct kafka_key){.refs = {mismatch->format}}) != NULL) {
+        return;
+    }
+    finding->is_likely = true;
+    finding->summary = wmem_strdup_printf(
+        report->scope, "%s; no record fits %s%s, so check kafka.schema_path and the payload rules", finding->summary,
+        schema != NULL ? "the schema from " : "that format", schema != NULL ? schema->source.name : "");
+}
+
+static void report_partition(const struct state *state, struct kafka_finding_report *report,
+                             const struct partition *partition)
+{
+    const struct kafka_key *key = kafka_keyed_key(partition);
+    bool is_produced = partition->produced.count > 0 && partition->produced.count >= partition->read.count;
+    const struct pills *pills = is_produced ? &partition->produced : &partition->read;
+    int64_t offset = pills->offset;
+
+    if (is_produced) {
+        const struct kafka_partition_ref ref = {pills->wire_topic->ref, (int32_t)key->numbers[0]};
+        int64_t base = kafka_outcome_find(report->history, pills->exchange, &ref).base_offset;
+        offset = base >= 0 ? kafka_add64(base, offset) : -1;
+    }
+    struct kafka_finding *finding =
+        kafka_report_add(report, KAFKA_FINDING_POISON_PILL, &partition->evidence,
+                         "%" PRId64 " record%s of %s cannot be deserialized, starting with a %s%s%s%s that %s",
+                         pills->count, kafka_report_plural(pills->count), kafka_place_name(report, key),
+                         pills->part == KAFKA_PART_KEY ? "key" : "value",
+                         offset >= 0 ? wmem_strdup_printf(report->scope, " at offset %" PRId64, offset) : "",
+                         is_produced ? " from " : "", is_produced ? kafka_report_client(report, pills->sender) : "",
+                         pills->problem == KAFKA_PAYLOAD_MISMATCH ? "does not fit its schema or format"
+                                                                  : "has no schema ID, unlike others in the topic");
+    kafka_place_describe(report, finding, key, MAX(offset, -1), pills->count);
+    finding->client_id = is_produced ? pills->sender->client_id : NULL;
+    set_confidence(state, report, &partition->mismatch, finding);
+}
+
+static void report_pills(const void *context, struct kafka_finding_report *report)
+{
+    const struct state *state = context;
+
+    for (const struct partition *partition = NULL;
+         (partition = kafka_keyed_next(state->partitions, partition)) != NULL;) {
+        report_partition(state, report, partition);
+    }
+}
+
+const struct kafka_detector kafka_poison_pill_detector = {.create = create,
+                                                          .on_set = on_set,
+                                                          .on_entry = on_entry,
+                                                          .on_record = on_record,
+                                                          .report = report_pills,
+                                                          .reads_logs = true};

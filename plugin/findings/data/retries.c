@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "findings/data/retries.h"
+
+#include <string.h>
+
+#include "history/tcp/close.h"
+#include "history/tcp/connections.h"
+
+#define WINDOW      131072 /* distinct records */
+#define MIN_TIMEOUT (500 * KAFKA_MILLISECOND)
+
+/* The latest record with some content and partition number. */
+struct recent {
+    const struct kafka_sender *sender;
+    struct kafka_topic_partition at;
+    struct kafka_attempt attempt;
+    int64_t number; /* its key in `retried` */
+    int64_t timestamp;
+    int64_t fetched; /* offset, or -1 */
+    bool is_common;  /* the content was also sent for other reasons than a retry */
+};
+
+void kafka_retries_init(struct kafka_retries *retries, struct kafka_history *history)
+{
+    retries->recent = kafka_keyed_new_window(history, sizeof(struct recent), WINDOW);
+    retries->retried = kafka_keyed_new(history, sizeof(struct kafka_retry), KAFKA_KEYED_LIMIT);
+    retries->count = 0;
+}
+
+struct kafka_produce_outcome kafka_attempt_outcome(const struct kafka_history *history,
+                                                   const struct kafka_attempt *attempt,
+                                                   const struct kafka_topic_partition *at)
+{
+    return kafka_outcome_find(history, attempt->exchange, &(struct kafka_partition_ref){at->topic->ref, at->partition});
+}
+
+static uint64_t hash_bytes(uint64_t hash, const uint8_t *bytes, size_t size)
+{
+    for (size_t i = 0; i < size; i += sizeof hash) {
+        uint64_t word = 0;
+        if (size - i >= sizeof word) {
+            memcpy(&word, bytes + i, sizeof word);
+        } else {
+            memcpy(&word, bytes + i, size - i);
+        }
+        hash = (hash ^ word) * UINT64_C(0x9e3779b97f4a7c15);
+        hash ^= hash >> 32;
+    }
+    return hash + size;
+}
+
+/* Covers the key, the value and the headers, which are adjacent. */
+static int64_t fingerprint(const struct kafka_data_record *record)
+{
+    return (int64_t)hash_bytes(record->key.length, record->data + record->key.offset,
+                               record->v2->end - record->key.offset);
+}
+
+/* Returns whether a successful response may have come too late for the client, or never reached it. */
+static bool may_have_missed(const struct kafka_attempt *attempt, bool has_waited)
+{
+    const struct kafka_connection *connection = attempt->connection;
+    const struct kafka_exchange *exchange = attempt->exchange;
+    const struct kafka_tcp_flow *client = connection->tcp != NULL ? connection->tcp->client : NULL;
+    const struct kafka_close_info close = kafka_tcp_close_info(connection);
+
+    if (close.frame != 0 && close.frame < exchange->response_frame) {
+        return true;
+    }
+    if (client == NULL || !has_waited) {
+        return false;
+    }
+    /* A client that gives up on a connection also discards the responses that it has not read yet. */
+    bool was_abandoned = close.frame != 0 && (connection->last_answered < connection->request_count ||
+                                              connection->response_frame > close.frame ||
+                                              client->last_retransmission.frame > exchange->request_frame);
+    return (was_abandoned && connection->request_count - exchange->number < KAFKA_IN_FLIGHT_SLOTS) ||
+           kafka_tcp_peer(client)->last_retransmission.frame >= exchange->response_frame ||
+           client->last.frame < exchange->response_frame;
+}
+
+static bool is_retry(const struct kafka_observation *seen, const struct recent *old, const struct recent *now)
+{
+    const struct kafka_exchange *exchange = old->attempt.exchange;
+
+    if (old->is_common || old->at.topic != now->at.topic || old->sender->address != now->sender->address ||
+        old->sender->client_id != now->sender->client_id || !exchange->expects_response) {
+        return false;
+    }
+    enum kafka_record_status status = kafka_attempt_outcome(seen->history, &old->attempt, &old->at).status;
+    bool has_reconnected = old->attempt.connection != seen->connection;
+    bool has_waited = kafka_time_between(&exchange->request_time, &seen->info.at.time) >= MIN_TIMEOUT;
+    if (status == KAFKA_STATUS_ACKNOWLEDGED) {
+        return has_reconnected && may_have_missed(&old->attempt, has_waited);
+    }
+    if (status == KAFKA_STATUS_FAILED) {
+        return true;
+    }
+    const struct kafka_close_info close = kafka_tcp_close_info(old->attempt.connection);
+    bool was_answered =
+        kafka_find_unanswered_reason(exchange, old->attempt.connection, &close) == KAFKA_UNANSWERED_NOT_CAPTURED;
+    return has_reconnected ? has_waited || close.frame != 0 : has_waited && !was_answered;
+}
+
+static void add_attempt(struct kafka_retries *retries, struct recent *old, const struct recent *now)
+{
+    struct kafka_retry *retry = kafka_keyed_get(retries->retried, &(struct kafka_key){.numbers = {old->number}});
+
+    if (retry->attempt_count == 0) {
+        *retry = (struct kafka_retry){old->sender,
+                                      old->at,
+                                      .attempt_count = 1,
+                                      .fetched_count = old->fetched >= 0,
+                                      .attempts = {old->attempt},
+                                      .fetched = {old->fetched}};
+    } else if (retry->attempt_count == KAFKA_MAX_ATTEMPTS) {
+        retry->attempt_count--;
+        retry->is_incomplete = true;
+    }
+    retry->attempts[retry->attempt_count++] = now->attempt;
+    retry->has_new_timestamp |= old->timestamp != now->timestamp;
+    old->attempt = now->attempt;
+}
+
+static void track_produced(struct kafka_retries *retries, const struct kafka_observation *seen,
+                           const struct kafka_key *key, struct recent now)
+{
+    struct recent *old = kafka_keyed_get(retries->recent, key);
+
+    if (old->sender != NULL && is_retry(seen, old, &now)) {
+        add_attempt(retries, old, &now);
+        return;
+    }
+    if (old->sender != NULL && old->at.topic == now.at.topic) {
+        const struct kafka_key number = {.numbers = {old->number}};
+        const struct kafka_retry *retry = kafka_keyed_find(retries->retried, &number);
+        if (retry != NULL && retry->has_new_timestamp) {
+            kafka_keyed_remove(retries->retried, &number);
+        }
+        now.is_common = true;
+    }
+    *old = now;
+}
+
+/* An ID without a known name may be any topic that was produced to by name. */
+static bool may_be_same_topic(struct kafka_topics *topics, const struct kafka_topic_ref *one,
+                              const struct kafka_topic_ref *other)
+{
+    const struct kafka_topic *a = kafka_topic_intern_name(topics, one);
+    const struct kafka_topic *b = kafka_topic_intern_name(topics, other);
+
+    return a == b || a->ref.is_id != b->ref.is_id;
+}
+
+static void track_fetched(struct kafka_retries *retries, const struct kafka_observation *seen, struct recent *recent,
+                          const struct kafka_record_set *set, const struct kafka_data_record *record)
+{
+    /* An earlier timestamp belongs to an older record with the same content. */
+    if (recent == NULL || recent->is_common || record->offset < 0 || record->timestamp < recent->timestamp ||
+        !may_be_same_topic(seen->history->topics, &recent->at.topic->ref, &set->ref.topic)) {
+        return;
+    }
+    struct kafka_retry *retry = kafka_keyed_find(retries->retried, &(struct kafka_key){.numbers = {recent->number}});
+    recent->fetched = record->offset;
+    if (retry == NULL || retry->fetched_count == KAFKA_MAX_ATTEMPTS) {
+        return;
+    }
+    for (unsigned i = 0; i < retry->fetched_count; i++) {
+        if (retry->fetched[i] == record->offset) {
+            return;
+        }
+    }
+    retry->fetched[retry->fetched_count++] = record->offset;
+    retry->fetched_frame = seen->info.at.frame;
+}
+
+void kafka_retries_track(struct kafka_retries *retries, const struct kafka_observation *seen,
+                         const struct kafka_record_set *set, const struct kafka_data_record *record)
+{
+    const struct kafka_key key = {.numbers = {fingerprint(record), set->ref.partition}};
+
+    if (set->origin != KAFKA_SET_PRODUCE) {
+        track_fetched(retries, seen, kafka_keyed_find(retries->recent, &key), set, record);
+        return;
+    }
+    const struct recent now = {
+        .sender = seen->sender,
+        .at = {kafka_topic_intern(seen->history->topics, &set->ref.topic), set->ref.partition},
+        .attempt = {seen->connection, seen->exchange, record->index},
+        .number = retries->count++,
+        .timestamp = record->timestamp,
+        .fetched = -1,
+    };
+    track_produced(retries, seen, &key, now);
+}

@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* retry-duplicates: a record that was sent again (retries.h) is in the log more than once. */
+#include <string.h>
+
+#include "findings/data/detectors.h"
+#include "findings/data/place.h"
+#include "findings/data/retries.h"
+#include "findings/data/writes.h"
+#include "wire/schema/errors.h"
+
+/* The acknowledged offsets of a partition. */
+struct log {
+    int64_t end;
+    int64_t unexplained; /* offsets between acknowledged batches */
+};
+
+/* The duplicates of a client in one partition. */
+struct total {
+    struct kafka_key key;
+    const struct kafka_sender *sender;
+    int64_t proven;
+    int64_t suspected;
+    int64_t offset; /* of the first duplicate */
+    bool has_new_timestamp;
+    bool is_incomplete;
+    struct kafka_evidence evidence;
+};
+
+struct state {
+    struct kafka_retries retries;
+    struct kafka_writes writes;
+    struct kafka_keyed *logs;
+};
+
+static void *create(struct kafka_history *history)
+{
+    struct state *state = wmem_new(history->scope, struct state);
+
+    kafka_retries_init(&state->retries, history);
+    kafka_writes_init(&state->writes, history);
+    state->logs = kafka_keyed_new(history, sizeof(struct log), KAFKA_KEYED_LIMIT);
+    return state;
+}
+
+static void on_write(void *context, const struct kafka_observation *seen _U_, const struct kafka_write *write)
+{
+    const struct state *state = context;
+    struct log *log = kafka_keyed_get(state->logs, &(struct kafka_key){{write->wire_topic}, {write->partition}});
+
+    if (log->end > 0) {
+        /* A late response fills a gap. */
+        log->unexplained =
+            MAX(log->unexplained + (write->first - (write->first >= log->end ? log->end : write->end)), 0);
+    }
+    log->end = MAX(log->end, write->end);
+}
+
+static void on_message(void *context, const struct kafka_observation *seen)
+{
+    struct state *state = context;
+
+    if (state->retries.count > 0) {
+        kafka_writes_complete(&state->writes, seen, on_write, state);
+    }
+}
+
+static bool on_entry(void *context, const struct kafka_observation *seen, const struct kafka_entries *entries,
+                     const struct kafka_topic *topic)
+{
+    struct state *state = context;
+    const struct kafka_record_set *set = entries->set;
+
+    if (entries->entry.kind != KAFKA_ENTRY_BATCH || entries->entry.batch.producer_id >= 0) {
+        return false;
+    }
+    if (set->origin != KAFKA_SET_PRODUCE) {
+        return state->retries.count > 0;
+    }
+    /* Brokers accept only one batch per partition and request. */
+    if (entries->entry.offset != set->records.offset || !seen->exchange->expects_response) {
+        return false;
+    }
+    kafka_writes_add(&state->writes, seen, set, topic);
+    return true;
+}
+
+static void on_record(void *context, const struct kafka_observation *seen, const struct kafka_entries *entries,
+                      const struct kafka_data_record *record)
+{
+    struct state *state = context;
+
+    kafka_retries_track(&state->retries, seen, entries->set, record);
+}
+
+/* The distinct offsets of one record, in ascending order. */
+struct copies {
+    int64_t offsets[2 * KAFKA_MAX_ATTEMPTS];
+    int count;
+    int possible; /* attempts that may have been stored */
+};
+
+static void add_copy(struct copies *copies, int64_t offset)
+{
+    int i = 0;
+
+    while (i < copies->count && copies->offsets[i] < offset) {
+        i++;
+    }
+    if (i == copies->count || copies->offsets[i] != offset) {
+        memmove(copies->offsets + i + 1, copies->offsets + i, (size_t)(copies->count++ - i) * sizeof offset);
+        copies->offsets[i] = offset;
+    }
+}
+
+static struct copies find_copies(const struct kafka_history *history, const struct kafka_retry *retry)
+{
+    struct copies copies = {0};
+
+    for (unsigned i = 0; i < retry->fetched_count; i++) {
+        add_copy(&copies, retry->fetched[i]);
+    }
+    for (unsigned i = 0; i < retry->attempt_count; i++) {
+        const struct kafka_attempt *attempt = &retry->attempts[i];
+        const struct kafka_produce_outcome outcome = kafka_attempt_outcome(history, attempt, &retry->at);
+        if (outcome.base_offset >= 0) {
+            add_copy(&copies, kafka_add64(outcome.base_offset, attempt->index));
+        }
+        /* The leader returns these two errors after appending the records. */
+        copies.possible += outcome.error == 0 || outcome.error == KAFKA_ERROR_REQUEST_TIMED_OUT ||
+                           outcome.error == KAFKA_ERROR_NOT_ENOUGH_REPLICAS_AFTER_APPEND;
+    }
+    return copies;
+}
+
+static void add_retry(struct total *total, const struct kafka_history *history, const struct kafka_retry *retry)
+{
+    const struct copies copies = find_copies(history, retry);
+    int proven = MIN(copies.count, (int)retry->attempt_count) - 1;
+    /* Whoever fetched one copy would have fetched the others. */
+    int suspected = retry->fetched_count == 0 ? MAX(copies.possible - copies.count, 0) : 0;
+
+    if (copies.count == 0 || proven + suspected == 0) {
+        return;
+    }
+    total->proven += proven;
+    total->suspected += suspected;
+    total->offset = MIN(total->offset, copies.offsets[proven > 0]);
+    total->has_new_timestamp |= retry->has_new_timestamp;
+    total->is_incomplete |= retry->is_incomplete;
+    for (unsigned i = 0; i < retry->attempt_count; i++) {
+        const struct kafka_exchange *exchange = retry->attempts[i].exchange;
+        kafka_evidence_add(&total->evidence,
+                           &(struct kafka_frame_time){exchange->request_frame, exchange->request_time});
+    }
+    kafka_evidence_add_frame(&total->evidence, retry->fetched_frame);
+}
+
+static void report_total(const struct state *state, struct kafka_finding_report *report, const struct total *total)
+{
+    const struct log *log =
+        kafka_keyed_find(state->logs, &(struct kafka_key){{total->key.refs[0]}, {total->key.numbers[0]}});
+    int64_t inferred = log != NULL ? MIN(total->suspected, log->unexplained) : 0;
+    int64_t count = total->proven + inferred;
+
+    if (count == 0) {
+        return;
+    }
+    struct kafka_finding *finding = kafka_report_add(
+        report, KAFKA_FINDING_RETRY_DUPLICATES, &total->evidence,
+        "%s retried without idempotence and wrote %s%" PRId64 " duplicate record%s to %s, starting at offset %" PRId64
+        "%s",
+        kafka_report_client(report, total->sender), total->is_incomplete ? "at least " : "", count,
+        kafka_report_plural(count), kafka_place_name(report, &total->key), total->offset,
+        inferred > 0 ? wmem_strdup_printf(report->scope,
+                                          " (%" PRId64 " inferred from gaps in the acknowledged offsets)", inferred)
+                     : "");
+    kafka_place_describe(report, finding, &total->key, total->offset, count);
+    finding->is_likely = inferred > 0 || total->has_new_timestamp;
+}
+
+static void report_duplicates(const void *context, struct kafka_finding_report *report)
+{
+    const struct state *state = context;
+    struct kafka_history temporary = {.scope = report->scope};
+    struct kafka_keyed *totals = kafka_keyed_new_window(&temporary, sizeof(struct total), KAFKA_KEYED_LIMIT);
+
+    for (const struct kafka_retry *retry = NULL; (retry = kafka_keyed_next(state->retries.retried, retry)) != NULL;) {
+        const struct kafka_key key = kafka_place_key(retry->sender, retry->at.topic, retry->at.partition);
+        struct total *total = kafka_keyed_get(totals, &key);
+        if (total->sender == NULL) {
+            *total = (struct total){key, retry->sender, .offset = INT64_MAX};
+        }
+        add_retry(total, report->history, retry);
+    }
+    for (const struct total *total = NULL; (total = kafka_keyed_next(totals, total)) != NULL;) {
+        report_total(state, report, total);
+    }
+}
+
+const struct kafka_detector kafka_retry_duplicates_detector = {.create = create,
+                                                               .on_message = on_message,
+                                                               .on_entry = on_entry,
+                                                               .on_record = on_record,
+                                                               .report = report_duplicates};

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Runs the detectors over a capture and collects their findings. */
+#ifndef KAFKA_FINDINGS_FINDINGS_H
+#define KAFKA_FINDINGS_FINDINGS_H
+
+#include "history/connection.h"
+#include "findings/finding.h"
+#include "wire/record/reader.h"
+
+/* What the detectors have seen. */
+struct kafka_examined {
+    uint64_t messages;                         /* or chunks of a log file */
+    uint64_t entries[KAFKA_READ_RESULTS];      /* batches, by result */
+    uint32_t first_frames[KAFKA_READ_RESULTS]; /* of those batches */
+    struct kafka_frame_time first;
+    struct kafka_frame_time last;
+};
+
+/* The packet that is being dissected. */
+struct kafka_findings_packet {
+    wmem_allocator_t *pool;
+    struct kafka_frame_time at;
+    struct kafka_options options;
+    uint32_t max_items; /* for kafka_reader_max_records() */
+};
+
+struct kafka_detector;
+struct kafka_findings;
+
+/* Creates all detectors, or `only` that one if it is not NULL. They live as long as the history. */
+struct kafka_findings *kafka_findings_new(struct kafka_history *history, const struct kafka_detector *only);
+
+/* Passes a PDU to the detectors, after kafka_track(). `bytes` is positioned after the length prefix. */
+void kafka_findings_track(struct kafka_findings *findings, const struct kafka_findings_packet *packet,
+                          const struct kafka_connection *connection, const struct kafka_pdu *pdu,
+                          const struct kafka_cursor *bytes);
+
+/* Passes the record sets of a log file's chunk to the detectors. `is_corrupt`: it has no recognizable entry. */
+void kafka_findings_track_log(struct kafka_findings *findings, const struct kafka_findings_packet *packet,
+                              wmem_array_t *sets, bool is_corrupt);
+
+/* Returns the struct kafka_finding * so far, folded and most severe first, allocated in `scope`. */
+wmem_array_t *kafka_findings_report(const struct kafka_findings *findings, wmem_allocator_t *scope);
+
+const struct kafka_examined *kafka_findings_examined(const struct kafka_findings *findings);
+
+#endif

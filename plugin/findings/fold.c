@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "findings/fold.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "wire/schema/errors.h"
+
+/* A symptom may be seen this long before or after the evidence of its cause. */
+#define SLACK (10000 * KAFKA_MILLISECOND)
+
+/* Bounds the time: only this many findings of a kind are tried as causes. */
+#define MAX_CAUSES 256
+
+/* What a symptom must share with its cause, besides the time. */
+enum {
+    TOPIC = 1, /* and the partition, if both have one */
+    GROUP = 2,
+    CLIENT = 4,
+    BROKER = 8,
+    OUTAGE = 16, /* the symptom is an error that a missing broker provokes */
+    BLOCK = 32,  /* the symptom's group waits where the cause blocks consumers */
+};
+
+/* The first matching rule wins. Harm to data is never a symptom, and a cause always outranks its symptoms. */
+static const struct rule {
+    enum kafka_finding_kind cause;
+    enum kafka_finding_kind symptom;
+    unsigned shared;
+} rules[] = {
+    {KAFKA_FINDING_BROKER_DOWN, KAFKA_FINDING_BROKER_DOWN, BROKER}, /* another listener */
+    {KAFKA_FINDING_CORRUPT_BATCH, KAFKA_FINDING_RESTART_LOOP, TOPIC},
+    {KAFKA_FINDING_BROKER_DOWN, KAFKA_FINDING_ADVERTISED_UNREACHABLE, BROKER},
+    {KAFKA_FINDING_BROKER_DOWN, KAFKA_FINDING_PERSISTENT_ERROR, OUTAGE},
+    {KAFKA_FINDING_BROKER_DOWN, KAFKA_FINDING_FOLLOWER_STALLED, BROKER},
+    {KAFKA_FINDING_BROKER_DOWN, KAFKA_FINDING_METADATA_STORM, 0},
+    {KAFKA_FINDING_ADVERTISED_UNREACHABLE, KAFKA_FINDING_METADATA_STORM, CLIENT},
+    {KAFKA_FINDING_ADVERTISED_UNREACHABLE, KAFKA_FINDING_HOT_PARTITION, CLIENT},
+    {KAFKA_FINDING_NOT_ENOUGH_REPLICAS, KAFKA_FINDING_METADATA_STORM, CLIENT},
+    {KAFKA_FINDING_OPEN_TRANSACTION, KAFKA_FINDING_LAG_GROWING, TOPIC | GROUP},
+    {KAFKA_FINDING_OPEN_TRANSACTION, KAFKA_FINDING_LAG_GROWING, TOPIC | BLOCK},
+    {KAFKA_FINDING_RESTART_LOOP, KAFKA_FINDING_LAG_GROWING, GROUP},
+    {KAFKA_FINDING_CLUSTER_MISMATCH, KAFKA_FINDING_PERSISTENT_ERROR, CLIENT},
+    {KAFKA_FINDING_CLUSTER_MISMATCH, KAFKA_FINDING_METADATA_STORM, CLIENT},
+    {KAFKA_FINDING_PERSISTENT_ERROR, KAFKA_FINDING_METADATA_STORM, CLIENT},
+    {KAFKA_FINDING_POLL_INTERVAL, KAFKA_FINDING_LAG_GROWING, GROUP},
+    {KAFKA_FINDING_PRODUCER_PER_MESSAGE, KAFKA_FINDING_UNBATCHED, TOPIC},
+    {KAFKA_FINDING_PRODUCER_PER_MESSAGE, KAFKA_FINDING_METADATA_STORM, CLIENT},
+};
+
+static bool is_outage_error(int16_t code)
+{
+    static const char *const names[] = {"LEADER_NOT_AVAILABLE",
+                                        "NOT_LEADER_OR_FOLLOWER",
+                                        "REQUEST_TIMED_OUT",
+                                        "BROKER_NOT_AVAILABLE",
+                                        "REPLICA_NOT_AVAILABLE",
+                                        "NETWORK_EXCEPTION",
+                                        "COORDINATOR_LOAD_IN_PROGRESS",
+                                        "COORDINATOR_NOT_AVAILABLE",
+                                        "NOT_COORDINATOR",
+                                        "NOT_CONTROLLER",
+                                        "FENCED_LEADER_EPOCH",
+                                        NULL};
+    const struct kafka_error *error = kafka_error_find(code);
+
+    return error != NULL && g_strv_contains(names, error->name);
+}
+
+static bool is_same(const char *one, const char *other)
+{
+    return one != NULL && other != NULL && strcmp(one, other) == 0;
+}
+
+static bool is_blocked(const struct kafka_finding *cause, const struct kafka_finding *symptom)
+{
+    if (symptom->offset < 0) {
+        return cause->group == NULL && is_same(cause->client_id, symptom->client_id);
+    }
+    /* Many clients do not commit past the marker of the previous transaction. */
+    return cause->offset >= symptom->offset && cause->offset - symptom->offset <= 1;
+}
+
+static bool explains(const struct kafka_finding *cause, const struct kafka_finding *symptom, unsigned required)
+{
+    bool is_same_partition = cause->partition < 0 || symptom->partition < 0 || cause->partition == symptom->partition;
+    bool is_same_broker = cause->broker >= 0 && symptom->broker >= 0 ? cause->broker == symptom->broker
+                                                                     : is_same(cause->address, symptom->address);
+    int64_t slack = cause->kind == symptom->kind ? 0 : SLACK;
+    unsigned shared = (is_same(cause->topic, symptom->topic) && is_same_partition ? TOPIC : 0U) |
+                      (is_same(cause->group, symptom->group) ? GROUP : 0U) |
+                      (is_same(cause->client_id, symptom->client_id) ? CLIENT : 0U) | (is_same_broker ? BROKER : 0U) |
+                      (is_blocked(cause, symptom) ? BLOCK : 0U) | (is_outage_error(symptom->error) ? OUTAGE : 0U);
+    /* Without a common subject, whatever began well before the cause is unrelated. */
+    const struct kafka_frame_time *since =
+        (required & ~(unsigned)OUTAGE) == 0 ? &symptom->evidence.first : &symptom->evidence.last;
+
+    return (shared & required) == required && kafka_time_between(&since->time, &cause->evidence.first.time) <= slack &&
+           kafka_time_between(&cause->evidence.last.time, &symptom->evidence.first.time) <= slack;
+}
+
+/* The findings of one kind that remain after folding. */
+struct causes {
+    struct kafka_finding *findings[MAX_CAUSES];
+    unsigned count;
+};
+
+static struct kafka_finding *find_cause(const struct causes *by_kind, const struct kafka_finding *symptom)
+{
+    for (const struct rule *rule = rules; rule < rules + G_N_ELEMENTS(rules); rule++) {
+        const struct causes *causes = &by_kind[rule->cause];
+        for (unsigned i = 0; rule->symptom == symptom->kind && i < causes->count; i++) {
+            if (explains(causes->findings[i], symptom, rule->shared)) {
+                return causes->findings[i];
+            }
+        }
+    }
+    return NULL;
+}
+
+static int compare_frames(const void *one, const void *other)
+{
+    uint32_t a = *(const uint32_t *)one;
+    uint32_t b = *(const uint32_t *)other;
+
+    return (a > b) - (a < b);
+}
+
+/* Among the listeners of a broker that is down, the one about which most is known becomes the cause. */
+static int rank_of(const struct kafka_finding *finding)
+{
+    int doubt = finding->kind == KAFKA_FINDING_BROKER_DOWN ? finding->is_likely + (finding->broker < 0) : 0;
+
+    return (int)finding->kind * 3 + doubt;
+}
+
+static int compare_findings(const void *one, const void *other)
+{
+    const struct kafka_finding *a = *(const struct kafka_finding *const *)one;
+    const struct kafka_finding *b = *(const struct kafka_finding *const *)other;
+    int order = rank_of(a) != rank_of(b) ? rank_of(a) - rank_of(b)
+                                         : compare_frames(&a->evidence.first.frame, &b->evidence.first.frame);
+
+    return order != 0 ? order : strcmp(a->summary, b->summary);
+}
+
+wmem_array_t *kafka_findings_fold(struct kafka_finding_report *report)
+{
+    struct causes *by_kind = wmem_alloc0(report->scope, KAFKA_FINDING_KINDS * sizeof *by_kind);
+    wmem_array_t *folded = wmem_array_new(report->scope, sizeof(struct kafka_finding *));
+
+    wmem_array_sort(report->findings, compare_findings);
+    for (unsigned i = 0; i < wmem_array_get_count(report->findings); i++) {
+        struct kafka_finding *finding = kafka_finding_at(report->findings, i);
+        struct kafka_finding *cause = find_cause(by_kind, finding);
+        struct causes *peers = &by_kind[finding->kind];
+        qsort(finding->evidence.frames, finding->evidence.count, sizeof(uint32_t), compare_frames);
+        if (cause == NULL && peers->count < MAX_CAUSES) {
+            peers->findings[peers->count++] = finding;
+        }
+        if (cause != NULL && cause->symptoms == NULL) {
+            cause->symptoms = wmem_array_new(report->scope, sizeof(struct kafka_finding *));
+        }
+        wmem_array_append(cause != NULL ? cause->symptoms : folded, (const void *)&finding, 1);
+    }
+    return folded;
+}

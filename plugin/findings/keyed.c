@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "findings/keyed.h"
+
+#include <stddef.h>
+#include <string.h>
+
+#include "containers/hash.h"
+
+struct entry {
+    GList link; /* `data` points to `value` */
+    struct kafka_key key;
+    int64_t value[];
+};
+
+struct kafka_keyed {
+    struct kafka_history *history;
+    wmem_map_t *entries;
+    GQueue order; /* least recently used first */
+    size_t value_size;
+    uint32_t limit;
+    bool is_window;
+};
+
+static unsigned hash_key(const void *data)
+{
+    const struct kafka_key *key = data;
+
+    return KAFKA_HASH_WORDS((uintptr_t)key->refs[0], (uintptr_t)key->refs[1], (uintptr_t)key->refs[2], key->numbers[0],
+                            key->numbers[1]);
+}
+
+static gboolean keys_equal(const void *one, const void *other)
+{
+    const struct kafka_key *a = one;
+    const struct kafka_key *b = other;
+
+    return a->refs[0] == b->refs[0] && a->refs[1] == b->refs[1] && a->refs[2] == b->refs[2] &&
+           a->numbers[0] == b->numbers[0] && a->numbers[1] == b->numbers[1];
+}
+
+static const struct entry *entry_of(const void *value)
+{
+    const void *entry = (const char *)value - offsetof(struct entry, value);
+
+    return entry;
+}
+
+struct kafka_keyed *kafka_keyed_new(struct kafka_history *history, size_t value_size, uint32_t limit)
+{
+    struct kafka_keyed *map = wmem_new(history->scope, struct kafka_keyed);
+
+    *map = (struct kafka_keyed){.history = history,
+                                .entries = wmem_map_new(history->scope, hash_key, keys_equal),
+                                .value_size = value_size,
+                                .limit = limit};
+    return map;
+}
+
+struct kafka_keyed *kafka_keyed_new_window(struct kafka_history *history, size_t value_size, uint32_t limit)
+{
+    struct kafka_keyed *map = kafka_keyed_new(history, value_size, limit);
+
+    map->is_window = true;
+    return map;
+}
+
+void *kafka_keyed_find(const struct kafka_keyed *map, const struct kafka_key *key)
+{
+    struct entry *entry = wmem_map_lookup(map->entries, key);
+
+    return entry != NULL ? entry->value : NULL;
+}
+
+void *kafka_keyed_get(struct kafka_keyed *map, const struct kafka_key *key)
+{
+    if (map->order.tail != NULL && keys_equal(key, kafka_keyed_key(map->order.tail->data))) {
+        return map->order.tail->data;
+    }
+    struct entry *entry = wmem_map_lookup(map->entries, key);
+    if (entry != NULL) {
+        g_queue_unlink(&map->order, &entry->link);
+    } else {
+        entry = wmem_alloc0(map->history->scope, sizeof *entry + map->value_size);
+        entry->key = *key;
+        entry->link.data = entry->value;
+        wmem_map_insert(map->entries, &entry->key, entry);
+    }
+    g_queue_push_tail_link(&map->order, &entry->link);
+    if (map->order.length > map->limit) {
+        kafka_keyed_remove(map, kafka_keyed_key(map->order.head->data));
+        map->history->findings_dropped += !map->is_window;
+    }
+    return entry->value;
+}
+
+void kafka_keyed_remove(struct kafka_keyed *map, const struct kafka_key *key)
+{
+    struct entry *entry = wmem_map_remove(map->entries, key);
+
+    if (entry != NULL) {
+        g_queue_unlink(&map->order, &entry->link);
+        wmem_free(map->history->scope, entry);
+    }
+}
+
+void *kafka_keyed_next(const struct kafka_keyed *map, const void *value)
+{
+    const GList *link = value != NULL ? entry_of(value)->link.next : map->order.head;
+
+    return link != NULL ? link->data : NULL;
+}
+
+const struct kafka_key *kafka_keyed_key(const void *value)
+{
+    return &entry_of(value)->key;
+}

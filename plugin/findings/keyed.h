@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Bounded detector state: a map that evicts its least recently used entry when it is full. */
+#ifndef KAFKA_FINDINGS_KEYED_H
+#define KAFKA_FINDINGS_KEYED_H
+
+#include "history/history.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* The usual bound: partitions, groups or clients per detector. */
+#define KAFKA_KEYED_LIMIT 65536
+
+/* Interned pointers (topics, subjects, connections) and numbers. Unused parts are zero. */
+struct kafka_key {
+    const void *refs[3];
+    int64_t numbers[2];
+};
+
+struct kafka_keyed;
+
+/* Allocates a map of at most `limit` values. Evictions are counted in history->findings_dropped. */
+struct kafka_keyed *kafka_keyed_new(struct kafka_history *history, size_t value_size, uint32_t limit);
+
+/* Like kafka_keyed_new(), for a documented window of recent items: evictions are routine and not counted. */
+struct kafka_keyed *kafka_keyed_new_window(struct kafka_history *history, size_t value_size, uint32_t limit);
+
+/* Returns the value for a key, or NULL. Does not count as a use. */
+void *kafka_keyed_find(const struct kafka_keyed *map, const struct kafka_key *key);
+
+/* Returns the value for a key, adding a zeroed one if needed; never NULL. Adding may free the least recently used. */
+void *kafka_keyed_get(struct kafka_keyed *map, const struct kafka_key *key);
+
+/* Frees the value for a key, if there is one. */
+void kafka_keyed_remove(struct kafka_keyed *map, const struct kafka_key *key);
+
+/* Iterates from the least recently used value. Pass NULL for the first; returns NULL after the last. */
+void *kafka_keyed_next(const struct kafka_keyed *map, const void *value);
+
+/* Returns the key of a value in a map. */
+const struct kafka_key *kafka_keyed_key(const void *value);
+
+#endif

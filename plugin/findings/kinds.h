@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The kinds of findings. docs/findings.md describes each one. */
+#ifndef KAFKA_FINDINGS_KINDS_H
+#define KAFKA_FINDINGS_KINDS_H
+
+/* In order of rank. */
+enum kafka_finding_kind {
+    KAFKA_FINDING_ACKED_RECORDS_LOST,
+    KAFKA_FINDING_OFFSET_RESET,
+    KAFKA_FINDING_RETRY_DUPLICATES,
+    KAFKA_FINDING_CORRUPT_BATCH,
+    KAFKA_FINDING_POISON_PILL,
+    KAFKA_FINDING_BROKER_DOWN,
+    KAFKA_FINDING_ADVERTISED_UNREACHABLE,
+    KAFKA_FINDING_AUTHENTICATION_FAILING,
+    KAFKA_FINDING_NOT_ENOUGH_REPLICAS,
+    KAFKA_FINDING_OPEN_TRANSACTION,
+    KAFKA_FINDING_RESTART_LOOP,
+    KAFKA_FINDING_CLUSTER_MISMATCH,
+    KAFKA_FINDING_PERSISTENT_ERROR,
+    KAFKA_FINDING_POLL_INTERVAL,
+    KAFKA_FINDING_LAG_GROWING,
+    KAFKA_FINDING_FOLLOWER_STALLED,
+    KAFKA_FINDING_THROTTLED,
+    KAFKA_FINDING_PRODUCER_PER_MESSAGE,
+    KAFKA_FINDING_UNBATCHED,
+    KAFKA_FINDING_COMMIT_PER_RECORD,
+    KAFKA_FINDING_METADATA_STORM,
+    KAFKA_FINDING_HOT_PARTITION,
+    KAFKA_FINDING_CROSS_RACK_FETCH,
+    KAFKA_FINDING_KINDS,
+};
+
+enum kafka_finding_severity { KAFKA_FINDING_ERROR, KAFKA_FINDING_WARNING, KAFKA_FINDING_NOTE };
+
+struct kafka_finding_type {
+    const char *name; /* stable identifier */
+    enum kafka_finding_severity severity;
+    const char *settings; /* Kafka settings to check, separated by ", "; or NULL */
+};
+
+extern const struct kafka_finding_type kafka_finding_types[KAFKA_FINDING_KINDS];
+
+#endif

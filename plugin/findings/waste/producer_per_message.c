@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A host keeps opening a connection, producing one record and closing it. Its client ID may differ each time. */
+#include <inttypes.h>
+
+#include "containers/hash.h"
+#include "findings/waste/detectors.h"
+#include "history/tcp/connections.h"
+
+#define MIN_CONNECTIONS   10
+#define MIN_DURATION      (2000 * KAFKA_MILLISECOND)
+#define MAX_MEAN_INTERVAL (2000 * KAFKA_MILLISECOND) /* slower ones are scheduled jobs or health checks */
+#define MAX_LIFETIME      (5000 * KAFKA_MILLISECOND)
+
+/* The latest batch produced on a connection. */
+struct use {
+    const struct kafka_tcp *tcp;
+    const struct kafka_sender *sender;
+    const struct kafka_exchange *exchange;
+    const struct kafka_topic *topic;
+    bool is_exempt; /* there were more records or errors, or the producer had sent records before */
+};
+
+/* The single-use connections from one address to one topic. */
+struct series {
+    struct kafka_sender sender; /* without a client ID if they differ */
+    const char *topic;
+    int64_t count;
+    struct kafka_evidence evidence;
+};
+
+static void *create(struct kafka_history *history)
+{
+    return kafka_keyed_new(history, sizeof(struct use), KAFKA_KEYED_LIMIT);
+}
+
+static void on_error(void *state, const struct kafka_observation *seen,
+                     const struct kafka_response_error *error G_GNUC_UNUSED)
+{
+    struct use *use = kafka_keyed_find(state, &(struct kafka_key){.refs = {seen->connection}});
+
+    if (use != NULL) {
+        use->is_exempt = true;
+    }
+}
+
+static bool on_entry(void *state, const struct kafka_observation *seen, const struct kafka_entries *entries,
+                     const struct kafka_topic *topic)
+{
+    const struct kafka_record_set_entry *entry = &entries->entry;
+    const struct kafka_tcp *tcp = seen->connection->tcp;
+
+    if (entries->set->origin == KAFKA_SET_PRODUCE && tcp != NULL && tcp->client->syn.frame != 0) {
+        struct use *use = kafka_keyed_get(state, &(struct kafka_key){.refs = {seen->connection}});
+        bool is_continued =
+            entry->kind == KAFKA_ENTRY_BATCH && entry->batch.producer_id >= 0 && entry->batch.base_sequence > 0;
+        *use = (struct use){tcp, seen->sender, seen->exchange, topic,
+                            use->tcp != NULL || is_continued || kafka_entry_offset_count(entry) != 1};
+    }
+    return false;
+}
+
+/* Returns when one side closed the connection. The frame is 0 if it did not. */
+static const struct kafka_frame_time *find_close(const struct kafka_tcp_flow *flow)
+{
+    return flow->fin.frame != 0 ? &flow->fin : &flow->rst;
+}
+
+/* Reconnecting after a timeout, or because the broker closed the connection, is not the application's choice. */
+static bool is_single_use(const struct use *use)
+{
+    const struct kafka_tcp_flow *client = use->tcp->client;
+    const struct kafka_frame_time *closed = find_close(client);
+    uint32_t broker_closed = find_close(kafka_tcp_peer(client))->frame;
+
+    return !use->is_exempt && closed->frame != 0 && (broker_closed == 0 || broker_closed > closed->frame) &&
+           (!use->exchange->expects_response ||
+            (use->exchange->response_frame != 0 && use->exchange->response_frame < closed->frame)) &&
+           kafka_time_between(&client->syn.time, &closed->time) <= MAX_LIFETIME;
+}
+
+static void report_series(void *key G_GNUC_UNUSED, void *value, void *context)
+{
+    const struct series *series = value;
+    struct kafka_finding_report *report = context;
+    int64_t duration = kafka_evidence_duration(&series->evidence);
+
+    if (series->count < MIN_CONNECTIONS || duration < MIN_DURATION ||
+        duration / (series->count - 1) > MAX_MEAN_INTERVAL) {
+        return;
+    }
+    struct kafka_finding *finding = kafka_report_add(
+        report, KAFKA_FINDING_PRODUCER_PER_MESSAGE, &series->evidence,
+        "%" PRId64 " connections in %s from %s each produced one record to %s and closed; reuse one producer",
+        series->count, kafka_report_duration(report, duration), kafka_report_client(report, &series->sender),
+        series->topic);
+    finding->topic = series->topic;
+    finding->client_id = series->sender.client_id;
+    finding->count = series->count;
+}
+
+static void report_findings(const void *state, struct kafka_finding_report *report)
+{
+    wmem_map_t *all = wmem_map_new(report->scope, kafka_str_hash, g_str_equal);
+
+    for (const struct use *use = NULL; (use = kafka_keyed_next(state, use)) != NULL;) {
+        if (use->sender->address == NULL || !is_single_use(use)) {
+            continue;
+        }
+        const char *topic = kafka_report_topic(report, use->topic);
+        const char *key = wmem_strdup_printf(report->scope, "%s %s", use->sender->address, topic);
+        struct series *series = wmem_map_lookup(all, key);
+        if (series == NULL) {
+            series = wmem_new(report->scope, struct series);
+            *series = (struct series){.sender = *use->sender, .topic = topic};
+            wmem_map_insert(all, key, series);
+        } else if (series->sender.client_id != use->sender->client_id) {
+            series->sender.client_id = NULL;
+        }
+        series->count++;
+        kafka_evidence_add(&series->evidence,
+                           &(struct kafka_frame_time){use->exchange->request_frame, use->exchange->request_time});
+    }
+    wmem_map_foreach(all, report_series, report);
+}
+
+const struct kafka_detector kafka_producer_per_message_detector = {
+    .create = create,
+    .on_error = on_error,
+    .on_entry = on_entry,
+    .report = report_findings,
+};
