@@ -10,16 +10,24 @@ import pytest
 from tests.common.tshark import REPO
 
 PLUGIN = REPO / "plugin"
-LAYER_LEVELS = {"compat.h": 0, "wire": 1, "history": 2, "host": 3, "view": 4, "report": 4, "segment": 5, "stream": 5}
-LAYER_LEVELS |= {"plugin.c": 6, "wiretap.c": 6}
+LAYERS = [
+    ("compat.h",),
+    ("wire", "containers"),
+    ("history",),
+    ("payload",),
+    ("findings",),
+    ("host",),
+    ("view", "report"),
+    ("segment", "stream"),
+    ("plugin.c", "wiretap.c"),
+]
+LAYER_LEVELS = {name: level for level, names in enumerate(LAYERS) for name in names}
 MAX_MODULES = 20
 INCLUDE = re.compile(r'^\s*#\s*include\s+(["<])([^">]+)[">]', re.MULTILINE)
 
-# history/ must be usable and testable without epan or wiretap; wire/ may use GLib, but nothing of Wireshark.
-FORBIDDEN = {
-    "wire": re.compile(r"<(epan|wsutil|wiretap|wireshark|gmodule)|compat\.h"),
-    "history": re.compile(r"<(epan|wiretap)|compat\.h"),
-}
+# The layers below host/ must be testable without epan or wiretap; wire/ may use GLib, but nothing of Wireshark.
+FORBIDDEN = {name: re.compile(r"<(epan|wiretap)|compat\.h") for names in LAYERS[1 : LAYERS.index(("host",))] for name in names}
+FORBIDDEN["wire"] = re.compile(r"<(epan|wsutil|wiretap|wireshark|gmodule)|compat\.h")
 
 
 def includes() -> Iterator[tuple[str, str, bool]]:
@@ -47,7 +55,7 @@ def fail_on(violations: list[str], rule: str) -> None:
 
 def test_every_layer_has_a_level() -> None:
     unknown = {layer(path.relative_to(PLUGIN).as_posix()) for path in PLUGIN.rglob("*.[ch]")} - set(LAYER_LEVELS)
-    assert not unknown, f"add these to LAYER_LEVELS: {sorted(unknown)}"
+    assert not unknown, f"add these to LAYERS: {sorted(unknown)}"
 
 
 def test_include_paths_are_relative_to_plugin() -> None:
