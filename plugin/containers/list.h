@@ -24,6 +24,24 @@ static inline uint32_t kafka_list_count(wmem_array_t *list)
     return list != NULL ? wmem_array_get_count(list) : 0;
 }
 
+/*
+ * Binary search. Sets the uint32_t variable `index` to the number of items, out of `count`, that satisfy `is_before`:
+ * an expression that examines the item at `index`. Those items must precede all others.
+ */
+#define KAFKA_LOWER_BOUND(index, count, is_before)                                                                     \
+    do {                                                                                                               \
+        uint32_t low_ = 0;                                                                                             \
+        for (uint32_t high_ = (count); low_ < high_;) {                                                                \
+            (index) = low_ + (high_ - low_) / 2;                                                                       \
+            if (is_before) {                                                                                           \
+                low_ = (index) + 1;                                                                                    \
+            } else {                                                                                                   \
+                high_ = (index);                                                                                       \
+            }                                                                                                          \
+        }                                                                                                              \
+        (index) = low_;                                                                                                \
+    } while (0)
+
 /* bsearch() comparator for items whose first member is a size_t offset. */
 static inline int kafka_compare_offsets(const void *a, const void *b)
 {

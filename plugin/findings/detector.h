@@ -11,7 +11,7 @@
 #include "findings/keyed.h"
 #include "findings/subjects.h"
 #include "history/records/entries.h"
-#include "history/state.h"
+#include "history/exchange_state.h"
 
 /*
  * A request or a matched response with a known layout, or a chunk of a log file. The connection, exchange, state and
@@ -23,7 +23,7 @@ struct kafka_observation {
     const struct kafka_connection *connection; /* NULL only in a log file */
     const struct kafka_exchange *exchange;     /* NULL only in a log file */
     const struct kafka_pdu *pdu;               /* NULL only in a log file */
-    const struct kafka_state *state;           /* of the exchange, or an empty one; never NULL */
+    const struct kafka_exchange_state *state;  /* of the exchange, or an empty one; never NULL */
     const struct kafka_sender *sender;         /* of the request; never NULL */
     struct kafka_message_info info;            /* in a log file, api_key is -1 and there is no body */
     wmem_array_t *sets;                        /* struct kafka_record_set, or NULL */

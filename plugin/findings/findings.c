@@ -2,10 +2,10 @@
 #include "findings/findings.h"
 
 #include "containers/hash.h"
-#include "history/fetch/internal.h"
+#include "history/fetch/internal_topics.h"
 #include "findings/detector.h"
 #include "findings/fold.h"
-#include "history/tcp/connections.h"
+#include "net/connections.h"
 #include "history/topic_ids.h"
 
 struct instance {
@@ -33,7 +33,7 @@ struct dispatch {
     uint32_t max_items;
 };
 
-static const struct kafka_state no_state;
+static const struct kafka_exchange_state no_state;
 
 static void add_detectors(struct kafka_history *history, const struct kafka_detector *const *list, wmem_array_t *all,
                           wmem_array_t *for_logs)

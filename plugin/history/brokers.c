@@ -3,8 +3,6 @@
 
 #include <string.h>
 
-#include <wsutil/inet_addr.h>
-
 #include "history/authentications.h"
 #include "containers/hash.h"
 #include "history/topics.h"
@@ -41,33 +39,14 @@ struct kafka_brokers {
     const struct kafka_field *produce_error;
 };
 
-unsigned kafka_endpoint_hash(const void *key)
-{
-    const struct kafka_endpoint *at = key;
-    uint8_t bytes[sizeof at->port + sizeof at->address];
-
-    memcpy(bytes, &at->port, sizeof at->port);
-    memcpy(bytes + sizeof at->port, at->address, sizeof at->address);
-    return kafka_hash(bytes, sizeof at->port + at->length);
-}
-
-static gboolean endpoints_equal(const void *a, const void *b)
-{
-    const struct kafka_endpoint *one = a;
-    const struct kafka_endpoint *other = b;
-
-    return one->port == other->port && one->length == other->length &&
-           memcmp(one->address, other->address, one->length) == 0;
-}
-
 struct kafka_brokers *kafka_brokers_new(wmem_allocator_t *scope, struct kafka_topics *topics)
 {
     struct kafka_brokers *brokers = wmem_new0(scope, struct kafka_brokers);
 
     brokers->scope = scope;
     brokers->topics = topics;
-    brokers->all = wmem_map_new(scope, kafka_endpoint_hash, endpoints_equal);
-    brokers->active = wmem_map_new(scope, kafka_endpoint_hash, endpoints_equal);
+    brokers->all = wmem_map_new(scope, kafka_endpoint_hash, kafka_endpoints_equal);
+    brokers->active = wmem_map_new(scope, kafka_endpoint_hash, kafka_endpoints_equal);
     brokers->leaders = wmem_map_new(scope, kafka_topic_partition_hash, kafka_topic_partitions_equal);
     brokers->leader = kafka_field_at(kafka_apis[KAFKA_API_METADATA].response, "Topics.Partitions.LeaderId");
     brokers->produce_error =
@@ -133,24 +112,6 @@ struct address_context {
     int32_t peer_id;
 };
 
-unsigned kafka_parse_endpoints(const char *host, uint16_t port, struct kafka_endpoint at[2])
-{
-    bool is_local = g_ascii_strcasecmp(host, "localhost") == 0;
-    uint32_t ipv4;
-    ws_in6_addr ipv6;
-    unsigned count = 0;
-
-    if (ws_inet_pton4(is_local ? "127.0.0.1" : host, &ipv4)) {
-        at[count] = (struct kafka_endpoint){.length = sizeof ipv4, .port = port};
-        memcpy(at[count++].address, &ipv4, sizeof ipv4);
-    }
-    if (ws_inet_pton6(is_local ? "::1" : host, &ipv6)) {
-        at[count] = (struct kafka_endpoint){.length = sizeof ipv6, .port = port};
-        memcpy(at[count++].address, &ipv6, sizeof ipv6);
-    }
-    return count;
-}
-
 void kafka_brokers_add_listener(struct kafka_brokers *brokers, int32_t id, const char *host, uint16_t port)
 {
     struct kafka_endpoint at[2];
@@ -178,7 +139,7 @@ static void add_broker(struct address_context *ctx, int64_t port)
                                           ctx->known_peer->host != NULL && strcmp(ctx->known_peer->host, host) != 0);
     for (unsigned i = 0; i < count; i++) {
         add_address(ctx->brokers, &at[i], ctx->id, host);
-        if (endpoints_equal(&at[i], &ctx->peer->endpoint)) {
+        if (kafka_endpoints_equal(&at[i], &ctx->peer->endpoint)) {
             ctx->peer_id = ctx->lists_peer && ctx->peer_id != ctx->id ? -1 : ctx->id;
             ctx->lists_peer = true;
         }

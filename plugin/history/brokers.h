@@ -15,21 +15,9 @@
 
 #include "history/message_info.h"
 #include "history/identity.h"
+#include "net/endpoint.h"
 
 struct kafka_topics;
-
-/* An IP address and TCP port. */
-struct kafka_endpoint {
-    uint8_t address[16];
-    uint8_t length; /* address length: 4, 16, or 0 if unknown */
-    uint16_t port;
-};
-
-/* Hash function for maps keyed by struct kafka_endpoint. */
-unsigned kafka_endpoint_hash(const void *key);
-
-/* Converts a host to endpoints and returns their number: 1 for an IP address, 2 for "localhost", otherwise 0. */
-unsigned kafka_parse_endpoints(const char *host, uint16_t port, struct kafka_endpoint at[2]);
 
 /* The broker side of a connection. Must be zero-initialized. */
 struct kafka_broker_peer {

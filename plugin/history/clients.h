@@ -3,7 +3,7 @@
 #ifndef KAFKA_HISTORY_CLIENTS_H
 #define KAFKA_HISTORY_CLIENTS_H
 
-#include "history/state.h"
+#include "history/exchange_state.h"
 
 struct kafka_client_state {
     struct kafka_frame_time last_delivery; /* when the client last received records; frame 0 if never */

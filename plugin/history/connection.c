@@ -3,7 +3,8 @@
 
 #include "wire/header.h"
 #include "history/authentications.h"
-#include "history/tcp/connections.h"
+#include "net/connections.h"
+#include "containers/list.h"
 
 /* Fewer missing bytes than these may be just a FIN or a TLS alert. */
 #define MIN_LOST_RESPONSE     8
@@ -257,18 +258,10 @@ struct kafka_pdu *kafka_pdu_store(struct kafka_connection *connection, uint32_t 
 /* Returns the index of the first PDU after `frame`, or pdu_count. */
 static uint32_t find_frame_end(const struct kafka_connection *connection, uint32_t frame)
 {
-    uint32_t low = 0;
-    uint32_t high = connection->pdu_count;
+    uint32_t index;
 
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (kafka_connection_pdu(connection, middle)->frame <= frame) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    KAFKA_LOWER_BOUND(index, connection->pdu_count, kafka_connection_pdu(connection, index)->frame <= frame);
+    return index;
 }
 
 uint32_t kafka_connection_find_pdu(const struct kafka_connection *connection, uint32_t frame, uint32_t key,

@@ -2,7 +2,7 @@
 #include "history/errors.h"
 
 #include "history/forwarded.h"
-#include "history/state.h"
+#include "history/exchange_state.h"
 
 /* The walker nests at most 32 structs. */
 #define MAX_DEPTH 34
@@ -24,7 +24,7 @@ struct level {
 };
 
 struct walk {
-    const struct kafka_state *state; /* may be NULL */
+    const struct kafka_exchange_state *state; /* may be NULL */
     const struct kafka_cursor *bytes;
     kafka_error_cb *callback;
     void *context;
@@ -175,7 +175,7 @@ static bool walk_body(struct walk *walk, const struct kafka_body *body, const st
 struct kafka_error_totals kafka_each_error(const struct kafka_exchange *exchange, int16_t api_key,
                                            const struct kafka_body *body, kafka_error_cb *callback, void *context)
 {
-    const struct kafka_state *state = exchange != NULL ? exchange->state : NULL;
+    const struct kafka_exchange_state *state = exchange != NULL ? exchange->state : NULL;
     const struct kafka_forwarded *forwarded = state != NULL ? state->forwarded : NULL;
     const struct kafka_identity *sender = forwarded != NULL  ? forwarded->identity
                                           : exchange != NULL ? exchange->identity

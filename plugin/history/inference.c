@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "containers/hash.h"
-#include "history/tcp/coverage.h"
+#include "history/coverage.h"
 
 uint64_t kafka_assumptions_made;
 

@@ -7,20 +7,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include <wsutil/nstime.h>
-
 #include "wire/body.h"
-
-/* A frame number and its timestamp. */
-struct kafka_frame_time {
-    uint32_t frame;
-    nstime_t time;
-};
-
-#define KAFKA_MILLISECOND INT64_C(1000000) /* in nanoseconds */
-
-/* Returns to - from in nanoseconds. The result may be negative and saturates at about 30 years. */
-int64_t kafka_time_between(const nstime_t *from, const nstime_t *to);
+#include "net/time.h"
 
 /* Arrival of the first and last bytes of a message. */
 struct kafka_arrival {

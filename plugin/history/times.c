@@ -2,7 +2,7 @@
 #include "history/times.h"
 
 #include "history/in_flight.h"
-#include "history/tcp/connections.h"
+#include "net/connections.h"
 
 /* Clamp that prevents overflow from durations in messages. */
 #define MAX_MILLISECONDS INT64_C(1000000000)

@@ -16,7 +16,7 @@
 #include <wsutil/wmem/wmem.h>
 
 #include "history/message_info.h"
-#include "history/tcp/periods.h"
+#include "net/periods.h"
 
 struct kafka_exchange;
 struct kafka_tcp;

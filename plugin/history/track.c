@@ -10,7 +10,7 @@
 #include "history/forwarded.h"
 #include "history/group/groups.h"
 #include "history/fetch/lag.h"
-#include "history/fetch/internal.h"
+#include "history/fetch/internal_topics.h"
 #include "history/group/members.h"
 #include "history/group/rebalances.h"
 #include "history/group/session_timeouts.h"
@@ -20,7 +20,7 @@
 #include "history/produce/request.h"
 #include "history/secrets.h"
 #include "history/fetch/sessions.h"
-#include "history/state.h"
+#include "history/exchange_state.h"
 #include "history/times.h"
 #include "history/topic_ids.h"
 #include "history/produce/transaction_log.h"
@@ -53,7 +53,7 @@ static void track_session_request(const struct kafka_tracking *tracking)
     struct kafka_fetch_request found =
         kafka_sessions_track_request(tracking->history->sessions, &tracking->connection->sessions, &tracking->info);
 
-    kafka_state_ensure(tracking->history, tracking->exchange)->fetch = found;
+    kafka_exchange_state_ensure(tracking->history, tracking->exchange)->fetch = found;
     if (found.replica >= 0) {
         tracking->connection->is_replication = true;
         kafka_followers_track(tracking->history->followers, &tracking->info,
@@ -66,7 +66,7 @@ static void track_share_response(const struct kafka_tracking *tracking)
     int16_t error;
 
     if (kafka_sessions_share_error(tracking->history->sessions, &tracking->info.body, &error)) {
-        kafka_state_track_session_response(tracking, error, 0);
+        kafka_exchange_state_track_session_response(tracking, error, 0);
     }
     if (tracking->exchange->state != NULL) {
         tracking->wait->max_ms = tracking->exchange->state->fetch.max_wait;
@@ -76,7 +76,7 @@ static void track_share_response(const struct kafka_tracking *tracking)
 /* Returns the transaction of a request that has at most one, or NULL. */
 static struct kafka_transaction *get_transaction(const struct kafka_exchange *exchange)
 {
-    const struct kafka_state *state = exchange->state;
+    const struct kafka_exchange_state *state = exchange->state;
 
     return state != NULL && state->transactions.all != NULL ? kafka_transactions_first(state->transactions.all) : NULL;
 }
@@ -87,7 +87,7 @@ static void track_transactions(const struct kafka_tracking *tracking)
 
     kafka_transactions_track_request(tracking->history->transactions, &tracking->info, &uses);
     if (uses.all != NULL || uses.fenced_frame != 0) {
-        kafka_state_ensure(tracking->history, tracking->exchange)->transactions = uses;
+        kafka_exchange_state_ensure(tracking->history, tracking->exchange)->transactions = uses;
     }
 }
 
@@ -132,7 +132,7 @@ static void track_produce_response(const struct kafka_tracking *tracking)
 
 static void track_group(const struct kafka_tracking *tracking)
 {
-    struct kafka_state *state = kafka_state_ensure(tracking->history, tracking->exchange);
+    struct kafka_exchange_state *state = kafka_exchange_state_ensure(tracking->history, tracking->exchange);
 
     kafka_groups_track(&tracking->connection->groups, tracking->history->scope, &tracking->info.body,
                        tracking->info.is_request, &state->group);
@@ -144,7 +144,7 @@ static void track_group(const struct kafka_tracking *tracking)
 static void track_member_events(const struct kafka_tracking *tracking)
 {
     struct kafka_members *members = tracking->history->members;
-    const struct kafka_state *state = tracking->exchange->state;
+    const struct kafka_exchange_state *state = tracking->exchange->state;
 
     if (!tracking->info.is_request) {
         if (state != NULL && state->member_event != NULL) {
@@ -159,7 +159,7 @@ static void track_member_events(const struct kafka_tracking *tracking)
         if (client != NULL) {
             last->last_delivery = client->last_delivery;
         }
-        kafka_state_ensure(tracking->history, tracking->exchange)->member_event = last;
+        kafka_exchange_state_ensure(tracking->history, tracking->exchange)->member_event = last;
     }
 }
 
@@ -182,7 +182,7 @@ static void track_liveness(const struct kafka_tracking *tracking)
     const struct kafka_session_timeout *session_timeout =
         kafka_session_timeouts_track_request(session_timeouts, identity, &tracking->info.at);
     if (session_timeout != NULL) {
-        kafka_state_ensure(tracking->history, tracking->exchange)->session_timeout = session_timeout;
+        kafka_exchange_state_ensure(tracking->history, tracking->exchange)->session_timeout = session_timeout;
     }
 }
 
@@ -192,7 +192,7 @@ static void track_commit(const struct kafka_tracking *tracking)
     wmem_array_t *lags = kafka_watermarks_track_commit(tracking->history->watermarks, &tracking->info.body);
 
     if (lags != NULL) {
-        kafka_state_ensure(tracking->history, tracking->exchange)->commits = lags;
+        kafka_exchange_state_ensure(tracking->history, tracking->exchange)->commits = lags;
     }
     track_liveness(tracking);
 }
@@ -242,7 +242,7 @@ static void track_coordinator_type(const struct kafka_tracking *tracking)
     struct kafka_key_fields key_fields;
 
     kafka_key_fields_read(&tracking->info.body, &key_fields);
-    kafka_state_ensure(tracking->history, tracking->exchange)->coordinator_type = key_fields.coordinator_type;
+    kafka_exchange_state_ensure(tracking->history, tracking->exchange)->coordinator_type = key_fields.coordinator_type;
 }
 
 static void track_secrets(const struct kafka_tracking *tracking)
@@ -250,7 +250,7 @@ static void track_secrets(const struct kafka_tracking *tracking)
     struct kafka_secrets *secrets = kafka_secrets_track(tracking->history->scope, &tracking->info.body);
 
     if (secrets != NULL) {
-        kafka_state_ensure(tracking->history, tracking->exchange)->secrets = secrets;
+        kafka_exchange_state_ensure(tracking->history, tracking->exchange)->secrets = secrets;
     }
 }
 
@@ -280,7 +280,7 @@ static void track_metadata_response(const struct kafka_tracking *tracking)
     wmem_array_t *created = kafka_auto_create_track_response(tracking->history->auto_create, &tracking->info,
                                                              tracking->connection, tracking->exchange);
     if (created != NULL) {
-        kafka_state_ensure(tracking->history, tracking->exchange)->created = created;
+        kafka_exchange_state_ensure(tracking->history, tracking->exchange)->created = created;
     }
 }
 
@@ -289,14 +289,14 @@ static void track_envelope(const struct kafka_tracking *tracking)
     struct kafka_forwarded *forwarded = kafka_forwarded_track(tracking->history->scope, &tracking->info.body);
 
     if (forwarded != NULL) {
-        kafka_state_ensure(tracking->history, tracking->exchange)->forwarded = forwarded;
+        kafka_exchange_state_ensure(tracking->history, tracking->exchange)->forwarded = forwarded;
         track_secrets(tracking);
     }
 }
 
 static void track_envelope_response(const struct kafka_tracking *tracking)
 {
-    const struct kafka_state *state = tracking->exchange->state;
+    const struct kafka_exchange_state *state = tracking->exchange->state;
     struct kafka_body inner;
 
     if (state != NULL && kafka_forwarded_find_response(state->forwarded, &tracking->info.body, &inner)) {

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "history/tcp/tls.h"
+#include "net/tls.h"
 #include "host/process.h"
 #include "host/preferences.h"
 #include "host/takeover.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Passes every TCP segment to history/tcp/ in the first pass, by wrapping the TCP dissector in the "ip.proto" table.
+ * Passes every TCP segment to net/ in the first pass, by wrapping the TCP dissector in the "ip.proto" table.
  * Subdissectors do not see empty or retransmitted segments, postdissectors need a tree to see the header, and taps do
  * not run in the first of two passes.
  */
@@ -10,7 +10,7 @@
 #include "compat.h"
 
 #include "history/history.h"
-#include "history/tcp/coverage.h"
+#include "history/coverage.h"
 
 typedef void kafka_tls_failure_cb(packet_info *pinfo, const struct kafka_tls_failure *failure);
 

@@ -9,7 +9,7 @@
 #include <epan/stat_tap_ui.h>
 #include <epan/tap.h>
 
-#include "history/tcp/coverage.h"
+#include "history/coverage.h"
 #include "host/process.h"
 #include "report/help.h"
 #include "report/progress.h"

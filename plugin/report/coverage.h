@@ -5,7 +5,7 @@
 
 #include "compat.h"
 
-#include "history/tcp/coverage.h"
+#include "history/coverage.h"
 
 /* Returns the counts for the packets read so far. If the result is complete, `messages` is the only nonzero count. */
 struct kafka_coverage kafka_coverage_counts(void);

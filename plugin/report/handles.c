@@ -140,9 +140,7 @@ static gboolean brokers_equal(const void *a, const void *b)
     const struct broker *left = a;
     const struct broker *right = b;
 
-    return left->handle.id == right->handle.id && left->endpoint.port == right->endpoint.port &&
-           left->endpoint.length == right->endpoint.length &&
-           memcmp(left->endpoint.address, right->endpoint.address, left->endpoint.length) == 0;
+    return left->handle.id == right->handle.id && kafka_endpoints_equal(&left->endpoint, &right->endpoint);
 }
 
 static const char *format_endpoint(const struct kafka_endpoint *endpoint)

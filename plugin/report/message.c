@@ -139,9 +139,9 @@ struct kafka_error_totals kafka_tapped_errors(const struct kafka_tapped *message
     return kafka_each_error(message->pdu->exchange, kafka_tapped_api_key(message), &body, callback, context);
 }
 
-const struct kafka_state *kafka_tapped_state(const struct kafka_tapped *message)
+const struct kafka_exchange_state *kafka_tapped_state(const struct kafka_tapped *message)
 {
-    static const struct kafka_state none;
+    static const struct kafka_exchange_state none;
     const struct kafka_exchange *exchange = message->pdu->exchange;
 
     return exchange != NULL && exchange->state != NULL ? exchange->state : &none;

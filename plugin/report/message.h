@@ -15,8 +15,8 @@
 #include "wire/segment/pseudo_header.h"
 #include "history/inference.h"
 #include "history/errors.h"
-#include "history/state.h"
-#include "history/tcp/tls_state.h"
+#include "history/exchange_state.h"
+#include "net/tls_state.h"
 #include "report/warnings.h"
 
 /* Data passed to tap listeners, valid for the current packet. */
@@ -81,6 +81,6 @@ struct kafka_error_totals kafka_tapped_errors(const struct kafka_tapped *message
                                               void *context);
 
 /* Returns the state of the message's exchange, or an empty one. Never NULL. */
-const struct kafka_state *kafka_tapped_state(const struct kafka_tapped *message);
+const struct kafka_exchange_state *kafka_tapped_state(const struct kafka_tapped *message);
 
 #endif

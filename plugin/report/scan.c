@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "report/scan.h"
 
-#include "history/fetch/internal.h"
+#include "history/fetch/internal_topics.h"
 #include "host/preferences.h"
 
 static void count(struct kafka_omission *omission, uint32_t frame)

@@ -2,7 +2,7 @@
 #include "compat.h"
 
 #include "report/table.h"
-#include "history/fetch/internal.h"
+#include "history/fetch/internal_topics.h"
 
 struct kafka_report *kafka_report_new(const struct kafka_table *table, const char *arguments)
 {

@@ -10,7 +10,7 @@
 #include "segment/index_items.h"
 #include "segment/summary.h"
 #include "payload/store/registry.h"
-#include "history/tcp/coverage.h"
+#include "history/coverage.h"
 #include "view/analysis/findings.h"
 #include "view/capture.h"
 #include "view/generated.h"

@@ -4,7 +4,7 @@
 #include "stream/call.h"
 
 #include "wire/header.h"
-#include "history/tcp/connections.h"
+#include "net/connections.h"
 #include "host/preferences.h"
 
 uint32_t kafka_size_limit(bool to_broker)

@@ -6,7 +6,7 @@
 #include "wire/fit.h"
 #include "wire/guess.h"
 #include "wire/header.h"
-#include "history/tcp/coverage.h"
+#include "history/coverage.h"
 #include "view/capture.h"
 #include "view/packet.h"
 #include "host/tcp.h"

@@ -3,7 +3,7 @@
 
 #include "view/capture.h"
 
-#include "history/tcp/connections.h"
+#include "net/connections.h"
 #include "host/takeover.h"
 #include "host/schema_sources.h"
 #include "host/payload_rules.h"

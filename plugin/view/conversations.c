@@ -8,7 +8,7 @@
 #include <epan/conversation_filter.h>
 
 #include "history/produce/transactions.h"
-#include "history/state.h"
+#include "history/exchange_state.h"
 #include "view/packet.h"
 
 /* Returns the filter `field == "bytes"`, to be released with g_free(), or NULL if the string is unusable. */
@@ -61,7 +61,7 @@ static const struct kafka_transaction *find_transaction(packet_info *pinfo)
     const struct kafka_pdu *pdu;
 
     for (uint32_t i = 0; (pdu = kafka_frame_pdu(pinfo, i)) != NULL; i++) {
-        const struct kafka_state *state = pdu->exchange != NULL ? pdu->exchange->state : NULL;
+        const struct kafka_exchange_state *state = pdu->exchange != NULL ? pdu->exchange->state : NULL;
         if (state != NULL && state->transactions.all != NULL) {
             return kafka_transactions_first(state->transactions.all);
         }

@@ -14,7 +14,7 @@
 #include "view/item/fields.h"
 #include "history/forwarded.h"
 #include "history/group/groups.h"
-#include "history/state.h"
+#include "history/exchange_state.h"
 #include "view/summary/summary.h"
 
 static int hf_version = -1;

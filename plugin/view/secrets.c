@@ -10,7 +10,7 @@
 #include "history/inference.h"
 #include "history/authentications.h"
 #include "history/secrets.h"
-#include "history/state.h"
+#include "history/exchange_state.h"
 #include "view/packet.h"
 #include "wire/guess.h"
 #include "wire/record/internal.h"
@@ -315,7 +315,7 @@ tvbuff_t *kafka_mask_echoed_secrets(tvbuff_t *tvb, packet_info *pinfo, const str
     if (to_broker || pdu == NULL || kafka_options().show_passwords) {
         return tvb;
     }
-    const struct kafka_state *state = pdu->exchange != NULL ? pdu->exchange->state : NULL;
+    const struct kafka_exchange_state *state = pdu->exchange != NULL ? pdu->exchange->state : NULL;
     const struct kafka_secrets *secrets = state != NULL ? state->secrets : NULL;
     if (secrets == NULL && !is_token_response(pdu, assumption)) {
         return tvb;

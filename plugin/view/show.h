@@ -14,7 +14,7 @@
 #include "host/tree.h"
 
 struct kafka_pdu;
-struct kafka_state;
+struct kafka_exchange_state;
 struct kafka_summary;
 
 /* The schema and position of the top-level or nested message being decoded. */
@@ -43,11 +43,11 @@ struct kafka_show {
     wmem_array_t *sets;        /* struct kafka_record_set of the message; NULL until one is needed */
     int16_t api_key;
     struct kafka_decode_info decoded;
-    const struct kafka_state *state;       /* tracked state (history/state.h), or NULL */
-    const struct kafka_pdu *pdu;           /* first-pass result for this PDU */
-    const struct kafka_identity *identity; /* sender of the request (history/identity.h), or NULL */
-    unsigned identity_in_message;          /* bit n: the message itself contains kafka_identity_kind n */
-    bool is_inner;                         /* the message is nested in another message */
+    const struct kafka_exchange_state *state; /* tracked state (history/exchange_state.h), or NULL */
+    const struct kafka_pdu *pdu;              /* first-pass result for this PDU */
+    const struct kafka_identity *identity;    /* sender of the request (history/identity.h), or NULL */
+    unsigned identity_in_message;             /* bit n: the message itself contains kafka_identity_kind n */
+    bool is_inner;                            /* the message is nested in another message */
     bool has_failed;        /* the parse of the body fails (kafka_body_valid_end()), so values are only displayed */
     bool is_snapshot;       /* the records come from a snapshot file */
     bool checksum_verified; /* the checksum of the batch at offset 0 is known to be valid */

@@ -10,7 +10,7 @@
 #include "history/authentications.h"
 #include "history/auto_create.h"
 #include "history/fetch/response.h"
-#include "history/fetch/internal.h"
+#include "history/fetch/internal_topics.h"
 #include "history/fetch/lag.h"
 #include "findings/findings.h"
 #include "payload/store/store.h"
@@ -27,7 +27,7 @@
 #include "history/produce/transactions.h"
 #include "history/slow_reason.h"
 #include "history/secrets.h"
-#include "history/state.h"
+#include "history/exchange_state.h"
 #include "history/topic_ids.h"
 #include "history/topics.h"
 #include "wire/record/record_set.h"
@@ -208,7 +208,7 @@ static void query_identity(const struct kafka_identity *identity)
     }
 }
 
-static void query_state(const struct query *query, const struct kafka_state *state)
+static void query_state(const struct query *query, const struct kafka_exchange_state *state)
 {
     if (state->fetch.session != NULL) {
         query_session(query->history, state->fetch.session);

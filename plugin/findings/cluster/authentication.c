@@ -6,8 +6,8 @@
 #include "findings/cluster/detectors.h"
 #include "findings/cluster/tally.h"
 #include "history/authentications.h"
-#include "history/tcp/coverage.h"
-#include "history/tcp/tls.h"
+#include "history/coverage.h"
+#include "net/tls.h"
 #include "wire/schema/errors.h"
 
 /* Fewer failures count only if no success follows: many clients exit after the first one. */

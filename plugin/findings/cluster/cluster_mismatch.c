@@ -5,7 +5,7 @@
  */
 #include "findings/cluster/detectors.h"
 #include "findings/cluster/metadata.h"
-#include "history/tcp/close.h"
+#include "history/close.h"
 
 /* Longer ago, the address may have been reassigned since. */
 #define MAX_AGE (60000 * KAFKA_MILLISECOND)

@@ -5,7 +5,7 @@
 #include "containers/hash.h"
 #include "findings/cluster/detectors.h"
 #include "findings/cluster/metadata.h"
-#include "history/tcp/close.h"
+#include "history/close.h"
 
 #define MIN_CONNECTIONS 3
 

@@ -8,8 +8,8 @@
 #include "containers/hash.h"
 #include "findings/cluster/detectors.h"
 #include "findings/cluster/listeners.h"
-#include "history/tcp/close.h"
-#include "history/tcp/coverage.h"
+#include "history/close.h"
+#include "history/coverage.h"
 
 #define MIN_ATTEMPTS 3
 

@@ -12,9 +12,7 @@ void kafka_tally_add(struct kafka_tally *tally, const struct kafka_observation *
         tally->broker = broker;
         tally->partition = partition;
     }
-    if (tally->broker != NULL &&
-        (tally->broker->endpoint.port != broker->endpoint.port ||
-         memcmp(tally->broker->endpoint.address, broker->endpoint.address, broker->endpoint.length) != 0)) {
+    if (tally->broker != NULL && !kafka_endpoints_equal(&tally->broker->endpoint, &broker->endpoint)) {
         tally->broker = NULL;
     }
     tally->partition = tally->partition == partition ? partition : -1;

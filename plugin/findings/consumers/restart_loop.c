@@ -7,7 +7,7 @@
 #include "findings/consumers/detectors.h"
 #include "history/group/offsets.h"
 #include "containers/list.h"
-#include "history/tcp/connections.h"
+#include "net/connections.h"
 
 /* A rolling restart can cause a few repeats, after which the group moves on. */
 #define MIN_RECONNECTS          2

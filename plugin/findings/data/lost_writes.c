@@ -83,10 +83,7 @@ static struct kafka_key loss_key(const struct log *log)
 
 static bool is_same_broker(const struct kafka_connection *one, const struct kafka_connection *other)
 {
-    const struct kafka_endpoint *a = &one->broker.endpoint;
-    const struct kafka_endpoint *b = &other->broker.endpoint;
-
-    return (a->port == b->port && memcmp(a->address, b->address, sizeof a->address) == 0) ||
+    return kafka_endpoints_equal(&one->broker.endpoint, &other->broker.endpoint) ||
            (one->broker.frame != 0 && other->broker.frame != 0 && one->broker.id >= 0 &&
             one->broker.id == other->broker.id);
 }
@@ -241,12 +238,11 @@ static void on_write(void *context, const struct kafka_observation *seen, const 
 static bool is_follower(const struct kafka_observation *seen, const struct kafka_connection *leader)
 {
     int32_t id = kafka_brokers_find(seen->history->brokers, &leader->broker, seen->info.at.frame, true);
-    const uint8_t *address = leader->broker.endpoint.address;
-    size_t size = sizeof leader->broker.endpoint.address;
+    const struct kafka_endpoint *address = &leader->broker.endpoint;
 
     return id >= 0 ? id == seen->state->fetch.replica
-                   : memcmp(address, seen->connection->client_endpoint.address, size) == 0 &&
-                         memcmp(address, seen->connection->broker.endpoint.address, size) != 0;
+                   : kafka_addresses_equal(address, &seen->connection->client_endpoint) &&
+                         !kafka_addresses_equal(address, &seen->connection->broker.endpoint);
 }
 
 static void on_fetch_leaf(void *context, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)

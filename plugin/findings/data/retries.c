@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "history/tcp/close.h"
-#include "history/tcp/connections.h"
+#include "history/close.h"
+#include "net/connections.h"
 
 #define WINDOW      131072 /* distinct records */
 #define MIN_TIMEOUT (500 * KAFKA_MILLISECOND)

@@ -4,7 +4,7 @@
 
 #include "containers/hash.h"
 #include "findings/waste/detectors.h"
-#include "history/tcp/connections.h"
+#include "net/connections.h"
 
 #define MIN_CONNECTIONS   10
 #define MIN_DURATION      (2000 * KAFKA_MILLISECOND)

@@ -6,7 +6,7 @@
 #ifndef KAFKA_HISTORY_FETCH_BLOCKED_H
 #define KAFKA_HISTORY_FETCH_BLOCKED_H
 
-#include "history/state.h"
+#include "history/exchange_state.h"
 
 /* A consumer's progress in one partition after a Fetch response. */
 struct kafka_read_progress {
@@ -30,7 +30,7 @@ struct kafka_block {
 /* Value of kafka_blocked_fetch.offset in a response that lists no partitions because nothing changed. */
 #define KAFKA_BLOCK_UNCHANGED 0
 
-/* A block as of one response; an element of kafka_state.blocked. */
+/* A block as of one response; an element of kafka_exchange_state.blocked. */
 struct kafka_blocked_fetch {
     size_t offset; /* byte offset of the records field in the PDU; the key for kafka_list_find() */
     const struct kafka_block *block;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/fetch/fetcher.h"
 
-#include "history/tcp/connections.h"
+#include "net/connections.h"
 
 /* Twice the default of replica.fetch.wait.max.ms, so that one uncaptured exchange is not a stall. */
 #define MIN_STALL (1000 * KAFKA_MILLISECOND)

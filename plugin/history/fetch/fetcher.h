@@ -8,7 +8,7 @@
 #define KAFKA_HISTORY_FETCH_FETCHER_H
 
 #include "history/connection.h"
-#include "history/tcp/periods.h"
+#include "net/periods.h"
 
 /* A period of at least a second in which a follower should have sent a Fetch request and did not. */
 struct kafka_stall {

@@ -268,15 +268,14 @@ static bool follows(const struct follower *follower, const struct kafka_connecti
 {
     const struct kafka_broker_peer *a = &follower->fetcher->connection->broker;
     const struct kafka_broker_peer *b = &connection->broker;
-    const uint8_t *own_address = follower->fetcher->connection->client_endpoint.address;
-    const size_t size = sizeof a->endpoint.address;
+    const struct kafka_endpoint *own = &follower->fetcher->connection->client_endpoint;
 
     if (a->frame != 0 && b->frame != 0 && a->id >= 0 && b->id >= 0) {
         return a->id == b->id;
     }
     /* Another port is another listener of the same broker, unless the brokers share a host. */
-    return memcmp(a->endpoint.address, b->endpoint.address, size) == 0 &&
-           (a->endpoint.port == b->endpoint.port || memcmp(a->endpoint.address, own_address, size) != 0);
+    return kafka_addresses_equal(&a->endpoint, &b->endpoint) &&
+           (a->endpoint.port == b->endpoint.port || !kafka_addresses_equal(&a->endpoint, own));
 }
 
 /* Checks whether a stall explains most of the wait. `position` is where the follower confirmed the records, or NULL. */

@@ -2,7 +2,7 @@
 #include "history/fetch/response.h"
 
 #include "history/fetch/blocked.h"
-#include "history/fetch/internal.h"
+#include "history/fetch/internal_topics.h"
 #include "history/fetch/lag.h"
 #include "containers/list.h"
 #include "payload/store/registry.h"
@@ -52,7 +52,7 @@ static void track_watermark(struct walk_context *ctx, const struct kafka_partiti
 static bool is_new_partition(const struct walk_context *ctx, const struct kafka_partition_ref *ref)
 {
     const struct kafka_tracking *tracking = ctx->tracking;
-    const struct kafka_state *state = tracking->exchange->state;
+    const struct kafka_exchange_state *state = tracking->exchange->state;
     const struct kafka_session_snapshot *session = state != NULL ? state->fetch.session : NULL;
 
     if (ctx->watermark_frame >= tracking->connection->last_fetch.frame) {
@@ -93,7 +93,7 @@ static int64_t track_position(struct walk_context *ctx, const struct kafka_parti
                               const struct kafka_leaf *leaf)
 {
     const struct kafka_history *history = ctx->tracking->history;
-    const struct kafka_state *state = ctx->tracking->exchange->state;
+    const struct kafka_exchange_state *state = ctx->tracking->exchange->state;
     int64_t fetch_offset;
 
     if (state != NULL && kafka_sessions_fetch_offset(history->sessions, state->fetch.session, state->fetch.offsets, ref,
@@ -128,7 +128,7 @@ static bool find_last_offset(struct kafka_cursor cursor, int64_t *last)
 
 static bool reads_committed(const struct walk_context *ctx)
 {
-    const struct kafka_state *state = ctx->tracking->exchange->state;
+    const struct kafka_exchange_state *state = ctx->tracking->exchange->state;
 
     return state != NULL && state->fetch.reads_committed;
 }
@@ -183,7 +183,7 @@ static void track_records(struct walk_context *ctx, const struct kafka_partition
  */
 static void track_wait(const struct walk_context *ctx)
 {
-    const struct kafka_state *state = ctx->tracking->exchange->state;
+    const struct kafka_exchange_state *state = ctx->tracking->exchange->state;
     struct kafka_last_fetch *last = &ctx->tracking->connection->last_fetch;
     const struct kafka_fetch_request *request = state != NULL ? &state->fetch : NULL;
 
@@ -249,7 +249,7 @@ void kafka_track_fetch_response(const struct kafka_tracking *tracking)
         track_delivery(tracking);
     }
     if (ctx.positions != NULL || ctx.markers != NULL) {
-        struct kafka_state *state = kafka_state_ensure(tracking->history, exchange);
+        struct kafka_exchange_state *state = kafka_exchange_state_ensure(tracking->history, exchange);
         state->positions = ctx.positions;
         state->markers = ctx.markers;
     }
@@ -258,12 +258,12 @@ void kafka_track_fetch_response(const struct kafka_tracking *tracking)
         exchange->state->fetch.offsets = NULL;
     }
     if (ctx.has_session_id) {
-        kafka_state_track_session_response(tracking, ctx.error, ctx.session_id);
+        kafka_exchange_state_track_session_response(tracking, ctx.error, ctx.session_id);
     }
 }
 
-struct kafka_fetch_lag kafka_fetch_lag_find(const struct kafka_state *state, struct kafka_cursor records, size_t offset,
-                                            int64_t high_watermark)
+struct kafka_fetch_lag kafka_fetch_lag_find(const struct kafka_exchange_state *state, struct kafka_cursor records,
+                                            size_t offset, int64_t high_watermark)
 {
     struct kafka_fetch_lag found = {.lag = -1};
     int64_t last;
@@ -284,7 +284,7 @@ struct kafka_fetch_lag kafka_fetch_lag_find(const struct kafka_state *state, str
     return found;
 }
 
-int64_t kafka_fetch_offset_find(const struct kafka_state *state, size_t offset)
+int64_t kafka_fetch_offset_find(const struct kafka_exchange_state *state, size_t offset)
 {
     const struct kafka_fetch_position *found =
         state != NULL ? kafka_list_find(state->positions, offset, sizeof *found) : NULL;

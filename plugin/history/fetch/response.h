@@ -6,7 +6,7 @@
 #ifndef KAFKA_HISTORY_FETCH_RESPONSE_H
 #define KAFKA_HISTORY_FETCH_RESPONSE_H
 
-#include "history/state.h"
+#include "history/exchange_state.h"
 
 /* The offset at which one partition of a Fetch response was requested. */
 struct kafka_fetch_position {
@@ -15,7 +15,7 @@ struct kafka_fetch_position {
 };
 
 /* Returns the fetch offset for the records field at byte `offset` of the PDU, or -1 if unknown. `state` may be NULL. */
-int64_t kafka_fetch_offset_find(const struct kafka_state *state, size_t offset);
+int64_t kafka_fetch_offset_find(const struct kafka_exchange_state *state, size_t offset);
 
 struct kafka_fetch_lag {
     int64_t lag;            /* offsets up to the high watermark; -1 if unknown, or if the position is beyond it */
@@ -26,8 +26,8 @@ struct kafka_fetch_lag {
  * Computes the fetch lag in one partition of a Fetch response. `records` covers the record set, and `offset` is the
  * byte offset of its field in the PDU. `state` may be NULL, and `high_watermark` negative if it is unknown.
  */
-struct kafka_fetch_lag kafka_fetch_lag_find(const struct kafka_state *state, struct kafka_cursor records, size_t offset,
-                                            int64_t high_watermark);
+struct kafka_fetch_lag kafka_fetch_lag_find(const struct kafka_exchange_state *state, struct kafka_cursor records,
+                                            size_t offset, int64_t high_watermark);
 
 /* Tracks a Fetch response and sets *tracking->wait if the broker may have waited for data. First pass only. */
 void kafka_track_fetch_response(const struct kafka_tracking *tracking);

@@ -8,6 +8,7 @@
 #include "containers/hash.h"
 #include "wire/session.h"
 #include "wire/walk.h"
+#include "containers/list.h"
 
 /* Limit on partition additions tracked per session. Real sessions have far fewer partitions. */
 #define MAX_INTERVALS 50000
@@ -254,18 +255,10 @@ static void compact_entries(const struct kafka_sessions *sessions, struct kafka_
 /* Returns the interval that contains `clock`, or NULL. */
 static const struct interval *find_interval(const struct session_entry *entry, uint32_t clock)
 {
-    uint32_t low = 0;
-    uint32_t high = entry->count;
+    uint32_t next;
 
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (entry->intervals[middle].from <= clock) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low > 0 && clock < entry->intervals[low - 1].to ? &entry->intervals[low - 1] : NULL;
+    KAFKA_LOWER_BOUND(next, entry->count, entry->intervals[next].from <= clock);
+    return next > 0 && clock < entry->intervals[next - 1].to ? &entry->intervals[next - 1] : NULL;
 }
 
 static void add_partition(const struct kafka_sessions *sessions, struct kafka_session *session, uint32_t frame,

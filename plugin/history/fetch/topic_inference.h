@@ -15,7 +15,7 @@
 #ifndef KAFKA_HISTORY_FETCH_TOPIC_INFERENCE_H
 #define KAFKA_HISTORY_FETCH_TOPIC_INFERENCE_H
 
-#include "history/state.h"
+#include "history/exchange_state.h"
 #include "wire/record/record_set.h"
 
 /* Tracks an entry of a Produce request or a Fetch response. Only batches are used. */

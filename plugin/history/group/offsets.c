@@ -49,7 +49,7 @@ void kafka_offsets_apply(const struct kafka_tracking *tracking, wmem_array_t *of
             current->offset = offset->offset;
         }
     }
-    kafka_state_ensure(history, tracking->exchange)->offsets = offsets;
+    kafka_exchange_state_ensure(history, tracking->exchange)->offsets = offsets;
 }
 
 static void set_group(struct walk_context *ctx, const uint8_t *bytes, size_t length)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tracks the committed offsets of consumer groups. The results are in kafka_state.offsets. First pass only. */
+/* Tracks the committed offsets of consumer groups. The results are in kafka_exchange_state.offsets. First pass only. */
 #ifndef KAFKA_HISTORY_GROUP_OFFSETS_H
 #define KAFKA_HISTORY_GROUP_OFFSETS_H
 
-#include "history/state.h"
+#include "history/exchange_state.h"
 
 /* A committed offset that the coordinator accepted or reported. */
 struct kafka_group_offset {

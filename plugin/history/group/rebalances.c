@@ -134,7 +134,7 @@ static void track_response(const struct kafka_tracking *tracking, struct group *
     if (!is_new && (now.assignment == NULL || kafka_assignments_equal(now.assignment, member->assignment))) {
         return;
     }
-    struct kafka_state *state = kafka_state_ensure(tracking->history, tracking->exchange);
+    struct kafka_exchange_state *state = kafka_exchange_state_ensure(tracking->history, tracking->exchange);
     if (state->member_event != NULL && now.has_generation && now.generation != KAFKA_EPOCH_STATIC_LEAVE) {
         track_start(group, state->member_event, now.generation);
     }
@@ -156,7 +156,7 @@ void kafka_rebalances_track(const struct kafka_tracking *tracking)
 {
     wmem_allocator_t *scope = tracking->history->scope;
     const struct kafka_identity *identity = tracking->exchange->identity;
-    const struct kafka_state *state = tracking->exchange->state;
+    const struct kafka_exchange_state *state = tracking->exchange->state;
 
     if (identity == NULL || identity->names[KAFKA_IDENTITY_GROUP_ID].length == 0) {
         return;

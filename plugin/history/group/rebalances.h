@@ -4,7 +4,7 @@
 #define KAFKA_HISTORY_GROUP_REBALANCES_H
 
 #include "history/group/membership.h"
-#include "history/state.h"
+#include "history/exchange_state.h"
 
 /* A member's state after a response that changed it. */
 struct kafka_member_change {
@@ -14,7 +14,7 @@ struct kafka_member_change {
 
 /*
  * Tracks a JoinGroup, SyncGroup, LeaveGroup or heartbeat message, after members.h and groups.h have. Sets
- * kafka_state.member_change and kafka_member_event.is_removal. First pass only.
+ * kafka_exchange_state.member_change and kafka_member_event.is_removal. First pass only.
  */
 void kafka_rebalances_track(const struct kafka_tracking *tracking);
 

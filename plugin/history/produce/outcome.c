@@ -65,7 +65,7 @@ static struct attempt *ensure_attempt(struct kafka_history *history, struct kafk
             .first = first != NULL ? first : attempt,
         };
         wmem_map_insert(history->attempts, attempt, attempt);
-        kafka_list_add(&kafka_state_ensure(history, exchange)->retries, history->scope, &attempt,
+        kafka_list_add(&kafka_exchange_state_ensure(history, exchange)->retries, history->scope, &attempt,
                        sizeof(struct attempt *));
         apply_response(history, attempt);
     }

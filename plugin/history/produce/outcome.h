@@ -8,7 +8,7 @@
 #define KAFKA_HISTORY_PRODUCE_OUTCOME_H
 
 #include "history/produce/acks.h"
-#include "history/state.h"
+#include "history/exchange_state.h"
 #include "wire/record/status.h"
 
 struct kafka_produce_outcome {

@@ -92,7 +92,7 @@ void kafka_track_produce_request(const struct kafka_tracking *tracking)
     (void)kafka_walk_partitions(&tracking->info.body, on_leaf, &ctx);
     track_transaction(&ctx, -1, -1);
     if (ctx.anomalies != NULL || ctx.transactions.all != NULL || ctx.transactions.fenced_frame != 0) {
-        struct kafka_state *state = kafka_state_ensure(tracking->history, tracking->exchange);
+        struct kafka_exchange_state *state = kafka_exchange_state_ensure(tracking->history, tracking->exchange);
         state->anomalies = ctx.anomalies;
         state->transactions = ctx.transactions;
     }

@@ -3,7 +3,7 @@
 #ifndef KAFKA_HISTORY_PRODUCE_REQUEST_H
 #define KAFKA_HISTORY_PRODUCE_REQUEST_H
 
-#include "history/state.h"
+#include "history/exchange_state.h"
 #include "history/topics.h"
 
 /* Record sets stored per request; the summary line cannot show more. */

@@ -125,18 +125,10 @@ static struct kafka_transaction *find_started_before(const struct kafka_transact
 {
     struct kafka_producer_partition key = make_key(log, producer_id, ref);
     const struct start_list *starts = key.topic_partition.topic != NULL ? wmem_map_lookup(log->partitions, &key) : NULL;
-    uint32_t low = 0;
-    uint32_t high = starts != NULL ? starts->count : 0;
+    uint32_t next;
 
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (starts->list[middle].offset < offset) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low > 0 ? starts->list[low - 1].transaction : NULL;
+    KAFKA_LOWER_BOUND(next, starts != NULL ? starts->count : 0, starts->list[next].offset < offset);
+    return next > 0 ? starts->list[next - 1].transaction : NULL;
 }
 
 /* Returns the transaction that a marker ends, or NULL. Completes the transaction if it is still ongoing. */

@@ -132,7 +132,7 @@ static void find_aborted_ranges(struct walk_context *ctx)
 static void describe_fetch(struct walk_context *ctx, size_t field_offset)
 {
     const struct kafka_set_source *source = ctx->source;
-    const struct kafka_state *state = source->exchange != NULL ? source->exchange->state : NULL;
+    const struct kafka_exchange_state *state = source->exchange != NULL ? source->exchange->state : NULL;
     struct kafka_record_set *set = &ctx->set;
 
     set->status = KAFKA_STATUS_DELIVERED;
@@ -284,15 +284,9 @@ struct kafka_status_range kafka_record_status(const struct kafka_record_set *set
     }
     const struct kafka_status_range *ranges = wmem_array_get_raw(set->ranges);
     uint32_t count = wmem_array_get_count(set->ranges);
-    uint32_t next = 0; /* the first range that starts after `offset` */
-    for (uint32_t high = count; next < high;) {
-        uint32_t middle = next + (high - next) / 2;
-        if (ranges[middle].first <= offset) {
-            next = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    uint32_t next; /* the first range that starts after `offset` */
+
+    KAFKA_LOWER_BOUND(next, count, ranges[next].first <= offset);
     if (next > 0 && offset <= ranges[next - 1].last) {
         struct kafka_status_range found = ranges[next - 1];
         found.first = offset;

@@ -318,7 +318,7 @@ void kafka_registry_track_write(const struct kafka_tracking *tracking, const str
     for (unsigned i = 0; i < written->len; i++) {
         const struct schema_write write = {{kafka_topic_intern(history->topics, &ref->topic)->ref, ref->partition},
                                            written->pdata[i]};
-        kafka_list_add(&kafka_state_ensure(history, tracking->exchange)->schema_writes, history->scope, &write,
+        kafka_list_add(&kafka_exchange_state_ensure(history, tracking->exchange)->schema_writes, history->scope, &write,
                        sizeof write);
     }
     g_ptr_array_unref(written);

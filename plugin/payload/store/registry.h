@@ -9,7 +9,7 @@
 #include <jansson.h>
 
 #include "payload/schemas.h"
-#include "history/state.h"
+#include "history/exchange_state.h"
 #include "wire/partitions.h"
 
 /*

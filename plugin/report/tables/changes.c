@@ -10,7 +10,7 @@
 #include "history/forwarded.h"
 #include "history/group/members.h"
 #include "containers/list.h"
-#include "history/state.h"
+#include "history/exchange_state.h"
 #include "report/tables/resources.h"
 
 enum {

@@ -5,8 +5,8 @@
 
 #include <epan/to_str.h>
 
-#include "history/tcp/coverage.h"
-#include "history/tcp/tls.h"
+#include "history/coverage.h"
+#include "net/tls.h"
 #include "host/takeover.h"
 #include "report/coverage.h"
 

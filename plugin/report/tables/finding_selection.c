@@ -5,6 +5,7 @@
 
 #include "containers/hash.h"
 #include "findings/subjects.h"
+#include "containers/list.h"
 
 /* Frames are ascending arrays of uint32_t. */
 struct kafka_finding_selection {
@@ -121,18 +122,11 @@ void kafka_finding_selection_finish(struct kafka_finding_selection *selection)
 /* `frames` may be NULL. */
 static bool has_frame(wmem_array_t *frames, uint32_t first, uint32_t last)
 {
-    uint32_t count = frames != NULL ? wmem_array_get_count(frames) : 0;
-    uint32_t low = 0;
+    uint32_t count = kafka_list_count(frames);
+    uint32_t index;
 
-    for (uint32_t high = count; low < high;) {
-        uint32_t middle = low + (high - low) / 2;
-        if (frame_at(frames, middle) < first) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low < count && frame_at(frames, low) <= last;
+    KAFKA_LOWER_BOUND(index, count, frame_at(frames, index) < first);
+    return index < count && frame_at(frames, index) <= last;
 }
 
 static bool matches(const struct kafka_finding_selection *selection, const struct kafka_finding *finding)

@@ -60,7 +60,7 @@ struct source {
     struct kafka_report *report;
     const struct kafka_tapped *message;
     int16_t api_key;
-    const struct kafka_state *state; /* never NULL */
+    const struct kafka_exchange_state *state; /* never NULL */
     bool has_error;
 };
 

@@ -3,7 +3,7 @@
 
 #include "report/tables/tables.h"
 
-#include "history/tcp/close.h"
+#include "history/close.h"
 
 enum {
     COLUMN_FRAME,

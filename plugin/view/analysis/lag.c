@@ -4,9 +4,9 @@
 #include "view/analysis/lag.h"
 
 #include "history/fetch/response.h"
-#include "history/fetch/internal.h"
+#include "history/fetch/internal_topics.h"
 #include "history/fetch/lag.h"
-#include "history/state.h"
+#include "history/exchange_state.h"
 #include "view/generated.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"

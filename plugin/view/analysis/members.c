@@ -7,7 +7,7 @@
 
 #include "history/group/members.h"
 #include "history/group/session_timeouts.h"
-#include "history/state.h"
+#include "history/exchange_state.h"
 #include "view/capture.h"
 #include "view/item/string_fields.h"
 #include "view/packet.h"

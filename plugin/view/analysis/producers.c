@@ -7,7 +7,7 @@
 #include "history/produce/outcome.h"
 #include "history/produce/request.h"
 #include "history/produce/producers.h"
-#include "history/state.h"
+#include "history/exchange_state.h"
 #include "view/capture.h"
 #include "view/item/expert.h"
 #include "view/generated.h"

@@ -4,7 +4,7 @@
 #include "view/analysis/sessions.h"
 
 #include "history/fetch/sessions.h"
-#include "history/state.h"
+#include "history/exchange_state.h"
 #include "view/capture.h"
 #include "view/item/expert.h"
 #include "view/generated.h"

@@ -7,7 +7,7 @@
 
 #include "containers/list.h"
 #include "history/history.h"
-#include "history/state.h"
+#include "history/exchange_state.h"
 #include "history/produce/transaction_log.h"
 #include "view/capture.h"
 #include "view/generated.h"

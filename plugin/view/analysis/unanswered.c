@@ -3,7 +3,7 @@
 
 #include "view/analysis/unanswered.h"
 
-#include "history/tcp/close.h"
+#include "history/close.h"
 #include "view/generated.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"

@@ -4,7 +4,7 @@
 #include "view/pdu/context.h"
 
 #include "wire/fit.h"
-#include "history/state.h"
+#include "history/exchange_state.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
 #include "host/value_items.h"
@@ -105,7 +105,7 @@ void kafka_pdu_show_body(struct kafka_pdu_view *view, const struct kafka_message
     kafka_show_body(&view->show, &view->cursor);
 }
 
-static void show_tracked(struct kafka_pdu_view *view, const struct kafka_state *state)
+static void show_tracked(struct kafka_pdu_view *view, const struct kafka_exchange_state *state)
 {
     view->show.state = state;
     if (state != NULL && state->fetch.session != NULL) {

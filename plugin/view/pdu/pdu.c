@@ -5,7 +5,7 @@
 
 #include "history/inference.h"
 #include "history/forwarded.h"
-#include "history/state.h"
+#include "history/exchange_state.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
 #include "host/label.h"

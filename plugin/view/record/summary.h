@@ -3,7 +3,7 @@
 #ifndef KAFKA_VIEW_RECORD_SUMMARY_H
 #define KAFKA_VIEW_RECORD_SUMMARY_H
 
-#include "history/fetch/internal.h"
+#include "history/fetch/internal_topics.h"
 #include "view/summary/quote.h"
 
 /* Appends the summary of a record. Returns false and appends nothing for a no-op, unknown or malformed record. */

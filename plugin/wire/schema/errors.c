@@ -1,23 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "wire/schema/errors.h"
 
+#include <stdlib.h>
+
+static int compare_code(const void *code, const void *error)
+{
+    int64_t one = *(const int64_t *)code;
+    int64_t other = ((const struct kafka_error *)error)->code;
+
+    return (one > other) - (one < other);
+}
+
 const struct kafka_error *kafka_error_find(int64_t code)
 {
-    size_t low = 0;
-    size_t high = kafka_error_count;
-
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (kafka_errors[middle].code == code) {
-            return &kafka_errors[middle];
-        }
-        if (kafka_errors[middle].code < code) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return NULL;
+    return bsearch(&code, kafka_errors, kafka_error_count, sizeof *kafka_errors, compare_code);
 }
 
 enum kafka_severity kafka_error_severity(const struct kafka_error *error, int16_t api_key)

@@ -13,6 +13,8 @@ PLUGIN = REPO / "plugin"
 LAYERS = [
     ("compat.h",),
     ("wire", "containers"),
+    ("net",),
+    ("model",),
     ("history",),
     ("payload",),
     ("findings",),

@@ -46,7 +46,7 @@ static inline struct kafka_observation rig_observe(struct rig *rig, int16_t api_
         .pool = rig->history->scope,
         .connection = rig->connection,
         .exchange = rig->exchange,
-        .state = kafka_state_ensure(rig->history, rig->exchange),
+        .state = kafka_exchange_state_ensure(rig->history, rig->exchange),
         .sender = rig->sender,
         .info = {.at = rig->now, .api_key = api_key, .is_request = is_request},
     };

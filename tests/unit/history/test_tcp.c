@@ -2,7 +2,7 @@
 /* Tests the records of TCP connections and their range sets. */
 #include "fixture.h"
 
-#include "history/tcp/connections.h"
+#include "net/connections.h"
 
 #define SIZE 512
 

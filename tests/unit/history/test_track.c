@@ -9,7 +9,7 @@
 #include "history/produce/acks.h"
 #include "history/produce/request.h"
 #include "history/produce/producers.h"
-#include "history/state.h"
+#include "history/exchange_state.h"
 #include "history/produce/transactions.h"
 #include "wire/header.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "history/fetch/internal.h"
+#include "history/fetch/internal_topics.h"
 
 #include <inttypes.h>
 #include <string.h>

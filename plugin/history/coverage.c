@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "history/tcp/coverage.h"
+#include "history/coverage.h"
 
 #include "wire/tls.h"
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Follows the TLS records of a connection to find alerts and failed handshakes (RFC 5246, RFC 8446). Needs no keys. */
-#ifndef KAFKA_HISTORY_TCP_TLS_H
-#define KAFKA_HISTORY_TCP_TLS_H
+#ifndef KAFKA_NET_TLS_H
+#define KAFKA_NET_TLS_H
 
-#include "history/tcp/connections.h"
+#include "net/connections.h"
 
 /* Reads the records in a segment for which kafka_tcp_track() has just returned `flow`. */
 void kafka_tls_track(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment);

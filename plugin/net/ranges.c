@@ -1,23 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "history/tcp/ranges.h"
+#include "net/ranges.h"
 
 #include <string.h>
+
+#include "containers/list.h"
 
 /* Returns the index of the first span that ends at or after `offset`, or the number of spans. */
 static uint32_t find(const struct kafka_ranges *ranges, int64_t offset)
 {
-    uint32_t low = 0;
-    uint32_t high = ranges->count;
+    uint32_t index;
 
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (ranges->spans[middle].end < offset) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    KAFKA_LOWER_BOUND(index, ranges->count, ranges->spans[index].end < offset);
+    return index;
 }
 
 void kafka_ranges_add(struct kafka_ranges *ranges, wmem_allocator_t *scope, struct kafka_tcp_span span)

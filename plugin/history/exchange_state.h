@@ -2,8 +2,8 @@
 /*
  * API-specific results of the first pass. They are stored with the exchange so that every pass shows the same output.
  */
-#ifndef KAFKA_HISTORY_STATE_H
-#define KAFKA_HISTORY_STATE_H
+#ifndef KAFKA_HISTORY_EXCHANGE_STATE_H
+#define KAFKA_HISTORY_EXCHANGE_STATE_H
 
 #include "history/connection.h"
 #include "history/history.h"
@@ -12,7 +12,7 @@
 #include "history/produce/transactions.h"
 
 /* Members that do not apply to the exchange are NULL or zero. */
-struct kafka_state {
+struct kafka_exchange_state {
     struct kafka_fetch_request fetch;           /* Fetch, ShareFetch or ShareAcknowledge request */
     struct kafka_transaction_refs transactions; /* transactions that the request belongs to */
     wmem_array_t *positions;                    /* Fetch response: struct kafka_fetch_position */
@@ -34,7 +34,8 @@ struct kafka_state {
 };
 
 /* Returns the exchange's state, allocating it on first use. */
-struct kafka_state *kafka_state_ensure(struct kafka_history *history, struct kafka_exchange *exchange);
+struct kafka_exchange_state *kafka_exchange_state_ensure(struct kafka_history *history,
+                                                         struct kafka_exchange *exchange);
 
 /* The message being tracked and the state that it may update. */
 struct kafka_tracking {
@@ -46,6 +47,7 @@ struct kafka_tracking {
 };
 
 /* Applies a response's error code and session ID (0 if none) to the fetch or share session of its request. */
-void kafka_state_track_session_response(const struct kafka_tracking *tracking, int16_t error, int32_t session_id);
+void kafka_exchange_state_track_session_response(const struct kafka_tracking *tracking, int16_t error,
+                                                 int32_t session_id);
 
 #endif

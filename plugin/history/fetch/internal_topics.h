@@ -3,8 +3,8 @@
  * Extracts state from records of internal topics: topic names, broker listeners, producer IDs, ISR sizes, and the
  * previous values of transaction states and partition leaders.
  */
-#ifndef KAFKA_HISTORY_FETCH_INTERNAL_H
-#define KAFKA_HISTORY_FETCH_INTERNAL_H
+#ifndef KAFKA_HISTORY_FETCH_INTERNAL_TOPICS_H
+#define KAFKA_HISTORY_FETCH_INTERNAL_TOPICS_H
 
 #include <wsutil/wmem/wmem.h>
 

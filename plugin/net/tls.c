@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "history/tcp/tls.h"
+#include "net/tls.h"
 
-#include "history/tcp/close.h"
+#include "net/close.h"
 
 enum { CLIENT_HELLO = 1, SERVER_HELLO = 2 };
 enum { LEVEL_WARNING = 1, LEVEL_FATAL = 2 };

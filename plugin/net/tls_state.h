@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What the TLS records of a TCP connection show. Maintained by tls.h. */
-#ifndef KAFKA_HISTORY_TCP_TLS_STATE_H
-#define KAFKA_HISTORY_TCP_TLS_STATE_H
+#ifndef KAFKA_NET_TLS_STATE_H
+#define KAFKA_NET_TLS_STATE_H
 
-#include "history/message_info.h"
+#include "net/time.h"
 #include "wire/tls.h"
 
 struct kafka_tcp_flow;

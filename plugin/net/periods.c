@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "history/tcp/periods.h"
+#include "net/periods.h"
 
 int64_t kafka_period_length(struct kafka_period period)
 {

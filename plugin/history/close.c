@@ -1,60 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "history/tcp/close.h"
+#include "history/close.h"
 
-#include "history/tcp/connections.h"
-
-/* The shortest idle timeout that is common in load balancers, firewalls and NAT gateways. */
-#define MIN_IDLE (60000 * KAFKA_MILLISECOND)
-
-static void keep_earliest(struct kafka_close_info *info, const struct kafka_frame_time *event, const char *description,
-                          bool by_client)
-{
-    if (event->frame != 0 && (info->frame == 0 || event->frame < info->frame)) {
-        *info = (struct kafka_close_info){
-            .description = description, .by_client = by_client, .frame = event->frame, .time = event->time};
-    }
-}
-
-/* Returns the long idle time before the client's latest burst, or 0 if there was none or the broker has replied. */
-static int64_t idle_time(const struct kafka_tcp *tcp)
-{
-    return tcp->talker == tcp->client && tcp->client->burst.idle >= MIN_IDLE ? tcp->client->burst.idle : 0;
-}
-
-/* A record that merely has the length of an alert counts only once TCP confirms that the connection ended. */
-static void keep_alert(struct kafka_close_info *info, const struct kafka_tcp_flow *flow)
-{
-    if (flow->tcp->has_tls_handshake && (info->frame != 0 || !flow->tls.is_alert_inferred)) {
-        keep_earliest(info, &flow->tls.alert, "closed", flow == flow->tcp->client);
-    }
-}
-
-struct kafka_close_info kafka_tcp_find_close(const struct kafka_tcp *tcp)
-{
-    struct kafka_close_info info = {0};
-    const struct kafka_tcp_flow *client = tcp->client;
-    const struct kafka_tcp_flow *broker = kafka_tcp_peer(client);
-
-    keep_earliest(&info, &client->fin, "closed", true);
-    keep_earliest(&info, &client->rst, "reset", true);
-    keep_earliest(&info, &broker->fin, "closed", false);
-    keep_earliest(&info, &broker->rst, "reset", false);
-    keep_alert(&info, client);
-    keep_alert(&info, broker);
-    info.may_be_middlebox = info.frame != 0 && info.frame == broker->rst.frame && tcp->talker != NULL &&
-                            (idle_time(tcp) > 0 || kafka_time_between(&tcp->last_data, &info.time) >= MIN_IDLE);
-    info.is_one_way = broker->last.frame == 0 && broker->rst.frame == 0;
-    return info;
-}
+#include "net/connections.h"
 
 struct kafka_close_info kafka_tcp_close_info(const struct kafka_connection *connection)
 {
     return connection->tcp != NULL ? kafka_tcp_find_close(connection->tcp) : (struct kafka_close_info){0};
-}
-
-const char *kafka_close_side(const struct kafka_close_info *info)
-{
-    return info->by_client ? "client" : info->may_be_middlebox ? "broker or a middlebox" : "broker";
 }
 
 struct kafka_delivery kafka_unanswered_delivery(const struct kafka_exchange *exchange,
@@ -67,7 +18,7 @@ struct kafka_delivery kafka_unanswered_delivery(const struct kafka_exchange *exc
         return (struct kafka_delivery){0};
     }
     return (struct kafka_delivery){
-        .idle = idle_time(connection->tcp),
+        .idle = kafka_tcp_idle_time(connection->tcp),
         .is_unacknowledged =
             client->acknowledged <= client->burst.start && client->last_retransmission.frame > exchange->request_frame,
     };

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Sets of byte ranges in a stream, optimized for additions at or near the end. */
-#ifndef KAFKA_HISTORY_TCP_RANGES_H
-#define KAFKA_HISTORY_TCP_RANGES_H
+#ifndef KAFKA_NET_RANGES_H
+#define KAFKA_NET_RANGES_H
 
 #include <stdint.h>
 

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "history/tcp/connections.h"
-
-#include <string.h>
+#include "net/connections.h"
 
 #include "containers/hash.h"
 #include "wire/tls.h"
@@ -18,11 +16,6 @@
 /* A quicker repetition may be due to reordering, duplicate capture or a delayed ACK (40 ms on Linux). */
 #define MIN_LOSS_TIME (50 * KAFKA_MILLISECOND)
 
-static bool is_same_endpoint(const struct kafka_endpoint *a, const struct kafka_endpoint *b)
-{
-    return a->port == b->port && a->length == b->length && memcmp(a->address, b->address, sizeof a->address) == 0;
-}
-
 /* A key is an array of two endpoints, in either order. */
 static unsigned hash_key(const void *key)
 {
@@ -36,8 +29,8 @@ static gboolean is_same_key(const void *first, const void *second)
     const struct kafka_endpoint *a = first;
     const struct kafka_endpoint *b = second;
 
-    return (is_same_endpoint(&a[0], &b[0]) && is_same_endpoint(&a[1], &b[1])) ||
-           (is_same_endpoint(&a[0], &b[1]) && is_same_endpoint(&a[1], &b[0]));
+    return (kafka_endpoints_equal(&a[0], &b[0]) && kafka_endpoints_equal(&a[1], &b[1])) ||
+           (kafka_endpoints_equal(&a[0], &b[1]) && kafka_endpoints_equal(&a[1], &b[0]));
 }
 
 struct kafka_tcp_connections *kafka_tcp_connections_new(wmem_allocator_t *scope)
@@ -76,7 +69,7 @@ static struct kafka_tcp_flow *find_flow(struct kafka_tcp_connections *all, const
     struct kafka_tcp *tcp = wmem_map_lookup(all->by_endpoints, key);
 
     if (tcp != NULL) {
-        struct kafka_tcp_flow *flow = &tcp->flows[is_same_endpoint(&tcp->flows[0].sender, &key[0]) ? 0 : 1];
+        struct kafka_tcp_flow *flow = &tcp->flows[kafka_endpoints_equal(&tcp->flows[0].sender, &key[0]) ? 0 : 1];
         if (!reuses_ports(flow, segment)) {
             return flow;
         }
@@ -121,7 +114,10 @@ static void track_tls(struct kafka_tcp_flow *flow, const struct kafka_tcp_segmen
         tcp->client = tcp->client != NULL ? tcp->client : flow;
     } else if (segment->payload[0] == KAFKA_TLS_DATA && length > MAX_TLS_CONTROL_LENGTH) {
         tcp->has_tls_data = true;
-        tcp->tls_turns += (flow == tcp->client) == (tcp->tls_turns % 2 == 0);
+        bool is_clients_turn = tcp->tls_turns % 2 == 0;
+        if (is_clients_turn ? flow == tcp->client : flow != tcp->client) {
+            tcp->tls_turns++;
+        }
         if (flow->tls_record.end == 0) {
             flow->tls_record = (struct kafka_tcp_span){start, start + KAFKA_TLS_HEADER_SIZE + length};
         }

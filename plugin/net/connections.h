@@ -6,13 +6,13 @@
  * Positions are stream offsets: sequence numbers that are relative to the first one seen and do not wrap. An event
  * that was not captured has frame 0.
  */
-#ifndef KAFKA_HISTORY_TCP_CONNECTIONS_H
-#define KAFKA_HISTORY_TCP_CONNECTIONS_H
+#ifndef KAFKA_NET_CONNECTIONS_H
+#define KAFKA_NET_CONNECTIONS_H
 
-#include "history/brokers.h"
-#include "history/tcp/periods.h"
-#include "history/tcp/ranges.h"
-#include "history/tcp/tls_state.h"
+#include "net/endpoint.h"
+#include "net/periods.h"
+#include "net/ranges.h"
+#include "net/tls_state.h"
 
 /* Control bits (RFC 9293, section 3.1). */
 enum { KAFKA_TCP_FIN = 1, KAFKA_TCP_SYN = 2, KAFKA_TCP_RST = 4, KAFKA_TCP_ACK = 16 };

@@ -3,11 +3,11 @@
  * Counts the traffic that never reached the tables. The dissector records which bytes it decoded. Every other stretch
  * of a Kafka connection held at least one message, and the connection's record shows why it was not decoded.
  */
-#ifndef KAFKA_HISTORY_TCP_COVERAGE_H
-#define KAFKA_HISTORY_TCP_COVERAGE_H
+#ifndef KAFKA_HISTORY_COVERAGE_H
+#define KAFKA_HISTORY_COVERAGE_H
 
 #include "history/connection.h"
-#include "history/tcp/connections.h"
+#include "net/connections.h"
 
 enum kafka_omitted_kind {
     /* Messages. These four are lower bounds, because adjacent ones count as one. */

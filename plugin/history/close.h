@@ -1,25 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* How a connection ended, and what that means for its unanswered requests. */
-#ifndef KAFKA_HISTORY_TCP_CLOSE_H
-#define KAFKA_HISTORY_TCP_CLOSE_H
+#ifndef KAFKA_HISTORY_CLOSE_H
+#define KAFKA_HISTORY_CLOSE_H
 
 #include "history/connection.h"
-
-/* The first FIN, RST or closing TLS alert of a connection. */
-struct kafka_close_info {
-    const char *description; /* "closed" or "reset"; NULL if still open or unknown */
-    bool by_client;
-    bool may_be_middlebox; /* a reset from the broker's address after a long time without data */
-    bool is_one_way;       /* no packets from the broker were captured */
-    uint32_t frame;        /* 0 if still open or unknown */
-    nstime_t time;
-};
+#include "net/close.h"
 
 /* Returns how the connection was closed, based on the packets dissected so far. */
 struct kafka_close_info kafka_tcp_close_info(const struct kafka_connection *connection);
-
-/* Returns how a TCP connection was closed so far. Its client must be known. */
-struct kafka_close_info kafka_tcp_find_close(const struct kafka_tcp *tcp);
 
 /* Why a request has no response. If several reasons apply, the first one listed is used. */
 enum kafka_unanswered_reason {
@@ -47,9 +35,6 @@ int64_t kafka_unanswered_age(const struct kafka_exchange *exchange, const struct
  * closes the connection at such a request.
  */
 bool kafka_is_first_without_sasl(const struct kafka_connection *connection, const struct kafka_exchange *exchange);
-
-/* Returns "client", "broker" or "broker or a middlebox". */
-const char *kafka_close_side(const struct kafka_close_info *info);
 
 /* Signs that a request without a response did not reach the broker. */
 struct kafka_delivery {

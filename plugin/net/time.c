@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "history/message_info.h"
+#include "net/time.h"
 
 #define NANOSECONDS_PER_SECOND INT64_C(1000000000)
 

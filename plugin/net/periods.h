@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The most recent periods during which a connection was in some state, such as waiting for a retransmission. */
-#ifndef KAFKA_HISTORY_TCP_PERIODS_H
-#define KAFKA_HISTORY_TCP_PERIODS_H
+#ifndef KAFKA_NET_PERIODS_H
+#define KAFKA_NET_PERIODS_H
 
 #include <wsutil/wmem/wmem.h>
 
-#include "history/message_info.h"
+#include "net/time.h"
 
 /* Empty if `end` is not after `start`. */
 struct kafka_period {

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "net/close.h"
+
+/* The shortest idle timeout that is common in load balancers, firewalls and NAT gateways. */
+#define MIN_IDLE (60000 * KAFKA_MILLISECOND)
+
+static void keep_earliest(struct kafka_close_info *info, const struct kafka_frame_time *event, const char *description,
+                          bool by_client)
+{
+    if (event->frame != 0 && (info->frame == 0 || event->frame < info->frame)) {
+        *info = (struct kafka_close_info){
+            .description = description, .by_client = by_client, .frame = event->frame, .time = event->time};
+    }
+}
+
+int64_t kafka_tcp_idle_time(const struct kafka_tcp *tcp)
+{
+    return tcp->talker == tcp->client && tcp->client->burst.idle >= MIN_IDLE ? tcp->client->burst.idle : 0;
+}
+
+/* A record that merely has the length of an alert counts only once TCP confirms that the connection ended. */
+static void keep_alert(struct kafka_close_info *info, const struct kafka_tcp_flow *flow)
+{
+    if (flow->tcp->has_tls_handshake && (info->frame != 0 || !flow->tls.is_alert_inferred)) {
+        keep_earliest(info, &flow->tls.alert, "closed", flow == flow->tcp->client);
+    }
+}
+
+struct kafka_close_info kafka_tcp_find_close(const struct kafka_tcp *tcp)
+{
+    struct kafka_close_info info = {0};
+    const struct kafka_tcp_flow *client = tcp->client;
+    const struct kafka_tcp_flow *broker = kafka_tcp_peer(client);
+
+    keep_earliest(&info, &client->fin, "closed", true);
+    keep_earliest(&info, &client->rst, "reset", true);
+    keep_earliest(&info, &broker->fin, "closed", false);
+    keep_earliest(&info, &broker->rst, "reset", false);
+    keep_alert(&info, client);
+    keep_alert(&info, broker);
+    info.may_be_middlebox =
+        info.frame != 0 && info.frame == broker->rst.frame && tcp->talker != NULL &&
+        (kafka_tcp_idle_time(tcp) > 0 || kafka_time_between(&tcp->last_data, &info.time) >= MIN_IDLE);
+    info.is_one_way = broker->last.frame == 0 && broker->rst.frame == 0;
+    return info;
+}
+
+const char *kafka_close_side(const struct kafka_close_info *info)
+{
+    return info->by_client ? "client" : info->may_be_middlebox ? "broker or a middlebox" : "broker";
+}
