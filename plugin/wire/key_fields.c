@@ -152,8 +152,7 @@ int64_t kafka_throttle_time(const struct kafka_api *api, int16_t version, const 
 }
 
 struct version_search {
-    const struct kafka_field *key;
-    const struct kafka_field *max_version;
+
     int16_t api_key;
     bool is_match;
     int16_t version;
@@ -163,9 +162,9 @@ static void on_version_leaf(void *context, const struct kafka_leaf *leaf)
 {
     struct version_search *version_search = context;
 
-    if (leaf->field == version_search->key) {
+    if (leaf->field->path == KAFKA_PATH_ApiVersionsResponse_ApiKeys_ApiKey) {
         version_search->is_match = leaf->integer == version_search->api_key;
-    } else if (leaf->field == version_search->max_version && version_search->is_match) {
+    } else if (leaf->field->path == KAFKA_PATH_ApiVersionsResponse_ApiKeys_MaxVersion && version_search->is_match) {
         version_search->version = (int16_t)leaf->integer;
     }
 }
@@ -174,12 +173,7 @@ int16_t kafka_advertised_max_version(const struct kafka_body *body, int16_t api_
 {
     struct kafka_visitor visitor = kafka_noop_visitor;
     struct kafka_cursor cursor = body->cursor;
-    struct version_search version_search = {
-        .key = kafka_field_at(body->message, "ApiKeys.ApiKey"),
-        .max_version = kafka_field_at(body->message, "ApiKeys.MaxVersion"),
-        .api_key = api_key,
-        .version = -1,
-    };
+    struct version_search version_search = {.api_key = api_key, .version = -1};
 
     visitor.leaf = on_version_leaf;
     (void)kafka_walk(&cursor, body->message, body->version, &visitor, &version_search);

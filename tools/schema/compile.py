@@ -24,7 +24,7 @@ def main() -> None:
         default=ROOT / "plugin" / "wire" / "schema" / "meaning.h",
         help="header that lists the meanings",
     )
-    parser.add_argument("--keys-out", type=Path, help="API key and error code enums (schema/keys.h)")
+    parser.add_argument("--keys-out", type=Path, help="API key, error code and field path enums (schema/keys.h)")
     parser.add_argument("--schema-out", type=Path, required=True, help="messages and fields, for wire/schema/schema.h")
     parser.add_argument("--display-out", type=Path, required=True, help="filter names, for view/item/display.h")
     parser.add_argument("--errors-out", type=Path, help="error codes, for wire/schema/errors.h")

@@ -22,6 +22,11 @@ def c_string(text: str | None) -> str:
     return "NULL" if text is None else json.dumps(text, ensure_ascii=False)
 
 
+def c_path(path: str) -> str:
+    """Returns the constant for a field's dotted path, which starts with the name of its message."""
+    return "KAFKA_PATH_" + path.replace(".", "_")
+
+
 def c_versions(versions: Versions) -> str:
     last = "INT16_MAX" if versions.last == OPEN_END else str(versions.last)
     return f"{{{versions.first}, {last}}}"
@@ -51,7 +56,7 @@ def layout_changes(message: Message) -> int:
 
 
 class SchemaWriter:
-    """Emits each structure before its first use, and identical structures only once."""
+    """Emits each structure before its first use. A variant shares the structures that it leaves unchanged."""
 
     def __init__(self, schema: Schema) -> None:
         self.schema = schema
@@ -68,6 +73,7 @@ class SchemaWriter:
         kind = "STRUCT" if field.members is not None else field.type.upper()
         parts = [
             f".name = {c_string(field.name)}",
+            f".path = {c_path(path)}",
             f".type = KAFKA_TYPE_{kind}",
             f".is_array = {str(field.is_array).lower()}",
             f".versions = {c_versions(field.versions)}",
