@@ -2,22 +2,28 @@
 """
 Compares the tshark output of two plugin builds, to verify that a refactoring changed no behavior.
 
-    python3 -m tests.compare.outputs --before OLD/build/plugins [--after build/plugins] [--all] [NAME]...
+    python3 -m tests.compare.outputs --before OLD/build/plugins [--after build/plugins] [--all] [--tables] [CAPTURE]...
 
-Merges the sample captures (or only the named ones) and compares the packet list, -V, PDML and all fields, as well as
-the plugin's registrations. Prints the first occurrence of each kind of difference and exits with status 1 if there is
-any.
+Merges the sample captures and compares the packet list, -V, PDML and all fields, as well as the plugin's registrations.
+Then compares the -z kafka tables of each capture, with and without -2. Prints the first occurrence of each kind of
+difference and exits with status 1 if there is any.
 
-By default, large captures are skipped and only the packet list is compared in both single-pass and two-pass mode. --all
-lifts both restrictions.
+CAPTURE is the name of a sample capture, or a file or directory such as tests/cases. Only the tables of files and
+directories are compared.
+
+By default, large sample captures are skipped, only the packet list is compared in both single-pass and two-pass mode,
+and all tables run together. --all lifts the first two restrictions and also runs each table alone.
 """
 
 import argparse
+import json
+import lzma
+import os
 import re
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import zip_longest
 from pathlib import Path
@@ -25,7 +31,8 @@ from typing import IO
 
 from tests.common.manifest import captures
 from tests.common.merge import MergedCapture, merge_captures
-from tests.common.tshark import REPO, VALUE_SEPARATOR, Tshark, scratch_dir
+from tests.common.tables import TABLES, z_option
+from tests.common.tshark import REPO, VALUE_SEPARATOR, Result, Tshark, scratch_dir
 
 LARGE_CAPTURE = 25_000  # file size in bytes
 ALWAYS_INCLUDED = {"sweep-4.4-broker"}  # covers every version of every API
@@ -33,6 +40,7 @@ MAX_KINDS = 25
 WIDTH = 300
 LOOKAHEAD = 200  # lines to search for a line that has shifted
 GLOSSARIES = ("fields", "values", "defaultprefs", "decodes")
+COLUMN = re.compile(rb'[{,]"(\w+)":')
 
 
 @dataclass(frozen=True)
@@ -52,7 +60,7 @@ class DifferenceKind:
     """A group of similar differences."""
 
     first: str
-    packets: int = 0
+    count: int = 0
     captures: set[str] = field(default_factory=set)
 
 
@@ -91,6 +99,38 @@ def first_difference(before: list[bytes], after: list[bytes]) -> tuple[bytes | N
     return None, None
 
 
+def group_rows(result: Result) -> dict[str, list[bytes]]:
+    """Separates the output of several tables. Rows do not name their table, so the first columns stand for it."""
+    groups = {"stderr": [*result.stderr.encode().splitlines(), b"status %d" % result.returncode]}
+    for line in result.stdout.splitlines():
+        columns = b",".join(COLUMN.findall(line[:WIDTH])[:4]).decode()
+        groups.setdefault(f"rows [{columns}]", []).append(line)
+    return groups
+
+
+def changed_cells(old: bytes | None, new: bytes | None) -> tuple[bytes, tuple[bytes | None, bytes | None]]:
+    """Returns a label for the difference between two JSON rows, and the rows reduced to the cells that differ."""
+    if old is None or new is None:
+        return b"added" if old is None else b"removed", (old, new)
+    try:
+        rows = json.loads(old), json.loads(new)
+    except ValueError:
+        return b"changed", (old, new)
+    names = [name for name in rows[0] | rows[1] if rows[0].get(name, ...) != rows[1].get(name, ...)]
+    before, after = (json.dumps({name: row[name] for name in names if name in row}).encode() for row in rows)
+    return ",".join(names).encode(), (before, after) if names else (old, new)
+
+
+def find_captures(path: Path) -> Iterator[tuple[str, Path]]:
+    """Yields the name and a readable copy of a capture, or of each capture below a directory."""
+    scratch = scratch_dir()
+    for file in sorted(path.rglob("*.pcap*")) if path.is_dir() else [path]:
+        copy = scratch / "capture"
+        copy.write_bytes(lzma.decompress(file.read_bytes()) if file.suffix == ".xz" else file.read_bytes())
+        copy.chmod(0o644)
+        yield str(file), copy
+
+
 def format_line(sign: str, line: bytes | None) -> str:
     return "" if line is None else f"\n      {sign} {line.decode('utf-8', 'replace').strip()[:WIDTH]}"
 
@@ -106,7 +146,7 @@ class Comparison:
         pattern = re.sub(rb"\d+", b"#", label)
         text = location + format_line("-", lines[0]) + format_line("+", lines[1])
         kind = self.kinds.setdefault((mode, pattern), DifferenceKind(text))
-        kind.packets += 1
+        kind.count += 1
         kind.captures.add(capture)
 
     def compare_registrations(self) -> list[str]:
@@ -149,6 +189,23 @@ class Comparison:
             lines = tuple(b"status %d %s" % (status, errors[-WIDTH:]) for errors, status in exits)
             self.add_difference(mode, b"tshark exit", "", "tshark exit", lines)
 
+    def compare_tables(self, name: str, path: Path, options: Sequence[str], tables: Sequence[str] = TABLES) -> None:
+        """Runs the tables together, and records the first difference in each one."""
+        args = ["-q", *options, *(word for table in tables for word in z_option(table))]
+        for passes in ([], ["-2"]):
+            results = [side.read(path, args + passes, check_stderr=False, check_status=False) for side in self.sides]
+            if results[0] == results[1] and results[0].returncode in (0, 2):  # 2: the file is truncated
+                continue
+            if results[0] == results[1]:
+                self.add_difference("tables", b"exit", name, name, (None, b"fail: " + results[1].stderr.encode()))
+            before, after = map(group_rows, results)
+            for group in before | after:
+                old, new = before.get(group, []), after.get(group, [])
+                if old != new:
+                    label, lines = changed_cells(*first_difference(old, new))
+                    location = f"{' '.join([name, *passes])} ({len(old)} lines before, {len(new)} after)"
+                    self.add_difference(group, label, name, location, lines)
+
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -161,11 +218,17 @@ def parse_arguments() -> argparse.Namespace:
         help="plugin directory of the new build",
     )
     parser.add_argument("--all", action="store_true", help="compare all captures and formats, with and without -2")
-    parser.add_argument("names", nargs="*", metavar="NAME", help="capture names, without the extension")
+    parser.add_argument("--tables", action="store_true", help="compare only the tables")
+    parser.add_argument("names", nargs="*", metavar="CAPTURE", help="name of a sample capture, file or directory")
     args = parser.parse_args()
     for directory in (args.before, args.after):
         if not list(directory.glob("*/epan/kafka.so")):
             parser.error(f"no plugin in {directory}")
+    samples = {capture.name for capture in captures()}
+    args.paths = [Path(name) for name in args.names if name not in samples]
+    for path in args.paths:
+        if not path.exists():
+            parser.error(f"no such capture: {path}")
     return args
 
 
@@ -178,23 +241,33 @@ def main() -> int:
             for capture in found
             if capture.path.stat().st_size < LARGE_CAPTURE or capture.name in ALWAYS_INCLUDED
         ]
-    merged = merge_captures(scratch_dir() / "merged.pcap", found)
+    # The fork server is next to the new plugin, unless the environment names another.
+    os.environ.setdefault("KAFKA_FORK_SERVER", str(args.after.resolve().parent / "tests" / "fork_server.so"))
     comparison = Comparison(args.before, args.after)
-    names = comparison.compare_registrations()
-    for fmt in formats(names):
-        for passes in (1, 2) if args.all else fmt.quick:
-            started = time.monotonic()
-            comparison.compare_packets(merged, fmt, passes)
-            print(f"{fmt.name}, passes: {passes} ({time.monotonic() - started:.0f} s)", file=sys.stderr)
-    kinds = sorted(comparison.kinds.items(), key=lambda entry: entry[1].packets, reverse=True)
+    merged = merge_captures(scratch_dir() / "merged.pcap", found)
+    if found and not args.tables:
+        names = comparison.compare_registrations()
+        for fmt in formats(names):
+            for passes in (1, 2) if args.all else fmt.quick:
+                started = time.monotonic()
+                comparison.compare_packets(merged, fmt, passes)
+                print(f"{fmt.name}, passes: {passes} ({time.monotonic() - started:.0f} s)", file=sys.stderr)
+    for table in TABLES if found and args.all else ():
+        comparison.compare_tables(f"merged, {table} alone", merged.path, merged.options, [table])
+    for capture in found:
+        comparison.compare_tables(capture.name, capture.path, capture.options)
+    count = len(found)
+    for path in args.paths:
+        for name, copy in find_captures(path):
+            comparison.compare_tables(name, copy, ())
+            count += 1
+    kinds = sorted(comparison.kinds.items(), key=lambda entry: entry[1].count, reverse=True)
     for (mode, _), kind in kinds[:MAX_KINDS]:
-        count = f"{kind.packets} packets of {len(kind.captures)} captures, first " if any(kind.captures) else ""
-        print(f"{mode}: {count}{kind.first}".replace(": \n", ":\n"))
+        extent = f"{kind.count} times in {len(kind.captures)} captures, first " if any(kind.captures) else ""
+        print(f"{mode}: {extent}{kind.first}".replace(": \n", ":\n"))
     if len(kinds) > MAX_KINDS:
         print(f"… and {len(kinds) - MAX_KINDS} more kinds of difference")
-    print(
-        f"{len(found)} captures, {merged.frames} packets, {len(names)} fields: {'different' if kinds else 'identical'}"
-    )
+    print(f"{count} captures: {'different' if kinds else 'identical'}")
     return 1 if kinds else 0
 
 
