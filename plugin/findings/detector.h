@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The interface of a detector. Its hooks see each message once, in capture order, after kafka_track(). To add a
- * detector, list it in the detectors.c of its folder.
+ * detector, list it in kinds.h. Detectors must not depend on their order in that list.
  */
 #ifndef KAFKA_FINDINGS_DETECTOR_H
 #define KAFKA_FINDINGS_DETECTOR_H
@@ -52,13 +52,11 @@ struct kafka_detector {
                          const struct kafka_topic *topic);
     /* Adds the findings that follow from the state and the history so far. May be called at any time, repeatedly. */
     void (*report)(const void *state, struct kafka_finding_report *report);
-    bool reads_logs; /* the set, entry and record hooks also receive log files */
+    bool reads_logs;   /* the set, entry and record hooks also receive log files */
+    bool reports_last; /* `report` reads the findings of the other detectors */
 };
 
-/* NULL-terminated lists, one per folder. */
-extern const struct kafka_detector *const kafka_data_detectors[];
-extern const struct kafka_detector *const kafka_cluster_detectors[];
-extern const struct kafka_detector *const kafka_consumer_detectors[];
-extern const struct kafka_detector *const kafka_waste_detectors[];
+#define KAFKA_DECLARE_DETECTOR(name) extern const struct kafka_detector kafka_##name##_detector;
+KAFKA_FINDING_LIST(KAFKA_SKIP, KAFKA_DECLARE_DETECTOR)
 
 #endif

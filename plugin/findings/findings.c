@@ -8,6 +8,9 @@
 #include "net/connections.h"
 #include "history/topic_ids.h"
 
+#define ADDRESS(name) &kafka_##name##_detector,
+static const struct kafka_detector *const detectors[] = {KAFKA_FINDING_LIST(KAFKA_SKIP, ADDRESS)};
+
 struct instance {
     const struct kafka_detector *hooks; /* NULL ends the list */
     void *state;
@@ -16,8 +19,8 @@ struct instance {
 
 struct kafka_findings {
     struct kafka_history *history;
-    struct instance *all;
-    struct instance *for_logs;
+    struct instance all[G_N_ELEMENTS(detectors) + 1];
+    struct instance for_logs[G_N_ELEMENTS(detectors) + 1];
     struct kafka_keyed *inferred; /* topic name and client ID (NULL for any) → struct kafka_topic_ref of the ID */
     struct kafka_examined examined;
     struct kafka_reader reader;
@@ -35,42 +38,24 @@ struct dispatch {
 
 static const struct kafka_exchange_state no_state;
 
-static void add_detectors(struct kafka_history *history, const struct kafka_detector *const *list, wmem_array_t *all,
-                          wmem_array_t *for_logs)
-{
-    for (; *list != NULL; list++) {
-        const struct instance instance = {.hooks = *list, .state = (*list)->create(history)};
-        wmem_array_append(all, &instance, 1);
-        if (instance.hooks->reads_logs) {
-            wmem_array_append(for_logs, &instance, 1);
-        }
-    }
-}
-
-static struct instance *end_list(wmem_array_t *list)
-{
-    wmem_array_append(list, &(struct instance){0}, 1);
-    return wmem_array_get_raw(list);
-}
-
 struct kafka_findings *kafka_findings_new(struct kafka_history *history, const struct kafka_detector *only)
 {
     struct kafka_findings *findings = wmem_new0(history->scope, struct kafka_findings);
-    wmem_array_t *all = wmem_array_new(history->scope, sizeof(struct instance));
-    wmem_array_t *for_logs = wmem_array_new(history->scope, sizeof(struct instance));
+    struct instance *next = findings->all;
+    struct instance *next_for_logs = findings->for_logs;
 
-    if (only != NULL) {
-        add_detectors(history, (const struct kafka_detector *[]){only, NULL}, all, for_logs);
-    } else {
-        add_detectors(history, kafka_data_detectors, all, for_logs);
-        add_detectors(history, kafka_cluster_detectors, all, for_logs);
-        add_detectors(history, kafka_consumer_detectors, all, for_logs);
-        add_detectors(history, kafka_waste_detectors, all, for_logs);
+    for (size_t i = 0; i < G_N_ELEMENTS(detectors); i++) {
+        if (only != NULL && only != detectors[i]) {
+            continue;
+        }
+        const struct instance instance = {.hooks = detectors[i], .state = detectors[i]->create(history)};
+        *next++ = instance;
+        if (instance.hooks->reads_logs) {
+            *next_for_logs++ = instance;
+        }
     }
     findings->history = history;
     findings->inferred = kafka_keyed_new(history, sizeof(struct kafka_topic_ref), KAFKA_KEYED_LIMIT);
-    findings->all = end_list(all);
-    findings->for_logs = end_list(for_logs);
     return findings;
 }
 
@@ -284,6 +269,15 @@ static void resolve_topic(const struct kafka_findings *findings, const struct ka
     }
 }
 
+static void collect(const struct kafka_findings *findings, bool reports_last, struct kafka_finding_report *report)
+{
+    for (const struct instance *each = findings->all; each->hooks != NULL; each++) {
+        if (each->hooks->reports_last == reports_last) {
+            each->hooks->report(each->state, report);
+        }
+    }
+}
+
 wmem_array_t *kafka_findings_report(const struct kafka_findings *findings, wmem_allocator_t *scope)
 {
     const struct kafka_tcp_connections *tcp = findings->history->tcp;
@@ -295,9 +289,8 @@ wmem_array_t *kafka_findings_report(const struct kafka_findings *findings, wmem_
         .topics = wmem_map_new(scope, kafka_direct_hash, g_direct_equal),
     };
 
-    for (const struct instance *each = findings->all; each->hooks != NULL; each++) {
-        each->hooks->report(each->state, &report);
-    }
+    collect(findings, false, &report);
+    collect(findings, true, &report);
     for (unsigned i = 0; i < wmem_array_get_count(report.findings); i++) {
         resolve_topic(findings, &report, kafka_finding_at(report.findings, i));
     }

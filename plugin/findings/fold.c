@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wire/schema/errors.h"
+#include "wire/schema/schema.h"
 
 /* A symptom may be seen this long before or after the evidence of its cause. */
 #define SLACK (10000 * KAFKA_MILLISECOND)
@@ -22,49 +22,58 @@ enum {
     BLOCK = 32,  /* the symptom's group waits where the cause blocks consumers */
 };
 
-/* The first matching rule wins. Harm to data is never a symptom, and a cause always outranks its symptoms. */
+/* RULE(cause, symptom, shared). The first matching rule wins. Harm to data is never a symptom. */
+#define RULES(RULE)                                                                                                    \
+    RULE(BROKER_DOWN, BROKER_DOWN, BROKER) /* another listener */                                                      \
+    RULE(CORRUPT_BATCH, RESTART_LOOP, TOPIC)                                                                           \
+    RULE(BROKER_DOWN, ADVERTISED_UNREACHABLE, BROKER)                                                                  \
+    RULE(BROKER_DOWN, PERSISTENT_ERROR, OUTAGE)                                                                        \
+    RULE(BROKER_DOWN, FOLLOWER_STALLED, BROKER)                                                                        \
+    RULE(BROKER_DOWN, METADATA_STORM, 0)                                                                               \
+    RULE(ADVERTISED_UNREACHABLE, METADATA_STORM, CLIENT)                                                               \
+    RULE(ADVERTISED_UNREACHABLE, HOT_PARTITION, CLIENT)                                                                \
+    RULE(NOT_ENOUGH_REPLICAS, METADATA_STORM, CLIENT)                                                                  \
+    RULE(OPEN_TRANSACTION, LAG_GROWING, TOPIC | GROUP)                                                                 \
+    RULE(OPEN_TRANSACTION, LAG_GROWING, TOPIC | BLOCK)                                                                 \
+    RULE(RESTART_LOOP, LAG_GROWING, GROUP)                                                                             \
+    RULE(CLUSTER_MISMATCH, PERSISTENT_ERROR, CLIENT)                                                                   \
+    RULE(CLUSTER_MISMATCH, METADATA_STORM, CLIENT)                                                                     \
+    RULE(PERSISTENT_ERROR, METADATA_STORM, CLIENT)                                                                     \
+    RULE(POLL_INTERVAL, LAG_GROWING, GROUP)                                                                            \
+    RULE(PRODUCER_PER_MESSAGE, UNBATCHED, TOPIC)                                                                       \
+    RULE(PRODUCER_PER_MESSAGE, METADATA_STORM, CLIENT)
+
+/* Findings are folded in order of rank, so a cause must be known by the time its symptom is reached. */
+#define CHECK_RANK(cause, symptom, shared)                                                                             \
+    _Static_assert(KAFKA_FINDING_##symptom - KAFKA_FINDING_##cause >= 0,                                               \
+                   #cause " must precede " #symptom " in kinds.h");
+RULES(CHECK_RANK)
+
+#define ROW(cause, symptom, shared) {KAFKA_FINDING_##cause, KAFKA_FINDING_##symptom, shared},
 static const struct rule {
     enum kafka_finding_kind cause;
     enum kafka_finding_kind symptom;
     unsigned shared;
-} rules[] = {
-    {KAFKA_FINDING_BROKER_DOWN, KAFKA_FINDING_BROKER_DOWN, BROKER}, /* another listener */
-    {KAFKA_FINDING_CORRUPT_BATCH, KAFKA_FINDING_RESTART_LOOP, TOPIC},
-    {KAFKA_FINDING_BROKER_DOWN, KAFKA_FINDING_ADVERTISED_UNREACHABLE, BROKER},
-    {KAFKA_FINDING_BROKER_DOWN, KAFKA_FINDING_PERSISTENT_ERROR, OUTAGE},
-    {KAFKA_FINDING_BROKER_DOWN, KAFKA_FINDING_FOLLOWER_STALLED, BROKER},
-    {KAFKA_FINDING_BROKER_DOWN, KAFKA_FINDING_METADATA_STORM, 0},
-    {KAFKA_FINDING_ADVERTISED_UNREACHABLE, KAFKA_FINDING_METADATA_STORM, CLIENT},
-    {KAFKA_FINDING_ADVERTISED_UNREACHABLE, KAFKA_FINDING_HOT_PARTITION, CLIENT},
-    {KAFKA_FINDING_NOT_ENOUGH_REPLICAS, KAFKA_FINDING_METADATA_STORM, CLIENT},
-    {KAFKA_FINDING_OPEN_TRANSACTION, KAFKA_FINDING_LAG_GROWING, TOPIC | GROUP},
-    {KAFKA_FINDING_OPEN_TRANSACTION, KAFKA_FINDING_LAG_GROWING, TOPIC | BLOCK},
-    {KAFKA_FINDING_RESTART_LOOP, KAFKA_FINDING_LAG_GROWING, GROUP},
-    {KAFKA_FINDING_CLUSTER_MISMATCH, KAFKA_FINDING_PERSISTENT_ERROR, CLIENT},
-    {KAFKA_FINDING_CLUSTER_MISMATCH, KAFKA_FINDING_METADATA_STORM, CLIENT},
-    {KAFKA_FINDING_PERSISTENT_ERROR, KAFKA_FINDING_METADATA_STORM, CLIENT},
-    {KAFKA_FINDING_POLL_INTERVAL, KAFKA_FINDING_LAG_GROWING, GROUP},
-    {KAFKA_FINDING_PRODUCER_PER_MESSAGE, KAFKA_FINDING_UNBATCHED, TOPIC},
-    {KAFKA_FINDING_PRODUCER_PER_MESSAGE, KAFKA_FINDING_METADATA_STORM, CLIENT},
-};
+} rules[] = {RULES(ROW)};
 
 static bool is_outage_error(int16_t code)
 {
-    static const char *const names[] = {"LEADER_NOT_AVAILABLE",
-                                        "NOT_LEADER_OR_FOLLOWER",
-                                        "REQUEST_TIMED_OUT",
-                                        "BROKER_NOT_AVAILABLE",
-                                        "REPLICA_NOT_AVAILABLE",
-                                        "NETWORK_EXCEPTION",
-                                        "COORDINATOR_LOAD_IN_PROGRESS",
-                                        "COORDINATOR_NOT_AVAILABLE",
-                                        "NOT_COORDINATOR",
-                                        "NOT_CONTROLLER",
-                                        "FENCED_LEADER_EPOCH",
-                                        NULL};
-    const struct kafka_error *error = kafka_error_find(code);
-
-    return error != NULL && g_strv_contains(names, error->name);
+    switch (code) {
+    case KAFKA_ERROR_LEADER_NOT_AVAILABLE:
+    case KAFKA_ERROR_NOT_LEADER_OR_FOLLOWER:
+    case KAFKA_ERROR_REQUEST_TIMED_OUT:
+    case KAFKA_ERROR_BROKER_NOT_AVAILABLE:
+    case KAFKA_ERROR_REPLICA_NOT_AVAILABLE:
+    case KAFKA_ERROR_NETWORK_EXCEPTION:
+    case KAFKA_ERROR_COORDINATOR_LOAD_IN_PROGRESS:
+    case KAFKA_ERROR_COORDINATOR_NOT_AVAILABLE:
+    case KAFKA_ERROR_NOT_COORDINATOR:
+    case KAFKA_ERROR_NOT_CONTROLLER:
+    case KAFKA_ERROR_FENCED_LEADER_EPOCH:
+        return true;
+    default:
+        return false;
+    }
 }
 
 static bool is_same(const char *one, const char *other)
@@ -127,20 +136,26 @@ static int compare_frames(const void *one, const void *other)
 }
 
 /* Among the listeners of a broker that is down, the one about which most is known becomes the cause. */
-static int rank_of(const struct kafka_finding *finding)
+static int count_doubts(const struct kafka_finding *finding)
 {
-    int doubt = finding->kind == KAFKA_FINDING_BROKER_DOWN ? finding->is_likely + (finding->broker < 0) : 0;
-
-    return (int)finding->kind * 3 + doubt;
+    if (finding->kind != KAFKA_FINDING_BROKER_DOWN) {
+        return 0;
+    }
+    return (finding->is_likely ? 1 : 0) + (finding->broker < 0 ? 1 : 0);
 }
 
 static int compare_findings(const void *one, const void *other)
 {
     const struct kafka_finding *a = *(const struct kafka_finding *const *)one;
     const struct kafka_finding *b = *(const struct kafka_finding *const *)other;
-    int order = rank_of(a) != rank_of(b) ? rank_of(a) - rank_of(b)
-                                         : compare_frames(&a->evidence.first.frame, &b->evidence.first.frame);
 
+    if (a->kind != b->kind) {
+        return (int)a->kind - (int)b->kind;
+    }
+    if (count_doubts(a) != count_doubts(b)) {
+        return count_doubts(a) - count_doubts(b);
+    }
+    int order = compare_frames(&a->evidence.first.frame, &b->evidence.first.frame);
     return order != 0 ? order : strcmp(a->summary, b->summary);
 }
 

@@ -19,6 +19,7 @@ struct kafka_keyed {
     size_t value_size;
     uint32_t limit;
     bool is_window;
+    kafka_keyed_destructor *destroy; /* or NULL */
 };
 
 static unsigned hash_key(const void *data)
@@ -64,6 +65,11 @@ struct kafka_keyed *kafka_keyed_new_window(struct kafka_history *history, size_t
     return map;
 }
 
+void kafka_keyed_set_destructor(struct kafka_keyed *map, kafka_keyed_destructor *destroy)
+{
+    map->destroy = destroy;
+}
+
 void *kafka_keyed_find(const struct kafka_keyed *map, const struct kafka_key *key)
 {
     struct entry *entry = wmem_map_lookup(map->entries, key);
@@ -88,7 +94,9 @@ void *kafka_keyed_get(struct kafka_keyed *map, const struct kafka_key *key)
     g_queue_push_tail_link(&map->order, &entry->link);
     if (map->order.length > map->limit) {
         kafka_keyed_remove(map, kafka_keyed_key(map->order.head->data));
-        map->history->findings_dropped += !map->is_window;
+        if (!map->is_window) {
+            map->history->findings_dropped++;
+        }
     }
     return entry->value;
 }
@@ -99,6 +107,9 @@ void kafka_keyed_remove(struct kafka_keyed *map, const struct kafka_key *key)
 
     if (entry != NULL) {
         g_queue_unlink(&map->order, &entry->link);
+        if (map->destroy != NULL) {
+            map->destroy(map->history->scope, entry->value);
+        }
         wmem_free(map->history->scope, entry);
     }
 }

@@ -25,6 +25,10 @@ struct kafka_keyed *kafka_keyed_new(struct kafka_history *history, size_t value_
 /* Like kafka_keyed_new(), for a documented window of recent items: evictions are routine and not counted. */
 struct kafka_keyed *kafka_keyed_new_window(struct kafka_history *history, size_t value_size, uint32_t limit);
 
+/* Frees what a value owns in `scope`, the history's, when the value is evicted or removed. */
+typedef void kafka_keyed_destructor(wmem_allocator_t *scope, void *value);
+void kafka_keyed_set_destructor(struct kafka_keyed *map, kafka_keyed_destructor *destroy);
+
 /* Returns the value for a key, or NULL. Does not count as a use. */
 void *kafka_keyed_find(const struct kafka_keyed *map, const struct kafka_key *key);
 

@@ -3,38 +3,6 @@
 
 #include <stddef.h>
 
-const struct kafka_finding_type kafka_finding_types[KAFKA_FINDING_KINDS] = {
-    [KAFKA_FINDING_ACKED_RECORDS_LOST] = {"acked-records-lost", KAFKA_FINDING_ERROR,
-                                          "acks, min.insync.replicas, unclean.leader.election.enable"},
-    [KAFKA_FINDING_OFFSET_RESET] = {"offset-reset", KAFKA_FINDING_ERROR,
-                                    "auto.offset.reset, retention.ms, retention.bytes"},
-    [KAFKA_FINDING_RETRY_DUPLICATES] = {"retry-duplicates", KAFKA_FINDING_ERROR,
-                                        "enable.idempotence, request.timeout.ms"},
-    [KAFKA_FINDING_CORRUPT_BATCH] = {"corrupt-batch", KAFKA_FINDING_ERROR, "check.crcs"},
-    [KAFKA_FINDING_POISON_PILL] = {"poison-pill", KAFKA_FINDING_ERROR, "value.serializer, value.deserializer"},
-    [KAFKA_FINDING_BROKER_DOWN] = {"broker-down", KAFKA_FINDING_ERROR,
-                                   "broker.session.timeout.ms, controlled.shutdown.enable"},
-    [KAFKA_FINDING_ADVERTISED_UNREACHABLE] = {"advertised-unreachable", KAFKA_FINDING_ERROR, "advertised.listeners"},
-    [KAFKA_FINDING_AUTHENTICATION_FAILING] = {"authentication-failing", KAFKA_FINDING_ERROR,
-                                              "security.protocol, sasl.mechanism, sasl.jaas.config"},
-    [KAFKA_FINDING_NOT_ENOUGH_REPLICAS] = {"not-enough-replicas", KAFKA_FINDING_ERROR,
-                                           "min.insync.replicas, default.replication.factor"},
-    [KAFKA_FINDING_OPEN_TRANSACTION] = {"open-transaction", KAFKA_FINDING_ERROR,
-                                        "transaction.timeout.ms, transaction.max.timeout.ms"},
-    [KAFKA_FINDING_RESTART_LOOP] = {"restart-loop", KAFKA_FINDING_ERROR, "value.deserializer, enable.auto.commit"},
-    [KAFKA_FINDING_CLUSTER_MISMATCH] = {"cluster-mismatch", KAFKA_FINDING_ERROR,
-                                        "bootstrap.servers, advertised.listeners"},
-    [KAFKA_FINDING_PERSISTENT_ERROR] = {"persistent-error", KAFKA_FINDING_ERROR, NULL},
-    [KAFKA_FINDING_POLL_INTERVAL] = {"poll-interval", KAFKA_FINDING_WARNING, "max.poll.interval.ms, max.poll.records"},
-    [KAFKA_FINDING_LAG_GROWING] = {"lag-growing", KAFKA_FINDING_WARNING, "max.poll.records, num.partitions"},
-    [KAFKA_FINDING_FOLLOWER_STALLED] = {"follower-stalled", KAFKA_FINDING_WARNING, "replica.lag.time.max.ms"},
-    [KAFKA_FINDING_THROTTLED] = {"throttled", KAFKA_FINDING_WARNING,
-                                 "producer_byte_rate, consumer_byte_rate, request_percentage"},
-    [KAFKA_FINDING_PRODUCER_PER_MESSAGE] = {"producer-per-message", KAFKA_FINDING_NOTE, NULL},
-    [KAFKA_FINDING_UNBATCHED] = {"unbatched", KAFKA_FINDING_NOTE, "linger.ms, batch.size"},
-    [KAFKA_FINDING_COMMIT_PER_RECORD] = {"commit-per-record", KAFKA_FINDING_NOTE,
-                                         "enable.auto.commit, auto.commit.interval.ms"},
-    [KAFKA_FINDING_METADATA_STORM] = {"metadata-storm", KAFKA_FINDING_NOTE, "metadata.max.age.ms, retry.backoff.ms"},
-    [KAFKA_FINDING_HOT_PARTITION] = {"hot-partition", KAFKA_FINDING_NOTE, "partitioner.class"},
-    [KAFKA_FINDING_CROSS_RACK_FETCH] = {"cross-rack-fetch", KAFKA_FINDING_NOTE, "client.rack, replica.selector.class"},
-};
+#define TYPE(constant, name, severity, settings) {name, KAFKA_FINDING_##severity, settings},
+
+const struct kafka_finding_type kafka_finding_types[KAFKA_FINDING_KINDS] = {KAFKA_FINDING_LIST(TYPE, KAFKA_SKIP)};

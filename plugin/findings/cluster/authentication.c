@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #include "containers/hash.h"
-#include "findings/cluster/detectors.h"
+#include "findings/detector.h"
 #include "findings/cluster/tally.h"
 #include "history/authentications.h"
 #include "history/coverage.h"

@@ -3,7 +3,7 @@
  * cluster-mismatch: two clusters claim the same listener. Two cluster IDs alone prove nothing, because a client such as
  * MirrorMaker uses several clusters on purpose.
  */
-#include "findings/cluster/detectors.h"
+#include "findings/detector.h"
 #include "findings/cluster/metadata.h"
 #include "history/close.h"
 

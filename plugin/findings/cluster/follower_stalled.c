@@ -2,7 +2,7 @@
 /* follower-stalled: writes with acks=all wait for a follower that has stopped fetching (fetch/followers.h). */
 #include <inttypes.h>
 
-#include "findings/cluster/detectors.h"
+#include "findings/detector.h"
 #include "findings/cluster/tally.h"
 
 #define MIN_WAIT (1500 * KAFKA_MILLISECOND)

@@ -6,8 +6,6 @@
 /* In a controlled shutdown, a broker stops within this time after it has handed over its partitions. */
 #define MAX_SHUTDOWN (30000 * KAFKA_MILLISECOND)
 
-enum { NOT_LEADER_OR_FOLLOWER = 6, FENCED_LEADER_EPOCH = 74 };
-
 void *kafka_listeners_new(struct kafka_history *history)
 {
     return kafka_keyed_new(history, sizeof(struct kafka_listener), MAX_LISTENERS);
@@ -23,7 +21,7 @@ static struct kafka_listener *get_listener(struct kafka_keyed *listeners, const 
 void kafka_listeners_on_error(void *state, const struct kafka_observation *seen,
                               const struct kafka_response_error *error)
 {
-    if (error->code == NOT_LEADER_OR_FOLLOWER || error->code == FENCED_LEADER_EPOCH) {
+    if (error->code == KAFKA_ERROR_NOT_LEADER_OR_FOLLOWER || error->code == KAFKA_ERROR_FENCED_LEADER_EPOCH) {
         get_listener(state, &seen->connection->broker.endpoint)->handover = seen->info.at;
     }
 }

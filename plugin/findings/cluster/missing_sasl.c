@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #include "containers/hash.h"
-#include "findings/cluster/detectors.h"
+#include "findings/detector.h"
 #include "findings/cluster/metadata.h"
 #include "history/close.h"
 

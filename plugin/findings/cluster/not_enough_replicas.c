@@ -2,12 +2,10 @@
 /* not-enough-replicas: writes to a topic fail because its ISR is smaller than min.insync.replicas. */
 #include <inttypes.h>
 
-#include "findings/cluster/detectors.h"
+#include "findings/detector.h"
 #include "findings/cluster/tally.h"
 
-enum { NOT_ENOUGH_REPLICAS = 19, NOT_ENOUGH_REPLICAS_AFTER_APPEND = 20 };
-
-/* Brokers also return error 19 if they cannot verify a transaction while its coordinator moves (KIP-890). */
+/* Brokers also return NOT_ENOUGH_REPLICAS if they cannot verify a transaction while its coordinator moves (KIP-890). */
 #define MIN_TRANSACTIONAL_DURATION (5000 * KAFKA_MILLISECOND)
 
 struct failures {
@@ -23,14 +21,14 @@ static void *create(struct kafka_history *history)
 
 static void on_error(void *state, const struct kafka_observation *seen, const struct kafka_response_error *error)
 {
-    if (error->api_key != KAFKA_API_PRODUCE ||
-        (error->code != NOT_ENOUGH_REPLICAS && error->code != NOT_ENOUGH_REPLICAS_AFTER_APPEND)) {
+    if (error->api_key != KAFKA_API_PRODUCE || (error->code != KAFKA_ERROR_NOT_ENOUGH_REPLICAS &&
+                                                error->code != KAFKA_ERROR_NOT_ENOUGH_REPLICAS_AFTER_APPEND)) {
         return;
     }
     const struct kafka_key key = {.refs = {kafka_topic_intern_name(seen->history->topics, &error->ref.topic)}};
     struct failures *failures = kafka_keyed_get(state, &key);
     kafka_tally_add(&failures->tally, seen, error->ref.partition);
-    failures->is_certain |= seen->sender->transactional_id == NULL || error->code != NOT_ENOUGH_REPLICAS;
+    failures->is_certain |= seen->sender->transactional_id == NULL || error->code != KAFKA_ERROR_NOT_ENOUGH_REPLICAS;
     failures->code = error->code;
 }
 

@@ -6,7 +6,7 @@
 #include <inttypes.h>
 
 #include "containers/hash.h"
-#include "findings/cluster/detectors.h"
+#include "findings/detector.h"
 #include "findings/cluster/listeners.h"
 #include "history/close.h"
 #include "history/coverage.h"
@@ -191,8 +191,8 @@ static void report_down(const struct scan *scan, const struct outage *outage)
     bool is_alone = (silence->start.frame != 0 || duration >= MIN_UNCONFIRMED) &&
                     (outage->listener == &unknown_listener || outage->listener->is_only_broker ||
                      (named != NULL && named->is_only_broker && !named->is_shared));
-    bool has_vanished = outage->stuck > 0 && outage->stuck + outage->attempts > 1 &&
-                        (outage->listener->advertised.led > 0 || named != NULL);
+    bool has_failed_repeatedly = outage->stuck > 1 || (outage->stuck == 1 && outage->attempts > 0);
+    bool has_vanished = has_failed_repeatedly && (outage->listener->advertised.led > 0 || named != NULL);
     bool is_sudden = (silence->is_abrupt || has_vanished || closed_as_leader(outage)) && duration >= MIN_UNCONFIRMED &&
                      kafka_time_between(&silence->start.time, &outage->evidence.first.time) < MIN_UNCONFIRMED;
 

@@ -2,7 +2,7 @@
 /* persistent-error: an error that needs action and has no more specific kind. */
 #include <inttypes.h>
 
-#include "findings/cluster/detectors.h"
+#include "findings/detector.h"
 #include "findings/cluster/tally.h"
 #include "history/authentications.h"
 #include "wire/schema/errors.h"
@@ -19,25 +19,47 @@ static const struct threshold repeated = {3, 5000, 60000};
 static const struct threshold steady = {5, 15000, 6000};
 
 /* A producer or consumer cannot recover from these, unlike errors that reject a single batch. */
-static const char *const fatal_errors[] = {"TOPIC_AUTHORIZATION_FAILED",
-                                           "GROUP_AUTHORIZATION_FAILED",
-                                           "CLUSTER_AUTHORIZATION_FAILED",
-                                           "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
-                                           "INCONSISTENT_GROUP_PROTOCOL",
-                                           "INVALID_SESSION_TIMEOUT",
-                                           "INVALID_TRANSACTION_TIMEOUT",
-                                           "GROUP_MAX_SIZE_REACHED",
-                                           "UNSUPPORTED_ASSIGNOR",
-                                           "UNSUPPORTED_COMPRESSION_TYPE",
-                                           "INVALID_PRODUCER_EPOCH",
-                                           "PRODUCER_FENCED",
-                                           NULL};
+static bool is_fatal(int16_t code)
+{
+    switch (code) {
+    case KAFKA_ERROR_TOPIC_AUTHORIZATION_FAILED:
+    case KAFKA_ERROR_GROUP_AUTHORIZATION_FAILED:
+    case KAFKA_ERROR_CLUSTER_AUTHORIZATION_FAILED:
+    case KAFKA_ERROR_TRANSACTIONAL_ID_AUTHORIZATION_FAILED:
+    case KAFKA_ERROR_INCONSISTENT_GROUP_PROTOCOL:
+    case KAFKA_ERROR_INVALID_SESSION_TIMEOUT:
+    case KAFKA_ERROR_INVALID_TRANSACTION_TIMEOUT:
+    case KAFKA_ERROR_GROUP_MAX_SIZE_REACHED:
+    case KAFKA_ERROR_UNSUPPORTED_ASSIGNOR:
+    case KAFKA_ERROR_UNSUPPORTED_COMPRESSION_TYPE:
+    case KAFKA_ERROR_INVALID_PRODUCER_EPOCH:
+    case KAFKA_ERROR_PRODUCER_FENCED:
+        return true;
+    default:
+        return false;
+    }
+}
 
 /* These are routine while a topic is created, a leader or coordinator moves, or a group rebalances. */
-static const char *const transient_errors[] = {
-    "UNKNOWN_TOPIC_OR_PARTITION",   "UNKNOWN_TOPIC_ID",          "LEADER_NOT_AVAILABLE", "NOT_LEADER_OR_FOLLOWER",
-    "LISTENER_NOT_FOUND",           "COORDINATOR_NOT_AVAILABLE", "NOT_COORDINATOR",      "OFFSET_OUT_OF_RANGE",
-    "OUT_OF_ORDER_SEQUENCE_NUMBER", "UNKNOWN_MEMBER_ID",         "ILLEGAL_GENERATION",   NULL};
+static bool is_transient(int16_t code)
+{
+    switch (code) {
+    case KAFKA_ERROR_UNKNOWN_TOPIC_OR_PARTITION:
+    case KAFKA_ERROR_UNKNOWN_TOPIC_ID:
+    case KAFKA_ERROR_LEADER_NOT_AVAILABLE:
+    case KAFKA_ERROR_NOT_LEADER_OR_FOLLOWER:
+    case KAFKA_ERROR_LISTENER_NOT_FOUND:
+    case KAFKA_ERROR_COORDINATOR_NOT_AVAILABLE:
+    case KAFKA_ERROR_NOT_COORDINATOR:
+    case KAFKA_ERROR_OFFSET_OUT_OF_RANGE:
+    case KAFKA_ERROR_OUT_OF_ORDER_SEQUENCE_NUMBER:
+    case KAFKA_ERROR_UNKNOWN_MEMBER_ID:
+    case KAFKA_ERROR_ILLEGAL_GENERATION:
+        return true;
+    default:
+        return false;
+    }
+}
 
 /* The responses with one error code for one API, topic and group. */
 struct series {
@@ -62,20 +84,21 @@ static bool has_own_kind(const struct kafka_observation *seen, const struct kafk
 {
     return kafka_is_sasl_api(seen->info.api_key) ||
            (seen->info.api_key == KAFKA_API_PRODUCE &&
-            (g_str_has_prefix(error->name, "NOT_ENOUGH_REPLICAS") ||
+            (error->code == KAFKA_ERROR_NOT_ENOUGH_REPLICAS ||
+             error->code == KAFKA_ERROR_NOT_ENOUGH_REPLICAS_AFTER_APPEND ||
              kafka_times_get(seen->exchange).replication.kind == KAFKA_CAUSE_STALLED_FOLLOWER));
 }
 
 /* Returns NULL for an error that needs no action. */
 static const struct threshold *find_threshold(const struct kafka_error *error, int16_t api_key)
 {
-    if (g_strv_contains(transient_errors, error->name)) {
+    if (is_transient(error->code)) {
         return &steady;
     }
     if (kafka_error_severity(error, api_key) != KAFKA_SEVERITY_WARNING) {
         return NULL;
     }
-    return is_essential_api(api_key) && g_strv_contains(fatal_errors, error->name) ? &once : &repeated;
+    return is_essential_api(api_key) && is_fatal(error->code) ? &once : &repeated;
 }
 
 static void on_error(void *state, const struct kafka_observation *seen, const struct kafka_response_error *error)

@@ -18,7 +18,9 @@ void kafka_tally_add(struct kafka_tally *tally, const struct kafka_observation *
     tally->partition = tally->partition == partition ? partition : -1;
     tally->has_other_clients |=
         tally->sender->client_id != seen->sender->client_id || tally->sender->address != seen->sender->address;
-    tally->count += tally->exchange != seen->exchange;
+    if (tally->exchange != seen->exchange) {
+        tally->count++;
+    }
     tally->exchange = seen->exchange;
     kafka_evidence_add(&tally->evidence, &seen->info.at);
 }

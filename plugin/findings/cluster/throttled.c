@@ -2,7 +2,7 @@
 /* throttled: brokers delay a client because it exceeds a quota (KIP-13, KIP-124). */
 #include <inttypes.h>
 
-#include "findings/cluster/detectors.h"
+#include "findings/detector.h"
 #include "findings/cluster/tally.h"
 
 /* Less than this in total does not slow a client down noticeably. */

@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #include "history/fetch/lag.h"
-#include "findings/consumers/detectors.h"
+#include "findings/detector.h"
 #include "findings/consumers/trend.h"
 #include "containers/list.h"
 #include "history/topic_ids.h"

@@ -4,7 +4,7 @@
 
 #include "containers/hash.h"
 #include "history/fetch/blocked.h"
-#include "findings/consumers/detectors.h"
+#include "findings/detector.h"
 #include "containers/list.h"
 #include "history/produce/transaction_log.h"
 

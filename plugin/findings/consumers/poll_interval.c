@@ -6,7 +6,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "findings/consumers/detectors.h"
+#include "findings/detector.h"
 #include "history/group/offsets.h"
 #include "history/group/rebalances.h"
 #include "history/group/session_timeouts.h"
@@ -115,7 +115,9 @@ static void track_event(const struct detector *detector, const struct kafka_obse
             add_dropout(group, &group->unexplained, seen, &consumer->leave->at);
             consumer->has_dropped_out = true;
         }
-        group->pending -= consumer->is_pending && group->pending > 0;
+        if (consumer->is_pending && group->pending > 0) {
+            group->pending--;
+        }
         *consumer = (struct consumer){.join = event, .has_dropped_out = consumer->has_dropped_out};
         group->join = event;
     } else if (event->reason == NULL) {

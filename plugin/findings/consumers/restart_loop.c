@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "containers/hash.h"
-#include "findings/consumers/detectors.h"
+#include "findings/detector.h"
 #include "history/group/offsets.h"
 #include "containers/list.h"
 #include "net/connections.h"
@@ -126,7 +126,9 @@ static void on_entry_end(void *state, const struct kafka_observation *seen, cons
     struct loop *loop = &partition->current;
     move_to(partition, set->fetch_offset);
     loop->attempts++;
-    loop->reconnects += has_reconnected(loop, start);
+    if (has_reconnected(loop, start)) {
+        loop->reconnects++;
+    }
     loop->connection = start->connection;
     loop->sender = seen->sender;
     kafka_evidence_add(&loop->evidence, &start->at);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* corrupt-batch: a batch has a bad checksum or length, or records that cannot be read. */
-#include "findings/data/detectors.h"
+#include "findings/detector.h"
 #include "findings/data/place.h"
 #include "wire/schema/errors.h"
 
@@ -51,8 +51,10 @@ static void on_entry_end(void *context, const struct kafka_observation *seen, co
     }
     key.numbers[1] = is_produced ? crc : offset;
     bool *is_counted = kafka_keyed_get(state->counted, &key);
-    corruption->count += !*is_counted;
-    *is_counted = true;
+    if (!*is_counted) {
+        *is_counted = true;
+        corruption->count++;
+    }
     kafka_evidence_add(&corruption->evidence, &seen->info.at);
 }
 

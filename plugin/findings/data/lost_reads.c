@@ -4,7 +4,7 @@
  * (KIP-320), or their offsets return with a later epoch (KIP-101).
  */
 #include "containers/hash.h"
-#include "findings/data/detectors.h"
+#include "findings/detector.h"
 #include "findings/data/place.h"
 
 /* A consumer in one partition. */
@@ -152,5 +152,8 @@ static void report_losses(const void *context, struct kafka_finding_report *repo
     g_hash_table_destroy(reported);
 }
 
-const struct kafka_detector kafka_lost_reads_detector = {
-    .create = create, .on_message = on_message, .on_entry_end = on_entry_end, .report = report_losses};
+const struct kafka_detector kafka_lost_reads_detector = {.create = create,
+                                                         .on_message = on_message,
+                                                         .on_entry_end = on_entry_end,
+                                                         .report = report_losses,
+                                                         .reports_last = true};

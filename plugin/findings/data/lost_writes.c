@@ -5,7 +5,7 @@
  */
 #include <string.h>
 
-#include "findings/data/detectors.h"
+#include "findings/detector.h"
 #include "findings/data/place.h"
 #include "findings/data/writes.h"
 
@@ -52,12 +52,20 @@ struct state {
     const struct kafka_observation *seen; /* during a walk */
 };
 
+static void free_runs(wmem_allocator_t *scope, void *value)
+{
+    const struct log *log = value;
+
+    wmem_free(scope, log->runs);
+}
+
 static void *create(struct kafka_history *history)
 {
     struct state *state = wmem_new0(history->scope, struct state);
 
     kafka_writes_init(&state->writes, history);
     state->logs = kafka_keyed_new(history, sizeof(struct log), KAFKA_KEYED_LIMIT);
+    kafka_keyed_set_destructor(state->logs, free_runs);
     state->losses = kafka_keyed_new(history, sizeof(struct loss), KAFKA_KEYED_LIMIT);
     state->diverging_end =
         kafka_field_at(kafka_apis[KAFKA_API_FETCH].response, "Responses.Partitions.DivergingEpoch.EndOffset");

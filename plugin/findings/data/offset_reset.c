@@ -3,7 +3,7 @@
  * offset-reset: a consumer's position is outside the log, and it continues elsewhere. Some clients learn this from
  * OFFSET_OUT_OF_RANGE. Others compare the committed offset with ListOffsets and never provoke an error.
  */
-#include "findings/data/detectors.h"
+#include "findings/detector.h"
 #include "findings/data/place.h"
 #include "history/group/offsets.h"
 #include "containers/list.h"

@@ -3,7 +3,7 @@
  * poison-pill: a key or value does not fit its schema, or lacks the framing of its topic. Resolving the records also
  * collects the evidence (payload/evidence.h) by which later passes classify them.
  */
-#include "findings/data/detectors.h"
+#include "findings/detector.h"
 #include "findings/data/place.h"
 #include "containers/list.h"
 #include "payload/evidence.h"
@@ -156,8 +156,10 @@ static void count_pill(struct state *state, const struct suspect *suspect)
     }
     key.numbers[1] = suspect->identity;
     bool *is_counted = kafka_keyed_get(state->counted, &key);
-    pills->count += !*is_counted;
-    *is_counted = true;
+    if (!*is_counted) {
+        *is_counted = true;
+        pills->count++;
+    }
     if (suspect->pill.problem == KAFKA_PAYLOAD_MISMATCH && partition->mismatch.problem == KAFKA_PAYLOAD_OK) {
         partition->mismatch = suspect->pill;
     }
@@ -189,7 +191,9 @@ static void check_part(struct state *state, const struct kafka_observation *seen
         return;
     }
     bool is_framed = suspect.kind >= KAFKA_EVIDENCE_UNKNOWN_ID;
-    sample->unframed[part] += !is_framed;
+    if (!is_framed) {
+        sample->unframed[part]++;
+    }
     bool is_early = sample->unframed[part] <= LEADING_RECORDS && sample->resolved[part] <= SAMPLE_SIZE;
     if (is_framed && is_early) {
         classify_leading(state);

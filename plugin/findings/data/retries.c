@@ -110,7 +110,7 @@ static void add_attempt(struct kafka_retries *retries, struct recent *old, const
         *retry = (struct kafka_retry){old->sender,
                                       old->at,
                                       .attempt_count = 1,
-                                      .fetched_count = old->fetched >= 0,
+                                      .fetched_count = old->fetched >= 0 ? 1 : 0,
                                       .attempts = {old->attempt},
                                       .fetched = {old->fetched}};
     } else if (retry->attempt_count == KAFKA_MAX_ATTEMPTS) {

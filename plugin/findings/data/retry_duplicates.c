@@ -2,7 +2,7 @@
 /* retry-duplicates: a record that was sent again (retries.h) is in the log more than once. */
 #include <string.h>
 
-#include "findings/data/detectors.h"
+#include "findings/detector.h"
 #include "findings/data/place.h"
 #include "findings/data/retries.h"
 #include "findings/data/writes.h"
@@ -126,8 +126,10 @@ static struct copies find_copies(const struct kafka_history *history, const stru
             add_copy(&copies, kafka_add64(outcome.base_offset, attempt->index));
         }
         /* The leader returns these two errors after appending the records. */
-        copies.possible += outcome.error == 0 || outcome.error == KAFKA_ERROR_REQUEST_TIMED_OUT ||
-                           outcome.error == KAFKA_ERROR_NOT_ENOUGH_REPLICAS_AFTER_APPEND;
+        if (outcome.error == 0 || outcome.error == KAFKA_ERROR_REQUEST_TIMED_OUT ||
+            outcome.error == KAFKA_ERROR_NOT_ENOUGH_REPLICAS_AFTER_APPEND) {
+            copies.possible++;
+        }
     }
     return copies;
 }
@@ -144,7 +146,7 @@ static void add_retry(struct total *total, const struct kafka_history *history, 
     }
     total->proven += proven;
     total->suspected += suspected;
-    total->offset = MIN(total->offset, copies.offsets[proven > 0]);
+    total->offset = MIN(total->offset, copies.offsets[proven > 0 ? 1 : 0]);
     total->has_new_timestamp |= retry->has_new_timestamp;
     total->is_incomplete |= retry->is_incomplete;
     for (unsigned i = 0; i < retry->attempt_count; i++) {

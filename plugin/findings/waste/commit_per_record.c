@@ -4,7 +4,7 @@
 
 #include "containers/hash.h"
 #include "history/fetch/lag.h"
-#include "findings/waste/detectors.h"
+#include "findings/detector.h"
 #include "findings/waste/streak.h"
 #include "history/group/offsets.h"
 #include "containers/list.h"

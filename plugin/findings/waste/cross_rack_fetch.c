@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #include "history/fetch/racks.h"
-#include "findings/waste/detectors.h"
+#include "findings/detector.h"
 
 /* Consecutive responses for a partition. The leader may serve a few until the follower has caught up. */
 #define MIN_RESPONSES 4

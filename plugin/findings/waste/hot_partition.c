@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "containers/hash.h"
-#include "findings/waste/detectors.h"
+#include "findings/detector.h"
 #include "wire/text/kind.h"
 
 #define MIN_RECORDS  500
@@ -118,7 +118,9 @@ static bool on_entry(void *state, const struct kafka_observation *seen, const st
     partition->at = (struct kafka_topic_partition){topic, set->ref.partition};
     partition->address = seen->sender->address;
     int32_t *latest = kafka_keyed_get(detector->latest, &(struct kafka_key){.refs = {topic}});
-    partition->turns += partition->records == 0 || *latest != set->ref.partition;
+    if (partition->records == 0 || *latest != set->ref.partition) {
+        partition->turns++;
+    }
     partition->records += records;
     *latest = set->ref.partition;
     kafka_evidence_add(&partition->evidence, &seen->info.at);

@@ -2,7 +2,7 @@
 /* A client keeps asking for metadata on established connections. */
 #include <inttypes.h>
 
-#include "findings/waste/detectors.h"
+#include "findings/detector.h"
 #include "findings/waste/streak.h"
 
 /* A connection's first requests belong to bootstrapping, and many short-lived clients may share an ID. */

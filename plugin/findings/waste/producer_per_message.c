@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #include "containers/hash.h"
-#include "findings/waste/detectors.h"
+#include "findings/detector.h"
 #include "net/connections.h"
 
 #define MIN_CONNECTIONS   10

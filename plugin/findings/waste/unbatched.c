@@ -2,7 +2,7 @@
 /* A producer sends one record per request although more are waiting. Transactional producers are exempt. */
 #include <inttypes.h>
 
-#include "findings/waste/detectors.h"
+#include "findings/detector.h"
 #include "findings/waste/streak.h"
 #include "containers/list.h"
 

@@ -2,8 +2,6 @@
 /* Thresholds of the cluster detectors. Those that need TCP or message bodies are in tests/report/findings/. */
 #include "findings/fixture.h"
 
-#include "findings/cluster/detectors.h"
-
 static void fail_produce(struct rig *rig, int16_t code, int64_t time_ms)
 {
     const struct kafka_observation seen = rig_observe(rig, KAFKA_API_PRODUCE, false, time_ms);

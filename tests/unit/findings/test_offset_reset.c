@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "findings/fixture.h"
 
-#include "findings/data/detectors.h"
 #include "history/group/offsets.h"
 #include "containers/list.h"
 #include "wire/schema/errors.h"
