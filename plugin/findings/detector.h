@@ -8,7 +8,7 @@
 
 #include "history/errors.h"
 #include "findings/report.h"
-#include "findings/keyed.h"
+#include "findings/lru.h"
 #include "findings/subjects.h"
 #include "history/records/entries.h"
 #include "history/exchange_state.h"

@@ -39,7 +39,7 @@ struct kafka_finding {
     bool is_likely;      /* the confidence is "likely" rather than "certain" */
     int16_t error;       /* the error code concerned, or 0; used for folding */
     const char *summary; /* one sentence with the numbers, without a final period; renderers escape it */
-    const char *topic;   /* from kafka_report_topic() */
+    const char *topic;   /* from kafka_describe_topic() */
     int32_t partition;
     int32_t broker;
     const char *group;

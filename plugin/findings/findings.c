@@ -21,7 +21,7 @@ struct kafka_findings {
     struct kafka_history *history;
     struct instance all[G_N_ELEMENTS(detectors) + 1];
     struct instance for_logs[G_N_ELEMENTS(detectors) + 1];
-    struct kafka_keyed *inferred; /* topic name and client ID (NULL for any) → struct kafka_topic_ref of the ID */
+    struct kafka_lru *inferred; /* topic name and client ID (NULL for any) → struct kafka_topic_ref of the ID */
     struct kafka_examined examined;
     struct kafka_reader reader;
     size_t frame_bytes; /* of the current frame's record sets */
@@ -55,7 +55,7 @@ struct kafka_findings *kafka_findings_new(struct kafka_history *history, const s
         }
     }
     findings->history = history;
-    findings->inferred = kafka_keyed_new(history, sizeof(struct kafka_topic_ref), KAFKA_KEYED_LIMIT);
+    findings->inferred = kafka_lru_new(history, sizeof(struct kafka_topic_ref), KAFKA_LRU_LIMIT);
     return findings;
 }
 
@@ -138,7 +138,7 @@ static void track_inference(const struct dispatch *dispatch, const struct kafka_
         return;
     }
     for (size_t i = 0; i < G_N_ELEMENTS(keys); i++) {
-        struct kafka_topic_ref *stored = kafka_keyed_get(dispatch->findings->inferred, &keys[i]);
+        struct kafka_topic_ref *stored = kafka_lru_get(dispatch->findings->inferred, &keys[i]);
         *stored = kafka_topic_intern(history->topics, id)->ref;
     }
 }
@@ -257,7 +257,7 @@ static void resolve_topic(const struct kafka_findings *findings, const struct ka
         return;
     }
     const struct kafka_topic_ref *id =
-        kafka_keyed_find(findings->inferred, &(struct kafka_key){.refs = {topic, finding->client_id}});
+        kafka_lru_find(findings->inferred, &(struct kafka_key){.refs = {topic, finding->client_id}});
     bool is_withdrawn = id != NULL && kafka_topic_intern_name(report->history->topics, id) != topic;
     finding->topic_ref = id != NULL && !is_withdrawn ? *id : topic->ref;
     if (is_withdrawn || kafka_topic_ids_is_inferred(ids, &finding->topic_ref)) {

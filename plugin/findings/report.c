@@ -5,8 +5,8 @@
 
 #include "history/topic_ids.h"
 
-struct kafka_finding *kafka_report_add(struct kafka_finding_report *report, enum kafka_finding_kind kind,
-                                       const struct kafka_evidence *evidence, const char *format, ...)
+struct kafka_finding *kafka_finding_add(struct kafka_finding_report *report, enum kafka_finding_kind kind,
+                                        const struct kafka_evidence *evidence, const char *format, ...)
 {
     struct kafka_finding *finding = wmem_new(report->scope, struct kafka_finding);
     va_list arguments;
@@ -33,7 +33,7 @@ static bool is_unnamed(const struct kafka_finding_report *report, const struct k
            kafka_topic_ids_find(report->history->topic_ids, topic->ref.bytes) == NULL;
 }
 
-const char *kafka_report_topic(const struct kafka_finding_report *report, const struct kafka_topic *topic)
+const char *kafka_describe_topic(const struct kafka_finding_report *report, const struct kafka_topic *topic)
 {
     const char *text = topic != NULL ? kafka_topic_ids_text(report->history->topic_ids, report->scope, &topic->ref)
                                      : "an unknown topic";
@@ -47,10 +47,10 @@ const char *kafka_report_topic(const struct kafka_finding_report *report, const 
     return text;
 }
 
-const char *kafka_report_partition(const struct kafka_finding_report *report, const struct kafka_topic *topic,
-                                   int64_t partition)
+const char *kafka_describe_partition(const struct kafka_finding_report *report, const struct kafka_topic *topic,
+                                     int64_t partition)
 {
-    const char *text = kafka_report_topic(report, topic);
+    const char *text = kafka_describe_topic(report, topic);
 
     if (partition < 0) {
         return text;
@@ -60,7 +60,7 @@ const char *kafka_report_partition(const struct kafka_finding_report *report, co
                : wmem_strdup_printf(report->scope, "%s-%" PRId64, text, partition);
 }
 
-const char *kafka_report_duration(const struct kafka_finding_report *report, int64_t duration)
+const char *kafka_describe_duration(const struct kafka_finding_report *report, int64_t duration)
 {
     int64_t milliseconds = duration / KAFKA_MILLISECOND;
     int64_t tenths = (milliseconds + 50) / 100;

@@ -77,14 +77,14 @@ const struct kafka_sender *kafka_sender_get(struct kafka_history *history, const
     return sender;
 }
 
-const char *kafka_report_client(const struct kafka_finding_report *report, const struct kafka_sender *sender)
+const char *kafka_describe_client(const struct kafka_finding_report *report, const struct kafka_sender *sender)
 {
     const char *name = sender->client_id != NULL ? sender->client_id : "a client";
 
     return sender->address != NULL ? wmem_strdup_printf(report->scope, "%s at %s", name, sender->address) : name;
 }
 
-const char *kafka_report_address(const struct kafka_finding_report *report, const struct kafka_endpoint *endpoint)
+const char *kafka_describe_address(const struct kafka_finding_report *report, const struct kafka_endpoint *endpoint)
 {
     char address[WS_INET6_ADDRSTRLEN];
 
@@ -92,7 +92,7 @@ const char *kafka_report_address(const struct kafka_finding_report *report, cons
     return wmem_strdup(report->scope, address);
 }
 
-const char *kafka_report_endpoint(const struct kafka_finding_report *report, const struct kafka_endpoint *endpoint)
+const char *kafka_describe_endpoint(const struct kafka_finding_report *report, const struct kafka_endpoint *endpoint)
 {
     char address[WS_INET6_ADDRSTRLEN];
 
@@ -100,14 +100,14 @@ const char *kafka_report_endpoint(const struct kafka_finding_report *report, con
     return wmem_strdup_printf(report->scope, endpoint->length == 16 ? "[%s]:%u" : "%s:%u", address, endpoint->port);
 }
 
-int32_t kafka_report_broker_id(const struct kafka_finding_report *report, const struct kafka_broker_peer *peer)
+int32_t kafka_finding_broker_id(const struct kafka_finding_report *report, const struct kafka_broker_peer *peer)
 {
     return peer != NULL ? kafka_brokers_find(report->history->brokers, peer, UINT32_MAX, true) : -1;
 }
 
-const char *kafka_report_broker(const struct kafka_finding_report *report, const struct kafka_broker_peer *peer)
+const char *kafka_describe_broker(const struct kafka_finding_report *report, const struct kafka_broker_peer *peer)
 {
-    int32_t id = kafka_report_broker_id(report, peer);
+    int32_t id = kafka_finding_broker_id(report, peer);
 
     if (id >= 0) {
         return wmem_strdup_printf(report->scope, "broker %d", id);
@@ -115,5 +115,5 @@ const char *kafka_report_broker(const struct kafka_finding_report *report, const
     if (peer == NULL || peer->endpoint.length == 0) {
         return "a broker";
     }
-    return wmem_strdup_printf(report->scope, "broker %s", kafka_report_endpoint(report, &peer->endpoint));
+    return wmem_strdup_printf(report->scope, "broker %s", kafka_describe_endpoint(report, &peer->endpoint));
 }

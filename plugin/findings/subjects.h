@@ -24,18 +24,18 @@ const struct kafka_sender *kafka_sender_get(struct kafka_history *history, const
 const char *kafka_subject_intern(struct kafka_history *history, struct kafka_name name);
 
 /* Describes a client as "billing at 10.0.0.5", or by the part that is known, or as "a client". */
-const char *kafka_report_client(const struct kafka_finding_report *report, const struct kafka_sender *sender);
+const char *kafka_describe_client(const struct kafka_finding_report *report, const struct kafka_sender *sender);
 
 /* Formats an endpoint's address without the port. */
-const char *kafka_report_address(const struct kafka_finding_report *report, const struct kafka_endpoint *endpoint);
+const char *kafka_describe_address(const struct kafka_finding_report *report, const struct kafka_endpoint *endpoint);
 
 /* Formats an endpoint as "10.0.0.1:9092" or "[::1]:9092". */
-const char *kafka_report_endpoint(const struct kafka_finding_report *report, const struct kafka_endpoint *endpoint);
+const char *kafka_describe_endpoint(const struct kafka_finding_report *report, const struct kafka_endpoint *endpoint);
 
 /* Returns the ID now known for a connection's broker, or -1. `peer` may be NULL. */
-int32_t kafka_report_broker_id(const struct kafka_finding_report *report, const struct kafka_broker_peer *peer);
+int32_t kafka_finding_broker_id(const struct kafka_finding_report *report, const struct kafka_broker_peer *peer);
 
 /* Describes a connection's broker as "broker 3", "broker 10.0.0.1:9092" or, for NULL, "a broker". */
-const char *kafka_report_broker(const struct kafka_finding_report *report, const struct kafka_broker_peer *peer);
+const char *kafka_describe_broker(const struct kafka_finding_report *report, const struct kafka_broker_peer *peer);
 
 #endif

@@ -40,7 +40,7 @@ struct kafka_history {
     wmem_array_t *blocks;                            /* struct kafka_block * (fetch/blocked.h), or NULL */
     wmem_map_t *clients;                             /* address and client ID → struct kafka_client_state */
     wmem_array_t *payload_rules;                     /* private to payload/rules.c */
-    wmem_map_t *payload_evidence;                    /* private to payload/evidence.c */
+    wmem_map_t *payload_baselines;                   /* private to payload/baseline.c */
     wmem_map_t *attempts;                            /* private to produce/outcome.c */
     wmem_map_t *rebalances;                          /* private to group/rebalances.c */
     wmem_map_t *offsets;                             /* private to group/offsets.c */

@@ -39,13 +39,13 @@ enum kafka_payload_problem {
 };
 
 /* What one record says about its topic. */
-enum kafka_evidence_kind {
-    KAFKA_EVIDENCE_NONE,
-    KAFKA_EVIDENCE_TEXT,       /* unframed text or JSON, or no bytes */
-    KAFKA_EVIDENCE_BINARY,     /* unframed */
-    KAFKA_EVIDENCE_UNKNOWN_ID, /* framed, without a schema */
-    KAFKA_EVIDENCE_KNOWN_ID,   /* framed, but not decoded by its schema */
-    KAFKA_EVIDENCE_DECODED,    /* framed, and decoded by its schema */
+enum kafka_payload_shape {
+    KAFKA_SHAPE_NONE,
+    KAFKA_SHAPE_TEXT,       /* unframed text or JSON, or no bytes */
+    KAFKA_SHAPE_BINARY,     /* unframed */
+    KAFKA_SHAPE_UNKNOWN_ID, /* framed, without a schema */
+    KAFKA_SHAPE_KNOWN_ID,   /* framed, but not decoded by its schema */
+    KAFKA_SHAPE_DECODED,    /* framed, and decoded by its schema */
 };
 
 /* Pointers are valid as long as the input and its scope. */
@@ -70,8 +70,8 @@ struct kafka_payload {
     enum kafka_payload_problem problem;
     const char *error;                             /* describes the problem; NULL if there is none */
     size_t error_offset;                           /* MISMATCH: in the body */
-    const struct kafka_payload_evidence *evidence; /* of the topic; lives as long as the history; may be NULL */
-    enum kafka_evidence_kind evidence_kind;
+    const struct kafka_payload_baseline *baseline; /* of the topic; lives as long as the history; may be NULL */
+    enum kafka_payload_shape shape;
     const void *type; /* what the decoder needs of the schema, or NULL */
     size_t work;      /* units of the budget that checking the body took */
 };

@@ -5,7 +5,7 @@
 
 #include "payload/body.h"
 #include "payload/container.h"
-#include "payload/evidence.h"
+#include "payload/baseline.h"
 #include "payload/message_type.h"
 #include "payload/rules.h"
 #include "history/topics.h"
@@ -172,14 +172,14 @@ static void apply_framing(const struct kafka_payload_input *input, struct kafka_
     payload->schema = find_schema(input->history->schemas, framing);
     bool is_known = is_container || payload->schema != NULL;
     payload->is_id_inferred = !is_known && framing->prefix_size > 0;
-    payload->evidence_kind = is_known ? KAFKA_EVIDENCE_KNOWN_ID : KAFKA_EVIDENCE_UNKNOWN_ID;
+    payload->shape = is_known ? KAFKA_SHAPE_KNOWN_ID : KAFKA_SHAPE_UNKNOWN_ID;
     if (!kafka_payload_unframe(input, payload, framing) ||
         (is_container && !kafka_payload_open_container(input, payload))) {
         return;
     }
     if (payload->schema != NULL) {
         apply_definitions(input, payload, payload->schema);
-        payload->evidence_kind = payload->is_decodable ? KAFKA_EVIDENCE_DECODED : KAFKA_EVIDENCE_KNOWN_ID;
+        payload->shape = payload->is_decodable ? KAFKA_SHAPE_DECODED : KAFKA_SHAPE_KNOWN_ID;
     } else if (!detect_json(input, payload)) {
         kafka_payload_fail(payload, KAFKA_PAYLOAD_NO_SCHEMA, "the schema is unknown");
     }
@@ -195,52 +195,52 @@ static bool is_internal(const struct kafka_payload_input *input)
 
 /* Returns whether the framing is plausible. Numbers and other binary data often begin with a zero byte too. */
 static bool is_credible(const struct kafka_payload_input *input, const struct kafka_payload *payload,
-                        const struct kafka_payload_evidence *evidence)
+                        const struct kafka_payload_baseline *baseline)
 {
     if (payload->framing.prefix_size == 0 || payload->is_decompressed) {
         return true;
     }
     if (input->size == sizeof(int64_t)) {
         return payload->schema != NULL &&
-               (payload->is_decodable ? !kafka_evidence_is_binary(evidence) : kafka_evidence_is_confirmed(evidence));
+               (payload->is_decodable ? !kafka_baseline_is_binary(baseline) : kafka_baseline_is_confirmed(baseline));
     }
-    if (payload->is_decodable || kafka_evidence_is_confirmed(evidence)) {
+    if (payload->is_decodable || kafka_baseline_is_confirmed(baseline)) {
         return true;
     }
-    return input->part != KAFKA_PART_HEADER && !is_internal(input) && !kafka_evidence_is_binary(evidence) &&
+    return input->part != KAFKA_PART_HEADER && !is_internal(input) && !kafka_baseline_is_binary(baseline) &&
            (payload->schema != NULL ||
             (payload->framing.id <= MAX_INFERRED_ID && payload->problem != KAFKA_PAYLOAD_MISMATCH));
 }
 
 static void detect_format(const struct kafka_payload_input *input, struct kafka_payload *payload,
-                          const struct kafka_payload_evidence *evidence)
+                          const struct kafka_payload_baseline *baseline)
 {
     struct kafka_framing framing = kafka_payload_find_framing(input);
 
     if (framing.kind != KAFKA_FRAMING_NONE) {
         apply_framing(input, payload, &framing);
-        if (!is_credible(input, payload, evidence)) {
+        if (!is_credible(input, payload, baseline)) {
             reset(input, payload);
         }
     } else if (detect_json(input, payload)) {
-        payload->evidence_kind = KAFKA_EVIDENCE_TEXT;
+        payload->shape = KAFKA_SHAPE_TEXT;
     } else if (kafka_is_text(input->bytes, input->size)) {
         payload->format = KAFKA_PAYLOAD_STRING;
         payload->is_decodable = true;
-        payload->evidence_kind = KAFKA_EVIDENCE_TEXT;
+        payload->shape = KAFKA_SHAPE_TEXT;
     } else {
-        payload->evidence_kind = KAFKA_EVIDENCE_BINARY;
+        payload->shape = KAFKA_SHAPE_BINARY;
     }
 }
 
 static void detect_and_classify(const struct kafka_payload_input *input, struct kafka_payload *payload)
 {
-    struct kafka_payload_evidence *evidence = kafka_evidence_get(input);
+    struct kafka_payload_baseline *baseline = kafka_baseline_get(input);
 
-    detect_format(input, payload, evidence);
-    payload->evidence = evidence;
-    kafka_payload_evidence_add(evidence, input, payload->evidence_kind);
-    enum kafka_payload_problem problem = kafka_evidence_classify(evidence, payload->evidence_kind);
+    detect_format(input, payload, baseline);
+    payload->baseline = baseline;
+    kafka_baseline_add(baseline, input, payload->shape);
+    enum kafka_payload_problem problem = kafka_baseline_classify(baseline, payload->shape);
     if (problem != KAFKA_PAYLOAD_OK) {
         payload->problem = problem;
         payload->error = problem == KAFKA_PAYLOAD_UNFRAMED ? "no schema ID, unlike other records of the topic"

@@ -7,7 +7,7 @@
 
 /*
  * Applies the first of: a rule, a schema ID in a header, a prefix, JSON, text. Also adds the record to its topic's
- * evidence (evidence.h), which is harmless to repeat. Call it only if the result is wanted.
+ * baseline (baseline.h), which is harmless to repeat. Call it only if the result is wanted.
  */
 void kafka_payload_resolve(const struct kafka_payload_input *input, struct kafka_payload *payload);
 

@@ -24,7 +24,7 @@ struct logins {
 
 static void *create(struct kafka_history *history)
 {
-    return kafka_keyed_new(history, sizeof(struct logins), KAFKA_KEYED_LIMIT);
+    return kafka_lru_new(history, sizeof(struct logins), KAFKA_LRU_LIMIT);
 }
 
 static void on_error(void *state, const struct kafka_observation *seen, const struct kafka_response_error *error)
@@ -36,7 +36,7 @@ static void on_error(void *state, const struct kafka_observation *seen, const st
         return;
     }
     const struct kafka_key key = {.refs = {kafka_subject_intern(seen->history, attempt->user), seen->sender->address}};
-    struct logins *logins = kafka_keyed_get(state, &key);
+    struct logins *logins = kafka_lru_get(state, &key);
     kafka_evidence_add_frame(&logins->failures.evidence, attempt->user_frame);
     kafka_tally_add(&logins->failures, seen, -1);
     logins->mechanism = attempt->mechanism;
@@ -55,17 +55,17 @@ static void on_message(void *state, const struct kafka_observation *seen)
     const struct kafka_key keys[] = {
         {.refs = {sender->user}}, {.refs = {sender->user, sender->address}}, {.refs = {NULL, sender->address}}};
     for (size_t i = 0; i < G_N_ELEMENTS(keys); i++) {
-        struct logins *logins = kafka_keyed_get(state, &keys[i]);
+        struct logins *logins = kafka_lru_get(state, &keys[i]);
         logins->accepted = sender;
         logins->accepted_frame = seen->info.at.frame;
     }
 }
 
-static void report_sasl(const struct kafka_keyed *all, const struct logins *logins, struct kafka_finding_report *report)
+static void report_sasl(const struct kafka_lru *all, const struct logins *logins, struct kafka_finding_report *report)
 {
     const struct kafka_tally *failures = &logins->failures;
-    const char *user = kafka_keyed_key(logins)->refs[0];
-    const struct logins *anywhere = user != NULL ? kafka_keyed_find(all, &(struct kafka_key){.refs = {user}}) : NULL;
+    const char *user = kafka_lru_key(logins)->refs[0];
+    const struct logins *anywhere = user != NULL ? kafka_lru_find(all, &(struct kafka_key){.refs = {user}}) : NULL;
     const struct kafka_error *error = kafka_error_find(logins->code);
     wmem_strbuf_t *text = wmem_strbuf_new(report->scope, error != NULL ? error->name : "an unknown error");
 
@@ -77,12 +77,12 @@ static void report_sasl(const struct kafka_keyed *all, const struct logins *logi
     }
     if (anywhere != NULL && anywhere->accepted != NULL) {
         wmem_strbuf_append_printf(text, "; that user was accepted from %s",
-                                  kafka_report_client(report, anywhere->accepted));
+                                  kafka_describe_client(report, anywhere->accepted));
     }
-    struct kafka_finding *finding = kafka_report_add(report, KAFKA_FINDING_AUTHENTICATION_FAILING, &failures->evidence,
-                                                     "%" PRId64 " SASL login%s from %s failed with %s", failures->count,
-                                                     kafka_report_plural(failures->count),
-                                                     kafka_tally_clients(report, failures), wmem_strbuf_get_str(text));
+    struct kafka_finding *finding = kafka_finding_add(report, KAFKA_FINDING_AUTHENTICATION_FAILING, &failures->evidence,
+                                                      "%" PRId64 " SASL login%s from %s failed with %s",
+                                                      failures->count, kafka_plural(failures->count),
+                                                      kafka_tally_clients(report, failures), wmem_strbuf_get_str(text));
     kafka_tally_describe(report, failures, finding);
     finding->error = logins->code;
 }
@@ -111,9 +111,9 @@ static void report_handshakes(void *key, void *value, void *context)
                       (failure->kind == KAFKA_TLS_FAILED_ALERT || failure->kind == KAFKA_TLS_FAILED_PLAINTEXT);
 
     if (is_certain || failed->count >= MIN_FAILURES) {
-        struct kafka_finding *finding = kafka_report_add(
+        struct kafka_finding *finding = kafka_finding_add(
             context, KAFKA_FINDING_AUTHENTICATION_FAILING, &failed->evidence, "%" PRId64 " TLS handshake%s %s",
-            failed->count, kafka_report_plural(failed->count), (const char *)key);
+            failed->count, kafka_plural(failed->count), (const char *)key);
         finding->count = failed->count;
         finding->is_likely = !is_certain;
         finding->settings = "security.protocol, ssl.truststore.location, ssl.keystore.location, ssl.client.auth";
@@ -131,7 +131,7 @@ static void report_tls(struct kafka_finding_report *report)
         }
         const char *text = wmem_strdup_printf(
             report->scope, "from %s to port %u failed with %s, ended by the %s",
-            kafka_report_address(report, &failure->client->sender), kafka_tcp_peer(failure->client)->sender.port,
+            kafka_describe_address(report, &failure->client->sender), kafka_tcp_peer(failure->client)->sender.port,
             kafka_tls_failure_name(report->scope, failure), failure->by_client ? "client" : "broker");
         struct handshakes *failed = wmem_map_lookup(by_text, text);
         if (failed == NULL) {
@@ -147,8 +147,8 @@ static void report_tls(struct kafka_finding_report *report)
 
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
-    for (const struct logins *logins = kafka_keyed_next(state, NULL); logins != NULL;
-         logins = kafka_keyed_next(state, logins)) {
+    for (const struct logins *logins = kafka_lru_next(state, NULL); logins != NULL;
+         logins = kafka_lru_next(state, logins)) {
         if (logins->failures.count >= MIN_FAILURES || logins->failures.evidence.last.frame > logins->accepted_frame) {
             report_sasl(state, logins, report);
         }

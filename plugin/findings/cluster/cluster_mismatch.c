@@ -25,16 +25,16 @@ struct mismatch {
 };
 
 struct clusters {
-    struct kafka_keyed *claims;     /* by listener and client address */
-    struct kafka_keyed *mismatches; /* by pair of cluster IDs */
+    struct kafka_lru *claims;     /* by listener and client address */
+    struct kafka_lru *mismatches; /* by pair of cluster IDs */
 };
 
 static void *create(struct kafka_history *history)
 {
     struct clusters *clusters = wmem_new(history->scope, struct clusters);
 
-    clusters->claims = kafka_keyed_new(history, sizeof(struct claim), KAFKA_KEYED_LIMIT);
-    clusters->mismatches = kafka_keyed_new(history, sizeof(struct mismatch), KAFKA_KEYED_LIMIT);
+    clusters->claims = kafka_lru_new(history, sizeof(struct claim), KAFKA_LRU_LIMIT);
+    clusters->mismatches = kafka_lru_new(history, sizeof(struct mismatch), KAFKA_LRU_LIMIT);
     return clusters;
 }
 
@@ -55,12 +55,12 @@ static void add_claim(const struct clusters *clusters, const struct kafka_observ
 
     key.refs[1] = listener->endpoint.length == 0 ? listener->host : NULL;
     key.refs[2] = seen->sender->address;
-    struct claim *known = kafka_keyed_get(clusters->claims, &key);
+    struct claim *known = kafka_lru_get(clusters->claims, &key);
     if (known->cluster_id != NULL && known->cluster_id != cluster_id && is_current(known, &claim.at)) {
         bool is_first = g_strcmp0(cluster_id, known->cluster_id) < 0;
         const struct kafka_key pair = {
             .refs = {is_first ? cluster_id : known->cluster_id, is_first ? known->cluster_id : cluster_id}};
-        struct mismatch *mismatch = kafka_keyed_get(clusters->mismatches, &pair);
+        struct mismatch *mismatch = kafka_lru_get(clusters->mismatches, &pair);
         if (mismatch->sender == NULL) {
             *mismatch = (struct mismatch){.claims = {*known, claim}, .listener = *listener, .sender = seen->sender};
         }
@@ -88,16 +88,16 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
 {
     const struct clusters *clusters = state;
 
-    for (const struct mismatch *mismatch = kafka_keyed_next(clusters->mismatches, NULL); mismatch != NULL;
-         mismatch = kafka_keyed_next(clusters->mismatches, mismatch)) {
+    for (const struct mismatch *mismatch = kafka_lru_next(clusters->mismatches, NULL); mismatch != NULL;
+         mismatch = kafka_lru_next(clusters->mismatches, mismatch)) {
         const struct claim *claims = mismatch->claims;
         const struct kafka_advertised *listener = &mismatch->listener;
-        struct kafka_finding *finding = kafka_report_add(
+        struct kafka_finding *finding = kafka_finding_add(
             report, KAFKA_FINDING_CLUSTER_MISMATCH, &mismatch->evidence,
             "%s belongs to cluster %s according to %s, but to cluster %s according to %s",
-            listener->endpoint.length != 0 ? kafka_report_endpoint(report, &listener->endpoint) : listener->host,
-            claims[0].cluster_id, kafka_report_endpoint(report, &claims[0].connection->broker.endpoint),
-            claims[1].cluster_id, kafka_report_endpoint(report, &claims[1].connection->broker.endpoint));
+            listener->endpoint.length != 0 ? kafka_describe_endpoint(report, &listener->endpoint) : listener->host,
+            claims[0].cluster_id, kafka_describe_endpoint(report, &claims[0].connection->broker.endpoint),
+            claims[1].cluster_id, kafka_describe_endpoint(report, &claims[1].connection->broker.endpoint));
         finding->client_id = mismatch->sender->client_id;
         finding->broker = listener->id;
     }

@@ -14,7 +14,7 @@ struct waits {
 
 static void *create(struct kafka_history *history)
 {
-    return kafka_keyed_new(history, sizeof(struct waits), KAFKA_KEYED_LIMIT);
+    return kafka_lru_new(history, sizeof(struct waits), KAFKA_LRU_LIMIT);
 }
 
 static void on_message(void *state, const struct kafka_observation *seen)
@@ -26,7 +26,7 @@ static void on_message(void *state, const struct kafka_observation *seen)
     if (times.replication.kind != KAFKA_CAUSE_STALLED_FOLLOWER || times.waiting < MIN_WAIT) {
         return;
     }
-    struct waits *waits = kafka_keyed_get(state, &(struct kafka_key){.numbers = {times.replication.follower}});
+    struct waits *waits = kafka_lru_get(state, &(struct kafka_key){.numbers = {times.replication.follower}});
     kafka_evidence_add_frame(&waits->tally.evidence, times.replication.frame);
     kafka_evidence_add(&waits->tally.evidence,
                        &(struct kafka_frame_time){seen->exchange->request_frame, seen->exchange->request_time});
@@ -36,13 +36,12 @@ static void on_message(void *state, const struct kafka_observation *seen)
 
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
-    for (const struct waits *waits = kafka_keyed_next(state, NULL); waits != NULL;
-         waits = kafka_keyed_next(state, waits)) {
-        int32_t follower = (int32_t)kafka_keyed_key(waits)->numbers[0];
-        struct kafka_finding *finding = kafka_report_add(
+    for (const struct waits *waits = kafka_lru_next(state, NULL); waits != NULL; waits = kafka_lru_next(state, waits)) {
+        int32_t follower = (int32_t)kafka_lru_key(waits)->numbers[0];
+        struct kafka_finding *finding = kafka_finding_add(
             report, KAFKA_FINDING_FOLLOWER_STALLED, &waits->tally.evidence,
             "%" PRId64 " Produce request%s with acks=all waited up to %s for broker %d, which had stopped fetching",
-            waits->tally.count, kafka_report_plural(waits->tally.count), kafka_report_duration(report, waits->longest),
+            waits->tally.count, kafka_plural(waits->tally.count), kafka_describe_duration(report, waits->longest),
             follower);
         finding->broker = follower;
         finding->count = waits->tally.count;

@@ -8,14 +8,14 @@
 
 void *kafka_listeners_new(struct kafka_history *history)
 {
-    return kafka_keyed_new(history, sizeof(struct kafka_listener), MAX_LISTENERS);
+    return kafka_lru_new(history, sizeof(struct kafka_listener), MAX_LISTENERS);
 }
 
-static struct kafka_listener *get_listener(struct kafka_keyed *listeners, const struct kafka_endpoint *endpoint)
+static struct kafka_listener *get_listener(struct kafka_lru *listeners, const struct kafka_endpoint *endpoint)
 {
     const struct kafka_key key = kafka_endpoint_key(endpoint);
 
-    return kafka_keyed_get(listeners, &key);
+    return kafka_lru_get(listeners, &key);
 }
 
 void kafka_listeners_on_error(void *state, const struct kafka_observation *seen,
@@ -111,9 +111,9 @@ static void track_advertised(struct kafka_listener *listener, const struct kafka
 }
 
 /* Returns an entry of which only `peer` is used: it leads from a broker that has a host name to its address. */
-static struct kafka_listener *get_alias(struct kafka_keyed *listeners, int32_t id, uint16_t port)
+static struct kafka_listener *get_alias(struct kafka_lru *listeners, int32_t id, uint16_t port)
 {
-    return kafka_keyed_get(listeners, &(struct kafka_key){.numbers = {id, port}});
+    return kafka_lru_get(listeners, &(struct kafka_key){.numbers = {id, port}});
 }
 
 void kafka_listeners_on_message(void *state, const struct kafka_observation *seen)

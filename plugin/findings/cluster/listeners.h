@@ -35,7 +35,7 @@ struct kafka_listener {
     struct kafka_silence silences[KAFKA_SILENCES]; /* [0] is ongoing; the others are the longest that have ended */
 };
 
-/* Detector hooks. The state is a struct kafka_keyed of struct kafka_listener, by kafka_endpoint_key(). */
+/* Detector hooks. The state is a struct kafka_lru of struct kafka_listener, by kafka_endpoint_key(). */
 void *kafka_listeners_new(struct kafka_history *history);
 void kafka_listeners_on_error(void *state, const struct kafka_observation *seen,
                               const struct kafka_response_error *error);

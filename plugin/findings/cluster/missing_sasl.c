@@ -31,16 +31,16 @@ struct rejections {
 };
 
 struct state {
-    struct kafka_keyed *requests;       /* exchange → struct request */
-    struct kafka_keyed *open_listeners; /* bool per endpoint that answered such a request, so it needs no SASL */
+    struct kafka_lru *requests;       /* exchange → struct request */
+    struct kafka_lru *open_listeners; /* bool per endpoint that answered such a request, so it needs no SASL */
 };
 
 static void *create(struct kafka_history *history)
 {
     struct state *state = wmem_new(history->scope, struct state);
 
-    state->requests = kafka_keyed_new(history, sizeof(struct request), KAFKA_KEYED_LIMIT);
-    state->open_listeners = kafka_keyed_new(history, sizeof(bool), KAFKA_KEYED_LIMIT);
+    state->requests = kafka_lru_new(history, sizeof(struct request), KAFKA_LRU_LIMIT);
+    state->open_listeners = kafka_lru_new(history, sizeof(bool), KAFKA_LRU_LIMIT);
     return state;
 }
 
@@ -52,13 +52,13 @@ static void on_message(void *context, const struct kafka_observation *seen)
     if (seen->exchange->number > MAX_REQUEST_NUMBER) {
         return;
     }
-    if (!seen->info.is_request && kafka_keyed_find(state->requests, &key) != NULL) {
+    if (!seen->info.is_request && kafka_lru_find(state->requests, &key) != NULL) {
         const struct kafka_key listener = kafka_endpoint_key(&seen->connection->broker.endpoint);
-        (void)kafka_keyed_get(state->open_listeners, &listener);
-        kafka_keyed_remove(state->requests, &key);
+        (void)kafka_lru_get(state->open_listeners, &listener);
+        kafka_lru_remove(state->requests, &key);
     } else if (seen->info.is_request && seen->exchange->expects_response && seen->connection->response_frame != 0 &&
                kafka_is_first_without_sasl(seen->connection, seen->exchange)) {
-        *(struct request *)kafka_keyed_get(state->requests, &key) =
+        *(struct request *)kafka_lru_get(state->requests, &key) =
             (struct request){seen->connection, seen->exchange, seen->sender};
     }
 }
@@ -72,12 +72,12 @@ static void report_rejections(void *key, void *value, void *context)
     if (rejections->count < MIN_CONNECTIONS || kafka_evidence_duration(&rejections->evidence) < MIN_DURATION) {
         return;
     }
-    struct kafka_finding *finding = kafka_report_add(
+    struct kafka_finding *finding = kafka_finding_add(
         context, KAFKA_FINDING_AUTHENTICATION_FAILING, &rejections->evidence,
         "%" PRId64
         " connections from %s%s to port %u were closed by the broker at the first request after ApiVersions, "
         "as happens when a client omits SASL",
-        rejections->count, kafka_report_client(context, first->sender),
+        rejections->count, kafka_describe_client(context, first->sender),
         rejections->has_other_clients ? " and other clients" : "", first->connection->broker.endpoint.port);
     finding->client_id = rejections->has_other_clients ? NULL : first->sender->client_id;
     finding->count = rejections->count;
@@ -90,16 +90,16 @@ static void report_findings(const void *context, struct kafka_finding_report *re
     const struct state *state = context;
     wmem_map_t *by_route = wmem_map_new(report->scope, kafka_str_hash, g_str_equal);
 
-    for (const struct request *request = NULL; (request = kafka_keyed_next(state->requests, request)) != NULL;) {
+    for (const struct request *request = NULL; (request = kafka_lru_next(state->requests, request)) != NULL;) {
         const struct kafka_connection *connection = request->connection;
         const struct kafka_close_info closed = kafka_tcp_close_info(connection);
         const struct kafka_key listener = kafka_endpoint_key(&connection->broker.endpoint);
-        if (closed.may_be_middlebox || kafka_keyed_find(state->open_listeners, &listener) != NULL ||
+        if (closed.may_be_middlebox || kafka_lru_find(state->open_listeners, &listener) != NULL ||
             kafka_find_unanswered_reason(request->exchange, connection, &closed) != KAFKA_UNANSWERED_CLOSED_BY_BROKER) {
             continue;
         }
         const char *route =
-            wmem_strdup_printf(report->scope, "%s %u", kafka_report_address(report, &connection->client_endpoint),
+            wmem_strdup_printf(report->scope, "%s %u", kafka_describe_address(report, &connection->client_endpoint),
                                connection->broker.endpoint.port);
         struct rejections *rejections = wmem_map_lookup(by_route, route);
         if (rejections == NULL) {

@@ -16,7 +16,7 @@ struct failures {
 
 static void *create(struct kafka_history *history)
 {
-    return kafka_keyed_new(history, sizeof(struct failures), KAFKA_KEYED_LIMIT);
+    return kafka_lru_new(history, sizeof(struct failures), KAFKA_LRU_LIMIT);
 }
 
 static void on_error(void *state, const struct kafka_observation *seen, const struct kafka_response_error *error)
@@ -26,7 +26,7 @@ static void on_error(void *state, const struct kafka_observation *seen, const st
         return;
     }
     const struct kafka_key key = {.refs = {kafka_topic_intern_name(seen->history->topics, &error->ref.topic)}};
-    struct failures *failures = kafka_keyed_get(state, &key);
+    struct failures *failures = kafka_lru_get(state, &key);
     kafka_tally_add(&failures->tally, seen, error->ref.partition);
     failures->is_certain |= seen->sender->transactional_id == NULL || error->code != KAFKA_ERROR_NOT_ENOUGH_REPLICAS;
     failures->code = error->code;
@@ -34,18 +34,18 @@ static void on_error(void *state, const struct kafka_observation *seen, const st
 
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
-    for (const struct failures *failures = kafka_keyed_next(state, NULL); failures != NULL;
-         failures = kafka_keyed_next(state, failures)) {
+    for (const struct failures *failures = kafka_lru_next(state, NULL); failures != NULL;
+         failures = kafka_lru_next(state, failures)) {
         const struct kafka_tally *tally = &failures->tally;
         if (!failures->is_certain && kafka_evidence_duration(&tally->evidence) < MIN_TRANSACTIONAL_DURATION) {
             continue;
         }
-        const char *topic = kafka_report_topic(report, kafka_keyed_key(failures)->refs[0]);
-        struct kafka_finding *finding = kafka_report_add(
+        const char *topic = kafka_describe_topic(report, kafka_lru_key(failures)->refs[0]);
+        struct kafka_finding *finding = kafka_finding_add(
             report, KAFKA_FINDING_NOT_ENOUGH_REPLICAS, &tally->evidence,
             "%" PRId64 " Produce request%s from %s failed because %s had too few in-sync replicas", tally->count,
-            kafka_report_plural(tally->count), kafka_tally_clients(report, tally),
-            tally->partition >= 0 ? kafka_report_partition(report, kafka_keyed_key(failures)->refs[0], tally->partition)
+            kafka_plural(tally->count), kafka_tally_clients(report, tally),
+            tally->partition >= 0 ? kafka_describe_partition(report, kafka_lru_key(failures)->refs[0], tally->partition)
                                   : wmem_strdup_printf(report->scope, "several partitions of %s", topic));
         kafka_tally_describe(report, tally, finding);
         finding->topic = topic;

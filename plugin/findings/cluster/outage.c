@@ -37,7 +37,7 @@ struct outage {
 };
 
 struct scan {
-    const struct kafka_keyed *listeners;
+    const struct kafka_lru *listeners;
     struct kafka_finding_report *report;
     wmem_map_t *outages; /* endpoint and silence, as text → struct outage */
     bool has_traffic;    /* some connection to a Kafka port was accepted or carried data */
@@ -47,7 +47,7 @@ static const struct kafka_listener *find_listener(const struct scan *scan, const
 {
     const struct kafka_key key = kafka_endpoint_key(endpoint);
 
-    return kafka_keyed_find(scan->listeners, &key);
+    return kafka_lru_find(scan->listeners, &key);
 }
 
 static const struct kafka_listener *find_named(const struct scan *scan, uint16_t port)
@@ -78,7 +78,7 @@ static struct outage *get_outage(const struct scan *scan, const struct kafka_end
             continue;
         }
         const char *key =
-            wmem_strdup_printf(scan->report->scope, "%s %u", kafka_report_endpoint(scan->report, server), i);
+            wmem_strdup_printf(scan->report->scope, "%s %u", kafka_describe_endpoint(scan->report, server), i);
         struct outage *outage = wmem_map_lookup(scan->outages, key);
         if (outage == NULL) {
             outage = wmem_new(scan->report->scope, struct outage);
@@ -146,7 +146,7 @@ static const char *describe_failures(const struct kafka_finding_report *report, 
 
     return wmem_strdup_printf(report->scope, "%" PRId64 " %s%s", count,
                               outage->attempts > 0 ? "failed connection attempt" : "unresponsive connection",
-                              kafka_report_plural(count));
+                              kafka_plural(count));
 }
 
 static const char *describe_end(const struct outage *outage)
@@ -171,13 +171,13 @@ static void name_partitions(const struct kafka_finding_report *report, const str
     for (uint32_t i = 0; i < named; i++) {
         wmem_strbuf_append_printf(
             text, "%s %s", i > 0 ? "," : "",
-            kafka_report_partition(report, broker->first_led[i].topic, broker->first_led[i].partition));
+            kafka_describe_partition(report, broker->first_led[i].topic, broker->first_led[i].partition));
     }
     if (broker->led > named) {
         wmem_strbuf_append_printf(text, " and %u more", broker->led - named);
     }
     finding->summary = wmem_strbuf_get_str(text);
-    finding->topic = kafka_report_topic(report, broker->first_led->topic);
+    finding->topic = kafka_describe_topic(report, broker->first_led->topic);
     finding->partition = broker->first_led->partition;
 }
 
@@ -205,17 +205,17 @@ static void report_down(const struct scan *scan, const struct outage *outage)
     kafka_evidence_add_frame(&evidence, silence->led.frame);
     kafka_evidence_add_frame(&evidence, silence->end.frame);
     kafka_evidence_merge(&evidence, &outage->evidence);
-    int32_t id = outage->listener->peer != NULL ? kafka_report_broker_id(report, outage->listener->peer)
+    int32_t id = outage->listener->peer != NULL ? kafka_finding_broker_id(report, outage->listener->peer)
                                                 : outage->listener->advertised.id;
-    struct kafka_finding *finding = kafka_report_add(
+    struct kafka_finding *finding = kafka_finding_add(
         report, KAFKA_FINDING_BROKER_DOWN, &evidence, "%s at %s was unreachable for at least %s (%s) and %s",
         id >= 0 ? wmem_strdup_printf(report->scope, "Broker %d", id) : "The broker",
-        kafka_report_endpoint(report, outage->endpoint), kafka_report_duration(report, duration),
+        kafka_describe_endpoint(report, outage->endpoint), kafka_describe_duration(report, duration),
         describe_failures(report, outage), describe_end(outage));
     finding->broker = id;
     finding->count = outage->attempts;
     finding->is_likely = !is_leader || outage->attempts == 0;
-    finding->address = kafka_report_address(report, outage->endpoint);
+    finding->address = kafka_describe_address(report, outage->endpoint);
     if (!outage->listener->is_shared) {
         name_partitions(report, &silence->leader, is_leader ? "was still the leader of" : "had been the leader of",
                         finding);
@@ -242,18 +242,19 @@ static void report_unreachable(struct kafka_finding_report *report, const struct
     kafka_evidence_add_frame(&evidence, listener->advertised_frame);
     kafka_evidence_add(&evidence, &outage->evidence.first);
     kafka_evidence_merge(&evidence, &outage->evidence);
-    struct kafka_finding *finding = kafka_report_add(
-        report, KAFKA_FINDING_ADVERTISED_UNREACHABLE, &evidence,
-        "%s is advertised to %s %s %s, which never responded (%s in %s)%s",
-        listener->is_shared ? "A broker" : wmem_strdup_printf(report->scope, "Broker %d", broker->id),
-        kafka_report_client(report, listener->recipient), is_named ? "by a host name that appears to resolve to" : "as",
-        kafka_report_endpoint(report, outage->endpoint), describe_failures(report, outage),
-        kafka_report_duration(report, kafka_evidence_duration(&evidence)),
-        is_alive ? "" : "; the broker itself may be down");
+    struct kafka_finding *finding =
+        kafka_finding_add(report, KAFKA_FINDING_ADVERTISED_UNREACHABLE, &evidence,
+                          "%s is advertised to %s %s %s, which never responded (%s in %s)%s",
+                          listener->is_shared ? "A broker" : wmem_strdup_printf(report->scope, "Broker %d", broker->id),
+                          kafka_describe_client(report, listener->recipient),
+                          is_named ? "by a host name that appears to resolve to" : "as",
+                          kafka_describe_endpoint(report, outage->endpoint), describe_failures(report, outage),
+                          kafka_describe_duration(report, kafka_evidence_duration(&evidence)),
+                          is_alive ? "" : "; the broker itself may be down");
     finding->client_id = listener->recipient->client_id;
     finding->count = outage->attempts;
     finding->is_likely = is_named || !is_alive;
-    finding->address = kafka_report_address(report, outage->endpoint);
+    finding->address = kafka_describe_address(report, outage->endpoint);
     finding->broker = listener->is_shared ? -1 : broker->id;
     if (!listener->is_shared) {
         name_partitions(report, broker, "leads", finding);

@@ -69,7 +69,7 @@ struct series {
 
 static void *create(struct kafka_history *history)
 {
-    return kafka_keyed_new(history, sizeof(struct series), KAFKA_KEYED_LIMIT);
+    return kafka_lru_new(history, sizeof(struct series), KAFKA_LRU_LIMIT);
 }
 
 static bool is_essential_api(int16_t key)
@@ -112,7 +112,7 @@ static void on_error(void *state, const struct kafka_observation *seen, const st
     const struct kafka_key key = {{kafka_topic_intern_name(seen->history->topics, &error->ref.topic),
                                    kafka_subject_intern(seen->history, error->group)},
                                   {error->code, seen->info.api_key}};
-    struct series *series = kafka_keyed_get(state, &key);
+    struct series *series = kafka_lru_get(state, &key);
     struct kafka_tally *tally = &series->tally;
     if (!series->is_persistent && kafka_time_between(&tally->evidence.last.time, &seen->info.at.time) >
                                       threshold->max_pause_ms * KAFKA_MILLISECOND) {
@@ -125,22 +125,22 @@ static void on_error(void *state, const struct kafka_observation *seen, const st
 
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
-    for (const struct series *series = kafka_keyed_next(state, NULL); series != NULL;
-         series = kafka_keyed_next(state, series)) {
+    for (const struct series *series = kafka_lru_next(state, NULL); series != NULL;
+         series = kafka_lru_next(state, series)) {
         if (!series->is_persistent) {
             continue;
         }
         const struct kafka_tally *tally = &series->tally;
-        const struct kafka_key *key = kafka_keyed_key(series);
+        const struct kafka_key *key = kafka_lru_key(series);
         const struct kafka_error *error = kafka_error_find(key->numbers[0]);
-        const char *topic = key->refs[0] != NULL ? kafka_report_topic(report, key->refs[0]) : NULL;
+        const char *topic = key->refs[0] != NULL ? kafka_describe_topic(report, key->refs[0]) : NULL;
         const char *subject = topic != NULL ? topic : key->refs[1];
         struct kafka_finding *finding =
-            kafka_report_add(report, KAFKA_FINDING_PERSISTENT_ERROR, &tally->evidence,
-                             "%" PRId64 " %s request%s from %s failed with %s%s%s", tally->count,
-                             kafka_api_find((int16_t)key->numbers[1])->name, kafka_report_plural(tally->count),
-                             kafka_tally_clients(report, tally), error->name, subject != NULL ? " for " : "",
-                             subject != NULL ? subject : "");
+            kafka_finding_add(report, KAFKA_FINDING_PERSISTENT_ERROR, &tally->evidence,
+                              "%" PRId64 " %s request%s from %s failed with %s%s%s", tally->count,
+                              kafka_api_find((int16_t)key->numbers[1])->name, kafka_plural(tally->count),
+                              kafka_tally_clients(report, tally), error->name, subject != NULL ? " for " : "",
+                              subject != NULL ? subject : "");
         kafka_tally_describe(report, tally, finding);
         finding->topic = topic;
         finding->group = key->refs[1];

@@ -27,7 +27,7 @@ void kafka_tally_add(struct kafka_tally *tally, const struct kafka_observation *
 
 const char *kafka_tally_clients(const struct kafka_finding_report *report, const struct kafka_tally *tally)
 {
-    return wmem_strdup_printf(report->scope, "%s%s", kafka_report_client(report, tally->sender),
+    return wmem_strdup_printf(report->scope, "%s%s", kafka_describe_client(report, tally->sender),
                               tally->has_other_clients ? " and other clients" : "");
 }
 
@@ -37,5 +37,5 @@ void kafka_tally_describe(const struct kafka_finding_report *report, const struc
     finding->count = tally->count;
     finding->partition = tally->partition;
     finding->client_id = tally->sender->client_id;
-    finding->broker = kafka_report_broker_id(report, tally->broker);
+    finding->broker = kafka_finding_broker_id(report, tally->broker);
 }

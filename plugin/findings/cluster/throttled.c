@@ -20,7 +20,7 @@ struct throttling {
 
 static void *create(struct kafka_history *history)
 {
-    return kafka_keyed_new(history, sizeof(struct throttling), KAFKA_KEYED_LIMIT);
+    return kafka_lru_new(history, sizeof(struct throttling), KAFKA_LRU_LIMIT);
 }
 
 static void on_leaf(void *context, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)
@@ -44,7 +44,7 @@ static void on_message(void *state, const struct kafka_observation *seen)
     }
     /* Quotas apply to users and client IDs, on any host. */
     struct throttling *client =
-        kafka_keyed_get(state, &(struct kafka_key){.refs = {seen->sender->client_id, seen->sender->user}});
+        kafka_lru_get(state, &(struct kafka_key){.refs = {seen->sender->client_id, seen->sender->user}});
     kafka_tally_add(&client->tally, seen, -1);
     client->total_ms += delay;
     if (delay > client->max_ms) {
@@ -57,20 +57,20 @@ static void on_message(void *state, const struct kafka_observation *seen)
 
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
-    for (const struct throttling *client = kafka_keyed_next(state, NULL); client != NULL;
-         client = kafka_keyed_next(state, client)) {
+    for (const struct throttling *client = kafka_lru_next(state, NULL); client != NULL;
+         client = kafka_lru_next(state, client)) {
         const struct kafka_tally *tally = &client->tally;
         if (client->total_ms < MIN_TOTAL_MS) {
             continue;
         }
         struct kafka_finding *finding =
-            kafka_report_add(report, KAFKA_FINDING_THROTTLED, &tally->evidence,
-                             "A quota throttled %s in %" PRId64 " response%s, for up to %" PRId64 " ms (%s)",
-                             kafka_tally_clients(report, tally), tally->count, kafka_report_plural(tally->count),
-                             client->max_ms, kafka_api_find(client->api_key)->name);
+            kafka_finding_add(report, KAFKA_FINDING_THROTTLED, &tally->evidence,
+                              "A quota throttled %s in %" PRId64 " response%s, for up to %" PRId64 " ms (%s)",
+                              kafka_tally_clients(report, tally), tally->count, kafka_plural(tally->count),
+                              client->max_ms, kafka_api_find(client->api_key)->name);
         kafka_tally_describe(report, tally, finding);
         if (client->topic != NULL && !client->has_other_topics) {
-            finding->topic = kafka_report_topic(report, client->topic);
+            finding->topic = kafka_describe_topic(report, client->topic);
         }
     }
 }

@@ -12,8 +12,8 @@
 #define MAX_OFFSET (INT64_C(1) << 59)
 
 struct detector {
-    struct kafka_keyed *groups;     /* group → struct group */
-    struct kafka_keyed *partitions; /* group, topic, partition → struct partition */
+    struct kafka_lru *groups;     /* group → struct group */
+    struct kafka_lru *partitions; /* group, topic, partition → struct partition */
 };
 
 struct partition {
@@ -33,8 +33,8 @@ static void *create(struct kafka_history *history)
 {
     struct detector *detector = wmem_new(history->scope, struct detector);
 
-    detector->groups = kafka_keyed_new(history, sizeof(struct group), MAX_GROUPS);
-    detector->partitions = kafka_keyed_new(history, sizeof(struct partition), KAFKA_KEYED_LIMIT);
+    detector->groups = kafka_lru_new(history, sizeof(struct group), MAX_GROUPS);
+    detector->partitions = kafka_lru_new(history, sizeof(struct partition), KAFKA_LRU_LIMIT);
     return detector;
 }
 
@@ -48,7 +48,7 @@ static void track_partition(const struct detector *detector, const struct kafka_
 {
     const struct kafka_topic_partition *at = &commit.topic_partition;
     struct partition *partition =
-        kafka_keyed_get(detector->partitions, &(struct kafka_key){{sender->group, at->topic}, {at->partition}});
+        kafka_lru_get(detector->partitions, &(struct kafka_key){{sender->group, at->topic}, {at->partition}});
     const struct kafka_commit_lag *previous = &partition->latest;
     int64_t assumed = 0;
 
@@ -82,7 +82,7 @@ static void on_message(void *state, const struct kafka_observation *seen)
     if (!seen->info.is_request || seen->state->commits == NULL || seen->sender->group == NULL) {
         return;
     }
-    struct group *group = kafka_keyed_get(detector->groups, &(struct kafka_key){.refs = {seen->sender->group}});
+    struct group *group = kafka_lru_get(detector->groups, &(struct kafka_key){.refs = {seen->sender->group}});
     struct kafka_lag_sample sample = group->trend.latest;
     for (uint32_t i = 0; i < kafka_list_count(seen->state->commits); i++) {
         const struct kafka_commit_lag *commit = wmem_array_index(seen->state->commits, i);
@@ -101,20 +101,20 @@ static void add_finding(struct kafka_finding_report *report, const struct group 
 {
     const struct kafka_lag_sample *end = &group->trend.latest;
     const struct kafka_topic_partition *worst = &group->worst.topic_partition;
-    const char *name = kafka_keyed_key(group)->refs[0];
-    const char *topic = kafka_report_topic(report, worst->topic);
+    const char *name = kafka_lru_key(group)->refs[0];
+    const char *topic = kafka_describe_topic(report, worst->topic);
     const char *several = wmem_strdup_printf(report->scope, "%u partitions including ", group->partitions);
     struct kafka_evidence evidence = {0};
 
     kafka_evidence_add(&evidence, &start->at);
     kafka_evidence_add(&evidence, &end->at);
     kafka_evidence_add_frame(&evidence, group->worst.frame);
-    struct kafka_finding *finding = kafka_report_add(
+    struct kafka_finding *finding = kafka_finding_add(
         report, KAFKA_FINDING_LAG_GROWING, &evidence,
         "The lag of group %s on %s%s grew by %" PRId64 " offsets in %s, reaching %s%" PRId64
         ", while its commits advanced by %" PRId64,
-        name, group->partitions > 1 ? several : "", kafka_report_partition(report, worst->topic, worst->partition),
-        end->growth - end->assumed - start->growth, kafka_report_duration(report, kafka_evidence_duration(&evidence)),
+        name, group->partitions > 1 ? several : "", kafka_describe_partition(report, worst->topic, worst->partition),
+        end->growth - end->assumed - start->growth, kafka_describe_duration(report, kafka_evidence_duration(&evidence)),
         end->assumed > 0 ? "at least " : "", group->lag, end->consumed - start->consumed);
     finding->is_likely = group->worst.topic_id != NULL &&
                          kafka_topic_ids_is_inferred(report->history->topic_ids, &group->worst.topic_id->ref);
@@ -130,7 +130,7 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
 {
     const struct detector *detector = state;
 
-    for (const struct group *group = NULL; (group = kafka_keyed_next(detector->groups, group)) != NULL;) {
+    for (const struct group *group = NULL; (group = kafka_lru_next(detector->groups, group)) != NULL;) {
         const struct kafka_lag_sample *start = kafka_trend_find_rise(&group->trend);
         if (start != NULL && kafka_commit_lag_is_valid(report->history->watermarks, &group->worst)) {
             add_finding(report, group, start);

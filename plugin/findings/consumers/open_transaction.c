@@ -15,7 +15,7 @@
 
 struct detector {
     struct kafka_history *history;
-    struct kafka_keyed *clients; /* address, client ID → struct client */
+    struct kafka_lru *clients; /* address, client ID → struct client */
 };
 
 /* A Fetch request names no group, so it is taken from the client's other requests. */
@@ -48,7 +48,7 @@ static void *create(struct kafka_history *history)
 {
     struct detector *detector = wmem_new(history->scope, struct detector);
 
-    *detector = (struct detector){history, kafka_keyed_new_window(history, sizeof(struct client), KAFKA_KEYED_LIMIT)};
+    *detector = (struct detector){history, kafka_lru_new_window(history, sizeof(struct client), KAFKA_LRU_LIMIT)};
     return detector;
 }
 
@@ -59,7 +59,7 @@ static void on_message(void *state, const struct kafka_observation *seen)
 
     if (seen->info.is_request && sender->group != NULL) {
         struct client *client =
-            kafka_keyed_get(detector->clients, &(struct kafka_key){.refs = {sender->address, sender->client_id}});
+            kafka_lru_get(detector->clients, &(struct kafka_key){.refs = {sender->address, sender->client_id}});
         client->has_several_groups |= client->group != NULL && client->group != sender->group;
         client->group = sender->group;
     }
@@ -126,20 +126,21 @@ static void add_finding(const struct detector *detector, struct kafka_finding_re
     const struct kafka_block *block = stall->block;
     const struct kafka_sender *sender = kafka_sender_get(detector->history, block->connection, block->exchange);
     const struct client *client =
-        kafka_keyed_find(detector->clients, &(struct kafka_key){.refs = {sender->address, sender->client_id}});
-    const char *topic = kafka_report_topic(report, partition->key.topic);
+        kafka_lru_find(detector->clients, &(struct kafka_key){.refs = {sender->address, sender->client_id}});
+    const char *topic = kafka_describe_topic(report, partition->key.topic);
     int64_t waiting = block->progress.high_watermark - offset_of(stall);
     const char *others = wmem_strdup_printf(report->scope, "; consumers also waited on %u other partition%s",
-                                            partition->others, kafka_report_plural(partition->others));
-    struct kafka_finding *finding = kafka_report_add(
+                                            partition->others, kafka_plural(partition->others));
+    struct kafka_finding *finding = kafka_finding_add(
         report, KAFKA_FINDING_OPEN_TRANSACTION, &stall->evidence,
         "An open transaction of %s at offset %" PRId64
         " of %s blocked the read_committed consumer %s for %s %s, with %" PRId64 " offset%s waiting%s",
         partition->owner != NULL ? partition->owner->history->id : "an unknown producer", offset_of(stall),
-        kafka_report_partition(report, partition->key.topic, partition->key.partition),
-        kafka_report_client(report, sender), kafka_report_duration(report, kafka_evidence_duration(&stall->evidence)),
-        block->end_frame != 0 ? "until the block ended" : "and was not seen to end", waiting,
-        kafka_report_plural(waiting), partition->others > 0 ? others : "");
+        kafka_describe_partition(report, partition->key.topic, partition->key.partition),
+        kafka_describe_client(report, sender),
+        kafka_describe_duration(report, kafka_evidence_duration(&stall->evidence)),
+        block->end_frame != 0 ? "until the block ended" : "and was not seen to end", waiting, kafka_plural(waiting),
+        partition->others > 0 ? others : "");
 
     finding->topic = topic;
     finding->partition = partition->key.partition;

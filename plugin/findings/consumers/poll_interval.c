@@ -20,9 +20,9 @@
 #define RECENT_COMMITS 3
 
 struct detector {
-    struct kafka_keyed *groups;    /* group → struct group */
-    struct kafka_keyed *consumers; /* group, connection → struct consumer */
-    struct kafka_keyed *members;   /* group, member ID → struct member */
+    struct kafka_lru *groups;    /* group → struct group */
+    struct kafka_lru *consumers; /* group, connection → struct consumer */
+    struct kafka_lru *members;   /* group, member ID → struct member */
 };
 
 struct group {
@@ -55,15 +55,15 @@ static void *create(struct kafka_history *history)
 {
     struct detector *detector = wmem_new(history->scope, struct detector);
 
-    detector->groups = kafka_keyed_new(history, sizeof(struct group), KAFKA_KEYED_LIMIT);
-    detector->consumers = kafka_keyed_new_window(history, sizeof(struct consumer), KAFKA_KEYED_LIMIT);
-    detector->members = kafka_keyed_new_window(history, sizeof(struct member), KAFKA_KEYED_LIMIT);
+    detector->groups = kafka_lru_new(history, sizeof(struct group), KAFKA_LRU_LIMIT);
+    detector->consumers = kafka_lru_new_window(history, sizeof(struct consumer), KAFKA_LRU_LIMIT);
+    detector->members = kafka_lru_new_window(history, sizeof(struct member), KAFKA_LRU_LIMIT);
     return detector;
 }
 
-static void *get(struct kafka_keyed *map, const struct kafka_observation *seen, const void *within_group)
+static void *get(struct kafka_lru *map, const struct kafka_observation *seen, const void *within_group)
 {
-    return kafka_keyed_get(map, &(struct kafka_key){.refs = {seen->sender->group, within_group}});
+    return kafka_lru_get(map, &(struct kafka_key){.refs = {seen->sender->group, within_group}});
 }
 
 /* An event that was not captured counts as long ago. */
@@ -179,7 +179,7 @@ static void on_message(void *state, const struct kafka_observation *seen)
     } else if (seen->state->member_change != NULL) {
         track_assignment(get(detector->groups, seen, NULL), seen->history->topics,
                          seen->state->member_change->membership.assignment);
-        kafka_keyed_remove(detector->members, &(struct kafka_key){.refs = {seen->sender->group, seen->sender->member}});
+        kafka_lru_remove(detector->members, &(struct kafka_key){.refs = {seen->sender->group, seen->sender->member}});
     }
 }
 
@@ -207,11 +207,11 @@ static void on_error(void *state, const struct kafka_observation *seen, const st
 
 static const char *list_clients(const struct kafka_finding_report *report, const struct group *group)
 {
-    wmem_strbuf_t *text = wmem_strbuf_new(report->scope, kafka_report_client(report, group->clients[0]));
+    wmem_strbuf_t *text = wmem_strbuf_new(report->scope, kafka_describe_client(report, group->clients[0]));
 
     for (unsigned i = 1; i < group->client_count; i++) {
         wmem_strbuf_append(text, i + 1 < group->client_count ? ", " : " and ");
-        wmem_strbuf_append(text, i < MAX_LISTED ? kafka_report_client(report, group->clients[i]) : "others");
+        wmem_strbuf_append(text, i < MAX_LISTED ? kafka_describe_client(report, group->clients[i]) : "others");
     }
     return wmem_strbuf_get_str(text);
 }
@@ -219,7 +219,7 @@ static const char *list_clients(const struct kafka_finding_report *report, const
 static const char *describe(const struct kafka_finding_report *report, const struct group *group)
 {
     const char *rejoined = wmem_strdup_printf(report->scope, "and rejoined %u time%s without restarting",
-                                              group->unexplained, kafka_report_plural(group->unexplained));
+                                              group->unexplained, kafka_plural(group->unexplained));
     const struct {
         uint32_t count;
         const char *before;
@@ -235,7 +235,7 @@ static const char *describe(const struct kafka_finding_report *report, const str
     for (size_t i = 0; i < G_N_ELEMENTS(ways); i++) {
         if (ways[i].count > 0) {
             wmem_strbuf_append_printf(text, "%s%s %u time%s %s", wmem_strbuf_get_len(text) > 0 ? ", and " : "",
-                                      ways[i].before, ways[i].count, kafka_report_plural(ways[i].count), ways[i].after);
+                                      ways[i].before, ways[i].count, kafka_plural(ways[i].count), ways[i].after);
         }
     }
     /* Only a client that states the reason is known to send its poll interval as the rebalance timeout. */
@@ -255,20 +255,20 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
 {
     const struct detector *detector = state;
 
-    for (const struct group *group = NULL; (group = kafka_keyed_next(detector->groups, group)) != NULL;) {
-        const char *name = kafka_keyed_key(group)->refs[0];
+    for (const struct group *group = NULL; (group = kafka_lru_next(detector->groups, group)) != NULL;) {
+        const char *name = kafka_lru_key(group)->refs[0];
         int64_t count = (int64_t)group->stated + group->unexplained + group->evictions;
         if (group->stated == 0 && count < MIN_DROPOUTS) {
             continue;
         }
         struct kafka_finding *finding =
-            kafka_report_add(report, KAFKA_FINDING_POLL_INTERVAL, &group->evidence, "In group %s, %s %s", name,
-                             list_clients(report, group), describe(report, group));
+            kafka_finding_add(report, KAFKA_FINDING_POLL_INTERVAL, &group->evidence, "In group %s, %s %s", name,
+                              list_clients(report, group), describe(report, group));
         finding->is_likely = group->stated == 0;
         finding->group = name;
         finding->client_id = group->clients[0]->client_id;
         finding->topic =
-            group->topic != NULL && !group->has_several_topics ? kafka_report_topic(report, group->topic) : NULL;
+            group->topic != NULL && !group->has_several_topics ? kafka_describe_topic(report, group->topic) : NULL;
         finding->count = count + group->pending;
         if (group->evictions > 0) {
             finding->settings = wmem_strdup_printf(report->scope, "%s, session.timeout.ms", finding->settings);

@@ -15,8 +15,8 @@
 #define MAX_LISTED              4
 
 struct detector {
-    struct kafka_keyed *partitions; /* group, topic, partition → struct partition */
-    struct kafka_keyed *starts;     /* address, client ID, topic, partition, offset → struct start */
+    struct kafka_lru *partitions; /* group, topic, partition → struct partition */
+    struct kafka_lru *starts;     /* address, client ID, topic, partition, offset → struct start */
 };
 
 /* An OffsetFetch response whose offset has not been delivered yet. */
@@ -46,8 +46,8 @@ static void *create(struct kafka_history *history)
 {
     struct detector *detector = wmem_new(history->scope, struct detector);
 
-    detector->partitions = kafka_keyed_new(history, sizeof(struct partition), KAFKA_KEYED_LIMIT);
-    detector->starts = kafka_keyed_new_window(history, sizeof(struct start), KAFKA_KEYED_LIMIT);
+    detector->partitions = kafka_lru_new(history, sizeof(struct partition), KAFKA_LRU_LIMIT);
+    detector->starts = kafka_lru_new_window(history, sizeof(struct start), KAFKA_LRU_LIMIT);
     return detector;
 }
 
@@ -77,12 +77,12 @@ static void on_message(void *state, const struct kafka_observation *seen)
         const struct kafka_topic_partition *at = &offset->topic_partition;
         const char *group = kafka_subject_intern(
             seen->history, (struct kafka_name){(const uint8_t *)offset->group, strlen(offset->group)});
-        move_to(kafka_keyed_find(detector->partitions, &(struct kafka_key){{group, at->topic}, {at->partition}}),
+        move_to(kafka_lru_find(detector->partitions, &(struct kafka_key){{group, at->topic}, {at->partition}}),
                 offset->offset);
         if (seen->info.api_key == KAFKA_API_OFFSET_FETCH && group != NULL) {
             const struct kafka_key key = {{seen->sender->address, seen->sender->client_id, at->topic},
                                           {at->partition, offset->offset}};
-            *(struct start *)kafka_keyed_get(detector->starts, &key) =
+            *(struct start *)kafka_lru_get(detector->starts, &key) =
                 (struct start){group, seen->connection, seen->info.at};
         }
     }
@@ -117,12 +117,12 @@ static void on_entry_end(void *state, const struct kafka_observation *seen, cons
     }
     const struct kafka_key key = {{seen->sender->address, seen->sender->client_id, topic},
                                   {set->ref.partition, set->fetch_offset}};
-    const struct start *start = kafka_keyed_find(detector->starts, &key);
+    const struct start *start = kafka_lru_find(detector->starts, &key);
     if (start == NULL || !is_delivered(entries)) {
         return;
     }
     struct partition *partition =
-        kafka_keyed_get(detector->partitions, &(struct kafka_key){{start->group, topic}, {set->ref.partition}});
+        kafka_lru_get(detector->partitions, &(struct kafka_key){{start->group, topic}, {set->ref.partition}});
     struct loop *loop = &partition->current;
     move_to(partition, set->fetch_offset);
     loop->attempts++;
@@ -133,7 +133,7 @@ static void on_entry_end(void *state, const struct kafka_observation *seen, cons
     loop->sender = seen->sender;
     kafka_evidence_add(&loop->evidence, &start->at);
     kafka_evidence_add(&loop->evidence, &seen->info.at);
-    kafka_keyed_remove(detector->starts, &key);
+    kafka_lru_remove(detector->starts, &key);
 }
 
 /* The partitions of a group with the most attempts. The others are merely fetched again along with them. */
@@ -161,7 +161,7 @@ static void add_suspect(const struct kafka_finding_report *report, struct suspec
     suspects->has_several_topics |= key->refs[1] != suspects->key->refs[1];
     if (++suspects->count <= MAX_LISTED) {
         wmem_strbuf_append_printf(suspects->text, "%soffset %" PRId64 " of %s", suspects->count > 1 ? ", " : "",
-                                  loop->offset, kafka_report_partition(report, key->refs[1], key->numbers[0]));
+                                  loop->offset, kafka_describe_partition(report, key->refs[1], key->numbers[0]));
     }
 }
 
@@ -173,18 +173,18 @@ static void add_finding(struct kafka_finding_report *report, const struct suspec
     if (suspects->count > MAX_LISTED) {
         wmem_strbuf_append_printf(suspects->text, " and %u more", suspects->count - MAX_LISTED);
     }
-    struct kafka_finding *finding = kafka_report_add(
+    struct kafka_finding *finding = kafka_finding_add(
         report, KAFKA_FINDING_RESTART_LOOP, &loop->evidence,
         "Group %s resumed %u times in %s at %s and received the same records each time %s; the last attempt was by %s",
-        group, loop->attempts, kafka_report_duration(report, kafka_evidence_duration(&loop->evidence)),
+        group, loop->attempts, kafka_describe_duration(report, kafka_evidence_duration(&loop->evidence)),
         wmem_strbuf_get_str(suspects->text),
         loop->has_ended ? "before its committed offset moved" : "without committing them",
-        kafka_report_client(report, loop->sender));
+        kafka_describe_client(report, loop->sender));
     finding->is_likely = true;
     finding->group = group;
     finding->client_id = loop->sender->client_id;
     finding->count = loop->attempts;
-    finding->topic = suspects->has_several_topics ? NULL : kafka_report_topic(report, suspects->key->refs[1]);
+    finding->topic = suspects->has_several_topics ? NULL : kafka_describe_topic(report, suspects->key->refs[1]);
     if (suspects->count == 1) {
         finding->partition = (int32_t)suspects->key->numbers[0];
         finding->offset = loop->offset;
@@ -198,9 +198,9 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
     wmem_queue_t *found = wmem_queue_new(report->scope);
 
     for (const struct partition *partition = NULL;
-         (partition = kafka_keyed_next(detector->partitions, partition)) != NULL;) {
+         (partition = kafka_lru_next(detector->partitions, partition)) != NULL;) {
         const struct loop *loop = is_loop(&partition->current) ? &partition->current : &partition->worst;
-        const struct kafka_key *key = kafka_keyed_key(partition);
+        const struct kafka_key *key = kafka_lru_key(partition);
         if (!is_loop(loop)) {
             continue;
         }

@@ -14,16 +14,16 @@ struct corruption {
 };
 
 struct state {
-    struct kafka_keyed *by_source;
-    struct kafka_keyed *counted; /* bool per batch, because clients fetch or send it again */
+    struct kafka_lru *by_source;
+    struct kafka_lru *counted; /* bool per batch, because clients fetch or send it again */
 };
 
 static void *create(struct kafka_history *history)
 {
     struct state *state = wmem_new(history->scope, struct state);
 
-    state->by_source = kafka_keyed_new(history, sizeof(struct corruption), KAFKA_KEYED_LIMIT);
-    state->counted = kafka_keyed_new(history, sizeof(bool), KAFKA_KEYED_LIMIT);
+    state->by_source = kafka_lru_new(history, sizeof(struct corruption), KAFKA_LRU_LIMIT);
+    state->counted = kafka_lru_new(history, sizeof(bool), KAFKA_LRU_LIMIT);
     return state;
 }
 
@@ -42,7 +42,7 @@ static void on_entry_end(void *context, const struct kafka_observation *seen, co
     struct kafka_key key =
         kafka_place_key(is_produced ? seen->sender : &(struct kafka_sender){0}, topic, entries->set->ref.partition);
     key = kafka_place_locate(state->by_source, key, seen, entries->set);
-    struct corruption *corruption = kafka_keyed_get(state->by_source, &key);
+    struct corruption *corruption = kafka_lru_get(state->by_source, &key);
 
     if (corruption->count == 0) {
         corruption->producer = is_produced ? seen->sender : NULL;
@@ -50,7 +50,7 @@ static void on_entry_end(void *context, const struct kafka_observation *seen, co
         corruption->offset = is_produced || !kafka_entry_has_header(entry) ? -1 : MAX(offset, -1);
     }
     key.numbers[1] = is_produced ? crc : offset;
-    bool *is_counted = kafka_keyed_get(state->counted, &key);
+    bool *is_counted = kafka_lru_get(state->counted, &key);
     if (!*is_counted) {
         *is_counted = true;
         corruption->count++;
@@ -63,12 +63,12 @@ static void report_corruption(const void *context, struct kafka_finding_report *
     const struct state *state = context;
 
     for (const struct corruption *corruption = NULL;
-         (corruption = kafka_keyed_next(state->by_source, corruption)) != NULL;) {
-        const struct kafka_key *key = kafka_keyed_key(corruption);
-        const char *source = corruption->producer != NULL ? kafka_report_client(report, corruption->producer)
-                             : corruption->broker != NULL ? kafka_report_broker(report, corruption->broker)
+         (corruption = kafka_lru_next(state->by_source, corruption)) != NULL;) {
+        const struct kafka_key *key = kafka_lru_key(corruption);
+        const char *source = corruption->producer != NULL ? kafka_describe_client(report, corruption->producer)
+                             : corruption->broker != NULL ? kafka_describe_broker(report, corruption->broker)
                                                           : "the log file";
-        struct kafka_finding *finding = kafka_report_add(
+        struct kafka_finding *finding = kafka_finding_add(
             report, KAFKA_FINDING_CORRUPT_BATCH, &corruption->evidence,
             "%" PRId64 " batch%s of %s from %s %s corrupt%s", corruption->count, corruption->count == 1 ? "" : "es",
             kafka_place_name(report, key), source, corruption->count == 1 ? "is" : "are",
@@ -76,7 +76,7 @@ static void report_corruption(const void *context, struct kafka_finding_report *
                 ? wmem_strdup_printf(report->scope, ", starting at offset %" PRId64, corruption->offset)
                 : "");
         kafka_place_describe(report, finding, key, corruption->offset, corruption->count);
-        finding->broker = kafka_report_broker_id(report, corruption->broker);
+        finding->broker = kafka_finding_broker_id(report, corruption->broker);
         finding->error = KAFKA_ERROR_CORRUPT_MESSAGE;
     }
 }

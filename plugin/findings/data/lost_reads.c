@@ -25,7 +25,7 @@ struct reader {
 };
 
 struct state {
-    struct kafka_keyed *readers;
+    struct kafka_lru *readers;
     const struct kafka_field *requested_epoch;
     const struct kafka_field *end_offset;
     const struct kafka_observation *seen; /* during a walk */
@@ -36,7 +36,7 @@ static void *create(struct kafka_history *history)
     struct state *state = wmem_new0(history->scope, struct state);
     const struct kafka_api *api = &kafka_apis[KAFKA_API_OFFSET_FOR_LEADER_EPOCH];
 
-    state->readers = kafka_keyed_new(history, sizeof(struct reader), KAFKA_KEYED_LIMIT);
+    state->readers = kafka_lru_new(history, sizeof(struct reader), KAFKA_LRU_LIMIT);
     state->requested_epoch = kafka_field_at(api->request, "Topics.Partitions.LeaderEpoch");
     state->end_offset = kafka_field_at(api->response, "Topics.Partitions.EndOffset");
     return state;
@@ -60,7 +60,7 @@ static void on_leaf(void *context, const struct kafka_partition_ref *ref, const 
     const struct kafka_observation *seen = state->seen;
     const struct kafka_key key =
         kafka_place_key(seen->sender, kafka_topic_find(seen->history->topics, &ref->topic), ref->partition);
-    struct reader *reader = kafka_keyed_find(state->readers, &key);
+    struct reader *reader = kafka_lru_find(state->readers, &key);
 
     if (reader == NULL) {
         return;
@@ -98,7 +98,7 @@ static void on_entry_end(void *context, const struct kafka_observation *seen, co
     }
     const struct kafka_key key =
         kafka_place_locate(state->readers, kafka_place_key(seen->sender, topic, set->ref.partition), seen, set);
-    struct reader *reader = kafka_keyed_get(state->readers, &key);
+    struct reader *reader = kafka_lru_get(state->readers, &key);
     if (reader->lost > 0 && batch->leader_epoch <= reader->lost_epoch && batch->base_offset >= reader->lost_end &&
         !reader->is_confirmed) {
         reader->is_ambiguous = true;
@@ -133,19 +133,19 @@ static void report_losses(const void *context, struct kafka_finding_report *repo
             g_hash_table_add(reported, name_truncation(report, other->topic, other->partition, other->offset));
         }
     }
-    for (const struct reader *reader = NULL; (reader = kafka_keyed_next(state->readers, reader)) != NULL;) {
-        const struct kafka_key *key = kafka_keyed_key(reader);
+    for (const struct reader *reader = NULL; (reader = kafka_lru_next(state->readers, reader)) != NULL;) {
+        const struct kafka_key *key = kafka_lru_key(reader);
         if (reader->lost == 0 || reader->is_ambiguous ||
-            !g_hash_table_add(reported, name_truncation(report, kafka_report_topic(report, key->refs[0]),
+            !g_hash_table_add(reported, name_truncation(report, kafka_describe_topic(report, key->refs[0]),
                                                         key->numbers[0], reader->first_lost))) {
             continue;
         }
         struct kafka_finding *finding =
-            kafka_report_add(report, KAFKA_FINDING_ACKED_RECORDS_LOST, &reader->evidence,
-                             "%s was truncated to offset %" PRId64 " in a leader change, losing %" PRId64
-                             " offset%s that %s had already read",
-                             kafka_place_name(report, key), reader->first_lost, reader->lost,
-                             kafka_report_plural(reader->lost), kafka_report_client(report, reader->sender));
+            kafka_finding_add(report, KAFKA_FINDING_ACKED_RECORDS_LOST, &reader->evidence,
+                              "%s was truncated to offset %" PRId64 " in a leader change, losing %" PRId64
+                              " offset%s that %s had already read",
+                              kafka_place_name(report, key), reader->first_lost, reader->lost,
+                              kafka_plural(reader->lost), kafka_describe_client(report, reader->sender));
         kafka_place_describe(report, finding, key, reader->first_lost, reader->lost);
         finding->is_likely = !reader->is_confirmed;
     }

@@ -46,8 +46,8 @@ struct loss {
 
 struct state {
     struct kafka_writes writes;
-    struct kafka_keyed *logs;   /* by topic and partition */
-    struct kafka_keyed *losses; /* by topic, partition and frame */
+    struct kafka_lru *logs;   /* by topic and partition */
+    struct kafka_lru *losses; /* by topic, partition and frame */
     const struct kafka_field *diverging_end;
     const struct kafka_observation *seen; /* during a walk */
 };
@@ -64,9 +64,9 @@ static void *create(struct kafka_history *history)
     struct state *state = wmem_new0(history->scope, struct state);
 
     kafka_writes_init(&state->writes, history);
-    state->logs = kafka_keyed_new(history, sizeof(struct log), KAFKA_KEYED_LIMIT);
-    kafka_keyed_set_destructor(state->logs, free_runs);
-    state->losses = kafka_keyed_new(history, sizeof(struct loss), KAFKA_KEYED_LIMIT);
+    state->logs = kafka_lru_new(history, sizeof(struct log), KAFKA_LRU_LIMIT);
+    kafka_lru_set_destructor(state->logs, free_runs);
+    state->losses = kafka_lru_new(history, sizeof(struct loss), KAFKA_LRU_LIMIT);
     state->diverging_end =
         kafka_field_at(kafka_apis[KAFKA_API_FETCH].response, "Responses.Partitions.DivergingEpoch.EndOffset");
     return state;
@@ -76,14 +76,14 @@ static void *create(struct kafka_history *history)
 static struct log *find_log(const struct state *state, const struct kafka_topic *topic,
                             const struct kafka_topic *wire_topic, int32_t partition)
 {
-    struct log *log = kafka_keyed_find(state->logs, &(struct kafka_key){{wire_topic}, {partition}});
+    struct log *log = kafka_lru_find(state->logs, &(struct kafka_key){{wire_topic}, {partition}});
 
-    return log != NULL ? log : kafka_keyed_find(state->logs, &(struct kafka_key){{topic}, {partition}});
+    return log != NULL ? log : kafka_lru_find(state->logs, &(struct kafka_key){{topic}, {partition}});
 }
 
 static struct kafka_key loss_key(const struct log *log)
 {
-    struct kafka_key key = *kafka_keyed_key(log);
+    struct kafka_key key = *kafka_lru_key(log);
 
     key.numbers[1] = log->loss_frame;
     return key;
@@ -116,7 +116,7 @@ static void truncate_log(struct state *state, const struct kafka_observation *se
 {
     log->loss_frame = seen->info.at.frame;
     const struct kafka_key key = loss_key(log);
-    struct loss *loss = kafka_keyed_get(state->losses, &key);
+    struct loss *loss = kafka_lru_get(state->losses, &key);
     uint32_t kept = 0;
 
     kafka_evidence_add(&loss->evidence, &seen->info.at);
@@ -167,7 +167,7 @@ static bool continues_loss(struct state *state, const struct kafka_observation *
                            const struct run *run)
 {
     const struct kafka_key key = loss_key(log);
-    struct loss *loss = log->loss_frame != 0 ? kafka_keyed_find(state->losses, &key) : NULL;
+    struct loss *loss = log->loss_frame != 0 ? kafka_lru_find(state->losses, &key) : NULL;
 
     if (loss == NULL || run->first != loss->lost.end || run->first == log->end ||
         !is_same_broker(run->connection, loss->lost.connection)) {
@@ -176,7 +176,7 @@ static bool continues_loss(struct state *state, const struct kafka_observation *
     /* A client does not return to a deposed leader, but other clients may have stale metadata. */
     if (seen->exchange->request_frame > log->loss_frame && run->connection == loss->witness) {
         log->is_ambiguous = true;
-        kafka_keyed_remove(state->losses, &key);
+        kafka_lru_remove(state->losses, &key);
     } else {
         add_lost(loss, run, run->first);
     }
@@ -226,8 +226,8 @@ static void on_write(void *context, const struct kafka_observation *seen, const 
                             write->crc,
                             seen->exchange->awaits_followers};
 
-    log = kafka_keyed_get(state->logs,
-                          log != NULL ? kafka_keyed_key(log) : &(struct kafka_key){{write->topic}, {write->partition}});
+    log = kafka_lru_get(state->logs,
+                        log != NULL ? kafka_lru_key(log) : &(struct kafka_key){{write->topic}, {write->partition}});
     if (log->is_ambiguous || continues_loss(state, seen, log, &run)) {
         return;
     }
@@ -297,19 +297,19 @@ static void report_losses(const void *context, struct kafka_finding_report *repo
 {
     const struct state *state = context;
 
-    for (const struct loss *loss = NULL; (loss = kafka_keyed_next(state->losses, loss)) != NULL;) {
-        const struct kafka_key *key = kafka_keyed_key(loss);
+    for (const struct loss *loss = NULL; (loss = kafka_lru_next(state->losses, loss)) != NULL;) {
+        const struct kafka_key *key = kafka_lru_key(loss);
         const struct run *lost = &loss->lost;
-        struct kafka_finding *finding = kafka_report_add(
+        struct kafka_finding *finding = kafka_finding_add(
             report, KAFKA_FINDING_ACKED_RECORDS_LOST, &loss->evidence,
             "%s%" PRId64 " record%s acknowledged by %s (%s, offsets %" PRId64 " to %" PRId64
             ", acks=%s) %s lost when the log was truncated",
-            loss->is_lower_bound ? "At least " : "", loss->count, kafka_report_plural(loss->count),
-            kafka_report_broker(report, &lost->connection->broker), kafka_place_name(report, key), lost->first,
+            loss->is_lower_bound ? "At least " : "", loss->count, kafka_plural(loss->count),
+            kafka_describe_broker(report, &lost->connection->broker), kafka_place_name(report, key), lost->first,
             lost->end - 1, lost->awaits_followers ? "all" : "1", loss->count == 1 ? "was" : "were");
         kafka_place_describe(report, finding, key, lost->first, loss->count);
         finding->client_id = loss->has_several_clients ? NULL : lost->sender->client_id;
-        finding->broker = kafka_report_broker_id(report, &lost->connection->broker);
+        finding->broker = kafka_finding_broker_id(report, &lost->connection->broker);
         finding->is_likely = loss->is_lower_bound;
     }
 }

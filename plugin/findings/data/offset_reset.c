@@ -38,20 +38,20 @@ struct reset {
 };
 
 struct state {
-    struct kafka_keyed *positions;
-    struct kafka_keyed *memberships;
-    struct kafka_keyed *resets;
-    struct kafka_keyed *readers; /* set of the partitions that each connection has fetched */
+    struct kafka_lru *positions;
+    struct kafka_lru *memberships;
+    struct kafka_lru *resets;
+    struct kafka_lru *readers; /* set of the partitions that each connection has fetched */
 };
 
 static void *create(struct kafka_history *history)
 {
     struct state *state = wmem_new(history->scope, struct state);
 
-    state->positions = kafka_keyed_new(history, sizeof(struct position), KAFKA_KEYED_LIMIT);
-    state->memberships = kafka_keyed_new_window(history, sizeof(struct membership), KAFKA_KEYED_LIMIT);
-    state->resets = kafka_keyed_new(history, sizeof(struct reset), KAFKA_KEYED_LIMIT);
-    state->readers = kafka_keyed_new_window(history, 1, KAFKA_KEYED_LIMIT);
+    state->positions = kafka_lru_new(history, sizeof(struct position), KAFKA_LRU_LIMIT);
+    state->memberships = kafka_lru_new_window(history, sizeof(struct membership), KAFKA_LRU_LIMIT);
+    state->resets = kafka_lru_new(history, sizeof(struct reset), KAFKA_LRU_LIMIT);
+    state->readers = kafka_lru_new_window(history, 1, KAFKA_LRU_LIMIT);
     return state;
 }
 
@@ -61,7 +61,7 @@ static void on_message(void *context, const struct kafka_observation *seen)
 
     if (seen->info.is_request && seen->sender->group != NULL) {
         const struct kafka_key key = kafka_place_key(seen->sender, NULL, 0);
-        struct membership *membership = kafka_keyed_get(state->memberships, &key);
+        struct membership *membership = kafka_lru_get(state->memberships, &key);
         membership->is_ambiguous |= membership->group != NULL && membership->group != seen->sender->group;
         membership->group = seen->sender->group;
     }
@@ -76,7 +76,7 @@ static void on_message(void *context, const struct kafka_observation *seen)
         }
         const struct kafka_key key = kafka_place_key(
             seen->sender, kafka_topic_intern_name(seen->history->topics, &at->topic->ref), at->partition);
-        struct position *position = kafka_keyed_get(state->positions, &key);
+        struct position *position = kafka_lru_get(state->positions, &key);
         if (position->refused == NULL) {
             const struct kafka_name group = {(const uint8_t *)committed->group, strlen(committed->group)};
             *position =
@@ -105,7 +105,7 @@ static void add_reset(const struct state *state, const struct kafka_observation 
 
     key.numbers[1] = to > from;
     key = kafka_place_locate(state->resets, key, seen, set);
-    struct reset *reset = kafka_keyed_get(state->resets, &key);
+    struct reset *reset = kafka_lru_get(state->resets, &key);
     if (reset->times++ == 0) {
         *reset = (struct reset){seen->sender, position->group, from, to, .times = 1};
     } else if (to > from) {
@@ -123,7 +123,7 @@ static void add_reset(const struct state *state, const struct kafka_observation 
 /* Distinguishes the consumer that has this position from others that share its client ID and were reading all along. */
 static bool is_same_consumer(const struct state *state, const struct kafka_key *reader, const struct position *position)
 {
-    return kafka_keyed_find(state->readers, reader) == NULL || reader->refs[1] == position->refused;
+    return kafka_lru_find(state->readers, reader) == NULL || reader->refs[1] == position->refused;
 }
 
 static void on_set(void *context, const struct kafka_observation *seen, const struct kafka_record_set *set,
@@ -137,9 +137,9 @@ static void on_set(void *context, const struct kafka_observation *seen, const st
     const struct kafka_key key =
         kafka_place_locate(state->positions, kafka_place_key(seen->sender, topic, set->ref.partition), seen, set);
     const struct kafka_key reader = {{topic, seen->connection}, {set->ref.partition}};
-    struct position *position = kafka_keyed_find(state->positions, &key);
+    struct position *position = kafka_lru_find(state->positions, &key);
     if (set->error == KAFKA_ERROR_OFFSET_OUT_OF_RANGE && (position == NULL || position->refused == NULL)) {
-        position = kafka_keyed_get(state->positions, &key);
+        position = kafka_lru_get(state->positions, &key);
         *position = (struct position){set->fetch_offset, seen->info.at, position->group, seen->connection};
     }
     if (set->error != 0) {
@@ -150,9 +150,9 @@ static void on_set(void *context, const struct kafka_observation *seen, const st
         if (is_reset(position, set)) {
             add_reset(state, seen, set, key, position);
         }
-        kafka_keyed_remove(state->positions, &key);
+        kafka_lru_remove(state->positions, &key);
     }
-    (void)kafka_keyed_get(state->readers, &reader);
+    (void)kafka_lru_get(state->readers, &reader);
 }
 
 static const char *describe_deleted(const struct kafka_finding_report *report, const struct reset *reset)
@@ -168,17 +168,17 @@ static void report_resets(const void *context, struct kafka_finding_report *repo
 {
     const struct state *state = context;
 
-    for (const struct reset *reset = NULL; (reset = kafka_keyed_next(state->resets, reset)) != NULL;) {
-        const struct kafka_key *key = kafka_keyed_key(reset);
+    for (const struct reset *reset = NULL; (reset = kafka_lru_next(state->resets, reset)) != NULL;) {
+        const struct kafka_key *key = kafka_lru_key(reset);
         const struct kafka_key client = kafka_place_key(reset->sender, NULL, 0);
-        const struct membership *membership = kafka_keyed_find(state->memberships, &client);
+        const struct membership *membership = kafka_lru_find(state->memberships, &client);
         const char *group =
             reset->group == NULL && membership != NULL && !membership->is_ambiguous ? membership->group : reset->group;
-        struct kafka_finding *finding = kafka_report_add(
+        struct kafka_finding *finding = kafka_finding_add(
             report, KAFKA_FINDING_OFFSET_RESET, &reset->evidence,
             "%s%s%s %s %" PRId64 " offset%s%s in %s when its position was reset%s from %" PRId64 " to %" PRId64,
-            kafka_report_client(report, reset->sender), group != NULL ? " in group " : "", group != NULL ? group : "",
-            reset->to > reset->from ? "skipped" : "went back", reset->total, kafka_report_plural(reset->total),
+            kafka_describe_client(report, reset->sender), group != NULL ? " in group " : "", group != NULL ? group : "",
+            reset->to > reset->from ? "skipped" : "went back", reset->total, kafka_plural(reset->total),
             describe_deleted(report, reset), kafka_place_name(report, key),
             reset->times > 1 ? wmem_strdup_printf(report->scope, " %u times, first", reset->times) : "", reset->from,
             reset->to);

@@ -15,7 +15,7 @@ static inline struct kafka_key kafka_place_key(const struct kafka_sender *sender
 }
 
 /* Returns `key`, or the key with the set's topic ID if `map` has had that one since before the name was known. */
-struct kafka_key kafka_place_locate(const struct kafka_keyed *map, struct kafka_key key,
+struct kafka_key kafka_place_locate(const struct kafka_lru *map, struct kafka_key key,
                                     const struct kafka_observation *seen, const struct kafka_record_set *set);
 
 /* Formats the partition of such a key as "orders-0". */

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * poison-pill: a key or value does not fit its schema, or lacks the framing of its topic. Resolving the records also
- * collects the evidence (payload/evidence.h) by which later passes classify them.
+ * collects the baseline (payload/baseline.h) by which later passes classify them.
  */
 #include "findings/detector.h"
 #include "findings/data/place.h"
 #include "containers/list.h"
-#include "payload/evidence.h"
+#include "payload/baseline.h"
 #include "payload/resolve.h"
 
 /* After this many keys or values with neither a schema ID nor a rule, only those that look framed are resolved. */
@@ -44,8 +44,8 @@ struct suspect {
     struct kafka_key partition;
     int64_t identity; /* negative if produced, otherwise the offset */
     struct kafka_frame_time at;
-    const struct kafka_payload_evidence *evidence;
-    enum kafka_evidence_kind kind;
+    const struct kafka_payload_baseline *baseline;
+    enum kafka_payload_shape shape;
 };
 
 struct partition {
@@ -56,11 +56,11 @@ struct partition {
 };
 
 struct state {
-    struct kafka_keyed *samples;
-    struct kafka_keyed *partitions;
-    struct kafka_keyed *counted; /* bool per offset, because clients fetch a poison pill again */
-    struct kafka_keyed *fitting; /* bool per pills.format that some record fits */
-    struct sample *sample;       /* of the current entry */
+    struct kafka_lru *samples;
+    struct kafka_lru *partitions;
+    struct kafka_lru *counted; /* bool per offset, because clients fetch a poison pill again */
+    struct kafka_lru *fitting; /* bool per pills.format that some record fits */
+    struct sample *sample;     /* of the current entry */
     struct kafka_account account;
     unsigned leading_count;
 };
@@ -69,10 +69,10 @@ static void *create(struct kafka_history *history)
 {
     struct state *state = wmem_new0(history->scope, struct state);
 
-    state->samples = kafka_keyed_new_window(history, sizeof(struct sample), KAFKA_KEYED_LIMIT);
-    state->partitions = kafka_keyed_new(history, sizeof(struct partition), KAFKA_KEYED_LIMIT);
-    state->counted = kafka_keyed_new(history, sizeof(bool), KAFKA_KEYED_LIMIT);
-    state->fitting = kafka_keyed_new(history, sizeof(bool), KAFKA_KEYED_LIMIT);
+    state->samples = kafka_lru_new_window(history, sizeof(struct sample), KAFKA_LRU_LIMIT);
+    state->partitions = kafka_lru_new(history, sizeof(struct partition), KAFKA_LRU_LIMIT);
+    state->counted = kafka_lru_new(history, sizeof(bool), KAFKA_LRU_LIMIT);
+    state->fitting = kafka_lru_new(history, sizeof(bool), KAFKA_LRU_LIMIT);
     return state;
 }
 
@@ -92,11 +92,11 @@ static bool on_entry(void *context, const struct kafka_observation *seen _U_, co
 {
     struct state *state = context;
 
-    state->sample = kafka_keyed_get(state->samples, &(struct kafka_key){.refs = {topic}});
+    state->sample = kafka_lru_get(state->samples, &(struct kafka_key){.refs = {topic}});
     return true;
 }
 
-/* Returns whether the key or value was resolved, and if so sets the suspect's problem, evidence and kind. */
+/* Returns whether the key or value was resolved, and if so sets the suspect's problem, baseline and shape. */
 static bool examine(struct state *state, const struct kafka_observation *seen, const struct kafka_record_set *set,
                     const struct kafka_data_record *record, struct suspect *suspect)
 {
@@ -138,24 +138,24 @@ static bool examine(struct state *state, const struct kafka_observation *seen, c
     suspect->pill.is_unconfirmed = payload.is_unconfirmed;
     suspect->pill.format = payload.schema != NULL ? (const void *)payload.schema : &state->sample->has_format[part];
     if (has_format && payload.is_decodable) {
-        (void)kafka_keyed_get(state->fitting, &(struct kafka_key){.refs = {suspect->pill.format}});
+        (void)kafka_lru_get(state->fitting, &(struct kafka_key){.refs = {suspect->pill.format}});
     }
-    suspect->evidence = payload.evidence;
-    suspect->kind = payload.evidence_kind;
+    suspect->baseline = payload.baseline;
+    suspect->shape = payload.shape;
     return true;
 }
 
 static void count_pill(struct state *state, const struct suspect *suspect)
 {
     struct kafka_key key = suspect->partition;
-    struct partition *partition = kafka_keyed_get(state->partitions, &key);
+    struct partition *partition = kafka_lru_get(state->partitions, &key);
     struct pills *pills = suspect->identity < 0 ? &partition->produced : &partition->read;
 
     if (pills->count == 0) {
         *pills = suspect->pill;
     }
     key.numbers[1] = suspect->identity;
-    bool *is_counted = kafka_keyed_get(state->counted, &key);
+    bool *is_counted = kafka_lru_get(state->counted, &key);
     if (!*is_counted) {
         *is_counted = true;
         pills->count++;
@@ -171,7 +171,7 @@ static void classify_leading(struct state *state)
     for (unsigned i = 0; i < kafka_list_count(state->sample->leading); i++) {
         struct suspect *suspect = wmem_array_index(state->sample->leading, i);
         if (suspect->pill.problem == KAFKA_PAYLOAD_OK &&
-            kafka_evidence_classify(suspect->evidence, suspect->kind) == KAFKA_PAYLOAD_UNFRAMED) {
+            kafka_baseline_classify(suspect->baseline, suspect->shape) == KAFKA_PAYLOAD_UNFRAMED) {
             suspect->pill.problem = KAFKA_PAYLOAD_UNFRAMED;
             count_pill(state, suspect);
         }
@@ -190,7 +190,7 @@ static void check_part(struct state *state, const struct kafka_observation *seen
     if (!examine(state, seen, set, record, &suspect)) {
         return;
     }
-    bool is_framed = suspect.kind >= KAFKA_EVIDENCE_UNKNOWN_ID;
+    bool is_framed = suspect.shape >= KAFKA_SHAPE_UNKNOWN_ID;
     if (!is_framed) {
         sample->unframed[part]++;
     }
@@ -202,7 +202,7 @@ static void check_part(struct state *state, const struct kafka_observation *seen
     }
     bool is_pill = suspect.pill.problem != KAFKA_PAYLOAD_OK;
     bool is_leading = !is_framed && is_early;
-    if (is_leading && !is_pill && state->leading_count == KAFKA_KEYED_LIMIT) {
+    if (is_leading && !is_pill && state->leading_count == KAFKA_LRU_LIMIT) {
         sample->unstored++;
         return;
     }
@@ -210,7 +210,7 @@ static void check_part(struct state *state, const struct kafka_observation *seen
         (!is_produced && !kafka_status_is_normal(kafka_record_status(set, record->offset).status))) {
         return;
     }
-    const struct kafka_key key = {{kafka_keyed_key(sample)->refs[0]}, {set->ref.partition}};
+    const struct kafka_key key = {{kafka_lru_key(sample)->refs[0]}, {set->ref.partition}};
     suspect.partition = kafka_place_locate(state->partitions, key, seen, set);
     suspect.pill.wire_topic = kafka_topic_intern(seen->history->topics, &set->ref.topic);
     suspect.pill.offset = is_produced ? record->index : record->offset;
@@ -247,7 +247,7 @@ static void set_confidence(const struct state *state, const struct kafka_finding
         finding->summary = wmem_strdup_printf(report->scope, "%s; %s", finding->summary, KAFKA_UNCONFIRMED_SCHEMA);
     }
     if (finding->is_likely || (schema != NULL && schema->source.frame != 0) ||
-        kafka_keyed_find(state->fitting, &(struct kafka_key){.refs = {mismatch->format}}) != NULL) {
+        kafka_lru_find(state->fitting, &(struct kafka_key){.refs = {mismatch->format}}) != NULL) {
         return;
     }
     finding->is_likely = true;
@@ -259,7 +259,7 @@ static void set_confidence(const struct state *state, const struct kafka_finding
 static void report_partition(const struct state *state, struct kafka_finding_report *report,
                              const struct partition *partition)
 {
-    const struct kafka_key *key = kafka_keyed_key(partition);
+    const struct kafka_key *key = kafka_lru_key(partition);
     bool is_produced = partition->produced.count > 0 && partition->produced.count >= partition->read.count;
     const struct pills *pills = is_produced ? &partition->produced : &partition->read;
     int64_t offset = pills->offset;
@@ -269,15 +269,14 @@ static void report_partition(const struct state *state, struct kafka_finding_rep
         int64_t base = kafka_outcome_find(report->history, pills->exchange, &ref).base_offset;
         offset = base >= 0 ? kafka_add64(base, offset) : -1;
     }
-    struct kafka_finding *finding =
-        kafka_report_add(report, KAFKA_FINDING_POISON_PILL, &partition->evidence,
-                         "%" PRId64 " record%s of %s cannot be deserialized, starting with a %s%s%s%s that %s",
-                         pills->count, kafka_report_plural(pills->count), kafka_place_name(report, key),
-                         pills->part == KAFKA_PART_KEY ? "key" : "value",
-                         offset >= 0 ? wmem_strdup_printf(report->scope, " at offset %" PRId64, offset) : "",
-                         is_produced ? " from " : "", is_produced ? kafka_report_client(report, pills->sender) : "",
-                         pills->problem == KAFKA_PAYLOAD_MISMATCH ? "does not fit its schema or format"
-                                                                  : "has no schema ID, unlike others in the topic");
+    struct kafka_finding *finding = kafka_finding_add(
+        report, KAFKA_FINDING_POISON_PILL, &partition->evidence,
+        "%" PRId64 " record%s of %s cannot be deserialized, starting with a %s%s%s%s that %s", pills->count,
+        kafka_plural(pills->count), kafka_place_name(report, key), pills->part == KAFKA_PART_KEY ? "key" : "value",
+        offset >= 0 ? wmem_strdup_printf(report->scope, " at offset %" PRId64, offset) : "",
+        is_produced ? " from " : "", is_produced ? kafka_describe_client(report, pills->sender) : "",
+        pills->problem == KAFKA_PAYLOAD_MISMATCH ? "does not fit its schema or format"
+                                                 : "has no schema ID, unlike others in the topic");
     kafka_place_describe(report, finding, key, MAX(offset, -1), pills->count);
     finding->client_id = is_produced ? pills->sender->client_id : NULL;
     set_confidence(state, report, &partition->mismatch, finding);
@@ -288,7 +287,7 @@ static void report_pills(const void *context, struct kafka_finding_report *repor
     const struct state *state = context;
 
     for (const struct partition *partition = NULL;
-         (partition = kafka_keyed_next(state->partitions, partition)) != NULL;) {
+         (partition = kafka_lru_next(state->partitions, partition)) != NULL;) {
         report_partition(state, report, partition);
     }
 }

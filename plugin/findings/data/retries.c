@@ -22,8 +22,8 @@ struct recent {
 
 void kafka_retries_init(struct kafka_retries *retries, struct kafka_history *history)
 {
-    retries->recent = kafka_keyed_new_window(history, sizeof(struct recent), WINDOW);
-    retries->retried = kafka_keyed_new(history, sizeof(struct kafka_retry), KAFKA_KEYED_LIMIT);
+    retries->recent = kafka_lru_new_window(history, sizeof(struct recent), WINDOW);
+    retries->retried = kafka_lru_new(history, sizeof(struct kafka_retry), KAFKA_LRU_LIMIT);
     retries->count = 0;
 }
 
@@ -104,7 +104,7 @@ static bool is_retry(const struct kafka_observation *seen, const struct recent *
 
 static void add_attempt(struct kafka_retries *retries, struct recent *old, const struct recent *now)
 {
-    struct kafka_retry *retry = kafka_keyed_get(retries->retried, &(struct kafka_key){.numbers = {old->number}});
+    struct kafka_retry *retry = kafka_lru_get(retries->retried, &(struct kafka_key){.numbers = {old->number}});
 
     if (retry->attempt_count == 0) {
         *retry = (struct kafka_retry){old->sender,
@@ -125,7 +125,7 @@ static void add_attempt(struct kafka_retries *retries, struct recent *old, const
 static void track_produced(struct kafka_retries *retries, const struct kafka_observation *seen,
                            const struct kafka_key *key, struct recent now)
 {
-    struct recent *old = kafka_keyed_get(retries->recent, key);
+    struct recent *old = kafka_lru_get(retries->recent, key);
 
     if (old->sender != NULL && is_retry(seen, old, &now)) {
         add_attempt(retries, old, &now);
@@ -133,9 +133,9 @@ static void track_produced(struct kafka_retries *retries, const struct kafka_obs
     }
     if (old->sender != NULL && old->at.topic == now.at.topic) {
         const struct kafka_key number = {.numbers = {old->number}};
-        const struct kafka_retry *retry = kafka_keyed_find(retries->retried, &number);
+        const struct kafka_retry *retry = kafka_lru_find(retries->retried, &number);
         if (retry != NULL && retry->has_new_timestamp) {
-            kafka_keyed_remove(retries->retried, &number);
+            kafka_lru_remove(retries->retried, &number);
         }
         now.is_common = true;
     }
@@ -160,7 +160,7 @@ static void track_fetched(struct kafka_retries *retries, const struct kafka_obse
         !may_be_same_topic(seen->history->topics, &recent->at.topic->ref, &set->ref.topic)) {
         return;
     }
-    struct kafka_retry *retry = kafka_keyed_find(retries->retried, &(struct kafka_key){.numbers = {recent->number}});
+    struct kafka_retry *retry = kafka_lru_find(retries->retried, &(struct kafka_key){.numbers = {recent->number}});
     recent->fetched = record->offset;
     if (retry == NULL || retry->fetched_count == KAFKA_MAX_ATTEMPTS) {
         return;
@@ -180,7 +180,7 @@ void kafka_retries_track(struct kafka_retries *retries, const struct kafka_obser
     const struct kafka_key key = {.numbers = {fingerprint(record), set->ref.partition}};
 
     if (set->origin != KAFKA_SET_PRODUCE) {
-        track_fetched(retries, seen, kafka_keyed_find(retries->recent, &key), set, record);
+        track_fetched(retries, seen, kafka_lru_find(retries->recent, &key), set, record);
         return;
     }
     const struct recent now = {

@@ -31,9 +31,9 @@ struct kafka_retry {
 };
 
 struct kafka_retries {
-    struct kafka_keyed *recent;  /* private */
-    struct kafka_keyed *retried; /* struct kafka_retry */
-    int64_t count;               /* of records produced */
+    struct kafka_lru *recent;  /* private */
+    struct kafka_lru *retried; /* struct kafka_retry */
+    int64_t count;             /* of records produced */
 };
 
 void kafka_retries_init(struct kafka_retries *retries, struct kafka_history *history);

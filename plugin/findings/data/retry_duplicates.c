@@ -29,7 +29,7 @@ struct total {
 struct state {
     struct kafka_retries retries;
     struct kafka_writes writes;
-    struct kafka_keyed *logs;
+    struct kafka_lru *logs;
 };
 
 static void *create(struct kafka_history *history)
@@ -38,14 +38,14 @@ static void *create(struct kafka_history *history)
 
     kafka_retries_init(&state->retries, history);
     kafka_writes_init(&state->writes, history);
-    state->logs = kafka_keyed_new(history, sizeof(struct log), KAFKA_KEYED_LIMIT);
+    state->logs = kafka_lru_new(history, sizeof(struct log), KAFKA_LRU_LIMIT);
     return state;
 }
 
 static void on_write(void *context, const struct kafka_observation *seen _U_, const struct kafka_write *write)
 {
     const struct state *state = context;
-    struct log *log = kafka_keyed_get(state->logs, &(struct kafka_key){{write->wire_topic}, {write->partition}});
+    struct log *log = kafka_lru_get(state->logs, &(struct kafka_key){{write->wire_topic}, {write->partition}});
 
     if (log->end > 0) {
         /* A late response fills a gap. */
@@ -160,19 +160,19 @@ static void add_retry(struct total *total, const struct kafka_history *history, 
 static void report_total(const struct state *state, struct kafka_finding_report *report, const struct total *total)
 {
     const struct log *log =
-        kafka_keyed_find(state->logs, &(struct kafka_key){{total->key.refs[0]}, {total->key.numbers[0]}});
+        kafka_lru_find(state->logs, &(struct kafka_key){{total->key.refs[0]}, {total->key.numbers[0]}});
     int64_t inferred = log != NULL ? MIN(total->suspected, log->unexplained) : 0;
     int64_t count = total->proven + inferred;
 
     if (count == 0) {
         return;
     }
-    struct kafka_finding *finding = kafka_report_add(
+    struct kafka_finding *finding = kafka_finding_add(
         report, KAFKA_FINDING_RETRY_DUPLICATES, &total->evidence,
         "%s retried without idempotence and wrote %s%" PRId64 " duplicate record%s to %s, starting at offset %" PRId64
         "%s",
-        kafka_report_client(report, total->sender), total->is_incomplete ? "at least " : "", count,
-        kafka_report_plural(count), kafka_place_name(report, &total->key), total->offset,
+        kafka_describe_client(report, total->sender), total->is_incomplete ? "at least " : "", count,
+        kafka_plural(count), kafka_place_name(report, &total->key), total->offset,
         inferred > 0 ? wmem_strdup_printf(report->scope,
                                           " (%" PRId64 " inferred from gaps in the acknowledged offsets)", inferred)
                      : "");
@@ -184,17 +184,17 @@ static void report_duplicates(const void *context, struct kafka_finding_report *
 {
     const struct state *state = context;
     struct kafka_history temporary = {.scope = report->scope};
-    struct kafka_keyed *totals = kafka_keyed_new_window(&temporary, sizeof(struct total), KAFKA_KEYED_LIMIT);
+    struct kafka_lru *totals = kafka_lru_new_window(&temporary, sizeof(struct total), KAFKA_LRU_LIMIT);
 
-    for (const struct kafka_retry *retry = NULL; (retry = kafka_keyed_next(state->retries.retried, retry)) != NULL;) {
+    for (const struct kafka_retry *retry = NULL; (retry = kafka_lru_next(state->retries.retried, retry)) != NULL;) {
         const struct kafka_key key = kafka_place_key(retry->sender, retry->at.topic, retry->at.partition);
-        struct total *total = kafka_keyed_get(totals, &key);
+        struct total *total = kafka_lru_get(totals, &key);
         if (total->sender == NULL) {
             *total = (struct total){key, retry->sender, .offset = INT64_MAX};
         }
         add_retry(total, report->history, retry);
     }
-    for (const struct total *total = NULL; (total = kafka_keyed_next(totals, total)) != NULL;) {
+    for (const struct total *total = NULL; (total = kafka_lru_next(totals, total)) != NULL;) {
         report_total(state, report, total);
     }
 }

@@ -3,7 +3,7 @@
 
 void kafka_writes_init(struct kafka_writes *writes, struct kafka_history *history)
 {
-    *writes = (struct kafka_writes){.pending = kafka_keyed_new(history, sizeof(struct kafka_write), KAFKA_KEYED_LIMIT)};
+    *writes = (struct kafka_writes){.pending = kafka_lru_new(history, sizeof(struct kafka_write), KAFKA_LRU_LIMIT)};
 }
 
 void kafka_writes_add(struct kafka_writes *writes, const struct kafka_observation *seen,
@@ -32,7 +32,7 @@ void kafka_writes_add(struct kafka_writes *writes, const struct kafka_observatio
     }
     if (write.end > 0 && write.wire_topic != NULL) {
         const struct kafka_key key = {{seen->exchange}, {writes->count++}};
-        *(struct kafka_write *)kafka_keyed_get(writes->pending, &key) = write;
+        *(struct kafka_write *)kafka_lru_get(writes->pending, &key) = write;
     }
 }
 
@@ -44,7 +44,7 @@ void kafka_writes_complete(struct kafka_writes *writes, const struct kafka_obser
     if (seen->info.api_key != KAFKA_API_PRODUCE || seen->info.is_request) {
         return;
     }
-    for (struct kafka_key key = {{seen->exchange}, {0}}; (write = kafka_keyed_find(writes->pending, &key)) != NULL;
+    for (struct kafka_key key = {{seen->exchange}, {0}}; (write = kafka_lru_find(writes->pending, &key)) != NULL;
          key.numbers[0]++) {
         const struct kafka_partition_ref ref = {write->wire_topic->ref, write->partition};
         const struct kafka_produce_outcome outcome = kafka_outcome_find(seen->history, seen->exchange, &ref);
@@ -54,6 +54,6 @@ void kafka_writes_complete(struct kafka_writes *writes, const struct kafka_obser
             write->end += outcome.base_offset;
             callback(context, seen, write);
         }
-        kafka_keyed_remove(writes->pending, &key);
+        kafka_lru_remove(writes->pending, &key);
     }
 }

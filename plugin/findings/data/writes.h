@@ -15,7 +15,7 @@ struct kafka_write {
 };
 
 struct kafka_writes {
-    struct kafka_keyed *pending;           /* exchange and index → struct kafka_write */
+    struct kafka_lru *pending;             /* exchange and index → struct kafka_write */
     const struct kafka_exchange *exchange; /* the latest request */
     int64_t count;                         /* of its sets */
 };

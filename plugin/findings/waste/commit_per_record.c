@@ -28,7 +28,7 @@ struct consumer {
 
 static void *create(struct kafka_history *history)
 {
-    return kafka_keyed_new(history, sizeof(struct consumer), KAFKA_KEYED_LIMIT);
+    return kafka_lru_new(history, sizeof(struct consumer), KAFKA_LRU_LIMIT);
 }
 
 /* Returns the only offset that changed, if it advanced by one. A commit may repeat unchanged partitions. */
@@ -70,7 +70,7 @@ static void on_message(void *state, const struct kafka_observation *seen)
     const struct kafka_key key = {.refs = {sender->group, sender->address, sender->member}};
     const struct kafka_frame_time sent = {seen->exchange->request_frame, seen->exchange->request_time};
     const struct kafka_group_offset *step = find_single_step(seen->state->offsets);
-    struct consumer *consumer = kafka_keyed_get(state, &key);
+    struct consumer *consumer = kafka_lru_get(state, &key);
     bool is_wasteful = false;
 
     if (step != NULL) {
@@ -90,24 +90,24 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
 {
     wmem_map_t *by_group = wmem_map_new(report->scope, kafka_direct_hash, g_direct_equal);
 
-    for (const struct consumer *each = NULL; (each = kafka_keyed_next(state, each)) != NULL;) {
+    for (const struct consumer *each = NULL; (each = kafka_lru_next(state, each)) != NULL;) {
         if (kafka_streak_longest(&each->streak, &rule).requests > 0) {
             wmem_map_insert(by_group, each->sender->group, (void *)each);
         }
     }
-    for (const struct consumer *each = NULL; (each = kafka_keyed_next(state, each)) != NULL;) {
+    for (const struct consumer *each = NULL; (each = kafka_lru_next(state, each)) != NULL;) {
         if (wmem_map_lookup(by_group, each->sender->group) != each) {
             continue;
         }
         const struct kafka_run run = kafka_streak_longest(&each->streak, &rule);
-        struct kafka_finding *finding =
-            kafka_report_add(report, KAFKA_FINDING_COMMIT_PER_RECORD, &run.evidence,
-                             "%s committed for group %s %" PRId64 " times %s, %" PRId64 " times for a single record %s",
-                             kafka_report_client(report, each->sender), each->sender->group, run.requests,
-                             kafka_report_pace(report, &run), run.wasteful,
-                             each->has_lag ? "while more were waiting" : "right after the previous commit");
+        struct kafka_finding *finding = kafka_finding_add(
+            report, KAFKA_FINDING_COMMIT_PER_RECORD, &run.evidence,
+            "%s committed for group %s %" PRId64 " times %s, %" PRId64 " times for a single record %s",
+            kafka_describe_client(report, each->sender), each->sender->group, run.requests,
+            kafka_describe_pace(report, &run), run.wasteful,
+            each->has_lag ? "while more were waiting" : "right after the previous commit");
         finding->is_likely = !each->has_lag;
-        finding->topic = each->has_several_topics ? NULL : kafka_report_topic(report, each->topic);
+        finding->topic = each->has_several_topics ? NULL : kafka_describe_topic(report, each->topic);
         finding->group = each->sender->group;
         finding->client_id = each->sender->client_id;
         finding->count = run.wasteful;

@@ -27,9 +27,9 @@ struct route {
 };
 
 struct detector {
-    struct kafka_keyed *racks;      /* connection or broker ID → interned rack */
-    struct kafka_keyed *placements; /* topic, rack or NULL, and partition → struct placement */
-    struct kafka_keyed *routes;
+    struct kafka_lru *racks;      /* connection or broker ID → interned rack */
+    struct kafka_lru *placements; /* topic, rack or NULL, and partition → struct placement */
+    struct kafka_lru *routes;
     bool has_client_racks;
 };
 
@@ -44,16 +44,16 @@ static void *create(struct kafka_history *history)
 {
     struct detector *detector = wmem_new0(history->scope, struct detector);
 
-    detector->racks = kafka_keyed_new(history, sizeof(const char *), KAFKA_KEYED_LIMIT);
-    detector->placements = kafka_keyed_new(history, sizeof(struct placement), 4 * KAFKA_KEYED_LIMIT);
-    detector->routes = kafka_keyed_new(history, sizeof(struct route), KAFKA_KEYED_LIMIT);
+    detector->racks = kafka_lru_new(history, sizeof(const char *), KAFKA_LRU_LIMIT);
+    detector->placements = kafka_lru_new(history, sizeof(struct placement), 4 * KAFKA_LRU_LIMIT);
+    detector->routes = kafka_lru_new(history, sizeof(struct route), KAFKA_LRU_LIMIT);
     return detector;
 }
 
 /* Returns the rack of a connection's client (with broker 0) or of a broker (with no connection), or NULL. */
 static const char *find_rack(const struct detector *detector, const struct kafka_connection *connection, int32_t broker)
 {
-    const char **rack = (const char **)kafka_keyed_find(detector->racks, &(struct kafka_key){{connection}, {broker}});
+    const char **rack = (const char **)kafka_lru_find(detector->racks, &(struct kafka_key){{connection}, {broker}});
 
     return rack != NULL ? *rack : NULL;
 }
@@ -64,7 +64,7 @@ static void on_rack(void *context, int32_t broker, struct kafka_name rack)
     bool is_client = walk->seen->info.is_request;
     const struct kafka_key key = {{is_client ? walk->seen->connection : NULL}, {is_client ? 0 : broker}};
 
-    *(const char **)kafka_keyed_get(walk->detector->racks, &key) = kafka_subject_intern(walk->seen->history, rack);
+    *(const char **)kafka_lru_get(walk->detector->racks, &key) = kafka_subject_intern(walk->seen->history, rack);
     walk->detector->has_client_racks |= is_client;
     walk->has_broker_racks = !is_client;
 }
@@ -79,9 +79,9 @@ static void on_metadata_leaf(void *context, const struct kafka_partition_ref *re
     const struct placement placement = {walk->seen->pdu, (int32_t)leaf->integer};
     const struct kafka_topic *topic = kafka_topic_intern_cached(walk->seen->history->topics, &walk->topic, &ref->topic);
     struct kafka_key key = {{topic}, {ref->partition}};
-    *(struct placement *)kafka_keyed_get(walk->detector->placements, &key) = placement;
+    *(struct placement *)kafka_lru_get(walk->detector->placements, &key) = placement;
     key.refs[1] = find_rack(walk->detector, NULL, placement.replica);
-    *(struct placement *)kafka_keyed_get(walk->detector->placements, &key) = placement;
+    *(struct placement *)kafka_lru_get(walk->detector->placements, &key) = placement;
 }
 
 static void on_message(void *state, const struct kafka_observation *seen)
@@ -102,9 +102,9 @@ static void on_message(void *state, const struct kafka_observation *seen)
 static const struct placement *find_replica(const struct detector *detector, const struct kafka_topic *topic,
                                             int32_t partition, const char *rack)
 {
-    const struct placement *latest = kafka_keyed_find(detector->placements, &(struct kafka_key){{topic}, {partition}});
+    const struct placement *latest = kafka_lru_find(detector->placements, &(struct kafka_key){{topic}, {partition}});
     const struct placement *nearby =
-        kafka_keyed_find(detector->placements, &(struct kafka_key){{topic, rack}, {partition}});
+        kafka_lru_find(detector->placements, &(struct kafka_key){{topic, rack}, {partition}});
 
     return latest != NULL && nearby != NULL && nearby->response == latest->response ? nearby : NULL;
 }
@@ -127,10 +127,10 @@ static void on_set(void *state, const struct kafka_observation *seen, const stru
     const struct kafka_key key = {{seen->sender->address, seen->sender->client_id, topic}, {set->ref.partition}};
     const struct placement *nearby = find_replica(detector, topic, set->ref.partition, rack);
     if (rack == broker_rack || nearby == NULL) {
-        kafka_keyed_remove(detector->routes, &key);
+        kafka_lru_remove(detector->routes, &key);
         return;
     }
-    struct route *route = kafka_keyed_get(detector->routes, &key);
+    struct route *route = kafka_lru_get(detector->routes, &key);
     if (route->responses == 0 || route->broker != broker) {
         *route = (struct route){.sender = seen->sender,
                                 .at = {topic, set->ref.partition},
@@ -152,7 +152,7 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
     const struct route *worst = NULL;
     int others = -1;
 
-    for (const struct route *each = NULL; (each = kafka_keyed_next(detector->routes, each)) != NULL;) {
+    for (const struct route *each = NULL; (each = kafka_lru_next(detector->routes, each)) != NULL;) {
         if (each->responses >= MIN_RESPONSES) {
             worst = worst == NULL || each->responses > worst->responses ? each : worst;
             others++;
@@ -161,16 +161,16 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
     if (worst == NULL) {
         return;
     }
-    const char *topic = kafka_report_topic(report, worst->at.topic);
+    const char *topic = kafka_describe_topic(report, worst->at.topic);
     const char *more =
-        wmem_strdup_printf(report->scope, " (and %d more such assignment%s)", others, kafka_report_plural(others));
+        wmem_strdup_printf(report->scope, " (and %d more such assignment%s)", others, kafka_plural(others));
     struct kafka_finding *finding =
-        kafka_report_add(report, KAFKA_FINDING_CROSS_RACK_FETCH, &worst->evidence,
-                         "%s in rack %s fetched %s from broker %d in rack %s %" PRId64
-                         " times, although broker %d in its own rack was in sync%s",
-                         kafka_report_client(report, worst->sender), worst->rack,
-                         kafka_report_partition(report, worst->at.topic, worst->at.partition), worst->broker,
-                         worst->broker_rack, worst->responses, worst->nearby, others > 0 ? more : "");
+        kafka_finding_add(report, KAFKA_FINDING_CROSS_RACK_FETCH, &worst->evidence,
+                          "%s in rack %s fetched %s from broker %d in rack %s %" PRId64
+                          " times, although broker %d in its own rack was in sync%s",
+                          kafka_describe_client(report, worst->sender), worst->rack,
+                          kafka_describe_partition(report, worst->at.topic, worst->at.partition), worst->broker,
+                          worst->broker_rack, worst->responses, worst->nearby, others > 0 ? more : "");
     finding->topic = topic;
     finding->partition = worst->at.partition;
     finding->client_id = worst->sender->client_id;

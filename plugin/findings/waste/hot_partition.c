@@ -47,10 +47,10 @@ struct topic {
 };
 
 struct detector {
-    struct kafka_keyed *latest; /* topic → partition index of its latest batch */
-    struct kafka_keyed *partitions;
-    struct kafka_keyed *leaders; /* topic and partition → broker ID */
-    struct kafka_keyed *paths;   /* set of client address and broker ID with captured traffic */
+    struct kafka_lru *latest; /* topic → partition index of its latest batch */
+    struct kafka_lru *partitions;
+    struct kafka_lru *leaders; /* topic and partition → broker ID */
+    struct kafka_lru *paths;   /* set of client address and broker ID with captured traffic */
     const struct kafka_field *leader_field;
     struct vote *vote; /* for the current entry */
 };
@@ -65,10 +65,10 @@ static void *create(struct kafka_history *history)
 {
     struct detector *detector = wmem_new0(history->scope, struct detector);
 
-    detector->latest = kafka_keyed_new(history, sizeof(int32_t), KAFKA_KEYED_LIMIT);
-    detector->partitions = kafka_keyed_new(history, sizeof(struct partition), KAFKA_KEYED_LIMIT);
-    detector->leaders = kafka_keyed_new(history, sizeof(int64_t), KAFKA_KEYED_LIMIT);
-    detector->paths = kafka_keyed_new(history, 0, KAFKA_KEYED_LIMIT);
+    detector->latest = kafka_lru_new(history, sizeof(int32_t), KAFKA_LRU_LIMIT);
+    detector->partitions = kafka_lru_new(history, sizeof(struct partition), KAFKA_LRU_LIMIT);
+    detector->leaders = kafka_lru_new(history, sizeof(int64_t), KAFKA_LRU_LIMIT);
+    detector->paths = kafka_lru_new(history, 0, KAFKA_LRU_LIMIT);
     detector->leader_field = kafka_field_at(kafka_apis[KAFKA_API_METADATA].response, "Topics.Partitions.LeaderId");
     return detector;
 }
@@ -80,7 +80,7 @@ static void on_metadata_leaf(void *context, const struct kafka_partition_ref *re
     if (leaf->field == walk->detector->leader_field) {
         const struct kafka_key key = {{kafka_topic_intern_cached(walk->topics, &walk->topic, &ref->topic)},
                                       {ref->partition}};
-        *(int64_t *)kafka_keyed_get(walk->detector->leaders, &key) = leaf->integer;
+        *(int64_t *)kafka_lru_get(walk->detector->leaders, &key) = leaf->integer;
     }
 }
 
@@ -96,7 +96,7 @@ static void on_message(void *state, const struct kafka_observation *seen)
     if (is_metadata || seen->exchange->is_first_of_version) {
         int32_t broker =
             kafka_brokers_find(seen->history->brokers, &seen->connection->broker, seen->info.at.frame, true);
-        (void)kafka_keyed_get(detector->paths, &(struct kafka_key){{seen->sender->address}, {broker}});
+        (void)kafka_lru_get(detector->paths, &(struct kafka_key){{seen->sender->address}, {broker}});
     }
 }
 
@@ -112,12 +112,12 @@ static bool on_entry(void *state, const struct kafka_observation *seen, const st
         return false;
     }
     struct partition *partition =
-        kafka_keyed_get(detector->partitions, &(struct kafka_key){{topic}, {set->ref.partition}});
+        kafka_lru_get(detector->partitions, &(struct kafka_key){{topic}, {set->ref.partition}});
     bool has_one_client = partition->records == 0 || partition->client_id == seen->sender->client_id;
     partition->client_id = has_one_client ? seen->sender->client_id : NULL;
     partition->at = (struct kafka_topic_partition){topic, set->ref.partition};
     partition->address = seen->sender->address;
-    int32_t *latest = kafka_keyed_get(detector->latest, &(struct kafka_key){.refs = {topic}});
+    int32_t *latest = kafka_lru_get(detector->latest, &(struct kafka_key){.refs = {topic}});
     if (partition->records == 0 || *latest != set->ref.partition) {
         partition->turns++;
     }
@@ -200,12 +200,12 @@ static void add_partition(wmem_allocator_t *scope, struct topic *topic, const st
 /* A partition without records is only known to be idle if the capture covers the producer's path to its leader. */
 static void find_alternatives(const struct detector *detector, wmem_map_t *topics)
 {
-    for (const int64_t *leader = NULL; (leader = kafka_keyed_next(detector->leaders, leader)) != NULL;) {
-        const struct kafka_key *key = kafka_keyed_key(leader);
+    for (const int64_t *leader = NULL; (leader = kafka_lru_next(detector->leaders, leader)) != NULL;) {
+        const struct kafka_key *key = kafka_lru_key(leader);
         struct topic *topic = wmem_map_lookup(topics, key->refs[0]);
         if (topic != NULL && *leader >= 0 && key->numbers[0] != topic->busiest->at.partition) {
             const struct kafka_key path = {{topic->busiest->address}, {*leader}};
-            topic->has_alternative |= kafka_keyed_find(detector->paths, &path) != NULL;
+            topic->has_alternative |= kafka_lru_find(detector->paths, &path) != NULL;
         }
     }
 }
@@ -236,7 +236,7 @@ static void report_topic(struct kafka_finding_report *report, const struct kafka
                          const struct topic *topic)
 {
     const struct partition *hot = topic->busiest;
-    const char *name = kafka_report_topic(report, named);
+    const char *name = kafka_describe_topic(report, named);
     const char *share =
         topic->second != NULL
             ? wmem_strdup_printf(report->scope, "%" PRId64 " of %" PRId64 " records sent to %u partitions",
@@ -244,9 +244,9 @@ static void report_topic(struct kafka_finding_report *report, const struct kafka
             : wmem_strdup_printf(report->scope, "All %" PRId64 " records sent to a topic with several partitions",
                                  hot->records);
     struct kafka_finding *finding =
-        kafka_report_add(report, KAFKA_FINDING_HOT_PARTITION, &hot->evidence, "%s went to %s%s", share,
-                         kafka_report_partition(report, named, hot->at.partition),
-                         has_dominant_key(hot) ? describe_key(report, &hot->vote) : "");
+        kafka_finding_add(report, KAFKA_FINDING_HOT_PARTITION, &hot->evidence, "%s went to %s%s", share,
+                          kafka_describe_partition(report, named, hot->at.partition),
+                          has_dominant_key(hot) ? describe_key(report, &hot->vote) : "");
 
     finding->is_likely = !has_dominant_key(hot) || hot->turns < MIN_TURNS_WITH_KEY;
     finding->topic = name;
@@ -260,7 +260,7 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
     const struct detector *detector = state;
     wmem_map_t *topics = wmem_map_new(report->scope, kafka_direct_hash, g_direct_equal);
 
-    for (const struct partition *each = NULL; (each = kafka_keyed_next(detector->partitions, each)) != NULL;) {
+    for (const struct partition *each = NULL; (each = kafka_lru_next(detector->partitions, each)) != NULL;) {
         const struct kafka_topic *named = kafka_topic_intern_name(report->history->topics, &each->at.topic->ref);
         struct topic *topic = wmem_map_lookup(topics, named);
         if (topic == NULL) {
@@ -272,7 +272,7 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
     }
     find_alternatives(detector, topics);
     /* Unlike the order of `topics`, this one is reproducible. */
-    for (const struct partition *each = NULL; (each = kafka_keyed_next(detector->partitions, each)) != NULL;) {
+    for (const struct partition *each = NULL; (each = kafka_lru_next(detector->partitions, each)) != NULL;) {
         const struct kafka_topic *named = kafka_topic_intern_name(report->history->topics, &each->at.topic->ref);
         const struct topic *topic = wmem_map_remove(topics, named);
         if (topic != NULL && is_skewed(topic)) {

@@ -17,14 +17,14 @@ struct client {
 
 static void *create(struct kafka_history *history)
 {
-    return kafka_keyed_new(history, sizeof(struct client), KAFKA_KEYED_LIMIT);
+    return kafka_lru_new(history, sizeof(struct client), KAFKA_LRU_LIMIT);
 }
 
 static void on_message(void *state, const struct kafka_observation *seen)
 {
     if (seen->info.api_key == KAFKA_API_METADATA && seen->info.is_request) {
         const struct kafka_key key = {.refs = {seen->sender->address, seen->sender->client_id}};
-        struct client *client = kafka_keyed_get(state, &key);
+        struct client *client = kafka_lru_get(state, &key);
         client->sender = seen->sender;
         kafka_streak_add(&client->streak, &rule, &seen->info.at, seen->exchange->number > BOOTSTRAP_REQUESTS);
     }
@@ -32,12 +32,12 @@ static void on_message(void *state, const struct kafka_observation *seen)
 
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
-    for (const struct client *client = NULL; (client = kafka_keyed_next(state, client)) != NULL;) {
+    for (const struct client *client = NULL; (client = kafka_lru_next(state, client)) != NULL;) {
         const struct kafka_run run = kafka_streak_longest(&client->streak, &rule);
         if (run.requests > 0) {
-            struct kafka_finding *finding = kafka_report_add(
+            struct kafka_finding *finding = kafka_finding_add(
                 report, KAFKA_FINDING_METADATA_STORM, &run.evidence, "%s sent %" PRId64 " Metadata requests %s",
-                kafka_report_client(report, client->sender), run.requests, kafka_report_pace(report, &run));
+                kafka_describe_client(report, client->sender), run.requests, kafka_describe_pace(report, &run));
             finding->client_id = client->sender->client_id;
             finding->count = run.requests;
         }

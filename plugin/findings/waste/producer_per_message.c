@@ -30,13 +30,13 @@ struct series {
 
 static void *create(struct kafka_history *history)
 {
-    return kafka_keyed_new(history, sizeof(struct use), KAFKA_KEYED_LIMIT);
+    return kafka_lru_new(history, sizeof(struct use), KAFKA_LRU_LIMIT);
 }
 
 static void on_error(void *state, const struct kafka_observation *seen,
                      const struct kafka_response_error *error G_GNUC_UNUSED)
 {
-    struct use *use = kafka_keyed_find(state, &(struct kafka_key){.refs = {seen->connection}});
+    struct use *use = kafka_lru_find(state, &(struct kafka_key){.refs = {seen->connection}});
 
     if (use != NULL) {
         use->is_exempt = true;
@@ -50,7 +50,7 @@ static bool on_entry(void *state, const struct kafka_observation *seen, const st
     const struct kafka_tcp *tcp = seen->connection->tcp;
 
     if (entries->set->origin == KAFKA_SET_PRODUCE && tcp != NULL && tcp->client->syn.frame != 0) {
-        struct use *use = kafka_keyed_get(state, &(struct kafka_key){.refs = {seen->connection}});
+        struct use *use = kafka_lru_get(state, &(struct kafka_key){.refs = {seen->connection}});
         bool is_continued =
             entry->kind == KAFKA_ENTRY_BATCH && entry->batch.producer_id >= 0 && entry->batch.base_sequence > 0;
         *use = (struct use){tcp, seen->sender, seen->exchange, topic,
@@ -88,10 +88,10 @@ static void report_series(void *key G_GNUC_UNUSED, void *value, void *context)
         duration / (series->count - 1) > MAX_MEAN_INTERVAL) {
         return;
     }
-    struct kafka_finding *finding = kafka_report_add(
+    struct kafka_finding *finding = kafka_finding_add(
         report, KAFKA_FINDING_PRODUCER_PER_MESSAGE, &series->evidence,
         "%" PRId64 " connections in %s from %s each produced one record to %s and closed; reuse one producer",
-        series->count, kafka_report_duration(report, duration), kafka_report_client(report, &series->sender),
+        series->count, kafka_describe_duration(report, duration), kafka_describe_client(report, &series->sender),
         series->topic);
     finding->topic = series->topic;
     finding->client_id = series->sender.client_id;
@@ -102,11 +102,11 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
 {
     wmem_map_t *all = wmem_map_new(report->scope, kafka_str_hash, g_str_equal);
 
-    for (const struct use *use = NULL; (use = kafka_keyed_next(state, use)) != NULL;) {
+    for (const struct use *use = NULL; (use = kafka_lru_next(state, use)) != NULL;) {
         if (use->sender->address == NULL || !is_single_use(use)) {
             continue;
         }
-        const char *topic = kafka_report_topic(report, use->topic);
+        const char *topic = kafka_describe_topic(report, use->topic);
         const char *key = wmem_strdup_printf(report->scope, "%s %s", use->sender->address, topic);
         struct series *series = wmem_map_lookup(all, key);
         if (series == NULL) {

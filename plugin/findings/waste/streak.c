@@ -60,8 +60,8 @@ struct kafka_run kafka_streak_longest(const struct kafka_streak *streak, const s
     return copy.longest;
 }
 
-const char *kafka_report_pace(const struct kafka_finding_report *report, const struct kafka_run *run)
+const char *kafka_describe_pace(const struct kafka_finding_report *report, const struct kafka_run *run)
 {
     return wmem_strdup_printf(report->scope, "in %s (%" PRId64 " per second)",
-                              kafka_report_duration(report, kafka_evidence_duration(&run->evidence)), rate(run));
+                              kafka_describe_duration(report, kafka_evidence_duration(&run->evidence)), rate(run));
 }

@@ -36,6 +36,6 @@ void kafka_streak_add(struct kafka_streak *streak, const struct kafka_streak_rul
 struct kafka_run kafka_streak_longest(const struct kafka_streak *streak, const struct kafka_streak_rule *rule);
 
 /* Describes a run as "in 12.0 s (68 per second)". The report owns the text. */
-const char *kafka_report_pace(const struct kafka_finding_report *report, const struct kafka_run *run);
+const char *kafka_describe_pace(const struct kafka_finding_report *report, const struct kafka_run *run);
 
 #endif

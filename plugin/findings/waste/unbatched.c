@@ -26,7 +26,7 @@ struct producer {
 
 static void *create(struct kafka_history *history)
 {
-    return kafka_keyed_new(history, sizeof(struct producer), KAFKA_KEYED_LIMIT);
+    return kafka_lru_new(history, sizeof(struct producer), KAFKA_LRU_LIMIT);
 }
 
 static struct kafka_key key_of(const struct kafka_sender *sender)
@@ -38,7 +38,7 @@ static void on_message(void *state, const struct kafka_observation *seen)
 {
     if (seen->info.api_key == KAFKA_API_PRODUCE && !seen->info.is_request && seen->errors.failed == 0) {
         const struct kafka_key key = key_of(seen->sender);
-        struct producer *producer = kafka_keyed_find(state, &key);
+        struct producer *producer = kafka_lru_find(state, &key);
         if (producer != NULL) {
             producer->answered = seen->info.at.time;
         }
@@ -69,7 +69,7 @@ static bool on_entry(void *state, const struct kafka_observation *seen, const st
     }
     const struct kafka_key key = key_of(seen->sender);
     const struct kafka_topic_partition target = {topic, set->ref.partition};
-    struct producer *producer = kafka_keyed_get(state, &key);
+    struct producer *producer = kafka_lru_get(state, &key);
     if (producer->request == seen->exchange) {
         return false;
     }
@@ -89,17 +89,17 @@ static bool on_entry(void *state, const struct kafka_observation *seen, const st
 
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
-    for (const struct producer *each = NULL; (each = kafka_keyed_next(state, each)) != NULL;) {
+    for (const struct producer *each = NULL; (each = kafka_lru_next(state, each)) != NULL;) {
         const struct kafka_run run = kafka_streak_longest(&each->streak, &rule);
         if (run.requests == 0) {
             continue;
         }
-        const char *topic = each->has_several_topics ? NULL : kafka_report_topic(report, each->target.topic);
-        struct kafka_finding *finding = kafka_report_add(
+        const char *topic = each->has_several_topics ? NULL : kafka_describe_topic(report, each->target.topic);
+        struct kafka_finding *finding = kafka_finding_add(
             report, KAFKA_FINDING_UNBATCHED, &run.evidence,
             "%s sent %" PRId64 " Produce requests%s%s %s, %" PRId64 " of them back to back with a single record",
-            kafka_report_client(report, each->sender), run.requests, topic != NULL ? " to " : "",
-            topic != NULL ? topic : "", kafka_report_pace(report, &run), run.wasteful);
+            kafka_describe_client(report, each->sender), run.requests, topic != NULL ? " to " : "",
+            topic != NULL ? topic : "", kafka_describe_pace(report, &run), run.wasteful);
         finding->is_likely = true;
         finding->topic = topic;
         finding->client_id = each->sender->client_id;

@@ -108,7 +108,7 @@ static void add_alias(void *key, void *frames, void *context)
 {
     const struct kafka_finding_selection *selection = context;
     const struct kafka_finding_report report = {.scope = selection->scope, .history = selection->history};
-    const char *name = kafka_report_topic(&report, key);
+    const char *name = kafka_describe_topic(&report, key);
     const struct alias alias = {frames, wmem_map_lookup(selection->names, name)};
 
     wmem_map_insert(selection->names, name, wmem_memdup(selection->scope, &alias, sizeof alias));

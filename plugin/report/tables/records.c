@@ -12,7 +12,7 @@
 #include "report/topic_selection.h"
 #include "wire/record/record.h"
 #include "wire/text/kind.h"
-#include "payload/evidence.h"
+#include "payload/baseline.h"
 
 /* The names follow kcat -J. Adding KAFKA_PART_VALUE to a key's column gives the value's. */
 enum {
@@ -152,7 +152,7 @@ struct records {
     uint64_t without_offset;    /* produced records that offsets= could not be applied to */
     uint64_t without_timestamp; /* records that from= or to= could not be applied to */
     uint64_t without_partition; /* records that partition= could not be applied to */
-    GHashTable *unmarked; /* struct kafka_payload_evidence → payloads written without an error, by evidence kind */
+    GHashTable *unmarked;       /* struct kafka_payload_baseline → payloads written without an error, by shape */
     uint64_t missed_pills;
     bool should_decode;
     struct kafka_decoder decoder;
@@ -196,13 +196,13 @@ static void decode_part(struct records *records, const struct kafka_data_record 
     GString *json = g_string_truncate(records->decoded[part], 0);
     bool is_decoded = kafka_decoder_resolve(&records->decoder, record, part, NULL) && append_decoded(records, json);
 
-    if (payload->evidence != NULL && payload->error == NULL && payload->evidence_kind < KAFKA_EVIDENCE_KNOWN_ID) {
-        uint64_t *counts = g_hash_table_lookup(records->unmarked, payload->evidence);
+    if (payload->baseline != NULL && payload->error == NULL && payload->shape < KAFKA_SHAPE_KNOWN_ID) {
+        uint64_t *counts = g_hash_table_lookup(records->unmarked, payload->baseline);
         if (counts == NULL) {
-            counts = g_new0(uint64_t, KAFKA_EVIDENCE_KNOWN_ID);
-            g_hash_table_insert(records->unmarked, (void *)payload->evidence, counts);
+            counts = g_new0(uint64_t, KAFKA_SHAPE_KNOWN_ID);
+            g_hash_table_insert(records->unmarked, (void *)payload->baseline, counts);
         }
-        counts[payload->evidence_kind]++;
+        counts[payload->shape]++;
     }
     if (is_decoded) {
         row[COLUMN_KEY + part] = kafka_cell_json(json->str);
@@ -385,11 +385,11 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
     }
 }
 
-static gboolean add_missed_pills(void *evidence, void *counts, void *records)
+static gboolean add_missed_pills(void *baseline, void *counts, void *records)
 {
-    for (unsigned kind = 0; kind < KAFKA_EVIDENCE_KNOWN_ID; kind++) {
-        if (kafka_evidence_classify(evidence, kind) != KAFKA_PAYLOAD_OK) {
-            ((struct records *)records)->missed_pills += ((const uint64_t *)counts)[kind];
+    for (unsigned shape = 0; shape < KAFKA_SHAPE_KNOWN_ID; shape++) {
+        if (kafka_baseline_classify(baseline, shape) != KAFKA_PAYLOAD_OK) {
+            ((struct records *)records)->missed_pills += ((const uint64_t *)counts)[shape];
         }
     }
     return TRUE;

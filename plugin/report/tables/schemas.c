@@ -3,7 +3,7 @@
 
 #include "report/tables/tables.h"
 
-#include "payload/evidence.h"
+#include "payload/baseline.h"
 #include "report/decode.h"
 
 #define MAX_ROWS 100000 /* random bytes can look like any number of schema IDs */
@@ -78,8 +78,8 @@ struct group {
     struct kafka_cell *row;
     uint64_t sequence; /* orders the first records; frame numbers restart with tshark -M */
     /* Cleared once the row has also been checked against the topic's later records. */
-    const struct kafka_payload_evidence *evidence;
-    enum kafka_evidence_kind kind;
+    const struct kafka_payload_baseline *baseline;
+    enum kafka_payload_shape shape;
 };
 
 struct schemas {
@@ -111,7 +111,7 @@ static int compare_groups(const void *a, const void *b)
 {
     const struct group *left = a;
     const struct group *right = b;
-    int order = (int)left->kind - (int)right->kind;
+    int order = (int)left->shape - (int)right->shape;
 
     for (size_t i = 0; i < COLUMN_RECORDS && order == 0; i++) {
         order = compare_cells(&left->row[i], &right->row[i]);
@@ -168,7 +168,7 @@ static void count_part(struct kafka_report *report, const struct kafka_data_reco
     row[COLUMN_GUESSED] = kafka_cell_boolean(payload->guess != NULL);
     row[COLUMN_PROBLEM] = kafka_cell_string(problem_names[payload->problem]);
     row[COLUMN_DETAIL] = kafka_cell_string(payload->error != NULL ? payload->error : payload->guess);
-    add_group(report, &(struct group){row, schemas->sequence++, payload->evidence, payload->evidence_kind}, true);
+    add_group(report, &(struct group){row, schemas->sequence++, payload->baseline, payload->shape}, true);
 }
 
 static void on_record(void *context, const struct kafka_data_record *record)
@@ -218,7 +218,7 @@ static gboolean revise_group(void *key _U_, void *value, void *report)
 {
     struct group *group = value;
     struct kafka_cell *row = group->row;
-    enum kafka_payload_problem problem = kafka_evidence_classify(group->evidence, group->kind);
+    enum kafka_payload_problem problem = kafka_baseline_classify(group->baseline, group->shape);
 
     if (problem != KAFKA_PAYLOAD_OK) {
         row[COLUMN_PROBLEM] = kafka_cell_string(problem_names[problem]);
@@ -226,13 +226,13 @@ static gboolean revise_group(void *key _U_, void *value, void *report)
     if (kafka_topic_inferred_frame(row[COLUMN_TOPIC].topic) == 0) {
         row[COLUMN_TOPIC] = kafka_cell_topic(kafka_topic_resolve(row[COLUMN_TOPIC].topic));
     }
-    group->evidence = NULL;
-    group->kind = KAFKA_EVIDENCE_NONE;
+    group->baseline = NULL;
+    group->shape = KAFKA_SHAPE_NONE;
     add_group(report, group, false);
     return FALSE;
 }
 
-/* Applies the evidence and topic names from later packets, and merges the groups that become equal. */
+/* Applies the baselines and topic names from later packets, and merges the groups that become equal. */
 static void revise_groups(struct kafka_report *report)
 {
     struct schemas *schemas = report->state;

@@ -152,7 +152,7 @@ static const char *show_children(struct kafka_payload_view *view, proto_item *it
     }
     kafka_show_encoding(view);
     const char *preview = view->payload.is_decodable ? show_body(view) : NULL;
-    kafka_report_payload_problems(view, label);
+    kafka_show_payload_problems(view, label);
     if (preview == NULL && records->wants.visible && view->payload.body_offset > 0) {
         return framed_text(records, view->payload.body, view->payload.body_size);
     }

@@ -110,7 +110,7 @@ static bool wants_expert(const struct kafka_show *show, const expert_field *ei)
     return show->wants_expert || kafka_is_visible_or_referenced(show, ei->hf);
 }
 
-void kafka_report_payload_problems(const struct kafka_payload_view *view, const char *label)
+void kafka_show_payload_problems(const struct kafka_payload_view *view, const char *label)
 {
     const struct kafka_show *show = view->records->show;
     const struct kafka_payload *payload = &view->payload;

@@ -9,6 +9,6 @@
 void kafka_show_encoding(const struct kafka_payload_view *view);
 
 /* Adds expert infos for the payload's problems. `label` names the part of the record. Works without a tree. */
-void kafka_report_payload_problems(const struct kafka_payload_view *view, const char *label);
+void kafka_show_payload_problems(const struct kafka_payload_view *view, const char *label);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "findings/keyed.h"
+#include "findings/lru.h"
 
 #include <stddef.h>
 #include <string.h>
@@ -12,14 +12,14 @@ struct entry {
     int64_t value[];
 };
 
-struct kafka_keyed {
+struct kafka_lru {
     struct kafka_history *history;
     wmem_map_t *entries;
     GQueue order; /* least recently used first */
     size_t value_size;
     uint32_t limit;
     bool is_window;
-    kafka_keyed_destructor *destroy; /* or NULL */
+    kafka_lru_destructor *destroy; /* or NULL */
 };
 
 static unsigned hash_key(const void *data)
@@ -46,40 +46,40 @@ static const struct entry *entry_of(const void *value)
     return entry;
 }
 
-struct kafka_keyed *kafka_keyed_new(struct kafka_history *history, size_t value_size, uint32_t limit)
+struct kafka_lru *kafka_lru_new(struct kafka_history *history, size_t value_size, uint32_t limit)
 {
-    struct kafka_keyed *map = wmem_new(history->scope, struct kafka_keyed);
+    struct kafka_lru *map = wmem_new(history->scope, struct kafka_lru);
 
-    *map = (struct kafka_keyed){.history = history,
-                                .entries = wmem_map_new(history->scope, hash_key, keys_equal),
-                                .value_size = value_size,
-                                .limit = limit};
+    *map = (struct kafka_lru){.history = history,
+                              .entries = wmem_map_new(history->scope, hash_key, keys_equal),
+                              .value_size = value_size,
+                              .limit = limit};
     return map;
 }
 
-struct kafka_keyed *kafka_keyed_new_window(struct kafka_history *history, size_t value_size, uint32_t limit)
+struct kafka_lru *kafka_lru_new_window(struct kafka_history *history, size_t value_size, uint32_t limit)
 {
-    struct kafka_keyed *map = kafka_keyed_new(history, value_size, limit);
+    struct kafka_lru *map = kafka_lru_new(history, value_size, limit);
 
     map->is_window = true;
     return map;
 }
 
-void kafka_keyed_set_destructor(struct kafka_keyed *map, kafka_keyed_destructor *destroy)
+void kafka_lru_set_destructor(struct kafka_lru *map, kafka_lru_destructor *destroy)
 {
     map->destroy = destroy;
 }
 
-void *kafka_keyed_find(const struct kafka_keyed *map, const struct kafka_key *key)
+void *kafka_lru_find(const struct kafka_lru *map, const struct kafka_key *key)
 {
     struct entry *entry = wmem_map_lookup(map->entries, key);
 
     return entry != NULL ? entry->value : NULL;
 }
 
-void *kafka_keyed_get(struct kafka_keyed *map, const struct kafka_key *key)
+void *kafka_lru_get(struct kafka_lru *map, const struct kafka_key *key)
 {
-    if (map->order.tail != NULL && keys_equal(key, kafka_keyed_key(map->order.tail->data))) {
+    if (map->order.tail != NULL && keys_equal(key, kafka_lru_key(map->order.tail->data))) {
         return map->order.tail->data;
     }
     struct entry *entry = wmem_map_lookup(map->entries, key);
@@ -93,7 +93,7 @@ void *kafka_keyed_get(struct kafka_keyed *map, const struct kafka_key *key)
     }
     g_queue_push_tail_link(&map->order, &entry->link);
     if (map->order.length > map->limit) {
-        kafka_keyed_remove(map, kafka_keyed_key(map->order.head->data));
+        kafka_lru_remove(map, kafka_lru_key(map->order.head->data));
         if (!map->is_window) {
             map->history->findings_dropped++;
         }
@@ -101,7 +101,7 @@ void *kafka_keyed_get(struct kafka_keyed *map, const struct kafka_key *key)
     return entry->value;
 }
 
-void kafka_keyed_remove(struct kafka_keyed *map, const struct kafka_key *key)
+void kafka_lru_remove(struct kafka_lru *map, const struct kafka_key *key)
 {
     struct entry *entry = wmem_map_remove(map->entries, key);
 
@@ -114,14 +114,14 @@ void kafka_keyed_remove(struct kafka_keyed *map, const struct kafka_key *key)
     }
 }
 
-void *kafka_keyed_next(const struct kafka_keyed *map, const void *value)
+void *kafka_lru_next(const struct kafka_lru *map, const void *value)
 {
     const GList *link = value != NULL ? entry_of(value)->link.next : map->order.head;
 
     return link != NULL ? link->data : NULL;
 }
 
-const struct kafka_key *kafka_keyed_key(const void *value)
+const struct kafka_key *kafka_lru_key(const void *value)
 {
     return &entry_of(value)->key;
 }
