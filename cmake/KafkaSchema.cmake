@@ -13,7 +13,7 @@ set(
     KAFKA_GENERATED_WIRE_SOURCES
     "${KAFKA_GENERATED_DIR}/schema_data.c" "${KAFKA_GENERATED_DIR}/errors_data.c"
     "${KAFKA_GENERATED_DIR}/password_configs_data.c" "${KAFKA_GENERATED_DIR}/removed_data.c")
-set(KAFKA_GENERATED_VIEW_SOURCES "${KAFKA_GENERATED_DIR}/display_data.c")
+set(KAFKA_GENERATED_VIEW_SOURCES "${KAFKA_GENERATED_DIR}/display_data.c" "${KAFKA_GENERATED_DIR}/values_data.c")
 
 file(
     GLOB_RECURSE KAFKA_SCHEMA_FILES CONFIGURE_DEPENDS
@@ -31,6 +31,7 @@ add_custom_command(
             --errors-out "${KAFKA_GENERATED_DIR}/errors_data.c"
             --password-configs-out "${KAFKA_GENERATED_DIR}/password_configs_data.c"
             --removed-out "${KAFKA_GENERATED_DIR}/removed_data.c"
+            --values-out "${KAFKA_GENERATED_DIR}/values_data.c"
     WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}"
     DEPENDS ${KAFKA_SCHEMA_FILES}
     COMMENT "Compiling the schema"

@@ -15,6 +15,9 @@ struct kafka_value_style {
     const void *strings; /* value_string, value_string_ext or unit_name_string, depending on `base`; or NULL */
 };
 
+/* Generated from schema/values.tsv; NULL for other meanings. Use the functions below instead. */
+extern const value_string *const kafka_enumerations[KAFKA_MEANING_COUNT];
+
 /* Builds the name tables that are derived from the schema. Call once, before registering fields. */
 void kafka_values_init(void);
 

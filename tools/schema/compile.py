@@ -7,10 +7,10 @@ import argparse
 import sys
 from pathlib import Path
 
-from tools.schema import descriptions, errors, keys, password_configs, removed
+from tools.schema import descriptions, errors, keys, password_configs, removed, values
 from tools.schema.emit import SchemaWriter
 from tools.schema.model import SchemaError
-from tools.schema.resolve import resolve
+from tools.schema.resolve import read_meanings, resolve
 
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -30,6 +30,7 @@ def main() -> None:
     parser.add_argument("--errors-out", type=Path, help="error codes, for wire/schema/errors.h")
     parser.add_argument("--password-configs-out", type=Path, help="for wire/schema/password_configs.h")
     parser.add_argument("--removed-out", type=Path, help="removed versions, for wire/schema/removed.h")
+    parser.add_argument("--values-out", type=Path, help="names of enumerated values, for host/value_names.h")
     arguments = parser.parse_args()
     try:
         schema = resolve(arguments.schema, arguments.meanings)
@@ -50,6 +51,9 @@ def main() -> None:
             arguments.password_configs_out.write_text(password_configs.write(arguments.schema), encoding="utf-8")
         if arguments.removed_out:
             arguments.removed_out.write_text(removed.write(removed.read(arguments.schema)), encoding="utf-8")
+        if arguments.values_out:
+            enumerations = values.read(arguments.schema, read_meanings(arguments.meanings))
+            arguments.values_out.write_text(values.write(enumerations), encoding="utf-8")
     except SchemaError as error:
         sys.exit(f"compile.py: {error}")
 
