@@ -5,12 +5,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING
 
-from tools.schema.model import Field
-
-if TYPE_CHECKING:
-    from tools.schema.resolve import Resolved
+from tools.schema.model import Field, Resolved
 
 # Potential secrets and long texts never appear in headings.
 EXCLUDED = {"secret", "config_value", "described_config_value", "error_message", "sasl_bytes"}

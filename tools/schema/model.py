@@ -163,3 +163,14 @@ def layout(fields: list[Field], version: int) -> tuple:
         )
         for field in present
     )
+
+
+@dataclass
+class Resolved:
+    """The display properties of one field in one message."""
+
+    meaning: str
+    label: str
+    filter: str | None = None
+    count_filter: str | None = None
+    element_label: str | None = None

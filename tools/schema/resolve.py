@@ -10,7 +10,7 @@ from dataclasses import field as dataclass_field
 from pathlib import Path
 
 from tools.schema import headings, labels, notation
-from tools.schema.model import Api, Field, Message, SchemaError, Topic
+from tools.schema.model import Api, Field, Message, Resolved, SchemaError, Topic
 from tools.schema.rules import Rules
 
 # Maps Kafka types to Wireshark field types (docs/display.md).
@@ -55,17 +55,6 @@ class Display:
     meaning: str
     first_path: str
     alias: str | None = None
-
-
-@dataclass
-class Resolved:
-    """The display properties of one field in one message."""
-
-    meaning: str
-    label: str
-    filter: str | None = None
-    count_filter: str | None = None
-    element_label: str | None = None
 
 
 def read_meanings(header: Path) -> list[str]:
