@@ -12,7 +12,7 @@ CASES = REPO / "tests" / "cases"
 
 @functools.cache
 def case(name: str) -> Path:
-    """Returns the capture with this name, such as "incidents/drill-03", in a form that tshark can read."""
+    """Returns the capture with this name, such as "incidents/healthy-background", in a form that tshark can read."""
     (path,) = CASES.glob(f"{name}.pcap*")
     if path.suffix != ".xz":
         return path

@@ -40,15 +40,19 @@ def reasons(pcap: Capture, directory: Path) -> list[str]:
     return [row["reason"] for row in slow_rows(pcap.write(directory / "slow.pcap"))]
 
 
-@pytest.mark.parametrize(("drill", "culprit"), [("08", "2"), ("16", "3")], ids=["killed", "frozen"])
-def test_only_the_failed_broker_is_named(drill: str, culprit: str) -> None:
-    rows = slow_rows(case(f"incidents/drill-{drill}"))
+@pytest.mark.parametrize(
+    ("incident", "culprit"),
+    [("broker-killed", "2"), ("duplicates-after-frozen-follower", "3")],
+    ids=["killed", "frozen"],
+)
+def test_only_the_failed_broker_is_named(incident: str, culprit: str) -> None:
+    rows = slow_rows(case(f"incidents/{incident}"))
     assert {found for row in rows for found in re.findall(r"follower (\d+)", row["reason"])} == {culprit}
     assert {str(row["broker"]) for row in rows if "broker processing" in row["reason"]} <= {culprit}
 
 
 def test_queue_behind_throttled_requests() -> None:
-    rows = slow_rows(case("incidents/drill-15"))
+    rows = slow_rows(case("incidents/throttled"))
     assert len(rows) > 20
     # The exception is queued behind a request from before the capture, whose delay has no known cause.
     assert [row["frame"] for row in rows if "throttled" not in row["reason"]] == [1782]
@@ -56,7 +60,7 @@ def test_queue_behind_throttled_requests() -> None:
 
 def test_outage() -> None:
     cause = "network (TCP retransmission, frame 8986)"
-    found = [row["reason"] for row in slow_rows(case("incidents/drill-11"))]
+    found = [row["reason"] for row in slow_rows(case("incidents/duplicates-after-lost-responses"))]
     assert found == [f"3.6 s {cause}", f"3.8 s queued: {cause}", f"3.4 s queued: {cause}"]
 
 
@@ -64,7 +68,9 @@ def test_outage() -> None:
 def test_fields(tshark: Tshark, passes: tuple[str, ...]) -> None:
     """The name of the topic becomes known only after the follower's last Fetch."""
     names = [f"kafka.time.{name}" for name in ("follower", "stalled_frame", "queued_cause")]
-    stalled, queued = tshark.fields(case("incidents/drill-08"), names, [*passes, "-Y", "frame.number in {4421, 4481}"])
+    stalled, queued = tshark.fields(
+        case("incidents/broker-killed"), names, [*passes, "-Y", "frame.number in {4421, 4481}"]
+    )
     assert [stalled[name] for name in names] == [["2"], ["3060"], []]
     assert queued["kafka.time.queued_cause"] == ["waiting for follower 2 (stalled after frame 3060)"]
 

@@ -140,16 +140,14 @@ def test_no_lag_from_a_withdrawn_name(tshark: Tshark, scratch: Path) -> None:
 
 def test_lag_across_names_and_ids(scratch: Path) -> None:
     assert [pick(row, "topic", "lag") for row in table(write(scratch, COMMITS), "topics")] == [("a", 894)]
-    assert {3797, 3747} <= {row["lag"] for row in table(case("incidents/drill-10"), "topics")}
+    assert {3797, 3747} <= {row["lag"] for row in table(case("incidents/lag-growing"), "topics")}
 
 
-@pytest.mark.parametrize("drill", [3, 8, 10, 13])
-def test_real_traffic_without_metadata(tshark: Tshark, scratch: Path, drill: int) -> None:
+@pytest.mark.parametrize("incident", ["healthy-background", "broker-killed", "lag-growing", "healthy-rolling-restart"])
+def test_real_traffic_without_metadata(tshark: Tshark, scratch: Path, incident: str) -> None:
     truth = dict(csv.reader((CASES / "incidents/kafka_topic_ids").read_text().splitlines()))
     path = scratch / "without-metadata.pcapng"
-    path.write_bytes(
-        tshark.read(case(f"incidents/drill-{drill:02}"), ["-Y", "!(kafka.api_key == 3)", "-w", "-"]).stdout
-    )
+    path.write_bytes(tshark.read(case(f"incidents/{incident}"), ["-Y", "!(kafka.api_key == 3)", "-w", "-"]).stdout)
     truth |= {"k1G6vmYJSuqaRoTF04M3jg": OFFSETS, "9Ici7XnXS3OGHD1rGFrjWw": TRANSACTIONS}
     names = inferred(path)
     assert names and names.items() <= truth.items()

@@ -49,7 +49,7 @@ def test_rings_of_four_hosts_count_each_record_once(capsys):
 
 
 @pytest.mark.parametrize(
-    ("name", "size", "overlap"), [("hard-loss2pct", "150K", "60K"), ("incidents/drill-18", "2M", "1M")]
+    ("name", "size", "overlap"), [("hard-loss2pct", "150K", "60K"), ("incidents/not-enough-replicas", "2M", "1M")]
 )
 def test_many_chunks_equal_one(name, size, overlap, capsys):
     path = case(name) if "/" in name else REPO / "captures" / f"{name}.pcapng"

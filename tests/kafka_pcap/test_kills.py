@@ -38,7 +38,15 @@ def has_ended(process: psutil.Process) -> bool:
 
 def arguments(out: Path, *more: str) -> list[str]:
     """Gives two chunks, each larger than a pipe's buffer."""
-    return ["ingest", str(case("incidents/drill-18")), "-o", str(out), "--chunk-size=4M", "--overlap=1M", *more]
+    return [
+        "ingest",
+        str(case("incidents/not-enough-replicas")),
+        "-o",
+        str(out),
+        "--chunk-size=4M",
+        "--overlap=1M",
+        *more,
+    ]
 
 
 def rows(out: Path) -> dict[str, list]:

@@ -48,9 +48,12 @@ def sliced(path: Path, frames: str, scratch: Path) -> Path:
     return scratch / "slice.pcapng"
 
 
-@pytest.mark.parametrize("drill", ["08", "11", "16", "20"])
-def test_failures_in_the_cluster_are_not_omissions(tshark: Tshark, scratch: Path, drill: str) -> None:
-    path = case(f"incidents/drill-{drill}")
+@pytest.mark.parametrize(
+    "incident",
+    ["broker-killed", "duplicates-after-lost-responses", "duplicates-after-frozen-follower", "poll-interval-kip-848"],
+)
+def test_failures_in_the_cluster_are_not_omissions(tshark: Tshark, scratch: Path, incident: str) -> None:
+    path = case(f"incidents/{incident}")
     assert omissions(tshark, path) == {}
     assert omissions(tshark, sliced(path, "1975-4000", scratch)) == {}
 

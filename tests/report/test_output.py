@@ -51,10 +51,18 @@ def test_text_fits_a_wide_terminal(name: str) -> None:
 
 
 @pytest.mark.parametrize(
-    ("name", "drill"), [("slow", 9), ("groups", 13), ("errors", 8), ("clients", 13), ("latency", 15), ("topics", 9)]
+    ("name", "incident"),
+    [
+        ("slow", "offset-reset"),
+        ("groups", "healthy-rolling-restart"),
+        ("errors", "broker-killed"),
+        ("clients", "healthy-rolling-restart"),
+        ("latency", "throttled"),
+        ("topics", "offset-reset"),
+    ],
 )
-def test_text_of_incidents_fits(name: str, drill: int) -> None:
-    result = run_table(case(f"incidents/drill-{drill:02}"), name, [], "text", check_stderr=False)
+def test_text_of_incidents_fits(name: str, incident: str) -> None:
+    result = run_table(case(f"incidents/{incident}"), name, [], "text", check_stderr=False)
     assert 100 < max(map(len, result.text.splitlines())) <= 145
 
 

@@ -111,21 +111,23 @@ def test_consumer_totals(name: str, expected: dict, passes: list) -> None:
 
 def test_lag_is_that_of_the_group() -> None:
     """Both groups are about 3,700 records behind, but their clients have prefetched all that they were offered."""
-    rows = table(case("incidents/drill-10"), "topics", ["-o", 'uat:kafka_topic_ids:"HOA3CqOKTVS90NQfIpQEJQ","catalog"'])
+    rows = table(
+        case("incidents/lag-growing"), "topics", ["-o", 'uat:kafka_topic_ids:"HOA3CqOKTVS90NQfIpQEJQ","catalog"']
+    )
     consumers = [row for row in rows if row["topic"] == "catalog" and row["api"] == "Fetch"]
     assert [pick(row, "group", "fetch_lag") for row in consumers] == [(["search"], 0), (["pricing"], 0)]
     assert [pick(row, "lag", "end_lag") for row in consumers] == [(3797, 3914), (3747, 4105)]
 
 
 def test_one_pass_gives_the_same_totals_as_two() -> None:
-    assert table(case("incidents/drill-10"), "topics") == table(case("incidents/drill-10"), "topics", ["-2"])
+    assert table(case("incidents/lag-growing"), "topics") == table(case("incidents/lag-growing"), "topics", ["-2"])
 
 
 @pytest.mark.parametrize("name", ["records", "topics"])
 @pytest.mark.sweep
 def test_followers(name: str) -> None:
     def clients(spec: str) -> set:
-        return {row["client_id"] for row in table(case("incidents/drill-03"), spec)}
+        return {row["client_id"] for row in table(case("incidents/healthy-background"), spec)}
 
     assert "billing-1" in clients(name)
     assert "broker-2-fetcher-0" in clients(f"{name},followers=yes") - clients(name)
@@ -216,7 +218,15 @@ def test_timeout_starts_no_second_transaction(passes: list) -> None:
     assert [row["outcome"] for row in table(case("commit-after-timeout"), "transactions", passes)] == ["ABORT"]
 
 
-@pytest.mark.parametrize("name", ["incidents/drill-11", "incidents/drill-16", "hard-loss2pct", "hard-reorder"])
+@pytest.mark.parametrize(
+    "name",
+    [
+        "incidents/duplicates-after-lost-responses",
+        "incidents/duplicates-after-frozen-follower",
+        "hard-loss2pct",
+        "hard-reorder",
+    ],
+)
 @pytest.mark.sweep
 def test_tables_agree_with_the_tree(tshark: Tshark, name: str) -> None:
     path, options = (case(name), ["-2"]) if "/" in name else (capture(name).path, ["-2", *capture(name).options])

@@ -119,7 +119,7 @@ def test_bad_checksum_is_colored(profile_tshark: Tshark) -> None:
 
 def test_dying_broker_is_colored(profile_tshark: Tshark) -> None:
     fields = ["frame.number", "frame.coloring_rule.name", "tcp.connection.rst"]
-    rows = profile_tshark.fields(case("incidents/drill-08"), fields, ["-C", "Kafka", "--color", "-c", "3500"])
+    rows = profile_tshark.fields(case("incidents/broker-killed"), fields, ["-C", "Kafka", "--color", "-c", "3500"])
     colors = {int(row["frame.number"][0]): "".join(row["frame.coloring_rule.name"]) for row in rows}
     assert (colors[3103], colors[3105]) == ("Bad TCP", "TCP SYN/FIN")
     assert {row["frame.coloring_rule.name"][0] for row in rows if row["tcp.connection.rst"]} == {"TCP RST"}

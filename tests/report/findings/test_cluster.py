@@ -243,7 +243,7 @@ def test_throttling_must_add_up_to_half_a_second(cluster):
     ("name", "kind", "text"),
     [
         ("two-cluster-ids", "cluster-mismatch", "198.51.100.8:9092 belongs to cluster"),
-        ("incidents/drill-08", "broker-down", "orders-1"),
+        ("incidents/broker-killed", "broker-down", "orders-1"),
         ("tls-unknown-ca", "authentication-failing", "TLS_UNKNOWN_CA"),
     ],
 )
@@ -260,23 +260,23 @@ def test_the_first_scram_round_trip_is_no_success():
 
 
 @pytest.mark.parametrize(
-    ("drill", "packets", "kinds"),
+    ("incident", "packets", "kinds"),
     [
-        ("05", "frame.time_relative < 8", ["authentication-failing"]),
-        ("08", "ip.addr == 10.20.0.11", ["broker-down"]),
-        ("08", "frame.time_relative < 13", ["broker-down"]),
-        ("08", "frame.time_relative < 7", []),
-        ("08", "frame.time_relative > 9", ["broker-down"]),
-        ("08", "ip.addr == 10.20.0.21", ["broker-down"]),
-        ("12", "frame.time_relative < 12", ["advertised-unreachable"]),
-        ("16", "ip.addr == 10.20.0.12", ["follower-stalled"]),
-        ("16", "ip.addr == 10.20.0.13", []),
-        ("18", "ip.addr == 10.20.0.11 && frame.time_relative > 15", ["not-enough-replicas"]),
+        ("authentication-failing", "frame.time_relative < 8", ["authentication-failing"]),
+        ("broker-killed", "ip.addr == 10.20.0.11", ["broker-down"]),
+        ("broker-killed", "frame.time_relative < 13", ["broker-down"]),
+        ("broker-killed", "frame.time_relative < 7", []),
+        ("broker-killed", "frame.time_relative > 9", ["broker-down"]),
+        ("broker-killed", "ip.addr == 10.20.0.21", ["broker-down"]),
+        ("advertised-unreachable", "frame.time_relative < 12", ["advertised-unreachable"]),
+        ("duplicates-after-frozen-follower", "ip.addr == 10.20.0.12", ["follower-stalled"]),
+        ("duplicates-after-frozen-follower", "ip.addr == 10.20.0.13", []),
+        ("not-enough-replicas", "ip.addr == 10.20.0.11 && frame.time_relative > 15", ["not-enough-replicas"]),
     ],
 )
-def test_part_of_a_drill(drill, packets, kinds):
+def test_part_of_an_incident(incident, packets, kinds):
     part = scratch_dir() / "cluster-part.pcapng"
     part.touch()
     part.chmod(0o666)
-    Tshark().read(case(f"incidents/drill-{drill}"), ["--disable-protocol", "tcp", "-Y", packets, "-w", str(part)])
+    Tshark().read(case(f"incidents/{incident}"), ["--disable-protocol", "tcp", "-Y", packets, "-w", str(part)])
     assert [row["kind"] for row in findings(part)] == kinds

@@ -16,19 +16,25 @@ OFFSET_COMMIT, OFFSET_FETCH, JOIN_GROUP, HEARTBEAT, LEAVE_GROUP = 8, 9, 11, 12, 
 UNKNOWN_MEMBER, REBALANCE = 25, 27
 
 EXPECTED = [
-    (2, "poll-interval", "pdf", "certain", "left 8 times"),
-    (6, "open-transaction", "settlement", "certain", "an unknown producer at offset 139"),
-    (10, "lag-growing", "search", "likely", "reaching 3797,"),
-    (14, "restart-loop", "labels", "likely", "at offset 36 of shipments-1 and received"),
-    (19, "open-transaction", "settlement", "certain", "pay-b-tx at offset 139"),
-    (20, "poll-interval", "encoding", "likely", "rejoined 4 times"),
+    ("poll-interval-java", "poll-interval", "pdf", "certain", "left 8 times"),
+    (
+        "open-transaction-unknown-owner",
+        "open-transaction",
+        "settlement",
+        "certain",
+        "an unknown producer at offset 139",
+    ),
+    ("lag-growing", "lag-growing", "search", "likely", "reaching 3797,"),
+    ("restart-loop", "restart-loop", "labels", "likely", "at offset 36 of shipments-1 and received"),
+    ("open-transaction", "open-transaction", "settlement", "certain", "pay-b-tx at offset 139"),
+    ("poll-interval-kip-848", "poll-interval", "encoding", "likely", "rejoined 4 times"),
 ]
 
 
 @pytest.mark.parametrize("expected", EXPECTED)
-def test_drill(expected: tuple) -> None:
-    drill, kind, group, confidence, text = expected
-    rows = table(case(f"incidents/drill-{drill:02}"), "findings", check_stderr=False)
+def test_incident(expected: tuple) -> None:
+    incident, kind, group, confidence, text = expected
+    rows = table(case(f"incidents/{incident}"), "findings", check_stderr=False)
     (row,) = (row for row in rows if pick(row, "kind", "group") == (kind, group))
     assert row["confidence"] == confidence
     assert text in row["summary"]
@@ -91,16 +97,16 @@ def examine(capture: Capture, *columns: str) -> list[tuple]:
 
 
 @pytest.mark.parametrize(
-    ("drill", "client", "kind"),
+    ("incident", "client", "kind"),
     [
-        (2, "renderer-2", "poll-interval"),
-        (6, "settle-1", "open-transaction"),
-        (14, "labels-1", "restart-loop"),
-        (20, "encoder-1", "poll-interval"),
+        ("poll-interval-java", "renderer-2", "poll-interval"),
+        ("open-transaction-unknown-owner", "settle-1", "open-transaction"),
+        ("restart-loop", "labels-1", "restart-loop"),
+        ("poll-interval-kip-848", "encoder-1", "poll-interval"),
     ],
 )
-def test_one_host(drill: int, client: str, kind: str) -> None:
-    path, part = case(f"incidents/drill-{drill:02}"), scratch_dir() / "host.pcapng"
+def test_one_host(incident: str, client: str, kind: str) -> None:
+    path, part = case(f"incidents/{incident}"), scratch_dir() / "host.pcapng"
     requests = Tshark().fields(path, ["ip.src"], ["-Y", f'kafka.client_id == "{client}" && tcp.dstport < 10000'])
     Tshark().read(path, ["--disable-protocol", "tcp", "-Y", f"ip.addr == {requests[0]['ip.src'][0]}", "-w", str(part)])
     assert [pick(row, "kind", "client_id") for row in findings(part)] == [(kind, client)]

@@ -71,20 +71,20 @@ def test_cases(name: str, expected: list[tuple]) -> None:
 
 
 @pytest.mark.parametrize(
-    ("drill", "frames", "expected"),
+    ("incident", "frames", "expected"),
     [
-        ("04", "ip.addr == 10.20.0.31", [(LOST, 113, 309, "certain")]),
-        ("04", "frame.number < 5000", []),
-        ("09", "frame.number > 7000", [(RESET, 240, 903, "certain")]),
-        ("09", "frame.number > 7700", []),
-        ("11", "frame.number > 6000", [(DUPLICATES, 67, 13, "certain")]),
-        ("16", "ip.addr == 10.20.0.31", [(DUPLICATES, 93, 19, "likely")]),
+        ("acked-records-lost", "ip.addr == 10.20.0.31", [(LOST, 113, 309, "certain")]),
+        ("acked-records-lost", "frame.number < 5000", []),
+        ("offset-reset", "frame.number > 7000", [(RESET, 240, 903, "certain")]),
+        ("offset-reset", "frame.number > 7700", []),
+        ("duplicates-after-lost-responses", "frame.number > 6000", [(DUPLICATES, 67, 13, "certain")]),
+        ("duplicates-after-frozen-follower", "ip.addr == 10.20.0.31", [(DUPLICATES, 93, 19, "likely")]),
     ],
 )
-def test_parts_of_drills(drill: str, frames: str, expected: list[tuple]) -> None:
+def test_parts_of_incidents(incident: str, frames: str, expected: list[tuple]) -> None:
     part = scratch_dir() / "part.pcapng"
     options = ["--disable-protocol", "tcp", "-Y", frames, "-w", str(part)]
-    Tshark().read(case(f"incidents/drill-{drill}"), options)
+    Tshark().read(case(f"incidents/{incident}"), options)
     assert findings(part) == expected
 
 

@@ -12,10 +12,10 @@ TRUTH = list(csv.DictReader((CASES / "incidents/truth.tsv").read_text(encoding="
 EXACT_COUNTS = {"acked-records-lost", "offset-reset", "retry-duplicates"}
 
 
-@pytest.mark.parametrize("drill", sorted({row["file"] for row in TRUTH}))
-def test_drill(drill: str) -> None:
-    expected = [row for row in TRUTH if row["file"] == drill and row["kind"] != "none"]
-    found = table(case(f"incidents/{drill}"), "findings", check_stderr=False)
+@pytest.mark.parametrize("incident", sorted({row["file"] for row in TRUTH}))
+def test_incident(incident: str) -> None:
+    expected = [row for row in TRUTH if row["file"] == incident and row["kind"] != "none"]
+    found = table(case(f"incidents/{incident}"), "findings", check_stderr=False)
     assert [row["kind"] for row in found] == [row["kind"] for row in expected]
     for truth in expected:
         (row,) = (row for row in found if row["kind"] == truth["kind"] and truth["group"] in ("-", row["group"]))

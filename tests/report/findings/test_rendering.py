@@ -22,7 +22,7 @@ def test_no_findings() -> None:
 
 def test_filters_show_the_evidence(tshark: Tshark) -> None:
     """The evidence includes packets without a Kafka message."""
-    path = case("incidents/drill-08")
+    path = case("incidents/broker-killed")
     (row,) = table(path, "findings", check_stderr=False)
     for expression in (row["filter"], 'kafka.finding == "broker-down"', "kafka.finding.broker_down"):
         shown = tshark.read(path, ["-2", "-Y", expression]).text
@@ -31,9 +31,9 @@ def test_filters_show_the_evidence(tshark: Tshark) -> None:
 
 
 def test_hidden_findings_are_counted() -> None:
-    rows, _ = table_with_warnings(case("incidents/drill-18"), "findings,kafka.api_key == 0")
+    rows, _ = table_with_warnings(case("incidents/not-enough-replicas"), "findings,kafka.api_key == 0")
     assert len(rows) == 1
-    result = run_table(case("incidents/drill-18"), "findings,frame.number == 1", check_stderr=False)
+    result = run_table(case("incidents/not-enough-replicas"), "findings,frame.number == 1", check_stderr=False)
     assert not result.stdout and "the filter hides 1 finding" in result.stderr
 
 
