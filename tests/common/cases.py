@@ -16,6 +16,6 @@ def case(name: str) -> Path:
     (path,) = CASES.glob(f"{name}.pcap*")
     if path.suffix != ".xz":
         return path
-    decompressed = scratch_dir() / path.stem
+    decompressed = scratch_dir() / f"{path.parent.name}-{path.stem}"
     decompressed.write_bytes(lzma.decompress(path.read_bytes()))
     return decompressed

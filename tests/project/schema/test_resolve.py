@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from tools.schema import labels
-from tools.schema.model import SchemaError
-from tools.schema.resolve import Resolved, Schema, resolve, walk
+from tools.schema.model import Resolved, SchemaError
+from tools.schema.resolve import Schema, resolve, walk
 
 MakeSchema = Callable[..., Path]
 
