@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "net/tls.h"
-#include "host/process.h"
 #include "host/preferences.h"
 #include "host/takeover.h"
 
@@ -14,7 +13,6 @@
 static dissector_handle_t tcp_handle;
 static struct kafka_history *open_history;
 static struct kafka_tcp_flow *current_flow;
-static struct kafka_coverage before_resets;
 static kafka_tls_failure_cb *tls_failure_callback;
 static void (*on_dissected)(packet_info *pinfo);
 static kafka_first_payload_cb *on_first_payload;
@@ -142,36 +140,32 @@ struct kafka_tcp_flow *kafka_tcp_hook_flow(const packet_info *pinfo)
     return current_flow != NULL && current_flow->last.frame == pinfo->num ? current_flow : NULL;
 }
 
-struct kafka_coverage kafka_tcp_hook_coverage(void)
+void kafka_tcp_hook_add_coverage(struct kafka_coverage *total)
 {
     const struct kafka_coverage_settings settings = {kafka_tcp_reassembles_out_of_order(), kafka_is_configured_port};
-    struct kafka_coverage total = before_resets;
 
     if (open_history != NULL) {
-        kafka_coverage_count(open_history->coverage, open_history->tcp, &settings, &total);
+        kafka_coverage_count(open_history->coverage, open_history->tcp, &settings, total);
     }
-    return total;
+}
+
+/* Unlike a cleanup routine, this runs after the reports have read the coverage. */
+static kafka_wmem_result on_history_freed(wmem_allocator_t *scope _U_, wmem_cb_event_t event _U_, void *context _U_)
+{
+    open_history = NULL;
+    current_flow = NULL;
+    return false;
 }
 
 void kafka_tcp_hook_begin(struct kafka_history *history)
 {
     open_history = history;
-}
-
-static void end_session(void)
-{
-    /* tshark reads only one capture, so its next session continues this one. */
-    if (!kafka_has_gui()) {
-        before_resets = kafka_tcp_hook_coverage();
-    }
-    open_history = NULL;
-    current_flow = NULL;
+    wmem_register_callback(history->scope, on_history_freed, NULL);
 }
 
 void kafka_tcp_hook_handoff(kafka_tls_failure_cb *on_tls_failure)
 {
     tls_failure_callback = on_tls_failure;
-    register_cleanup_routine(end_session);
     tcp_handle = dissector_get_default_uint_handle("ip.proto", IP_PROTOCOL_TCP);
     /* A handle without a protocol adds no layer to frame.protocols and cannot be disabled. */
     dissector_add_uint("ip.proto", IP_PROTOCOL_TCP,

@@ -37,8 +37,8 @@ void kafka_tcp_hook_begin(struct kafka_history *history);
 /* Returns the flow of the segment being dissected. NULL in later passes and for packets without a TCP header. */
 struct kafka_tcp_flow *kafka_tcp_hook_flow(const packet_info *pinfo);
 
-/* Returns the counts for the open capture, including those from before tshark's session resets (-M). */
-struct kafka_coverage kafka_tcp_hook_coverage(void);
+/* Adds the counts for the packets since the capture was opened or reset. */
+void kafka_tcp_hook_add_coverage(struct kafka_coverage *total);
 
 /* Converts an address and port. The length of the result is 0 unless the address is IPv4 or IPv6. */
 struct kafka_endpoint kafka_endpoint_of(const address *addr, uint32_t port);

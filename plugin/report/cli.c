@@ -19,6 +19,8 @@
 enum { STATUS_USAGE = 1, STATUS_FAILED = 2 };
 
 static GSList *reports;
+static struct kafka_report_period period = {.first_frame = 1};
+static bool has_reset;
 
 /* A tap listener has no other way to stop tshark or to set its exit status. */
 static void exit_on_error(const struct kafka_report *report, int status)
@@ -69,13 +71,30 @@ static tap_packet_status on_message(void *report, packet_info *pinfo _U_, epan_d
     return TAP_PACKET_REDRAW;
 }
 
+static tap_packet_status on_frame(void *data _U_, packet_info *pinfo, epan_dissect_t *edt _U_, const void *tapped _U_,
+                                  tap_flags_t flags _U_)
+{
+    period.frame_count = pinfo->num;
+    if (pinfo->fd->has_ts) {
+        if (!period.has_times || nstime_cmp(&pinfo->abs_ts, &period.start) < 0) {
+            period.start = pinfo->abs_ts;
+        }
+        if (!period.has_times || nstime_cmp(&pinfo->abs_ts, &period.end) > 0) {
+            period.end = pinfo->abs_ts;
+        }
+        period.has_times = true;
+    }
+    kafka_progress_update(kafka_report_last_frame(&period));
+    return TAP_PACKET_DONT_REDRAW;
+}
+
 static void on_draw(void *data)
 {
     struct kafka_report *report = data;
 
     reports = g_slist_remove(reports, report);
     kafka_progress_end();
-    kafka_report_finish(report);
+    kafka_report_finish(report, has_reset ? &period : NULL);
     close_output(report);
     kafka_warnings_print(&report->warnings, report->table->name);
     exit_on_error(report, STATUS_FAILED);
@@ -88,27 +107,39 @@ static void on_remove(void *report)
     kafka_report_free(report);
 }
 
+/* tshark frees the capture state after every -M packets, and for each file of a ring buffer. */
 static void on_cleanup(void)
 {
     const struct kafka_history *history = kafka_handles_history();
 
-    /* Nothing is lost with an empty session, such as the one that tshark discards when a live capture starts. */
-    if (history == NULL || (history->tcp->newest == NULL && history->coverage->messages == 0)) {
+    /* tshark discards an empty session when a live capture starts. Frames are counted only for tables. */
+    if (history == NULL ||
+        (period.frame_count == 0 && history->tcp->newest == NULL && history->coverage->messages == 0)) {
         return;
     }
-    kafka_warnings_count_reset();
+    kafka_progress_end();
+    period.ends_with_reset = true;
     for (const GSList *item = reports; item != NULL; item = item->next) {
         struct kafka_report *report = item->data;
-        if (report->table->on_reset != NULL) {
-            report->table->on_reset(report);
-        }
+        kafka_report_finish(report, &period);
+        kafka_warnings_print(&report->warnings, report->table->name);
+        exit_on_error(report, STATUS_FAILED);
+        kafka_report_restart(report);
     }
+    kafka_coverage_count_reset();
+    period = (struct kafka_report_period){.first_frame = kafka_report_last_frame(&period) + 1};
+    has_reset = true;
 }
 
 static void start_report(const char *argument, const struct kafka_table *table)
 {
     struct kafka_report *report = kafka_report_new(table, argument + strlen(table->name));
 
+    if (reports == NULL) {
+        GString *error = register_tap_listener("frame", &period, NULL, TL_REQUIRES_NOTHING, NULL, on_frame, NULL, NULL);
+        g_assert(error == NULL);
+    }
+    /* This is the order in which tshark draws them. */
     reports = g_slist_prepend(reports, report);
     exit_on_error(report, STATUS_USAGE);
     if (g_strcmp0(report->arguments.filter, "help") == 0) {

@@ -74,10 +74,20 @@ static const struct wording {
          "not decrypted or carried no Kafka messages; decryption needs the handshake and its keys in the key log"},
 };
 
-struct kafka_coverage kafka_coverage_counts(void)
-{
-    struct kafka_coverage coverage = kafka_tcp_hook_coverage();
+static struct kafka_coverage before_resets;
+static unsigned reset_count;
 
+void kafka_coverage_count_reset(void)
+{
+    kafka_tcp_hook_add_coverage(&before_resets);
+    reset_count++;
+}
+
+struct kafka_coverage kafka_coverage_counts(enum kafka_extent extent)
+{
+    struct kafka_coverage coverage = extent == KAFKA_WHOLE_INPUT ? before_resets : (struct kafka_coverage){0};
+
+    kafka_tcp_hook_add_coverage(&coverage);
     if (coverage.messages > 0) {
         coverage.omitted[KAFKA_OMITTED_TLS_FAILED] = (struct kafka_omitted){0};
         coverage.omitted[KAFKA_OMITTED_TLS_OTHER] = (struct kafka_omitted){0};
@@ -125,9 +135,9 @@ static void check_key_log(GPtrArray *lines)
     }
 }
 
-char **kafka_coverage_warnings(void)
+char **kafka_coverage_warnings(enum kafka_extent extent)
 {
-    const struct kafka_coverage coverage = kafka_coverage_counts();
+    const struct kafka_coverage coverage = kafka_coverage_counts(extent);
     GPtrArray *lines = g_ptr_array_new();
     bool has_tls = false;
 
@@ -146,6 +156,11 @@ char **kafka_coverage_warnings(void)
     }
     if (has_tls && has_key_log()) {
         check_key_log(lines);
+    }
+    if (extent == KAFKA_WHOLE_INPUT && reset_count > 0) {
+        g_ptr_array_add(lines, g_strdup_printf("tshark reset its state %u time%s; messages that span a reset may be "
+                                               "missing or unmatched (omit -M and -b, or raise their values)",
+                                               reset_count, reset_count == 1 ? "" : "s"));
     }
     g_ptr_array_add(lines, NULL);
     return (char **)g_ptr_array_free(lines, FALSE);

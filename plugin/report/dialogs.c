@@ -77,7 +77,7 @@ static void show_report(struct menu_item *item)
 {
     struct kafka_report *report = item->report;
 
-    kafka_report_finish(report);
+    kafka_report_finish(report, NULL);
     if (report->error != NULL) {
         kafka_warn(&report->warnings, "%s", report->error);
     }

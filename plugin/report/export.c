@@ -94,7 +94,7 @@ static void list_warnings(const struct export_context *ctx)
     struct kafka_warnings warnings = {0};
 
     if (!has_started) {
-        kafka_warn_about_input(&warnings);
+        kafka_warn_about_input(&warnings, KAFKA_WHOLE_INPUT);
     }
     kafka_scan_warn(&scan, &warnings);
     for (const GSList *line = warnings.lines; line != NULL; line = line->next) {
@@ -151,7 +151,7 @@ static void print_warnings(void *context _U_)
     if (have_tap_listener(export_tap)) {
         kafka_scan_warn(&scan, &warnings);
         kafka_tap_warn_about_aborts(&warnings);
-        kafka_warn_about_input(&warnings);
+        kafka_warn_about_input(&warnings, KAFKA_WHOLE_INPUT);
         if (without_status > 0) {
             kafka_warn(&warnings,
                        KAFKA_NOTE_PREFIX "the status of %" PRIu64

@@ -203,24 +203,9 @@ const struct kafka_broker_handle *kafka_broker_resolve(const struct kafka_broker
     return id >= 0 ? &intern_broker(&entry->endpoint, id)->handle : broker;
 }
 
-static void save_id(void *key _U_, void *value, void *context _U_)
-{
-    struct broker *broker = value;
-
-    broker->observed_id = endpoint_id(broker);
-}
-
-static void on_cleanup(void)
-{
-    if (references > 0 && *current_history != NULL) {
-        wmem_map_foreach(brokers, save_id, NULL);
-    }
-}
-
 void kafka_handles_register(struct kafka_history *const *history)
 {
     current_history = history;
-    register_cleanup_routine(on_cleanup);
 }
 
 void kafka_handles_ref(void)

@@ -25,7 +25,7 @@ static void print_warnings(void *context _U_)
     if (is_log_file) {
         kafka_warn(&warnings, "kafka,srt and kafka,tree do not apply to log files; try kafka,records or kafka,batches");
     }
-    kafka_warn_about_input(&warnings);
+    kafka_warn_about_input(&warnings, KAFKA_WHOLE_INPUT);
     kafka_warnings_print(&warnings, "kafka");
     kafka_warnings_clear(&warnings);
 }

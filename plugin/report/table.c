@@ -3,6 +3,17 @@
 
 #include "report/table.h"
 #include "history/fetch/internal_topics.h"
+#include "report/output/cell.h"
+
+enum { PERIOD_FIRST_FRAME, PERIOD_LAST_FRAME, PERIOD_START, PERIOD_END, PERIOD_COLUMN_COUNT };
+
+/* These follow a table's own columns. Text output has a title instead. */
+static const struct kafka_column period_columns[PERIOD_COLUMN_COUNT] = {
+    [PERIOD_FIRST_FRAME] = {"period_first_frame", KAFKA_CELL_INTEGER, .text = KAFKA_SHOW_NEVER},
+    [PERIOD_LAST_FRAME] = {"period_last_frame", KAFKA_CELL_INTEGER, .text = KAFKA_SHOW_NEVER},
+    [PERIOD_START] = {"period_start", KAFKA_CELL_TIME, .text = KAFKA_SHOW_NEVER},
+    [PERIOD_END] = {"period_end", KAFKA_CELL_TIME, .text = KAFKA_SHOW_NEVER},
+};
 
 struct kafka_report *kafka_report_new(const struct kafka_table *table, const char *arguments)
 {
@@ -127,41 +138,131 @@ void kafka_report_fail(struct kafka_report *report, const char *format, ...)
     }
 }
 
-void kafka_report_finish(struct kafka_report *report)
+static void write_title(const struct kafka_report *report, const struct kafka_cell *period)
 {
-    if (report->is_inapplicable) {
-        kafka_warn(&report->warnings, "this table does not apply to log files; try kafka,records or kafka,batches");
+    struct kafka_writer *writer = report->writer;
+
+    g_string_append_printf(writer->line, "%s== %s: %s", writer->is_continuation ? "\n" : "", report->table->name,
+                           report->warnings.period);
+    if (report->period->first_frame > 1) {
+        g_string_append(writer->line, " (numbered from 1 below)");
+    }
+    if (period[PERIOD_START].type != KAFKA_CELL_NULL) {
+        g_string_append(writer->line, ", ");
+        kafka_cell_append_text(writer->line, &period[PERIOD_START], SIZE_MAX, false);
+        g_string_append(writer->line, " to ");
+        kafka_cell_append_text(writer->line, &period[PERIOD_END], SIZE_MAX, false);
+    }
+    kafka_writer_end_line(writer, "\n");
+}
+
+/* Labels the warnings and the stored rows with the period. Sets `cells` to the values of period_columns. */
+static void label_period(struct kafka_report *report, struct kafka_cell *cells)
+{
+    const struct kafka_report_period *period = report->period;
+    const struct kafka_table *table = report->table;
+    const struct kafka_format *format = report->writer->format;
+
+    report->warnings.period = wmem_strdup_printf(report->scope, "frames %" PRIu64 " to %" PRIu64, period->first_frame,
+                                                 kafka_report_last_frame(period));
+    /* Streamed rows are written before their period ends. Only aligned text stores them. */
+    if (table->is_streaming && format != &kafka_text_format) {
         return;
     }
-    if (report->error == NULL && report->table->finish != NULL) {
-        report->table->finish(report);
+    cells[PERIOD_FIRST_FRAME] = kafka_cell_integer((int64_t)period->first_frame);
+    cells[PERIOD_LAST_FRAME] = kafka_cell_integer((int64_t)kafka_report_last_frame(period));
+    cells[PERIOD_START] = kafka_cell_if(period->has_times, kafka_cell_time(&period->start));
+    cells[PERIOD_END] = kafka_cell_if(period->has_times, kafka_cell_time(&period->end));
+    if (format != &kafka_csv_format && format != &kafka_json_format) {
+        write_title(report, cells);
+        return;
+    }
+    for (size_t i = 0; i < PERIOD_COLUMN_COUNT; i++) {
+        kafka_writer_add_column(report->writer, &period_columns[i], table->column_count + i);
+    }
+}
+
+static void finish_period(struct kafka_report *report)
+{
+    const struct kafka_table *table = report->table;
+    struct kafka_cell *row =
+        wmem_alloc0_array(report->scope, struct kafka_cell, table->column_count + PERIOD_COLUMN_COUNT);
+
+    if (report->period != NULL) {
+        label_period(report, &row[table->column_count]);
+    }
+    if (report->error == NULL && table->finish != NULL) {
+        table->finish(report);
     }
     if (report->error != NULL) {
         return;
     }
     for (unsigned i = 0; i < report->rows->len; i++) {
-        kafka_writer_add_row(report->writer, report->rows->pdata[i]);
+        memcpy(row, report->rows->pdata[i], table->column_count * sizeof *row);
+        kafka_writer_add_row(report->writer, row);
     }
     kafka_writer_finish(report->writer);
     kafka_scan_warn(&report->scan, &report->warnings);
-    kafka_warn_about_input(&report->warnings);
+    kafka_warn_about_input(&report->warnings, KAFKA_SINCE_RESET);
     if (report->has_topic_from_path) {
         kafka_warn(&report->warnings, KAFKA_NOTE_PREFIX "the topic and partition are inferred from the directory name");
     }
-    kafka_handles_report_inferences(&report->warnings, report->table->is_streaming);
+    kafka_handles_report_inferences(&report->warnings, table->is_streaming);
+}
+
+void kafka_report_finish(struct kafka_report *report, const struct kafka_report_period *period)
+{
+    struct kafka_warnings *warnings = &report->warnings;
+    bool is_last = period == NULL || !period->ends_with_reset;
+
+    if (report->is_inapplicable) {
+        if (is_last) {
+            kafka_warn(warnings, "this table does not apply to log files; try kafka,records or kafka,batches");
+        }
+        return;
+    }
+    /* A live capture can end right after a reset. */
+    if (period == NULL || period->frame_count > 0) {
+        report->period = period;
+        finish_period(report);
+        report->period = NULL;
+        warnings->period = NULL;
+    }
+    if (period != NULL && is_last) {
+        if (warnings->omitted > 0) {
+            kafka_warn(warnings, "omitted %" PRIu64 " similar warning%s about later periods", warnings->omitted,
+                       warnings->omitted == 1 ? "" : "s");
+        }
+        kafka_warn_about_input(warnings, KAFKA_WHOLE_INPUT);
+    }
+}
+
+static void stop(struct kafka_report *report)
+{
+    if (report->table->clear != NULL) {
+        report->table->clear(report);
+    }
+    kafka_writer_free(report->writer);
+    g_ptr_array_unref(report->rows);
+    g_free(report->state);
+    wmem_destroy_allocator(report->scope);
+    kafka_handles_unref();
+}
+
+void kafka_report_restart(struct kafka_report *report)
+{
+    const struct kafka_format *format = report->writer->format;
+    FILE *file = report->writer->file;
+
+    stop(report);
+    kafka_report_start(report, format, file);
+    report->writer->is_continuation = true;
 }
 
 void kafka_report_free(struct kafka_report *report)
 {
     if (report->writer != NULL) {
-        if (report->table->clear != NULL) {
-            report->table->clear(report);
-        }
-        kafka_writer_free(report->writer);
-        g_ptr_array_unref(report->rows);
-        g_free(report->state);
-        wmem_destroy_allocator(report->scope);
-        kafka_handles_unref();
+        stop(report);
     }
     kafka_scan_clear(&report->scan);
     kafka_warnings_clear(&report->warnings);

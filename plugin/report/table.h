@@ -14,6 +14,21 @@
 
 struct kafka_report;
 
+/* The packets between two of tshark's state resets (-M). Tables start afresh after each, and so do frame numbers. */
+struct kafka_report_period {
+    uint64_t first_frame; /* counted over the whole input */
+    uint32_t frame_count;
+    nstime_t start; /* earliest and latest packet time, if has_times */
+    nstime_t end;
+    bool has_times;
+    bool ends_with_reset; /* otherwise the input ends */
+};
+
+static inline uint64_t kafka_report_last_frame(const struct kafka_report_period *period)
+{
+    return period->first_frame + period->frame_count - 1;
+}
+
 struct kafka_table {
     const char *name;  /* argument of -z, such as "kafka,batches" */
     const char *title; /* of the dialog and its item in the Kafka menu */
@@ -30,19 +45,14 @@ struct kafka_table {
     bool supports_log_files; /* otherwise the table receives no chunks, and a warning replaces its output */
     size_t state_size;
 
-    /* All callbacks but on_message are optional. */
+    /* All callbacks but on_message are optional. init and clear must not access the capture state. */
     void (*init)(struct kafka_report *report);
     void (*on_message)(struct kafka_report *report, const struct kafka_tapped *message);
     void (*on_tls_failure)(struct kafka_report *report, const packet_info *pinfo,
                            const struct kafka_tls_failure *failure);
-    /*
-     * The capture state is about to be freed (tshark -M). Must drop all pointers into it, including hash keys, because
-     * addresses are reused. Frame numbers restart too. Totals and handles remain valid.
-     */
-    void (*on_reset)(struct kafka_report *report);
-    /* Adds the remaining rows and warnings after the last packet. The capture state is still valid. */
+    /* Adds the remaining rows and warnings after the last packet of a period. The capture state is still valid. */
     void (*finish)(struct kafka_report *report);
-    /* Frees what the state owns. May be called without finish, and must not access the capture state. */
+    /* Frees what the state owns. May be called without finish. */
     void (*clear)(struct kafka_report *report);
 };
 
@@ -50,9 +60,10 @@ struct kafka_report {
     /* For the table: */
     void *state;                              /* state_size bytes, initially zero */
     const struct kafka_option_value *options; /* indexed like the table's options */
-    wmem_allocator_t *scope;                  /* freed with the report */
+    wmem_allocator_t *scope;                  /* freed with the state */
     struct kafka_warnings warnings;
-    struct kafka_scan scan; /* its omissions become warnings */
+    struct kafka_scan scan;                   /* its omissions become warnings */
+    const struct kafka_report_period *period; /* set during finish, unless tshark never reset its state */
 
     /* For the code that runs it: */
     const struct kafka_table *table;
@@ -70,6 +81,12 @@ struct kafka_report {
  * the report's copy, which may be modified until the report is finished, or NULL if the table is streaming.
  */
 struct kafka_cell *kafka_report_add_row(struct kafka_report *report, const struct kafka_cell *row);
+
+/* For finish: returns whether more packets follow, of which the table will know nothing. */
+static inline bool kafka_report_ends_with_reset(const struct kafka_report *report)
+{
+    return report->period != NULL && report->period->ends_with_reset;
+}
 
 /* Calls add_row(value, report) for each value of a hash table, in sorted order. */
 void kafka_report_add_sorted(struct kafka_report *report, GHashTable *values, GCompareFunc compare, GFunc add_row);
@@ -89,8 +106,14 @@ void kafka_report_start(struct kafka_report *report, const struct kafka_format *
 /* Passes the messages of a packet to a started report, and flushes the rows that it writes to standard output. */
 void kafka_report_feed(struct kafka_report *report, const struct kafka_tapped *message);
 
-/* Writes the remaining rows and completes the warnings. Call at most once. */
-void kafka_report_finish(struct kafka_report *report);
+/*
+ * Writes the remaining rows and adds the warnings. `period` is NULL if the state was never reset. Afterwards, the
+ * report can only be restarted or freed.
+ */
+void kafka_report_finish(struct kafka_report *report, const struct kafka_report_period *period);
+
+/* Discards the table's state, so that a finished report can continue its output with the next period. */
+void kafka_report_restart(struct kafka_report *report);
 
 void kafka_report_free(struct kafka_report *report);
 

@@ -5,10 +5,21 @@
 
 #include <stdio.h>
 
-#include "report/coverage.h"
 #include "wire/text/escape.h"
 
-static unsigned reset_count;
+/* Limits the lines about single periods, which can differ in the names that they contain. */
+#define MAX_PERIOD_LINES 30
+
+static int compare_without_digits(const void *one, const void *other)
+{
+    for (const char *a = one, *b = other;; a++, b++) {
+        a += strspn(a, G_CSET_DIGITS);
+        b += strspn(b, G_CSET_DIGITS);
+        if (*a != *b || *a == '\0') {
+            return *a - *b;
+        }
+    }
+}
 
 void kafka_warn(struct kafka_warnings *warnings, const char *format, ...)
 {
@@ -20,39 +31,38 @@ void kafka_warn(struct kafka_warnings *warnings, const char *format, ...)
     va_end(arguments);
     kafka_append_escaped(line, text, strlen(text), KAFKA_QUOTE_NONE);
     g_free(text);
+    if (warnings->period != NULL) {
+        g_string_append_printf(line, " (in %s)", warnings->period);
+        if (g_slist_length(warnings->lines) >= MAX_PERIOD_LINES ||
+            g_slist_find_custom(warnings->lines, line->str, compare_without_digits) != NULL) {
+            warnings->omitted++;
+            g_string_free(line, TRUE);
+            return;
+        }
+    }
     warnings->lines = g_slist_append(warnings->lines, g_string_free(line, FALSE));
 }
 
-void kafka_warn_about_input(struct kafka_warnings *warnings)
+void kafka_warn_about_input(struct kafka_warnings *warnings, enum kafka_extent extent)
 {
-    char **lines = kafka_coverage_warnings();
+    char **lines = kafka_coverage_warnings(extent);
 
     for (char **line = lines; *line != NULL; line++) {
         kafka_warn(warnings, "%s", *line);
     }
     g_strfreev(lines);
-    if (reset_count > 0) {
-        kafka_warn(warnings,
-                   "tshark reset its state %u time%s; messages that span a reset may be missing or unmatched "
-                   "(omit -M and -b, or raise their values)",
-                   reset_count, reset_count == 1 ? "" : "s");
-    }
 }
 
-void kafka_warnings_count_reset(void)
+void kafka_warnings_print(struct kafka_warnings *warnings, const char *source)
 {
-    reset_count++;
-}
-
-void kafka_warnings_print(const struct kafka_warnings *warnings, const char *source)
-{
-    for (const GSList *line = warnings->lines; line != NULL; line = line->next) {
+    for (const GSList *line = g_slist_nth(warnings->lines, warnings->printed); line != NULL; line = line->next) {
         fprintf(stderr, "%s: %s\n", source, (const char *)line->data);
+        warnings->printed++;
     }
 }
 
 void kafka_warnings_clear(struct kafka_warnings *warnings)
 {
     g_slist_free_full(warnings->lines, g_free);
-    warnings->lines = NULL;
+    *warnings = (struct kafka_warnings){0};
 }

@@ -3,7 +3,7 @@
 #ifndef KAFKA_REPORT_WARNINGS_H
 #define KAFKA_REPORT_WARNINGS_H
 
-#include "compat.h"
+#include "report/coverage.h"
 
 /* Starts a line that is only informational: the result is still complete. */
 #define KAFKA_NOTE_PREFIX "note: "
@@ -11,6 +11,10 @@
 /* Must be zero-initialized, and freed with kafka_warnings_clear(). */
 struct kafka_warnings {
     GSList *lines; /* strings that are safe to print, in the order added */
+    /* While set, such as to "frames 1 to 9", lines name it, and are omitted if only their numbers are new. */
+    const char *period;
+    uint64_t omitted;
+    unsigned printed; /* number of lines */
 };
 
 /*
@@ -19,14 +23,11 @@ struct kafka_warnings {
  */
 void kafka_warn(struct kafka_warnings *warnings, const char *format, ...) G_GNUC_PRINTF(2, 3);
 
-/* Adds the warnings about the input as a whole, which concern every table and export. Call after the last packet. */
-void kafka_warn_about_input(struct kafka_warnings *warnings);
+/* Adds the warnings about the input, which concern every table and export. Call after its last packet. */
+void kafka_warn_about_input(struct kafka_warnings *warnings, enum kafka_extent extent);
 
-/* Counts a reset of the capture state for kafka_warn_about_input(). */
-void kafka_warnings_count_reset(void);
-
-/* Prints "SOURCE: LINE" on standard error for each warning. */
-void kafka_warnings_print(const struct kafka_warnings *warnings, const char *source);
+/* Prints "SOURCE: LINE" on standard error for each warning that has not been printed yet. */
+void kafka_warnings_print(struct kafka_warnings *warnings, const char *source);
 
 void kafka_warnings_clear(struct kafka_warnings *warnings);
 

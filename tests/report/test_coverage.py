@@ -127,7 +127,7 @@ def test_bypassing_the_tcp_hook_is_a_gap(tshark: Tshark) -> None:
 
 
 @pytest.mark.skipif("KAFKA_TSHARK_ENV" in os.environ, reason="dumpcap hangs under the preloaded sanitizer runtime")
-@pytest.mark.parametrize(("options", "resets"), [([], []), (["-M", "5"], ["2", "2"])])
+@pytest.mark.parametrize(("options", "resets"), [([], []), (["-M", "5"], ["2"])])
 def test_start_of_a_live_capture_is_not_a_reset(tshark: Tshark, options: list[str], resets: list[str]) -> None:
     command = tshark.command(["-i", "-", "-q", *options, "-z", "kafka,findings"])
     packets = capture("kcat-4.4-acks0").path.read_bytes()
@@ -135,7 +135,7 @@ def test_start_of_a_live_capture_is_not_a_reset(tshark: Tshark, options: list[st
     if b"Couldn't run" in result.stderr:
         pytest.skip("this user may not run dumpcap")
     assert b"examined: " in result.stdout, result.stderr
-    assert re.findall(r"(\d+) (?:state reset|times?;)", (result.stdout + result.stderr).decode()) == resets
+    assert re.findall(r"(\d+) times?;", result.stderr.decode()) == resets
 
 
 def exchange(connection: Connection, number: int) -> None:

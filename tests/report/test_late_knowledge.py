@@ -1,17 +1,16 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Tables with names that appear late, state resets (-M) and responses whose request was not captured."""
+"""Tables with names that appear late, and responses whose request was not captured."""
 
 from pathlib import Path
 
 import pytest
 
 from tests.common.fetch import fetch_request, fetch_response
-from tests.common.manifest import capture
 from tests.common.messages import METADATA, PRODUCE, compact, compact_array, int16, int32, int64, request, response
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import Batch
-from tests.common.tables import TABLES, pick, run_table, table, table_with_warnings, z_option
-from tests.common.tshark import Tshark, scratch_dir
+from tests.common.tables import pick, run_table, table
+from tests.common.tshark import scratch_dir
 
 TOPIC_ID = bytes(range(1, 17))
 HOST = "10.0.0.2"
@@ -45,10 +44,10 @@ def late_metadata() -> Path:
     return pcap.write(scratch_dir() / "late.pcap")
 
 
-@pytest.mark.parametrize("options", [[], ["-2"], ["-M", "2"], ["-M", "4"]])
+@pytest.mark.parametrize("options", [[], ["-2"]])
 def test_late_names_apply_to_all_rows(late_metadata: Path, options: list[str]) -> None:
     def rows(spec: str, *columns: str) -> list[tuple]:
-        found = table(late_metadata, f"{spec},kafka.api_key == 0", options, check_stderr="-M" not in options)
+        found = table(late_metadata, f"{spec},kafka.api_key == 0", options)
         return [pick(row, *columns) for row in found]
 
     assert rows("errors", "topic", "topic_id", "broker", "broker_address") == [("orders", None, 7, f"{HOST}:9092")] * 3
@@ -65,16 +64,9 @@ def test_unknown_names_are_null(late_metadata: Path) -> None:
     assert row["topic_id"] in text and f"{HOST}:9092" in text
 
 
-def test_resets_are_counted(late_metadata: Path) -> None:
-    _, warnings = table_with_warnings(late_metadata, "errors", ["-M", "3"])
-    assert warnings[0].startswith("kafka,errors: tshark reset its state 2 times")
-
-
-@pytest.mark.parametrize("name", ["java-4.4-transactions", "java-4.4-admin", "java-4.4-classic-two-members"])
-def test_all_tables_survive_resets(tshark: Tshark, name: str) -> None:
-    options = [word for spec in TABLES for word in z_option(spec)]
-    result = tshark.read(capture(name).path, ["-q", "-M", "7", *options], check_stderr=False)
-    assert result.stderr.count("reset its state") == len(TABLES)
+def test_topic_names_survive_resets(late_metadata: Path) -> None:
+    rows = table(late_metadata, "errors", ["-M", "2"], check_stderr=False)
+    assert [pick(row, "period_first_frame", "topic") for row in rows] == [(1, None), (5, "orders"), (7, "orders")]
 
 
 def test_assumed_responses_are_included(scratch: Path) -> None:

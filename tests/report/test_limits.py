@@ -88,10 +88,8 @@ def test_packet_limits_when_every_frame_is_number_1(scratch: Path) -> None:
     for i in range(20):
         connection.request(produce_request(i, bytes(compressed_batch([Record(0, b"k", bytes(10000))], GZIP)), 0))
     options = ["-M", "1", "-o", "kafka.max_decompressed_packet:50000"]
-    (row,), warnings = table_with_warnings(
-        connection.capture.write(scratch / "m.pcap"), "topics,decompress=yes", options
-    )
-    assert row["records"] == 20 and "oversized" not in str(warnings)
+    rows, warnings = table_with_warnings(connection.capture.write(scratch / "m.pcap"), "topics,decompress=yes", options)
+    assert [row["records"] for row in rows] == [1] * 20 and "oversized" not in str(warnings)
 
 
 def test_every_transaction_of_a_large_request(scratch: Path) -> None:

@@ -3,7 +3,7 @@
 
 from tests.common.record_capture import RecordCapture
 from tests.common.records import Batch, Record
-from tests.common.tables import pick, table, table_with_warnings
+from tests.common.tables import pick, table
 from tests.common.tshark import scratch_dir
 
 
@@ -25,11 +25,3 @@ def test_poison_pill_before_the_sound_records() -> None:
         (7, None, 4, 42, 5),
         (None, "unframed", 2, 40, 5),
     ]
-
-
-def test_counts_survive_state_resets() -> None:
-    capture = RecordCapture()
-    for _ in range(20):
-        capture.produce(9, batch(framed(7), b"test"))
-    rows, _ = table_with_warnings(capture.capture.write(scratch_dir() / "resets.pcap"), "schemas", ["-M", "5"])
-    assert [pick(row, "problem", "count", "first_frame") for row in rows] == [(None, 20, 4), ("unframed", 20, 4)]

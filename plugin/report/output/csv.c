@@ -10,6 +10,9 @@
 
 static void write_header(struct kafka_writer *writer)
 {
+    if (writer->is_continuation) {
+        return;
+    }
     for (size_t i = 0; i < writer->column_count; i++) {
         const struct kafka_column *column = writer->columns[i].column;
         const struct kafka_companion *companion = kafka_companion_of(column->type);

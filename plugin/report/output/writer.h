@@ -36,8 +36,9 @@ struct kafka_writer {
     GString *line;
     GPtrArray *texts; /* stored cells, row by row, for formats that align columns */
     GStringChunk *text_storage;
-    bool is_full; /* the format dropped a row and accepts no more */
-    int error;    /* errno of the first failed write, or 0 */
+    bool is_continuation; /* an earlier writer has written the same columns to the file */
+    bool is_full;         /* the format dropped a row and accepts no more */
+    int error;            /* errno of the first failed write, or 0 */
 };
 
 /* Creates a writer without columns. The caller retains ownership of `file`, which is NULL for a window. */

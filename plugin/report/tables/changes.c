@@ -247,13 +247,6 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
     }
 }
 
-static void on_reset(struct kafka_report *report)
-{
-    struct changes *changes = report->state;
-
-    g_hash_table_remove_all(changes->pending);
-}
-
 /* The result remains unknown if the response is incomplete or the table's filter excluded it. */
 static void mark_unanswered(void *key, void *value, void *context _U_)
 {
@@ -273,7 +266,9 @@ static void finish(struct kafka_report *report)
                    " truncated OffsetCommit or WriteTxnMarkers request%s that may be routine; capture whole packets",
                    changes->undecided, changes->undecided == 1 ? "" : "s");
     }
-    g_hash_table_foreach(changes->pending, mark_unanswered, NULL);
+    if (!kafka_report_ends_with_reset(report)) {
+        g_hash_table_foreach(changes->pending, mark_unanswered, NULL);
+    }
     for (unsigned i = 0; i < changes->all->len; i++) {
         const struct change *change = changes->all->pdata[i];
         /* Consumers with manually assigned partitions commit without a member ID, just like an offset reset. */
@@ -317,7 +312,6 @@ const struct kafka_table kafka_changes_table = {
     .state_size = sizeof(struct changes),
     .init = init,
     .on_message = on_message,
-    .on_reset = on_reset,
     .finish = finish,
     .clear = clear,
 };

@@ -67,9 +67,8 @@ struct client {
     char *mechanism;
     char *user;
     char *rack;
-    GHashTable *brokers; /* set of struct kafka_broker_handle */
-    unsigned connections;
-    GArray *apis; /* struct versions, by API key */
+    GHashTable *connections; /* set of struct kafka_connection */
+    GArray *apis;            /* struct versions, by API key */
     uint64_t requests;
     uint64_t bytes;
     time_t second; /* Unix time of the latest request */
@@ -77,17 +76,9 @@ struct client {
     uint64_t peak_rate;
 };
 
-/* The latest connection of a client from one port to one broker address. */
-struct connection {
-    uint32_t first_frame;
-    unsigned resets; /* number of resets before it was last used */
-};
-
 struct clients {
-    GHashTable *clients;     /* client key → struct client */
-    GHashTable *racks;       /* broker ID → rack */
-    GHashTable *connections; /* client and endpoints → struct connection */
-    unsigned resets;
+    GHashTable *clients; /* client key → struct client */
+    GHashTable *racks;   /* broker ID → rack */
     /* Schema fields of ApiVersions responses. */
     const struct kafka_field *api_key;
     const struct kafka_field *min_version;
@@ -105,7 +96,7 @@ static void free_client(void *data)
     g_free(client->mechanism);
     g_free(client->user);
     g_free(client->rack);
-    g_hash_table_destroy(client->brokers);
+    g_hash_table_destroy(client->connections);
     g_array_free(client->apis, TRUE);
     g_free(client);
 }
@@ -119,7 +110,7 @@ static struct client *get_client(GHashTable *clients, const struct kafka_tapped 
         client = g_new0(struct client, 1);
         client->address = g_strdup(kafka_client_address(message));
         client->client_id = g_strdup(kafka_identity_name(message, KAFKA_IDENTITY_CLIENT_ID));
-        client->brokers = g_hash_table_new(kafka_direct_hash, g_direct_equal);
+        client->connections = g_hash_table_new(kafka_direct_hash, g_direct_equal);
         client->apis = g_array_new(FALSE, TRUE, sizeof(struct versions));
         g_array_set_size(client->apis, (unsigned)kafka_api_count);
         g_hash_table_insert(clients, g_strdup(key), client);
@@ -212,26 +203,6 @@ static void count_request(struct client *client, const struct kafka_tapped *mess
     client->peak_rate = MAX(client->peak_rate, client->requests_in_second);
 }
 
-/* A connection that continues after a reset counts once. A reused port counts again. */
-static void count_connection(struct clients *clients, struct client *client, const struct kafka_connection *connection)
-{
-    const struct kafka_broker_handle *broker = kafka_broker_handle(&connection->broker);
-    char key[128];
-
-    snprintf(key, sizeof key, "%p %u %s", (void *)client, connection->client_endpoint.port,
-             broker->address != NULL ? broker->address : "");
-    struct connection *latest = g_hash_table_lookup(clients->connections, key);
-    if (latest == NULL) {
-        latest = g_new(struct connection, 1);
-        g_hash_table_insert(clients->connections, g_strdup(key), latest);
-        client->connections++;
-    } else if (latest->resets == clients->resets && latest->first_frame != connection->first_frame) {
-        client->connections++;
-    }
-    *latest = (struct connection){connection->first_frame, clients->resets};
-    g_hash_table_add(client->brokers, (void *)broker);
-}
-
 static bool describes_brokers(int16_t api_key)
 {
     return api_key == KAFKA_API_API_VERSIONS || api_key == KAFKA_API_METADATA || api_key == KAFKA_API_DESCRIBE_CLUSTER;
@@ -253,7 +224,7 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
         const struct kafka_authentication *authentication =
             kafka_authentications_find(message->connection->authentications, message->pdu->authentication);
         count_request(client, message);
-        count_connection(clients, client, message->connection);
+        g_hash_table_add(client->connections, message->connection);
         update(&client->mechanism, authentication != NULL ? authentication->mechanism : NULL);
         update(&client->user, kafka_identity_name(message, KAFKA_IDENTITY_USER));
     }
@@ -311,10 +282,11 @@ static void list_removed_versions(const GArray *apis, struct kafka_elements *lis
 
 static void list_broker_racks(const struct clients *clients, const struct client *client, struct kafka_elements *list)
 {
-    GList *racks = g_hash_table_get_keys(client->brokers);
+    GList *racks = g_hash_table_get_keys(client->connections);
 
     for (GList *item = racks; item != NULL; item = item->next) {
-        int32_t id = kafka_broker_resolve(item->data)->id;
+        const struct kafka_connection *connection = item->data;
+        int32_t id = kafka_broker_resolve(kafka_broker_handle(&connection->broker))->id;
         item->data = id >= 0 ? g_hash_table_lookup(clients->racks, GINT_TO_POINTER(id)) : NULL;
     }
     racks = g_list_sort(g_list_remove_all(racks, NULL), (GCompareFunc)strcmp);
@@ -346,7 +318,7 @@ static void add_row(void *data, void *context)
         [COLUMN_USER] = kafka_cell_string(client->user),
         [COLUMN_RACK] = kafka_cell_string(client->rack),
         [COLUMN_BROKER_RACK] = kafka_cell_strings(&racks),
-        [COLUMN_CONNECTIONS] = kafka_cell_integer(client->connections),
+        [COLUMN_CONNECTIONS] = kafka_cell_integer(g_hash_table_size(client->connections)),
         [COLUMN_REQUESTS] = kafka_cell_integer((int64_t)client->requests),
         [COLUMN_PEAK_RATE] = kafka_cell_integer((int64_t)client->peak_rate),
         [COLUMN_BYTES] = kafka_cell_integer((int64_t)client->bytes),
@@ -357,13 +329,6 @@ static void add_row(void *data, void *context)
     kafka_elements_clear(&racks);
     kafka_elements_clear(&removed);
     kafka_elements_clear(&apis);
-}
-
-static void on_reset(struct kafka_report *report)
-{
-    struct clients *clients = report->state;
-
-    clients->resets++;
 }
 
 static void finish(struct kafka_report *report)
@@ -383,7 +348,6 @@ static void init(struct kafka_report *report)
     clients->api_key = kafka_field_at(versions, "ApiKeys.ApiKey");
     clients->min_version = kafka_field_at(versions, "ApiKeys.MinVersion");
     clients->max_version = kafka_field_at(versions, "ApiKeys.MaxVersion");
-    clients->connections = g_hash_table_new_full(kafka_str_hash, g_str_equal, g_free, g_free);
 }
 
 static void clear(struct kafka_report *report)
@@ -392,7 +356,6 @@ static void clear(struct kafka_report *report)
 
     g_hash_table_destroy(clients->clients);
     g_hash_table_destroy(clients->racks);
-    g_hash_table_destroy(clients->connections);
 }
 
 const struct kafka_table kafka_clients_table = {
@@ -404,7 +367,6 @@ const struct kafka_table kafka_clients_table = {
     .state_size = sizeof(struct clients),
     .init = init,
     .on_message = on_message,
-    .on_reset = on_reset,
     .finish = finish,
     .clear = clear,
 };

@@ -180,7 +180,7 @@ static void finish(struct kafka_report *report)
     if (unlisted->count > 0) {
         kafka_warn(&report->warnings,
                    "%s%" PRIu64 " failed TLS %s not listed; if a port such as %u is Kafka's, add it to kafka.tcp.ports",
-                   kafka_coverage_counts().messages > 0 ? KAFKA_NOTE_PREFIX : "", unlisted->count,
+                   kafka_coverage_counts(KAFKA_SINCE_RESET).messages > 0 ? KAFKA_NOTE_PREFIX : "", unlisted->count,
                    unlisted->count == 1 ? "handshake was" : "handshakes were", unlisted->port);
     }
 }

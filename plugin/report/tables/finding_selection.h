@@ -10,7 +10,7 @@
 
 #include "findings/finding.h"
 
-/* The frames that passed the filter, by subject. It must be replaced when the history is reset. */
+/* The frames that passed the filter, by subject. */
 struct kafka_finding_selection;
 
 struct kafka_finding_selection *kafka_finding_selection_new(void);

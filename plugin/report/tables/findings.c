@@ -78,19 +78,11 @@ struct row {
 };
 
 struct findings {
-    GArray *rows[KAFKA_FINDING_KINDS]; /* struct row */
-    /* What passed the table's filter since the last reset. */
-    struct kafka_finding_selection *selection;
+    GArray *rows[KAFKA_FINDING_KINDS];         /* struct row */
+    struct kafka_finding_selection *selection; /* what passed the table's filter */
     uint64_t tapped;
-    /* Totals across resets. */
-    uint64_t messages;
-    uint64_t batches;
-    int64_t milliseconds;
     uint64_t hidden; /* findings, by the filter */
     uint64_t errors;
-    uint64_t dropped;
-    struct kafka_unchecked unchecked;
-    uint64_t resets;
     bool is_log;
 };
 
@@ -177,13 +169,13 @@ static struct kafka_cell *make_row(wmem_allocator_t *scope, const struct kafka_f
     return copy;
 }
 
-static const char *copy_subject(wmem_allocator_t *scope, const struct kafka_finding *finding)
+static const char *find_subject(const struct kafka_finding *finding)
 {
     const char *names[] = {finding->address, finding->group, finding->topic, finding->client_id};
 
     for (size_t i = 0; i < array_length(names); i++) {
         if (names[i] != NULL) {
-            return wmem_strdup(scope, names[i]);
+            return names[i];
         }
     }
     return NULL;
@@ -218,65 +210,37 @@ static void on_tls_failure(struct kafka_report *report, const packet_info *pinfo
     kafka_finding_selection_add(state->selection, pinfo->num, NULL);
 }
 
-static void count_examined(struct kafka_report *report, const struct kafka_examined *examined)
+/* Corrupt batches are findings instead. */
+static void count_unread(struct kafka_scan *scan, const struct kafka_examined *examined)
 {
-    struct findings *state = report->state;
-
-    state->messages += examined->messages;
-    state->milliseconds += MAX(kafka_time_between(&examined->first.time, &examined->last.time), 0) / KAFKA_MILLISECOND;
-    state->batches += examined->entries[KAFKA_READ_OK];
-    /* Corrupt batches are findings. */
     static const enum kafka_read_result omitted[] = {KAFKA_READ_TRUNCATED, KAFKA_READ_OVERSIZED};
+
     for (size_t i = 0; i < array_length(omitted); i++) {
-        struct kafka_omission *omission = &report->scan.entries[omitted[i]];
-        omission->first_frame = omission->count > 0 ? omission->first_frame : examined->first_frames[omitted[i]];
-        omission->count += examined->entries[omitted[i]];
+        scan->entries[omitted[i]] =
+            (struct kafka_omission){examined->entries[omitted[i]], examined->first_frames[omitted[i]]};
     }
 }
 
-/* Copies the findings out of the capture state. */
-static void collect(struct kafka_report *report)
+/* Sorts the findings that pass the filter into state->rows. */
+static void collect(struct kafka_report *report, const struct kafka_history *history)
 {
     struct findings *state = report->state;
-    const struct kafka_history *history = kafka_handles_history();
-
-    if (history == NULL || history->findings == NULL) {
-        return;
-    }
     const struct kafka_examined *examined = kafka_findings_examined(history->findings);
-    wmem_allocator_t *scope = wmem_allocator_new(WMEM_ALLOCATOR_BLOCK);
-    wmem_array_t *findings = kafka_findings_report(history->findings, scope);
+    wmem_array_t *findings = kafka_findings_report(history->findings, report->scope);
     /* A dialog does not reveal its filter. */
     bool is_filtered = kafka_has_gui() ? state->tapped < examined->messages : report->arguments.filter != NULL;
+
     kafka_finding_selection_finish(state->selection);
     for (uint32_t i = 0; i < kafka_list_count(findings); i++) {
         const struct kafka_finding *finding = kafka_finding_at(findings, i);
         if (is_filtered && !kafka_finding_is_selected(state->selection, finding)) {
             state->hidden++;
         } else {
-            const struct row row = {make_row(report->scope, finding), copy_subject(report->scope, finding),
-                                    finding->error};
+            const struct row row = {make_row(report->scope, finding), find_subject(finding), finding->error};
             g_array_append_val(state->rows[finding->kind], row);
         }
     }
-    wmem_destroy_allocator(scope);
-    count_examined(report, examined);
-    state->dropped += history->findings_dropped;
-    if (state->unchecked.count == 0) {
-        state->unchecked = history->findings_unchecked;
-    } else {
-        state->unchecked.count += history->findings_unchecked.count;
-    }
-}
-
-static void on_reset(struct kafka_report *report)
-{
-    struct findings *state = report->state;
-
-    collect(report);
-    kafka_finding_selection_free(state->selection);
-    state->selection = kafka_finding_selection_new();
-    state->resets++;
+    count_unread(&report->scan, examined);
 }
 
 static void append_count(GString *list, uint64_t count, const char *noun, const char *plural)
@@ -288,11 +252,10 @@ static void append_count(GString *list, uint64_t count, const char *noun, const 
 }
 
 /* Lists what may hide a finding. The warnings give the reasons and remedies. */
-static void list_gaps(const struct kafka_report *report, GString *list)
+static void list_gaps(const struct kafka_report *report, const struct kafka_history *history, GString *list)
 {
-    const struct findings *state = report->state;
     const struct kafka_omission *entries = report->scan.entries;
-    const struct kafka_coverage coverage = kafka_coverage_counts();
+    const struct kafka_coverage coverage = kafka_coverage_counts(KAFKA_SINCE_RESET);
 
     append_count(list,
                  kafka_coverage_total(&coverage, "message") + kafka_coverage_total(&coverage, "response") +
@@ -304,32 +267,36 @@ static void list_gaps(const struct kafka_report *report, GString *list)
     append_count(list, kafka_coverage_total(&coverage, "connection"), "one-way connection", "s");
     append_count(list, kafka_coverage_total(&coverage, "TLS connection"), "encrypted connection", "s");
     append_count(list, entries[KAFKA_READ_TRUNCATED].count + entries[KAFKA_READ_OVERSIZED].count, "unread batch", "es");
-    append_count(list, state->unchecked.count, "unchecked payload", "s");
-    append_count(list, state->dropped, "untracked item", "s");
-    append_count(list, state->resets, "state reset", "s");
+    append_count(list, history->findings_unchecked.count, "unchecked payload", "s");
+    append_count(list, history->findings_dropped, "untracked item", "s");
 }
 
 static void describe_absence(const struct kafka_report *report, GString *line)
 {
     const struct findings *state = report->state;
+    const struct kafka_history *history = kafka_handles_history();
+    const struct kafka_examined *examined =
+        history != NULL && history->findings != NULL ? kafka_findings_examined(history->findings) : NULL;
+    const char *period =
+        report->period != NULL ? wmem_strdup_printf(report->scope, " for %s", report->warnings.period) : "";
 
-    if (state->messages == 0) {
-        g_string_append(line, "No Kafka messages could be read");
+    if (examined == NULL || examined->messages == 0) {
+        g_string_append_printf(line, "No Kafka messages could be read%s", period);
         return;
     }
-    GString *examined = g_string_new(NULL);
+    GString *amounts = g_string_new(NULL);
     GString *gaps = g_string_new(NULL);
-    append_count(examined, state->messages, state->is_log ? "log file chunk" : "message", "s");
-    append_count(examined, state->batches, "record batch", "es");
+    append_count(amounts, examined->messages, state->is_log ? "log file chunk" : "message", "s");
+    append_count(amounts, examined->entries[KAFKA_READ_OK], "record batch", "es");
     if (!state->is_log) {
-        g_string_append_printf(examined, ", %" PRId64 ".%03" PRId64 " s", state->milliseconds / 1000,
-                               state->milliseconds % 1000);
+        int64_t duration = MAX(kafka_time_between(&examined->first.time, &examined->last.time), 0) / KAFKA_MILLISECOND;
+        g_string_append_printf(amounts, ", %" PRId64 ".%03" PRId64 " s", duration / 1000, duration % 1000);
     }
-    list_gaps(report, gaps);
-    g_string_append_printf(line, "No findings%s%s (examined: %s%s%s)", state->hidden > 0 ? " match the filter" : "",
-                           gaps->len > 0 ? " in what could be read" : "", examined->str,
-                           gaps->len > 0 ? "; gaps: " : "", gaps->str);
-    g_string_free(examined, TRUE);
+    list_gaps(report, history, gaps);
+    g_string_append_printf(line, "No findings%s%s%s (examined: %s%s%s)", period,
+                           state->hidden > 0 ? " match the filter" : "", gaps->len > 0 ? " in what could be read" : "",
+                           amounts->str, gaps->len > 0 ? "; gaps: " : "", gaps->str);
+    g_string_free(amounts, TRUE);
     g_string_free(gaps, TRUE);
 }
 
@@ -411,8 +378,13 @@ static void add_largest_rows(struct kafka_report *report, GArray *array)
 static void finish(struct kafka_report *report)
 {
     struct findings *state = report->state;
+    const struct kafka_history *history = kafka_handles_history();
 
-    collect(report);
+    if (history == NULL || history->findings == NULL) {
+        report_absence(report);
+        return;
+    }
+    collect(report, history);
     for (size_t kind = 0; kind < KAFKA_FINDING_KINDS; kind++) {
         GArray *rows = state->rows[kind];
         if (report->writer->format == &paragraph_format && rows->len > MAX_SIMILAR) {
@@ -435,12 +407,12 @@ static void finish(struct kafka_report *report)
         kafka_warn(&report->warnings, KAFKA_NOTE_PREFIX "the filter hides %" PRIu64 " finding%s", state->hidden,
                    state->hidden == 1 ? "" : "s");
     }
-    kafka_warn_about_unchecked(&state->unchecked, &report->warnings);
-    if (state->dropped > 0) {
+    kafka_warn_about_unchecked(&history->findings_unchecked, &report->warnings);
+    if (history->findings_dropped > 0) {
         kafka_warn(&report->warnings,
                    "%" PRIu64
                    " items exceeded the detectors' limits, so findings may be missing; split the capture by host",
-                   state->dropped);
+                   history->findings_dropped);
     }
 }
 
@@ -476,7 +448,6 @@ const struct kafka_table kafka_findings_table = {
     .init = init,
     .on_message = on_message,
     .on_tls_failure = on_tls_failure,
-    .on_reset = on_reset,
     .finish = finish,
     .clear = clear,
 };

@@ -242,7 +242,6 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
     }
 }
 
-/* Also called at a state reset, which frees the assignments. */
 static void init(struct kafka_report *report)
 {
     struct groups *groups = report->state;
@@ -259,5 +258,4 @@ const struct kafka_table kafka_groups_table = {
     .state_size = sizeof(struct groups),
     .init = init,
     .on_message = on_message,
-    .on_reset = init,
 };

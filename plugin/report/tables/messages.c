@@ -241,7 +241,7 @@ static int compare_requests(const void *a, const void *b)
     return (one->number > other->number) - (one->number < other->number);
 }
 
-static void flush_requests(struct kafka_report *report)
+static void finish(struct kafka_report *report)
 {
     struct messages *messages = report->state;
     GList *sorted = g_list_sort(g_hash_table_get_keys(messages->pending), compare_requests);
@@ -255,7 +255,6 @@ static void flush_requests(struct kafka_report *report)
         }
     }
     g_list_free(sorted);
-    g_hash_table_remove_all(messages->pending);
 }
 
 static void init(struct kafka_report *report)
@@ -279,7 +278,6 @@ const struct kafka_table kafka_messages_table = {
     .state_size = sizeof(struct messages),
     .init = init,
     .on_message = on_message,
-    .on_reset = flush_requests,
-    .finish = flush_requests,
+    .finish = finish,
     .clear = clear,
 };

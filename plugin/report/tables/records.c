@@ -153,7 +153,6 @@ struct records {
     uint64_t without_timestamp; /* records that from= or to= could not be applied to */
     uint64_t without_partition; /* records that partition= could not be applied to */
     GHashTable *unmarked;       /* struct kafka_payload_baseline → payloads written without an error, by shape */
-    uint64_t missed_pills;
     bool should_decode;
     struct kafka_decoder decoder;
     GString *decoded[KAFKA_PART_VALUE + 1];
@@ -385,37 +384,30 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
     }
 }
 
-static gboolean add_missed_pills(void *baseline, void *counts, void *records)
+/* A row is written before later records show what is normal for its topic. */
+static void count_missed_pills(void *baseline, void *counts, void *total)
 {
     for (unsigned shape = 0; shape < KAFKA_SHAPE_KNOWN_ID; shape++) {
         if (kafka_baseline_classify(baseline, shape) != KAFKA_PAYLOAD_OK) {
-            ((struct records *)records)->missed_pills += ((const uint64_t *)counts)[shape];
+            *(uint64_t *)total += ((const uint64_t *)counts)[shape];
         }
     }
-    return TRUE;
-}
-
-/* A row is written before later records show what is normal for its topic. */
-static void count_missed_pills(struct kafka_report *report)
-{
-    struct records *records = report->state;
-
-    g_hash_table_foreach_remove(records->unmarked, add_missed_pills, records);
 }
 
 static void finish(struct kafka_report *report)
 {
     struct records *records = report->state;
+    uint64_t missed_pills = 0;
 
     kafka_tap_warn_about_aborts(&report->warnings);
     kafka_topic_selection_warn(&records->topic, &report->warnings, "batch", "batches");
     kafka_decoder_warn(&records->decoder, &report->warnings);
-    count_missed_pills(report);
-    if (records->missed_pills > 0) {
+    g_hash_table_foreach(records->unmarked, count_missed_pills, &missed_pills);
+    if (missed_pills > 0) {
         kafka_warn(&report->warnings,
                    "decode_error is missing for %" PRIu64
                    " poison pill%s that only later records revealed; see -z kafka,schemas",
-                   records->missed_pills, plurality(records->missed_pills, "", "s"));
+                   missed_pills, plurality(missed_pills, "", "s"));
     }
     if (records->without_offset > 0) {
         kafka_warn(&report->warnings,
@@ -478,7 +470,6 @@ const struct kafka_table kafka_records_table = {
     .state_size = sizeof(struct records),
     .init = init,
     .on_message = on_message,
-    .on_reset = count_missed_pills,
     .finish = finish,
     .clear = clear,
 };

@@ -76,7 +76,7 @@ static const char *const problem_names[] = {
 
 struct group {
     struct kafka_cell *row;
-    uint64_t sequence; /* orders the first records; frame numbers restart with tshark -M */
+    uint64_t sequence; /* orders the first records, even within a frame */
     /* Cleared once the row has also been checked against the topic's later records. */
     const struct kafka_payload_baseline *baseline;
     enum kafka_payload_shape shape;
@@ -289,7 +289,6 @@ const struct kafka_table kafka_schemas_table = {
     .state_size = sizeof(struct schemas),
     .init = init,
     .on_message = on_message,
-    .on_reset = revise_groups,
     .finish = finish,
     .clear = clear,
 };

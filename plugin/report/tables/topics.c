@@ -445,14 +445,6 @@ static void for_each(GHashTable *set, GFunc callback, void *context)
     g_list_free(members);
 }
 
-static void settle(struct kafka_report *report)
-{
-    struct topics *topics = report->state;
-
-    for_each(topics->rows, settle_row, report);
-    for_each(topics->rows, resolve_row, topics);
-}
-
 static int compare_rows(const void *a, const void *b)
 {
     const struct key *one = a;
@@ -668,7 +660,8 @@ static void finish(struct kafka_report *report)
 {
     struct topics *topics = report->state;
 
-    settle(report);
+    for_each(topics->rows, settle_row, report);
+    for_each(topics->rows, resolve_row, topics);
     for_each(topics->offsets, resolve_offset, topics);
     g_hash_table_foreach(topics->offsets, sort_samples, NULL);
     for_each(topics->rows, mark_fetched, topics);
@@ -722,7 +715,6 @@ const struct kafka_table kafka_topics_table = {
     .state_size = sizeof(struct topics),
     .init = init,
     .on_message = on_message,
-    .on_reset = settle,
     .finish = finish,
     .clear = clear,
 };

@@ -237,7 +237,7 @@ static void set_logged(struct kafka_cell *cells, const struct row *row)
     cells[COLUMN_MARKER_OFFSET] = kafka_cell_nonnegative(transaction->marker_offset);
 }
 
-static void flush_transactions(struct kafka_report *report)
+static void finish(struct kafka_report *report)
 {
     const struct transactions *transactions = report->state;
 
@@ -256,8 +256,6 @@ static void flush_transactions(struct kafka_report *report)
         }
         kafka_report_add_row(report, cells);
     }
-    g_hash_table_remove_all(transactions->index);
-    g_ptr_array_set_size(transactions->rows, 0);
 }
 
 static void init(struct kafka_report *report)
@@ -286,7 +284,6 @@ const struct kafka_table kafka_transactions_table = {
     .state_size = sizeof(struct transactions),
     .init = init,
     .on_message = on_message,
-    .on_reset = flush_transactions,
-    .finish = flush_transactions,
+    .finish = finish,
     .clear = clear,
 };

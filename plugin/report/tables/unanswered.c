@@ -35,7 +35,6 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
 /* A request that may still get its response. */
 struct request {
     const struct kafka_exchange *exchange;
-    char *client;
     const struct kafka_connection *connection;
 };
 
@@ -56,9 +55,7 @@ static void drop_answered(GArray *requests)
 
     for (unsigned i = 0; i < requests->len; i++) {
         struct request *request = &g_array_index(requests, struct request, i);
-        if (is_answered(request->exchange)) {
-            g_free(request->client);
-        } else {
+        if (!is_answered(request->exchange)) {
             g_array_index(requests, struct request, count++) = *request;
         }
     }
@@ -78,8 +75,7 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
         drop_answered(unanswered->requests);
         unanswered->prune_at = 2 * unanswered->requests->len + 1024;
     }
-    const struct request request = {exchange, g_strdup(kafka_identity_name(message, KAFKA_IDENTITY_CLIENT_ID)),
-                                    message->connection};
+    const struct request request = {exchange, message->connection};
     g_array_append_val(unanswered->requests, request);
 }
 
@@ -114,10 +110,10 @@ static const char *find_reason(wmem_allocator_t *scope, const struct request *re
     return request->exchange->awaits_followers ? "waiting for this broker or a follower (acks=all)" : NULL;
 }
 
-/* Turns all outstanding requests into rows. */
-static void flush_requests(struct kafka_report *report, const char *default_reason)
+static void finish(struct kafka_report *report)
 {
-    struct unanswered *unanswered = report->state;
+    const struct unanswered *unanswered = report->state;
+    const char *default_reason = kafka_report_ends_with_reset(report) ? "in flight at a state reset (-M)" : NULL;
 
     drop_answered(unanswered->requests);
     for (unsigned i = 0; i < unanswered->requests->len; i++) {
@@ -129,26 +125,15 @@ static void flush_requests(struct kafka_report *report, const char *default_reas
             [COLUMN_FRAME] = kafka_cell_integer(request->exchange->request_frame),
             [COLUMN_AGE] = kafka_cell_if(age >= 0, kafka_cell_nanoseconds(age)),
             [COLUMN_API] = kafka_cell_string(kafka_api_text(request->exchange->api_key)),
-            [COLUMN_CLIENT_ID] = kafka_cell_string(request->client),
+            [COLUMN_CLIENT_ID] =
+                kafka_cell_string(kafka_exchange_name(report->scope, request->exchange, KAFKA_IDENTITY_CLIENT_ID)),
             [COLUMN_BROKER] = kafka_cell_broker(kafka_broker_handle(&request->connection->broker)),
             [COLUMN_REASON] = kafka_cell_string(reason != NULL ? reason : default_reason),
             [COLUMN_IDLE] = kafka_cell_if(delivery.idle > 0, kafka_cell_nanoseconds(delivery.idle)),
             [COLUMN_UNACKNOWLEDGED] = kafka_cell_boolean(delivery.is_unacknowledged),
         };
         kafka_report_add_row(report, row);
-        g_free(request->client);
     }
-    g_array_set_size(unanswered->requests, 0);
-}
-
-static void on_reset(struct kafka_report *report)
-{
-    flush_requests(report, "in flight at a state reset (-M)");
-}
-
-static void finish(struct kafka_report *report)
-{
-    flush_requests(report, NULL);
 }
 
 static void init(struct kafka_report *report)
@@ -162,9 +147,6 @@ static void clear(struct kafka_report *report)
 {
     struct unanswered *unanswered = report->state;
 
-    for (unsigned i = 0; i < unanswered->requests->len; i++) {
-        g_free(g_array_index(unanswered->requests, struct request, i).client);
-    }
     g_array_unref(unanswered->requests);
 }
 
@@ -176,7 +158,6 @@ const struct kafka_table kafka_unanswered_table = {
     .state_size = sizeof(struct unanswered),
     .init = init,
     .on_message = on_message,
-    .on_reset = on_reset,
     .finish = finish,
     .clear = clear,
 };

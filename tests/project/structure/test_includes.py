@@ -28,7 +28,9 @@ MAX_MODULES = 20
 INCLUDE = re.compile(r'^\s*#\s*include\s+(["<])([^">]+)[">]', re.MULTILINE)
 
 # The layers below host/ must be testable without epan or wiretap; wire/ may use GLib, but nothing of Wireshark.
-FORBIDDEN = {name: re.compile(r"<(epan|wiretap)|compat\.h") for names in LAYERS[1 : LAYERS.index(("host",))] for name in names}
+FORBIDDEN = {
+    name: re.compile(r"<(epan|wiretap)|compat\.h") for names in LAYERS[1 : LAYERS.index(("host",))] for name in names
+}
 FORBIDDEN["wire"] = re.compile(r"<(epan|wsutil|wiretap|wireshark|gmodule)|compat\.h")
 
 

@@ -12,7 +12,6 @@ def test_no_findings() -> None:
     healthy = capture("java-4.4-produce-fetch-gzip").path
     for path, options, start in [
         (healthy, [], "No findings (examined: "),
-        (healthy, ["-M", "30"], "No findings in what could be read"),
         (case("segment-not-captured"), [], "No findings in what could be read"),
         (case("tls-without-keys"), [], "No Kafka messages could be read\n"),
     ]:
