@@ -169,7 +169,7 @@ static void begin(struct dispatch *dispatch, struct kafka_findings *findings,
                   const struct kafka_findings_packet *packet)
 {
     if (findings->examined.last.frame != packet->at.frame) {
-        findings->reader = (struct kafka_reader){.options = packet->options};
+        findings->reader = (struct kafka_reader){.options = packet->options, .cache = findings->history->read_cache};
         findings->frame_bytes = 0;
     }
     if (findings->examined.messages++ == 0) {

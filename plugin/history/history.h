@@ -51,8 +51,9 @@ struct kafka_history {
     uint64_t findings_dropped;                       /* items that a detector forgot or ignored because of a bound */
     struct kafka_unchecked findings_unchecked;       /* keys and values that the detectors could not check */
     struct kafka_internal_log *internal;
-    struct kafka_schemas *schemas; /* borrowed, because it can outlive `scope`; may be NULL */
-    struct kafka_budget *budget;   /* the store's; needed to resolve payloads */
+    struct kafka_read_cache *read_cache; /* borrowed; for the batches of the current packet; may be NULL */
+    struct kafka_schemas *schemas;       /* borrowed, because it can outlive `scope`; may be NULL */
+    struct kafka_budget *budget;         /* the store's; needed to resolve payloads */
     /* Schema fields of Fetch responses, for fetch/response.c. */
     struct {
         const struct kafka_field *error;

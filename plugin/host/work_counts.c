@@ -8,6 +8,7 @@
 
 #include "history/inference.h"
 #include "payload/budget.h"
+#include "wire/record/reader.h"
 
 struct kafka_work kafka_work;
 
@@ -25,6 +26,8 @@ static void write_work(void)
         fprintf(file, "payloads %" PRIu64 "\n", kafka_work.payloads);
         fprintf(file, "examined %" PRIu64 "\n", kafka_work.examined);
         fprintf(file, "payload_units %" PRIu64 "\n", kafka_units_spent);
+        fprintf(file, "reader_checksums %" PRIu64 "\n", kafka_reader_checksums);
+        fprintf(file, "reader_decompressions %" PRIu64 "\n", kafka_reader_decompressions);
         fclose(file);
     }
 }

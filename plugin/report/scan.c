@@ -3,6 +3,47 @@
 
 #include "history/fetch/internal_topics.h"
 #include "host/preferences.h"
+#include "host/tree.h"
+
+static struct kafka_read_cache cache;
+static const wmem_allocator_t *cached_packet; /* identified by its pool; NULL if there is none */
+static unsigned table_count;                  /* running tables that read records */
+
+void kafka_scan_count_table(bool is_running)
+{
+    table_count = is_running ? table_count + 1 : table_count - 1;
+}
+
+static kafka_wmem_result on_packet_freed(wmem_allocator_t *pool _U_, wmem_cb_event_t event _U_, void *context _U_)
+{
+    kafka_read_cache_clear(&cache);
+    cached_packet = NULL;
+    return false;
+}
+
+/* The GUI keeps the selected packet while it dissects others, so the cache may still belong to that one. */
+static void begin_packet(const packet_info *pinfo, unsigned readers)
+{
+    kafka_read_cache_clear(&cache);
+    cache = (struct kafka_read_cache){readers, .max_bytes = kafka_options().max_decompressed_packet};
+    cached_packet = pinfo->pool;
+    wmem_register_callback(pinfo->pool, on_packet_freed, NULL);
+}
+
+void kafka_scan_share_reads(packet_info *pinfo, struct kafka_history *history)
+{
+    if (cached_packet == pinfo->pool) {
+        return;
+    }
+    unsigned readers = table_count > 0 && !kafka_is_preparatory_pass(pinfo) ? table_count : 0;
+    if (history->findings != NULL || kafka_wants_findings()) {
+        readers++;
+    }
+    history->read_cache = readers > 0 ? &cache : NULL;
+    if (readers > 0) {
+        begin_packet(pinfo, readers);
+    }
+}
 
 static void count(struct kafka_omission *omission, uint32_t frame)
 {
@@ -19,6 +60,10 @@ void kafka_scan_begin(struct kafka_scan *scan, const struct kafka_tapped *messag
         scan->reader.budget = (struct kafka_read_budget){0};
         scan->bytes = 0;
     }
+    if (table_count > 1 && cached_packet != message->pinfo->pool) {
+        begin_packet(message->pinfo, table_count);
+    }
+    scan->reader.cache = cached_packet == message->pinfo->pool ? &cache : NULL;
     scan->bytes += message->bytes.captured;
     scan->reader.options = kafka_options();
     scan->reader.max_records = kafka_reader_max_records(kafka_max_items(), scan->bytes);

@@ -62,6 +62,9 @@ void kafka_report_start(struct kafka_report *report, const struct kafka_format *
             kafka_writer_add_column(report->writer, column, i);
         }
     }
+    if (table->reads_records) {
+        kafka_scan_count_table(true);
+    }
     if (table->init != NULL) {
         table->init(report);
     }
@@ -241,6 +244,9 @@ static void stop(struct kafka_report *report)
 {
     if (report->table->clear != NULL) {
         report->table->clear(report);
+    }
+    if (report->table->reads_records) {
+        kafka_scan_count_table(false);
     }
     kafka_writer_free(report->writer);
     g_ptr_array_unref(report->rows);

@@ -42,6 +42,7 @@ struct kafka_table {
     const struct kafka_format *text_format; /* NULL for aligned columns */
     /* Rows are written at once, with the names known so far. Otherwise they are stored and resolved at the end. */
     bool is_streaming;
+    bool reads_records;      /* calls kafka_scan_entries() */
     bool supports_log_files; /* otherwise the table receives no chunks, and a warning replaces its output */
     size_t state_size;
 

@@ -92,13 +92,13 @@ static void on_entry(void *context, struct kafka_entries *entries)
     struct set_context *ctx = context;
     struct kafka_totals *totals = ctx->totals;
     const struct kafka_record_set_entry *entry = &entries->entry;
-    struct kafka_buffer *decompressed = &entries->reader->buffer;
+    struct kafka_reader *reader = entries->reader;
     bool is_batch = entry->kind == KAFKA_ENTRY_BATCH;
     enum kafka_codec codec =
         kafka_entry_has_header(entry) ? kafka_attributes_codec(kafka_entry_attributes(entry)) : KAFKA_CODEC_NONE;
 
     ctx->epoch = is_batch ? entry->batch.leader_epoch : -1;
-    decompressed->size = 0;
+    reader->decompressed_size = 0;
     kafka_entries_count(entries, ctx->decompress && entries->result == KAFKA_READ_OK, on_range, ctx);
     totals->corrupt_batches += entries->result == KAFKA_READ_CORRUPT;
     if (entries->result == KAFKA_READ_CORRUPT || !kafka_entry_has_header(entry)) {
@@ -108,8 +108,8 @@ static void on_entry(void *context, struct kafka_entries *entries)
     totals->batches++;
     totals->bytes += size;
     if (codec != KAFKA_CODEC_NONE) {
-        size = decompressed->size > 0 && entries->result == KAFKA_READ_OK
-                   ? (int64_t)decompressed->size + (is_batch ? KAFKA_BATCH_RECORDS : 0)
+        size = reader->decompressed_size > 0 && entries->result == KAFKA_READ_OK
+                   ? (int64_t)reader->decompressed_size + (is_batch ? KAFKA_BATCH_RECORDS : 0)
                    : -1;
     }
     add_known(&totals->uncompressed_bytes, size);

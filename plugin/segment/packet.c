@@ -7,6 +7,7 @@
 #include <epan/exceptions.h>
 
 #include "report/message.h"
+#include "report/scan.h"
 #include "segment/index_items.h"
 #include "segment/summary.h"
 #include "payload/store/registry.h"
@@ -266,6 +267,9 @@ static int dissect_chunk(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, vo
     if (chunk.header.partition >= 0) {
         chunk.topic_partition.topic =
             (struct kafka_topic_ref){(const uint8_t *)chunk.header.topic, chunk.header.topic_length, false};
+    }
+    if (!pinfo->fd->visited) {
+        kafka_scan_share_reads(pinfo, kafka_capture);
     }
     if (!pinfo->fd->visited && chunk.header.kind == KAFKA_CHUNK_ENTRY) {
         size_t budget = KAFKA_FIND_MAX_BYTES;

@@ -36,6 +36,7 @@
 #include "history/track.h"
 #include "view/secrets.h"
 #include "report/message.h"
+#include "report/scan.h"
 #include "host/tree.h"
 #include "host/tcp.h"
 
@@ -314,6 +315,7 @@ static struct kafka_pdu *track_pdu(struct kafka_call *call, size_t offset, size_
     };
     struct kafka_findings_packet packet;
 
+    kafka_scan_share_reads(call->pinfo, kafka_capture);
     kafka_track(kafka_capture, &message);
     if (kafka_findings_prepare(call->pinfo, &packet)) {
         kafka_findings_track(kafka_capture->findings, &packet, call->connection, pdu, &bytes);

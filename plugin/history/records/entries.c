@@ -19,8 +19,8 @@ bool kafka_entries_next(struct kafka_entries *entries)
     }
     bool has_bad_length = entry->status != KAFKA_ITEM_COMPLETE &&
                           kafka_reader_resynchronize(&entries->reader->budget, &entries->cursor, entry);
-    entries->result = has_bad_length ? KAFKA_READ_CORRUPT
-                                     : kafka_reader_check(&entries->reader->options, entry, entries->cursor.data);
+    entries->result =
+        has_bad_length ? KAFKA_READ_CORRUPT : kafka_reader_check(entries->reader, entry, entries->cursor.data);
     if (entries->result == KAFKA_READ_PARTIAL) {
         if (origin == KAFKA_SET_FETCH || origin == KAFKA_SET_SHARE_FETCH) {
             return false;

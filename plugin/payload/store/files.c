@@ -120,7 +120,7 @@ static void add_segment(struct kafka_schemas *schemas, const struct file *file)
     const struct kafka_cursor records =
         kafka_open_span((const uint8_t *)file->data, &(struct kafka_span){.length = file->size});
 
-    kafka_registry_add_records(schemas, &records, &(struct kafka_schema_source){file->name, 0, KAFKA_ID_ANY});
+    kafka_registry_add_records(schemas, &records, &(struct kafka_schema_source){file->name, 0, KAFKA_ID_ANY}, NULL);
 }
 
 static void read_file(struct kafka_schemas *schemas, const char *path)

@@ -202,6 +202,7 @@ static json_t *load(struct kafka_schemas *schemas, const char *text, size_t size
 struct record_context {
     struct kafka_schemas *schemas;
     const struct kafka_schema_source *source;
+    struct kafka_read_cache *cache;
     struct kafka_reader reader;
 };
 
@@ -242,10 +243,11 @@ static enum kafka_read_result read_entry(struct record_context *ctx, const struc
         .options = kafka_budget_options(budget, account),
         .max_records = (uint32_t)MIN(account->read.records + kafka_budget_available(budget, account), UINT32_MAX),
         .budget = account->read,
+        .cache = ctx->cache,
     };
     reader->options.verify_checksums = true;
     reader->options.show_passwords = true;
-    enum kafka_read_result result = kafka_reader_check(&reader->options, entry, data);
+    enum kafka_read_result result = kafka_reader_check(reader, entry, data);
     if (result == KAFKA_READ_OK) {
         result = kafka_reader_read(reader, entry, data, NULL, on_record, ctx);
     }
@@ -255,9 +257,9 @@ static enum kafka_read_result read_entry(struct record_context *ctx, const struc
 }
 
 void kafka_registry_add_records(struct kafka_schemas *schemas, const struct kafka_cursor *records,
-                                const struct kafka_schema_source *source)
+                                const struct kafka_schema_source *source, struct kafka_read_cache *cache)
 {
-    struct record_context ctx = {.schemas = schemas, .source = source};
+    struct record_context ctx = {.schemas = schemas, .source = source, .cache = cache};
     struct kafka_cursor cursor = *records;
     struct kafka_record_set_entry entry;
 
@@ -293,8 +295,12 @@ void kafka_registry_track_records(const struct kafka_history *history, const str
                                   const struct kafka_cursor *records, uint32_t frame)
 {
     if (has_schemas(history, topic, records)) {
+        if (history->read_cache != NULL) {
+            history->read_cache->readers++;
+        }
         kafka_registry_add_records(history->schemas, records,
-                                   &(struct kafka_schema_source){TOPIC " topic", frame, KAFKA_ID_ANY});
+                                   &(struct kafka_schema_source){TOPIC " topic", frame, KAFKA_ID_ANY},
+                                   history->read_cache);
     }
 }
 

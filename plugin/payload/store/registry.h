@@ -11,6 +11,7 @@
 #include "payload/schemas.h"
 #include "history/exchange_state.h"
 #include "wire/partitions.h"
+#include "wire/record/read_cache.h"
 
 /*
  * Adds the schema in a document, or those in an array of documents. `id` is the ID or GUID of a single document that
@@ -19,9 +20,9 @@
 bool kafka_registry_add(struct kafka_schemas *schemas, const json_t *document, const char *id,
                         const struct kafka_schema_source *source);
 
-/* Adds the schemas in a record set of the _schemas topic. */
+/* Adds the schemas in a record set of the _schemas topic. `cache` may be NULL. */
 void kafka_registry_add_records(struct kafka_schemas *schemas, const struct kafka_cursor *records,
-                                const struct kafka_schema_source *source);
+                                const struct kafka_schema_source *source, struct kafka_read_cache *cache);
 
 /* Calls kafka_registry_add_records() for fetched or stored records if `topic` is _schemas. First pass only. */
 void kafka_registry_track_records(const struct kafka_history *history, const struct kafka_topic_ref *topic,

@@ -125,7 +125,7 @@ static void set_checks(const struct kafka_report *report, struct kafka_cell *row
     int64_t records = 0;
 
     if (entries->reader->options.verify_checksums &&
-        (is_valid || kafka_entry_verify_crc(&entries->entry, entries->cursor.data, &is_valid))) {
+        (is_valid || kafka_reader_verify_crc(entries->reader, &entries->entry, entries->cursor.data, &is_valid))) {
         row[KAFKA_BATCHES_VALID] = kafka_cell_boolean(is_valid);
     }
     if (report->options[OPTION_DECOMPRESS].number != 0) {
@@ -194,6 +194,7 @@ const struct kafka_table kafka_batches_table = {
     .option_count = array_length(options),
     .text_format = &kafka_dump_log_format,
     .is_streaming = true,
+    .reads_records = true,
     .supports_log_files = true,
     .state_size = sizeof(struct batches),
     .on_message = on_message,

@@ -195,5 +195,6 @@ const struct kafka_table kafka_partitions_table = {
     .column_count = array_length(columns),
     .default_format = "json",
     .is_streaming = true,
+    .reads_records = true,
     .on_message = on_message,
 };

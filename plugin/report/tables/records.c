@@ -466,6 +466,7 @@ const struct kafka_table kafka_records_table = {
     .option_count = array_length(options),
     .default_format = "json",
     .is_streaming = true,
+    .reads_records = true,
     .supports_log_files = true,
     .state_size = sizeof(struct records),
     .init = init,

@@ -285,6 +285,7 @@ const struct kafka_table kafka_schemas_table = {
     .column_count = array_length(columns),
     .options = options,
     .option_count = array_length(options),
+    .reads_records = true,
     .supports_log_files = true,
     .state_size = sizeof(struct schemas),
     .init = init,

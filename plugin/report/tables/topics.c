@@ -711,6 +711,7 @@ const struct kafka_table kafka_topics_table = {
     .options = options,
     .option_count = array_length(options),
     .dialog_arguments = ",decompress=yes",
+    .reads_records = true,
     .supports_log_files = true,
     .state_size = sizeof(struct topics),
     .init = init,

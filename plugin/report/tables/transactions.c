@@ -280,6 +280,7 @@ const struct kafka_table kafka_transactions_table = {
     .dialog_order = "transactional_id frame time outcome partial duration records failed partitions",
     .columns = columns,
     .column_count = array_length(columns),
+    .reads_records = true,
     .supports_log_files = true,
     .state_size = sizeof(struct transactions),
     .init = init,

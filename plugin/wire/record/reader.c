@@ -20,6 +20,9 @@ struct iteration {
     enum kafka_read_result result; /* the first failure */
 };
 
+uint64_t kafka_reader_checksums;
+uint64_t kafka_reader_decompressions;
+
 uint32_t kafka_reader_max_records(uint32_t max_items, size_t captured)
 {
     uint64_t bytes = MIN(captured, UINT32_MAX);
@@ -92,11 +95,26 @@ const struct kafka_record_topic *kafka_reader_masking_topic(const struct kafka_o
                : kafka_internal_detect_sensitive(data, key, value);
 }
 
-enum kafka_read_result kafka_reader_check(const struct kafka_options *options,
-                                          const struct kafka_record_set_entry *entry, const uint8_t *data)
+bool kafka_reader_verify_crc(const struct kafka_reader *reader, const struct kafka_record_set_entry *entry,
+                             const uint8_t *data, bool *is_valid)
 {
-    bool is_valid;
+    const struct kafka_read_key key = {data + entry->offset, entry->captured, KAFKA_CODEC_NONE};
+    const struct kafka_cached_read *cached = kafka_read_cache_find(reader->cache, &key);
 
+    if (cached != NULL) {
+        *is_valid = cached->is_valid;
+        return true;
+    }
+    if (!kafka_entry_verify_crc(entry, data, is_valid)) {
+        return false;
+    }
+    kafka_reader_checksums++;
+    kafka_read_cache_add(reader->cache, &(struct kafka_cached_read){key, .is_valid = *is_valid});
+    return true;
+}
+
+static enum kafka_read_result check_header(const struct kafka_record_set_entry *entry)
+{
     if (entry->status == KAFKA_ITEM_PARTIAL) {
         return KAFKA_READ_PARTIAL;
     }
@@ -107,8 +125,32 @@ enum kafka_read_result kafka_reader_check(const struct kafka_options *options,
         (entry->kind == KAFKA_ENTRY_BATCH && entry->batch.record_count < 0)) {
         return KAFKA_READ_CORRUPT;
     }
-    return options->verify_checksums && kafka_entry_verify_crc(entry, data, &is_valid) && !is_valid ? KAFKA_READ_CORRUPT
-                                                                                                    : KAFKA_READ_OK;
+    return KAFKA_READ_OK;
+}
+
+enum kafka_read_result kafka_reader_check(const struct kafka_reader *reader, const struct kafka_record_set_entry *entry,
+                                          const uint8_t *data)
+{
+    enum kafka_read_result result = check_header(entry);
+    bool is_valid;
+
+    if (result == KAFKA_READ_OK && reader->options.verify_checksums &&
+        kafka_reader_verify_crc(reader, entry, data, &is_valid) && !is_valid) {
+        return KAFKA_READ_CORRUPT;
+    }
+    return result;
+}
+
+/* Like kafka_reader_check(), for a record inside a wrapper. It bypasses the cache, because its buffer is reused. */
+static bool is_valid_inner_record(const struct kafka_options *options, const struct kafka_record_set_entry *entry,
+                                  const uint8_t *data)
+{
+    bool is_valid;
+
+    return entry->kind == KAFKA_ENTRY_LEGACY_RECORD &&
+           kafka_attributes_codec(entry->legacy_record.attributes) == KAFKA_CODEC_NONE &&
+           check_header(entry) == KAFKA_READ_OK &&
+           (!options->verify_checksums || !kafka_entry_verify_crc(entry, data, &is_valid) || is_valid);
 }
 
 static void fail(struct iteration *it, enum kafka_read_result result)
@@ -154,21 +196,46 @@ static void emit(struct iteration *it, struct kafka_span key, struct kafka_span 
     free(masked);
 }
 
-/* Decompresses into the reader's buffer, which becomes the base of the records. Returns whether there is output. */
-static bool decompress(struct iteration *it, enum kafka_codec codec, size_t offset, size_t size)
+/* The output is valid until the reader decompresses again. */
+static struct kafka_cached_read decompress_once(struct kafka_reader *reader, const struct kafka_read_key *key)
 {
-    struct kafka_reader *reader = it->reader;
+    const struct kafka_cached_read *cached = kafka_read_cache_find(reader->cache, key);
+    size_t limit = kafka_reader_output_limit(&reader->options, &reader->budget);
     struct kafka_decompress_result result;
 
-    reader->buffer.size = 0;
-    if (!kafka_reader_decompress(&reader->options, &reader->budget, codec, it->record.data + offset, size,
-                                 &reader->buffer, &result)) {
-        bool is_limit = result.error == KAFKA_DECOMPRESS_LIMIT || result.error == KAFKA_DECOMPRESS_WINDOW ||
-                        result.error == KAFKA_DECOMPRESS_MEMORY;
+    /* Each reader has its own budget, and another limit can lead to another outcome. */
+    if (cached != NULL &&
+        (cached->limit == limit || (cached->error == KAFKA_DECOMPRESS_NONE && cached->produced <= limit))) {
+        reader->budget.decompressed += cached->produced;
+        return *cached;
+    }
+    kafka_reader_decompressions++;
+    (void)kafka_reader_decompress(&reader->options, &reader->budget, key->codec, key->input, key->size, &reader->buffer,
+                                  &result);
+    const struct kafka_cached_read read = {.key = *key,
+                                           .error = result.error,
+                                           .limit = limit,
+                                           .produced = result.produced,
+                                           .output = reader->buffer.data,
+                                           .output_size = reader->buffer.size};
+    kafka_read_cache_add(reader->cache, &read);
+    return read;
+}
+
+/* Makes the decompressed data the base of the records. Returns whether there is any. */
+static bool decompress(struct iteration *it, enum kafka_codec codec, size_t offset, size_t size)
+{
+    const struct kafka_cached_read read =
+        decompress_once(it->reader, &(struct kafka_read_key){it->record.data + offset, size, codec});
+
+    if (read.error != KAFKA_DECOMPRESS_NONE) {
+        bool is_limit = read.error == KAFKA_DECOMPRESS_LIMIT || read.error == KAFKA_DECOMPRESS_WINDOW ||
+                        read.error == KAFKA_DECOMPRESS_MEMORY;
         fail(it, is_limit ? KAFKA_READ_OVERSIZED : KAFKA_READ_CORRUPT);
     }
-    it->record.data = reader->buffer.data;
-    return reader->buffer.size > 0;
+    it->record.data = read.output;
+    it->reader->decompressed_size = read.output_size;
+    return read.output_size > 0;
 }
 
 static void read_batch(struct iteration *it, const struct kafka_batch *batch)
@@ -183,7 +250,7 @@ static void read_batch(struct iteration *it, const struct kafka_batch *batch)
         kafka_records_init(&records, batch, &cursor);
     } else {
         (void)decompress(it, codec, batch->offset + KAFKA_BATCH_RECORDS, batch->captured - KAFKA_BATCH_RECORDS);
-        kafka_records_init_decompressed(&records, batch, it->record.data, it->reader->buffer.size,
+        kafka_records_init_decompressed(&records, batch, it->record.data, it->reader->decompressed_size,
                                         it->result == KAFKA_READ_OK);
     }
     it->record.v2 = &record;
@@ -202,7 +269,6 @@ static void read_batch(struct iteration *it, const struct kafka_batch *batch)
 
 static void read_wrapper(struct iteration *it, const struct kafka_legacy_record *outer)
 {
-    const struct kafka_buffer *buffer = &it->reader->buffer;
     struct kafka_record_set_entry entry;
     struct kafka_wrapper wrapper;
 
@@ -211,13 +277,13 @@ static void read_wrapper(struct iteration *it, const struct kafka_legacy_record 
         fail(it, KAFKA_READ_CORRUPT);
         return;
     }
-    struct kafka_cursor cursor = {.data = buffer->data, .limit = buffer->size, .captured = buffer->size};
+    size_t size = it->reader->decompressed_size;
+    struct kafka_cursor cursor = {.data = it->record.data, .limit = size, .captured = size};
     bool is_complete = it->result == KAFKA_READ_OK;
-    kafka_wrapper_read(&wrapper, outer, buffer->data, buffer->size, is_complete);
+    kafka_wrapper_read(&wrapper, outer, cursor.data, size, is_complete);
     for (; kafka_record_set_next(&cursor, &entry) != KAFKA_ITEM_END && charge_record(it); it->record.index++) {
         const struct kafka_legacy_record *inner = &entry.legacy_record;
-        if (entry.kind != KAFKA_ENTRY_LEGACY_RECORD || kafka_attributes_codec(inner->attributes) != KAFKA_CODEC_NONE ||
-            kafka_reader_check(&it->reader->options, &entry, buffer->data) != KAFKA_READ_OK) {
+        if (!is_valid_inner_record(&it->reader->options, &entry, cursor.data)) {
             fail(it, KAFKA_READ_CORRUPT);
             continue;
         }

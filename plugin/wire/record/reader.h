@@ -7,6 +7,7 @@
 #define KAFKA_WIRE_RECORD_READER_H
 
 #include "wire/options.h"
+#include "wire/record/read_cache.h"
 #include "wire/record/record.h"
 #include "wire/record/record_set.h"
 #include "wire/schema/schema.h"
@@ -18,13 +19,19 @@ struct kafka_read_budget {
     uint32_t records;    /* records parsed */
 };
 
-/* Set `options` and `max_records`, zero the rest, and release `buffer` with kafka_buffer_free(). */
+/* Set `options`, `max_records` and optionally `cache`, zero the rest, and release `buffer` with kafka_buffer_free(). */
 struct kafka_reader {
     struct kafka_options options;
     uint32_t max_records; /* limit for budget.records */
     struct kafka_read_budget budget;
-    struct kafka_buffer buffer; /* decompressed payload of the entry that was read last */
+    struct kafka_read_cache *cache; /* saves work, but changes neither results nor `budget`; may be NULL */
+    struct kafka_buffer buffer;
+    size_t decompressed_size; /* of the last compressed entry, in bytes */
 };
+
+/* What all readers have computed since the process started, for tests. Excludes the records inside legacy wrappers. */
+extern uint64_t kafka_reader_checksums;
+extern uint64_t kafka_reader_decompressions;
 
 enum kafka_read_result {
     KAFKA_READ_OK,
@@ -82,9 +89,13 @@ const struct kafka_record_topic *kafka_reader_masking_topic(const struct kafka_o
                                                             const struct kafka_span *key,
                                                             const struct kafka_span *value);
 
+/* Like kafka_entry_verify_crc(), using the reader's cache. */
+bool kafka_reader_verify_crc(const struct kafka_reader *reader, const struct kafka_record_set_entry *entry,
+                             const uint8_t *data, bool *is_valid);
+
 /* Validates an entry by its header and, if the options ask for it, its checksum. `data` is the entry's buffer. */
-enum kafka_read_result kafka_reader_check(const struct kafka_options *options,
-                                          const struct kafka_record_set_entry *entry, const uint8_t *data);
+enum kafka_read_result kafka_reader_check(const struct kafka_reader *reader, const struct kafka_record_set_entry *entry,
+                                          const uint8_t *data);
 
 /*
  * Invokes `callback` for each complete data record of an entry that is complete or truncated. Does not repeat

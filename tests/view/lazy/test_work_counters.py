@@ -79,7 +79,7 @@ def test_everything_is_done_once() -> None:
     assert 0 < batches < records
     work = count_work(COMPRESSED, "-V")
     assert work.pop("payload_units") >= work.pop("payloads") >= records
-    assert work == {
+    assert work == NO_WORK | {
         "examined": 0,
         "checksums": batches,
         "decompressions": batches,
