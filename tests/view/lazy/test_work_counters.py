@@ -79,13 +79,15 @@ def test_everything_is_done_once() -> None:
     assert 0 < batches < records
     work = count_work(COMPRESSED, "-V")
     assert work.pop("payload_units") >= work.pop("payloads") >= records
-    assert work == NO_WORK | {
+    assert work == {
         "examined": 0,
         "checksums": batches,
         "decompressions": batches,
         "record_walks": batches,
         "records": records,
         "assumptions": 0,
+        "reader_checksums": 0,
+        "reader_decompressions": 0,
     }
 
 
