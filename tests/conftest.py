@@ -9,8 +9,8 @@ import pytest
 
 from tests.common.tshark import Tshark, plugin_dir, scratch_dir
 
-# Show the compared values when an assertion in this module fails.
-pytest.register_assert_rewrite("tests.common.dump_checks")
+# Show the compared values when an assertion in these modules fails.
+pytest.register_assert_rewrite("tests.common.dump_checks", "tests.report.findings.sides")
 
 
 @pytest.fixture(scope="session")
