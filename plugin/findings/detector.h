@@ -18,6 +18,7 @@
  * sender live as long as the history.
  */
 struct kafka_observation {
+    const struct kafka_decoded *decoded; /* TRANSITIONAL: replaces this whole struct */
     struct kafka_history *history;
     wmem_allocator_t *pool;                    /* freed after the packet */
     const struct kafka_connection *connection; /* NULL only in a log file */
@@ -27,7 +28,7 @@ struct kafka_observation {
     const struct kafka_sender *sender;         /* of the request; never NULL */
     struct kafka_message_info info;            /* in a log file, api_key is -1 and there is no body */
     wmem_array_t *sets;                        /* struct kafka_record_set, or NULL */
-    struct kafka_error_totals errors;          /* of a response; not yet set in on_error */
+    struct kafka_response_errors errors;       /* of a response; not yet set in on_error */
 };
 
 /* The hooks are called in this order. All but `create` and `report` are optional. */

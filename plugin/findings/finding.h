@@ -6,7 +6,7 @@
 #include "findings/kinds.h"
 #include "history/history.h"
 #include "history/message_info.h"
-#include "history/topics.h"
+#include "model/topics.h"
 
 #define KAFKA_EVIDENCE_FRAMES 8
 

@@ -6,7 +6,8 @@
 #include "findings/detector.h"
 #include "findings/fold.h"
 #include "net/connections.h"
-#include "history/topic_ids.h"
+#include "model/topic_ids.h"
+#include "containers/list.h"
 
 #define ADDRESS(name) &kafka_##name##_detector,
 static const struct kafka_detector *const detectors[] = {KAFKA_FINDING_LIST(KAFKA_SKIP, ADDRESS)};
@@ -92,9 +93,9 @@ static void dispatch_entry(struct dispatch *dispatch, const struct kafka_topic *
         wants_records = wants_records || each->wants_records;
     }
     if (wants_records) {
-        kafka_entries_read(entries,
-                           kafka_internal_topic_find(dispatch->seen.history->topic_ids, &entries->set->ref.topic),
-                           dispatch_record, dispatch);
+        kafka_entries_read(
+            entries, kafka_internal_topic_find(dispatch->seen.history->model->topic_ids, &entries->set->ref.topic),
+            dispatch_record, dispatch);
     }
     for (const struct instance *each = dispatch->detectors; each->hooks != NULL; each++) {
         if (each->hooks->on_entry_end != NULL) {
@@ -134,12 +135,12 @@ static void track_inference(const struct dispatch *dispatch, const struct kafka_
     const struct kafka_history *history = dispatch->seen.history;
     const struct kafka_key keys[] = {{.refs = {name}}, {.refs = {name, dispatch->seen.sender->client_id}}};
 
-    if (!kafka_topic_ids_is_inferred(history->topic_ids, id)) {
+    if (!kafka_topic_ids_is_inferred(history->model->topic_ids, id)) {
         return;
     }
     for (size_t i = 0; i < G_N_ELEMENTS(keys); i++) {
         struct kafka_topic_ref *stored = kafka_lru_get(dispatch->findings->inferred, &keys[i]);
-        *stored = kafka_topic_intern(history->topics, id)->ref;
+        *stored = kafka_topic_intern(history->model->topics, id)->ref;
     }
 }
 
@@ -152,7 +153,8 @@ static void dispatch_sets(struct dispatch *dispatch, bool is_corrupt)
     for (unsigned i = 0; sets != NULL && i < wmem_array_get_count(sets); i++) {
         const struct kafka_record_set *set = wmem_array_index(sets, i);
         const struct kafka_topic *previous = cache.topic;
-        const struct kafka_topic *topic = kafka_topic_intern_cached(findings->history->topics, &cache, &set->ref.topic);
+        const struct kafka_topic *topic =
+            kafka_topic_intern_cached(findings->history->model->topics, &cache, &set->ref.topic);
         if (topic != previous) {
             track_inference(dispatch, &set->ref.topic, topic);
         }
@@ -185,25 +187,11 @@ static void begin(struct dispatch *dispatch, struct kafka_findings *findings,
                                                 .info = {.at = packet->at, .api_key = -1}};
 }
 
-static bool find_body(const struct kafka_pdu *pdu, const struct kafka_cursor *bytes, struct kafka_message_info *info)
-{
-    const struct kafka_api *api = pdu->exchange != NULL ? kafka_api_find(pdu->exchange->api_key) : NULL;
-
-    if (api == NULL) {
-        return false;
-    }
-    const struct kafka_cursor valid = kafka_pdu_valid_bytes(pdu, bytes);
-    info->api_key = api->key;
-    info->is_request = pdu->kind == KAFKA_PDU_REQUEST;
-    info->start = bytes->offset - KAFKA_LENGTH_SIZE;
-    return info->is_request ? kafka_find_request_body(&valid, &info->body)
-                            : kafka_find_response_body(&valid, api, pdu->exchange->api_version, &info->body);
-}
-
 void kafka_findings_track(struct kafka_findings *findings, const struct kafka_findings_packet *packet,
-                          const struct kafka_connection *connection, const struct kafka_pdu *pdu,
-                          const struct kafka_cursor *bytes)
+                          const struct kafka_decoded *message)
 {
+    const struct kafka_connection *connection = message->connection;
+    const struct kafka_pdu *pdu = message->pdu;
     const struct kafka_exchange *exchange = pdu->exchange;
     struct dispatch dispatch;
     struct kafka_observation *seen = &dispatch.seen;
@@ -212,19 +200,20 @@ void kafka_findings_track(struct kafka_findings *findings, const struct kafka_fi
         return;
     }
     begin(&dispatch, findings, packet);
-    if (!find_body(pdu, bytes, &seen->info)) {
+    if (message->info.body.message == NULL) {
         return;
     }
-    const struct kafka_set_source source = {seen->history,   connection,       exchange,
-                                            seen->info.body, seen->info.start, false};
+    seen->decoded = message;
+    seen->info = message->info;
     seen->connection = connection;
     seen->exchange = exchange;
     seen->pdu = pdu;
     seen->state = exchange->state != NULL ? exchange->state : &no_state;
     seen->sender = kafka_sender_get(seen->history, connection, exchange);
-    seen->sets = kafka_record_sets(packet->pool, &source);
-    if (!seen->info.is_request) {
-        seen->errors = kafka_each_error(exchange, exchange->api_key, &seen->info.body, dispatch_error, &dispatch);
+    seen->sets = kafka_record_sets(message);
+    seen->errors = *kafka_response_errors(message);
+    for (uint32_t i = 0; i < kafka_list_count(seen->errors.list); i++) {
+        dispatch_error(&dispatch, wmem_array_index(seen->errors.list, i));
     }
     for (const struct instance *each = dispatch.detectors; each->hooks != NULL; each++) {
         if (each->hooks->on_message != NULL) {
@@ -250,7 +239,7 @@ void kafka_findings_track_log(struct kafka_findings *findings, const struct kafk
 static void resolve_topic(const struct kafka_findings *findings, const struct kafka_finding_report *report,
                           struct kafka_finding *finding)
 {
-    const struct kafka_topic_ids *ids = report->history->topic_ids;
+    const struct kafka_topic_ids *ids = report->history->model->topic_ids;
     const struct kafka_topic *topic = wmem_map_lookup(report->topics, finding->topic);
 
     if (topic == NULL) {
@@ -258,7 +247,7 @@ static void resolve_topic(const struct kafka_findings *findings, const struct ka
     }
     const struct kafka_topic_ref *id =
         kafka_lru_find(findings->inferred, &(struct kafka_key){.refs = {topic, finding->client_id}});
-    bool is_withdrawn = id != NULL && kafka_topic_intern_name(report->history->topics, id) != topic;
+    bool is_withdrawn = id != NULL && kafka_topic_intern_name(report->history->model->topics, id) != topic;
     finding->topic_ref = id != NULL && !is_withdrawn ? *id : topic->ref;
     if (is_withdrawn || kafka_topic_ids_is_inferred(ids, &finding->topic_ref)) {
         finding->summary = wmem_strdup_printf(report->scope, "%s; the topic name%s %s", finding->summary,

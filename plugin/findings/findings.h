@@ -6,6 +6,7 @@
 #include "history/connection.h"
 #include "findings/finding.h"
 #include "wire/record/reader.h"
+#include "history/decoded.h"
 
 /* What the detectors have seen. */
 struct kafka_examined {
@@ -30,10 +31,9 @@ struct kafka_findings;
 /* Creates all detectors, or `only` that one if it is not NULL. They live as long as the history. */
 struct kafka_findings *kafka_findings_new(struct kafka_history *history, const struct kafka_detector *only);
 
-/* Passes a PDU to the detectors, after kafka_track(). `bytes` is positioned after the length prefix. */
+/* Passes a message that kafka_track() has returned to the detectors. */
 void kafka_findings_track(struct kafka_findings *findings, const struct kafka_findings_packet *packet,
-                          const struct kafka_connection *connection, const struct kafka_pdu *pdu,
-                          const struct kafka_cursor *bytes);
+                          const struct kafka_decoded *message);
 
 /* Passes the record sets of a log file's chunk to the detectors. `is_corrupt`: it has no recognizable entry. */
 void kafka_findings_track_log(struct kafka_findings *findings, const struct kafka_findings_packet *packet,

@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-#include "history/topic_ids.h"
+#include "model/topic_ids.h"
 
 struct kafka_finding *kafka_finding_add(struct kafka_finding_report *report, enum kafka_finding_kind kind,
                                         const struct kafka_evidence *evidence, const char *format, ...)
@@ -30,13 +30,14 @@ struct kafka_finding *kafka_finding_add(struct kafka_finding_report *report, enu
 static bool is_unnamed(const struct kafka_finding_report *report, const struct kafka_topic *topic)
 {
     return topic != NULL && topic->ref.is_id &&
-           kafka_topic_ids_find(report->history->topic_ids, topic->ref.bytes) == NULL;
+           kafka_topic_ids_find(report->history->model->topic_ids, topic->ref.bytes) == NULL;
 }
 
 const char *kafka_describe_topic(const struct kafka_finding_report *report, const struct kafka_topic *topic)
 {
-    const char *text = topic != NULL ? kafka_topic_ids_text(report->history->topic_ids, report->scope, &topic->ref)
-                                     : "an unknown topic";
+    const char *text = topic != NULL
+                           ? kafka_topic_ids_text(report->history->model->topic_ids, report->scope, &topic->ref)
+                           : "an unknown topic";
 
     if (is_unnamed(report, topic)) {
         text = wmem_strdup_printf(report->scope, "topic ID %s", text);

@@ -102,7 +102,7 @@ const char *kafka_describe_endpoint(const struct kafka_finding_report *report, c
 
 int32_t kafka_finding_broker_id(const struct kafka_finding_report *report, const struct kafka_broker_peer *peer)
 {
-    return peer != NULL ? kafka_brokers_find(report->history->brokers, peer, UINT32_MAX, true) : -1;
+    return peer != NULL ? kafka_brokers_find(report->history->model->brokers, peer, UINT32_MAX, true) : -1;
 }
 
 const char *kafka_describe_broker(const struct kafka_finding_report *report, const struct kafka_broker_peer *peer)

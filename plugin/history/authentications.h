@@ -9,7 +9,7 @@
 #include <wsutil/wmem/wmem.h>
 
 #include "history/message_info.h"
-#include "history/identity.h"
+#include "model/identity.h"
 #include "wire/sasl.h"
 
 /* One authentication attempt: the handshake, if there is one, and its tokens. */

@@ -5,6 +5,7 @@
 #include "history/authentications.h"
 #include "net/connections.h"
 #include "containers/list.h"
+#include "model/clients.h"
 
 /* Fewer missing bytes than these may be just a FIN or a TLS alert. */
 #define MIN_LOST_RESPONSE     8
@@ -65,16 +66,34 @@ uint32_t kafka_connection_versions(const struct kafka_connection *connection, in
     return seen != NULL ? seen->versions : 0;
 }
 
-void kafka_connection_track_identity(struct kafka_connection *connection, struct kafka_exchange *exchange,
-                                     const struct kafka_cursor *cursor)
+void kafka_connection_track_identity(struct kafka_connection *connection, struct kafka_model *model,
+                                     struct kafka_exchange *exchange, const struct kafka_cursor *cursor)
 {
     struct kafka_cursor reader = *cursor;
     struct kafka_request_header header;
 
-    if (kafka_read_request_header(&reader, &header) == KAFKA_OK) {
-        exchange->identity = kafka_identity_track(&connection->identity, connection->scope, &header, &reader,
-                                                  kafka_authentications_user(connection->authentications));
+    if (kafka_read_request_header(&reader, &header) != KAFKA_OK) {
+        return;
     }
+    struct kafka_identity *identity = kafka_identity_track(&connection->identity, connection->scope, &header, &reader,
+                                                           kafka_authentications_user(connection->authentications));
+    if (identity->client == NULL) {
+        kafka_model_identify(model, identity, &connection->client_endpoint);
+    }
+    exchange->identity = identity;
+}
+
+const struct kafka_identity *kafka_connection_sender(struct kafka_connection *connection, struct kafka_model *model,
+                                                     const struct kafka_exchange *exchange)
+{
+    if (exchange != NULL && exchange->identity != NULL) {
+        return exchange->identity;
+    }
+    if (connection->anonymous == NULL) {
+        connection->anonymous = wmem_new0(connection->scope, struct kafka_identity);
+        kafka_model_identify(model, connection->anonymous, &connection->client_endpoint);
+    }
+    return connection->anonymous;
 }
 
 uint32_t kafka_connection_last_responded(const struct kafka_connection *connection)

@@ -6,14 +6,15 @@
 #ifndef KAFKA_HISTORY_CONNECTION_H
 #define KAFKA_HISTORY_CONNECTION_H
 
-#include "history/brokers.h"
+#include "model/brokers.h"
 #include "history/message_info.h"
 #include "history/in_flight.h"
 #include "history/times.h"
-#include "history/identity.h"
+#include "model/identity.h"
 #include "wire/cursor.h"
 #include "wire/guess.h"
 #include "wire/header.h"
+#include "model/model.h"
 
 enum kafka_pdu_kind {
     KAFKA_PDU_REQUEST,
@@ -107,7 +108,7 @@ struct kafka_direction {
 #define KAFKA_NO_PDU UINT32_MAX
 
 struct kafka_authentications;
-struct kafka_client;
+struct kafka_client_side;
 struct kafka_tcp;
 struct tcp_analysis;
 
@@ -128,9 +129,9 @@ struct kafka_connection {
     struct kafka_connection_blocks *blocks;  /* private to fetch/blocked.c */
     const struct tcp_analysis *tcp_analysis; /* the TCP dissector's state; NULL until first needed */
     uint32_t first_frame;                    /* first frame recognized as Kafka, or 0 */
-    const struct kafka_client *client;       /* client side (stream/roles.c); NULL if unknown */
+    const struct kafka_client_side *client;  /* client side (stream/roles.c); NULL if unknown */
     struct kafka_endpoint client_endpoint;   /* length 0 if unknown */
-    struct kafka_client_state *client_state; /* shared by a client's connections; NULL until first needed */
+    struct kafka_identity *anonymous;        /* the sender of missing requests; NULL until first needed */
     struct kafka_broker_peer broker;
     uint32_t proxy_size;                           /* size of the PROXY header before the first request */
     bool is_replication;                           /* a follower has sent a Fetch request on this connection */
@@ -138,8 +139,8 @@ struct kafka_connection {
     bool sasl_handshake_pending;                   /* the last request was SaslHandshake v0 and is unanswered */
     bool sasl_tokens;                              /* raw tokens follow a SaslHandshake v0 response (KIP-43, KIP-152) */
     struct kafka_authentications *authentications; /* NULL until SASL is seen */
-    const struct kafka_identity *identity;         /* list of identities, newest first, or NULL */
-    wmem_map_t *groups;                            /* group ID → struct kafka_group, or NULL */
+    struct kafka_identity *identity;               /* list of identities, newest first, or NULL */
+    wmem_map_t *groups;                            /* group ID → struct kafka_classic_protocol, or NULL */
     struct kafka_direction directions[2];          /* [0] to the client, [1] to the broker */
     /* PDUs in frame order. Blocks avoid both per-PDU overhead and copying on growth. */
     struct kafka_pdu *pdus[KAFKA_PDU_BLOCKS];
@@ -187,8 +188,12 @@ void kafka_connection_complete_request(struct kafka_connection *connection, stru
                                        const struct kafka_frame_time *now, const struct kafka_cursor *cursor);
 
 /* Sets exchange->identity from a request. `cursor` is positioned after the length prefix. First pass only. */
-void kafka_connection_track_identity(struct kafka_connection *connection, struct kafka_exchange *exchange,
-                                     const struct kafka_cursor *cursor);
+void kafka_connection_track_identity(struct kafka_connection *connection, struct kafka_model *model,
+                                     struct kafka_exchange *exchange, const struct kafka_cursor *cursor);
+
+/* Returns the identity of an exchange (may be NULL) or else one that has only the client's address; never NULL. */
+const struct kafka_identity *kafka_connection_sender(struct kafka_connection *connection, struct kafka_model *model,
+                                                     const struct kafka_exchange *exchange);
 
 /* Returns the versions of an API used in requests before `frame`, as a mask with bit n set for version n. */
 uint32_t kafka_connection_versions(const struct kafka_connection *connection, int16_t api_key, uint32_t frame);

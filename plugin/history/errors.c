@@ -3,6 +3,7 @@
 
 #include "history/forwarded.h"
 #include "history/exchange_state.h"
+#include "containers/list.h"
 
 /* The walker nests at most 32 structs. */
 #define MAX_DEPTH 34
@@ -26,9 +27,8 @@ struct level {
 struct walk {
     const struct kafka_exchange_state *state; /* may be NULL */
     const struct kafka_cursor *bytes;
-    kafka_error_cb *callback;
-    void *context;
-    struct kafka_error_totals totals;
+    wmem_allocator_t *pool;
+    struct kafka_response_errors totals;
     enum kafka_meaning resource_meaning; /* what the next resource name is */
     struct level *level;                 /* top of the stack */
 };
@@ -52,7 +52,7 @@ static void end_level(struct walk *walk)
         if (level->codes[i] != 0) {
             level->subject.code = level->codes[i];
             level->subject.field = level->fields[i];
-            walk->callback(walk->context, &level->subject);
+            kafka_list_add(&walk->totals.list, walk->pool, &level->subject, sizeof level->subject);
         }
     }
     if (level->code_count > 0) {
@@ -172,16 +172,16 @@ static bool walk_body(struct walk *walk, const struct kafka_body *body, const st
     return result == KAFKA_WALK_COMPLETE;
 }
 
-struct kafka_error_totals kafka_each_error(const struct kafka_exchange *exchange, int16_t api_key,
-                                           const struct kafka_body *body, kafka_error_cb *callback, void *context)
+static struct kafka_response_errors find_errors(const struct kafka_decoded *response)
 {
+    const struct kafka_exchange *exchange = response->exchange;
+    const struct kafka_body *body = &response->info.body;
+    int16_t api_key = response->info.api_key;
     const struct kafka_exchange_state *state = exchange != NULL ? exchange->state : NULL;
     const struct kafka_forwarded *forwarded = state != NULL ? state->forwarded : NULL;
-    const struct kafka_identity *sender = forwarded != NULL  ? forwarded->identity
-                                          : exchange != NULL ? exchange->identity
-                                                             : NULL;
+    const struct kafka_identity *sender = forwarded != NULL ? forwarded->identity : response->sender;
     struct level levels[MAX_DEPTH];
-    struct walk walk = {.state = state, .callback = callback, .context = context, .level = levels};
+    struct walk walk = {.state = state, .pool = response->pool, .level = levels};
     struct kafka_response_error subject = {.is_forwarded = forwarded != NULL, .ref.partition = -1};
     struct kafka_body inner;
     bool lacks_inner = api_key == KAFKA_API_ENVELOPE;
@@ -200,4 +200,23 @@ struct kafka_error_totals kafka_each_error(const struct kafka_exchange *exchange
     /* A rejected Envelope has no embedded response. */
     walk.totals.is_complete = walk_body(&walk, body, &subject) && (!lacks_inner || levels[0].has_failed);
     return walk.totals;
+}
+
+const struct kafka_response_errors *kafka_response_errors(const struct kafka_decoded *message)
+{
+    static const struct kafka_response_errors incomplete = {.is_complete = false};
+    static const struct kafka_response_errors complete = {.is_complete = true};
+
+    if (message->info.is_request || message->info.body.message == NULL) {
+        return &incomplete;
+    }
+    const struct kafka_contents *contents = kafka_contents(message);
+    if (!contents->has_errors && message->info.api_key != KAFKA_API_ENVELOPE) {
+        return contents->result == KAFKA_WALK_COMPLETE ? &complete : &incomplete;
+    }
+    if (message->cache->errors == NULL) {
+        const struct kafka_response_errors errors = find_errors(message);
+        message->cache->errors = wmem_memdup(message->pool, &errors, sizeof errors);
+    }
+    return message->cache->errors;
 }

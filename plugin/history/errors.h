@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds the errors in a response, each with the subject that it refers to. Stores nothing, so it works in any pass. */
+/* Finds the errors in a response, each with the subject that it refers to.  Any pass. */
 #ifndef KAFKA_HISTORY_ERRORS_H
 #define KAFKA_HISTORY_ERRORS_H
 
 #include "history/in_flight.h"
-#include "history/identity.h"
+#include "model/identity.h"
 #include "wire/partitions.h"
+#include "history/decoded.h"
 
 /* A nonzero error code. Names come from the enclosing structs or else from the request; unknown ones are empty. */
 struct kafka_response_error {
@@ -22,24 +23,18 @@ struct kafka_response_error {
     struct kafka_name resource; /* any other subject: a broker, user, feature, log directory or coordinator key */
 };
 
-/* `error` is valid during the call. Its names point into the message or the history. */
-typedef void kafka_error_cb(void *context, const struct kafka_response_error *error);
-
 /*
  * An item is a struct with a main (first) error code. It succeeds if that code is 0, it contains no other items, and no
  * enclosing item has failed before it.
  */
-struct kafka_error_totals {
-    uint32_t succeeded;
-    uint32_t failed;
-    bool is_complete; /* the whole response was decoded, including any embedded one */
+struct kafka_response_errors {
+    wmem_array_t *list; /* struct kafka_response_error, each at the end of the struct that contains it; or NULL */
+    uint32_t failed;    /* items */
+    uint32_t succeeded; /* items; counted only if there is a list */
+    bool is_complete;   /* the whole response was decoded, including any embedded one */
 };
 
-/*
- * Invokes `callback` for each error in the body of a response, at the end of the struct that contains it. `exchange` is
- * NULL if the request was not captured.
- */
-struct kafka_error_totals kafka_each_error(const struct kafka_exchange *exchange, int16_t api_key,
-                                           const struct kafka_body *body, kafka_error_cb *callback, void *context);
+/* Returns the errors of a response; never NULL. Anything else has none, and is not complete. */
+const struct kafka_response_errors *kafka_response_errors(const struct kafka_decoded *message);
 
 #endif

@@ -11,14 +11,20 @@ struct kafka_exchange_state *kafka_exchange_state_ensure(struct kafka_history *h
     return exchange->state;
 }
 
-void kafka_exchange_state_track_session_response(const struct kafka_tracking *tracking, int16_t error,
-                                                 int32_t session_id)
+const struct kafka_exchange_state *kafka_exchange_state(const struct kafka_decoded *message)
 {
-    struct kafka_exchange_state *state = tracking->exchange->state;
+    static const struct kafka_exchange_state none;
+
+    return message->exchange != NULL && message->exchange->state != NULL ? message->exchange->state : &none;
+}
+
+void kafka_exchange_state_track_session_response(const struct kafka_decoded *message, int16_t error, int32_t session_id)
+{
+    struct kafka_exchange_state *state = message->exchange->state;
 
     if (state != NULL && state->fetch.session != NULL &&
-        !kafka_sessions_track_response(tracking->history->sessions, tracking->connection->sessions,
-                                       state->fetch.session, error, session_id)) {
+        !kafka_sessions_track_response(message->history->sessions, message->connection->sessions, state->fetch.session,
+                                       error, session_id)) {
         state->fetch.session = NULL;
     }
 }

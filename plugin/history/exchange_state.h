@@ -5,11 +5,9 @@
 #ifndef KAFKA_HISTORY_EXCHANGE_STATE_H
 #define KAFKA_HISTORY_EXCHANGE_STATE_H
 
-#include "history/connection.h"
-#include "history/history.h"
-#include "history/message_info.h"
 #include "history/fetch/sessions.h"
 #include "history/produce/transactions.h"
+#include "history/decoded.h"
 
 /* Members that do not apply to the exchange are NULL or zero. */
 struct kafka_exchange_state {
@@ -19,10 +17,11 @@ struct kafka_exchange_state {
     wmem_array_t *blocked;                      /* Fetch response: struct kafka_blocked_fetch */
     wmem_array_t *anomalies;                    /* Produce request: struct kafka_batch_anomaly */
     wmem_array_t *retries;                      /* Produce request: private to produce/outcome.c */
-    wmem_array_t *schema_writes;                /* Produce request: private to payload/store/registry.c */
+    wmem_array_t *pending;                   /* Produce or share request until its response: private to its tracker */
+    wmem_array_t *schema_writes;             /* Produce request: private to payload/store/registry.c */
     wmem_array_t *offsets;                   /* response that confirms committed offsets: struct kafka_group_offset */
     wmem_array_t *created;                   /* Metadata response: struct kafka_created_topic */
-    wmem_array_t *commits;                   /* offset commit request: struct kafka_commit_lag */
+    wmem_array_t *commits;                   /* offset commit request: struct kafka_group_offset */
     wmem_array_t *markers;                   /* Fetch response: struct kafka_transaction_marker */
     struct kafka_group_exchange *group;      /* JoinGroup or SyncGroup exchange */
     struct kafka_member_event *member_event; /* last join or leave event in the request */
@@ -37,17 +36,11 @@ struct kafka_exchange_state {
 struct kafka_exchange_state *kafka_exchange_state_ensure(struct kafka_history *history,
                                                          struct kafka_exchange *exchange);
 
-/* The message being tracked and the state that it may update. */
-struct kafka_tracking {
-    struct kafka_history *history;
-    struct kafka_connection *connection;
-    struct kafka_exchange *exchange;
-    struct kafka_message_info info;
-    struct kafka_wait *wait; /* output for responses: what the broker may have waited for */
-};
+/* Returns the state of the message's exchange, or an empty one; never NULL. */
+const struct kafka_exchange_state *kafka_exchange_state(const struct kafka_decoded *message);
 
 /* Applies a response's error code and session ID (0 if none) to the fetch or share session of its request. */
-void kafka_exchange_state_track_session_response(const struct kafka_tracking *tracking, int16_t error,
+void kafka_exchange_state_track_session_response(const struct kafka_decoded *message, int16_t error,
                                                  int32_t session_id);
 
 #endif

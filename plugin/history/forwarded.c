@@ -53,7 +53,8 @@ struct kafka_forwarded *kafka_forwarded_track(wmem_allocator_t *scope, const str
     struct kafka_forwarded *forwarded = wmem_new0(scope, struct kafka_forwarded);
     forwarded->api_key = header.api_key;
     forwarded->api_version = header.api_version;
-    forwarded->identity = kafka_identity_track(&forwarded->identity, scope, &header, &inner, NULL);
+    struct kafka_identity *known = NULL;
+    forwarded->identity = kafka_identity_track(&known, scope, &header, &inner, NULL);
     (void)kafka_walk_partitions(body, on_sender_leaf, &(struct sender_walk){scope, &body->cursor, forwarded});
     return forwarded;
 }

@@ -5,8 +5,8 @@
 
 #include <wsutil/wmem/wmem.h>
 
-#include "history/brokers.h"
-#include "history/identity.h"
+#include "model/brokers.h"
+#include "model/identity.h"
 #include "wire/body.h"
 
 struct kafka_forwarded {

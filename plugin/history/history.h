@@ -13,6 +13,8 @@
 
 #include <wsutil/wmem/wmem.h>
 
+#include "model/model.h"
+
 /* Keys, values and headers that may be poison pills, but could not be checked. Must be zero-initialized. */
 struct kafka_unchecked {
     uint64_t count;
@@ -22,51 +24,32 @@ struct kafka_unchecked {
 
 struct kafka_history {
     wmem_allocator_t *scope; /* owns all tracked state */
+    struct kafka_model *model;
+    const struct kafka_identity *unknown_sender; /* its client has neither an address nor an ID */
     struct kafka_tcp_connections *tcp;
     struct kafka_coverage *coverage; /* only the counts that are final at once; see kafka_coverage_count() */
-    struct kafka_topic_ids *topic_ids;
     struct kafka_topic_inference *topic_inference; /* private to fetch/topic_inference.c */
-    struct kafka_topics *topics;
     struct kafka_sessions *sessions;
     struct kafka_producers *producers;
-    struct kafka_members *members;
-    struct kafka_session_timeouts *session_timeouts;
     struct kafka_transactions *transactions;
     struct kafka_transaction_log *transaction_log;
-    struct kafka_watermarks *watermarks;
-    struct kafka_followers *followers;
-    struct kafka_brokers *brokers;
-    struct kafka_auto_create *auto_create;
-    wmem_array_t *blocks;                            /* struct kafka_block * (fetch/blocked.h), or NULL */
-    wmem_map_t *clients;                             /* address and client ID → struct kafka_client_state */
-    wmem_array_t *payload_rules;                     /* private to payload/rules.c */
-    wmem_map_t *payload_baselines;                   /* private to payload/baseline.c */
-    wmem_map_t *attempts;                            /* private to produce/outcome.c */
-    wmem_map_t *rebalances;                          /* private to group/rebalances.c */
-    wmem_map_t *offsets;                             /* private to group/offsets.c */
-    struct kafka_log_transactions *log_transactions; /* private to records/log_transactions.c */
-    wmem_map_t *subjects;                            /* private to findings/subjects.c */
-    wmem_map_t *senders;                             /* private to findings/subjects.c */
-    struct kafka_findings *findings;                 /* NULL unless the detectors run */
-    uint64_t findings_dropped;                       /* items that a detector forgot or ignored because of a bound */
-    struct kafka_unchecked findings_unchecked;       /* keys and values that the detectors could not check */
     struct kafka_internal_log *internal;
-    struct kafka_read_cache *read_cache; /* borrowed; for the batches of the current packet; may be NULL */
-    struct kafka_schemas *schemas;       /* borrowed, because it can outlive `scope`; may be NULL */
-    struct kafka_budget *budget;         /* the store's; needed to resolve payloads */
-    /* Schema fields of Fetch responses, for fetch/response.c. */
-    struct {
-        const struct kafka_field *error;
-        const struct kafka_field *session_id;
-        const struct kafka_field *high_watermark;
-        const struct kafka_field *last_stable_offset;
-    } fetch_fields;
-    /* Schema fields of Produce responses, for produce/acks.c. */
-    struct {
-        const struct kafka_field *error;
-        const struct kafka_field *base_offset;
-        const struct kafka_field *append_time;
-    } produce_fields;
+    bool has_followers;                              /* a follower has sent a Fetch request */
+    wmem_array_t *blocks;                            /* struct kafka_block * (fetch/blocked.h), or NULL */
+    wmem_map_t *missing_topics;                      /* private to auto_create.c */
+    wmem_map_t *attempts;                            /* private to produce/outcome.c */
+    struct kafka_log_transactions *log_transactions; /* private to records/log_transactions.c */
+    /* The layers above keep their state here, so that it has the same lifetime. */
+    wmem_array_t *payload_rules;               /* private to payload/rules.c */
+    wmem_map_t *payload_baselines;             /* private to payload/baseline.c */
+    wmem_map_t *subjects;                      /* private to findings/subjects.c */
+    wmem_map_t *senders;                       /* private to findings/subjects.c */
+    struct kafka_findings *findings;           /* NULL unless the detectors run */
+    uint64_t findings_dropped;                 /* items that a detector forgot or ignored because of a bound */
+    struct kafka_unchecked findings_unchecked; /* keys and values that the detectors could not check */
+    struct kafka_read_cache *read_cache;       /* borrowed; for the batches of the current packet; may be NULL */
+    struct kafka_schemas *schemas;             /* borrowed, because it can outlive `scope`; may be NULL */
+    struct kafka_budget *budget;               /* the store's; needed to resolve payloads */
 };
 
 /* Allocates an empty history that lives as long as `scope`. */

@@ -3,8 +3,7 @@
 #ifndef KAFKA_HISTORY_TRACK_H
 #define KAFKA_HISTORY_TRACK_H
 
-#include "history/connection.h"
-#include "history/history.h"
+#include "history/decoded.h"
 
 /* A PDU after request/response matching. */
 struct kafka_received_pdu {
@@ -15,7 +14,15 @@ struct kafka_received_pdu {
     bool to_broker;
 };
 
-/* Updates the history and the connection from a PDU. Call once per PDU, in capture order, in the first pass. */
-void kafka_track(struct kafka_history *history, const struct kafka_received_pdu *message);
+/*
+ * Updates the history and the connection from a PDU, and returns it as a message allocated in `pool`. Call once per
+ * PDU, in capture order, in the first pass.
+ */
+const struct kafka_decoded *kafka_track(struct kafka_history *history, wmem_allocator_t *pool,
+                                        const struct kafka_received_pdu *received);
+
+/* Publishes the failure or the end of a connection. Call after the TCP and TLS trackers have seen a segment. */
+void kafka_track_segment(const struct kafka_history *history, const struct kafka_tcp_flow *flow,
+                         const struct kafka_frame_time *now);
 
 #endif

@@ -3,7 +3,7 @@
 #ifndef KAFKA_HOST_PREFERENCES_H
 #define KAFKA_HOST_PREFERENCES_H
 
-#include "history/topic_ids.h"
+#include "model/topic_ids.h"
 #include "wire/options.h"
 
 /* Call once, during handoff. */

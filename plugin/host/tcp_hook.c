@@ -6,6 +6,7 @@
 #include "net/tls.h"
 #include "host/preferences.h"
 #include "host/takeover.h"
+#include "history/track.h"
 
 #define IP_PROTOCOL_TCP 6
 #define TCP_HEADER_SIZE 20
@@ -76,7 +77,9 @@ static void track_decryption(struct kafka_tcp_flow *flow, packet_info *pinfo)
             alert = tvb_get_ptr(tvb, 0, KAFKA_TLS_ALERT_SIZE);
         }
     }
-    kafka_tls_end_segment(flow, &(struct kafka_frame_time){pinfo->num, pinfo->abs_ts}, is_decrypted, alert);
+    const struct kafka_frame_time now = {pinfo->num, pinfo->abs_ts};
+    kafka_tls_end_segment(flow, &now, is_decrypted, alert);
+    kafka_track_segment(open_history, flow, &now);
 }
 
 static void announce_tls_failure(packet_info *pinfo)

@@ -91,8 +91,9 @@ struct kafka_tcp {
     bool is_tls_established;
     bool has_tls_handshake;
     bool has_tls_data;
-    bool is_decrypted; /* the dissector received Kafka data from TLS */
-    uint64_t messages; /* Kafka messages, including partial ones */
+    bool is_end_published; /* private to history/track.c */
+    bool is_decrypted;     /* the dissector received Kafka data from TLS */
+    uint64_t messages;     /* Kafka messages, including partial ones */
 };
 
 struct kafka_tcp_connections {

@@ -2,7 +2,7 @@
 #include "payload/baseline.h"
 
 #include "containers/hash.h"
-#include "history/topics.h"
+#include "model/topics.h"
 
 #define SAMPLE_SIZE 64
 
@@ -28,7 +28,7 @@ struct kafka_payload_baseline *kafka_baseline_get(const struct kafka_payload_inp
     if (history->payload_baselines == NULL) {
         history->payload_baselines = wmem_map_new(history->scope, kafka_direct_hash, g_direct_equal);
     }
-    const struct kafka_topic *topic = kafka_topic_intern_name(history->topics, &input->topic);
+    const struct kafka_topic *topic = kafka_topic_intern_name(history->model->topics, &input->topic);
     struct kafka_payload_baseline *parts = wmem_map_lookup(history->payload_baselines, topic);
     if (parts == NULL) {
         parts = wmem_alloc0(history->scope, (KAFKA_PART_VALUE + 1) * sizeof *parts);

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "history/topic_ids.h"
-#include "history/topics.h"
+#include "model/topic_ids.h"
+#include "model/topics.h"
 
 struct entry {
     struct kafka_payload_rule rule;
@@ -38,7 +38,7 @@ static bool matches_topic(struct entry *entry, const struct kafka_payload_input 
 {
     if (topic != entry->topic) {
         const char *name =
-            topic != NULL ? kafka_topic_ids_text(input->history->topic_ids, input->scope, &topic->ref) : "";
+            topic != NULL ? kafka_topic_ids_text(input->history->model->topic_ids, input->scope, &topic->ref) : "";
         entry->topic = topic;
         entry->is_match = g_utf8_validate(name, -1, NULL) && g_pattern_match_simple(entry->rule.topic, name);
     }
@@ -52,7 +52,7 @@ const struct kafka_payload_rule *kafka_payload_rules_find(const struct kafka_pay
     if (entries == NULL) {
         return NULL;
     }
-    const struct kafka_topic *topic = kafka_topic_intern_name(input->history->topics, &input->topic);
+    const struct kafka_topic *topic = kafka_topic_intern_name(input->history->model->topics, &input->topic);
     for (unsigned i = 0; i < wmem_array_get_count(entries); i++) {
         struct entry *entry = wmem_array_index(entries, i);
         if (matches_part(&entry->rule, input) && matches_topic(entry, input, topic)) {

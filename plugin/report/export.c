@@ -6,7 +6,7 @@
 #include <epan/export_object.h>
 #include <epan/tap.h>
 
-#include "history/topic_ids.h"
+#include "model/topic_ids.h"
 #include "host/process.h"
 #include "report/names.h"
 #include "wire/text/kind.h"
@@ -46,16 +46,17 @@ static char *name_file(const struct export_context *ctx, const struct kafka_data
 {
     const struct kafka_record_set *set = ctx->entries->set;
     const packet_info *pinfo = ctx->message->pinfo;
-    const char *topic = set->ref.topic.bytes != NULL
-                            ? kafka_topic_ids_text(ctx->message->history->topic_ids, pinfo->pool, &set->ref.topic)
-                            : "unknown";
+    const char *topic = set->ref.topic.bytes != NULL ? kafka_topic_ids_text(ctx->message->history->model->topic_ids,
+                                                                            pinfo->pool, &set->ref.topic)
+                                                     : "unknown";
     enum kafka_record_status status = kafka_record_status(set, record->offset).status;
     int64_t offset = kafka_entries_offset(ctx->entries, record);
     GString *name = g_string_new_len(topic, (gssize)MIN(strlen(topic), MAX_TOPIC_LENGTH));
 
     g_strcanon(name->str, G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "._-", '_');
-    g_string_append(name,
-                    kafka_topic_ids_is_inferred(ctx->message->history->topic_ids, &set->ref.topic) ? "(inferred)" : "");
+    g_string_append(name, kafka_topic_ids_is_inferred(ctx->message->history->model->topic_ids, &set->ref.topic)
+                              ? "(inferred)"
+                              : "");
     if (offset >= 0) {
         g_string_append_printf(name, "-%d-%" PRId64, set->ref.partition, offset);
     } else {

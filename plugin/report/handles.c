@@ -6,7 +6,7 @@
 #include <epan/to_str.h>
 
 #include "containers/hash.h"
-#include "history/topic_ids.h"
+#include "model/topic_ids.h"
 #include "wire/text/uuid.h"
 
 #define MAX_LISTED_NAMES 20
@@ -71,10 +71,10 @@ const struct kafka_topic_handle *kafka_topic_handle(const struct kafka_topic_ref
 static const struct kafka_topic_name *find_name(const struct kafka_topic_handle *topic)
 {
     /* The history inherits the topic names of its predecessors, so resets need no handling here. */
-    return topic != NULL && topic->is_id ? kafka_topic_ids_find((*current_history)->topic_ids, topic->id) : NULL;
+    return topic != NULL && topic->is_id ? kafka_topic_ids_find((*current_history)->model->topic_ids, topic->id) : NULL;
 }
 
-const struct kafka_topic_handle *kafka_topic_resolve(const struct kafka_topic_handle *topic)
+const struct kafka_topic_handle *kafka_topic_handle_resolve(const struct kafka_topic_handle *topic)
 {
     const struct kafka_topic_name *known = find_name(topic);
 
@@ -89,7 +89,7 @@ const struct kafka_topic_handle *kafka_topic_resolve(const struct kafka_topic_ha
     return inference.name;
 }
 
-uint32_t kafka_topic_inferred_frame(const struct kafka_topic_handle *topic)
+uint32_t kafka_topic_handle_inferred_frame(const struct kafka_topic_handle *topic)
 {
     const struct kafka_topic_name *known = find_name(topic);
 
@@ -179,7 +179,8 @@ static int32_t endpoint_id(const struct broker *broker)
 {
     const struct kafka_broker_peer peer = {.endpoint = broker->endpoint};
 
-    return combine_ids(broker->observed_id, kafka_brokers_find((*current_history)->brokers, &peer, UINT32_MAX, true));
+    return combine_ids(broker->observed_id,
+                       kafka_brokers_find((*current_history)->model->brokers, &peer, UINT32_MAX, true));
 }
 
 void kafka_handles_observe(const struct kafka_broker_peer *peer)
@@ -195,7 +196,7 @@ const struct kafka_broker_handle *kafka_broker_handle(const struct kafka_broker_
     return &intern_broker(&peer->endpoint, peer_id(peer))->handle;
 }
 
-const struct kafka_broker_handle *kafka_broker_resolve(const struct kafka_broker_handle *broker)
+const struct kafka_broker_handle *kafka_broker_handle_resolve(const struct kafka_broker_handle *broker)
 {
     const struct broker *entry = (const struct broker *)broker;
     int32_t id = broker != NULL && broker->id == ID_UNKNOWN ? endpoint_id(entry) : ID_UNKNOWN;

@@ -11,7 +11,7 @@
 
 #include "report/warnings.h"
 
-#include "history/brokers.h"
+#include "model/brokers.h"
 #include "history/history.h"
 #include "wire/partitions.h"
 #include "wire/topic_names.h"
@@ -42,10 +42,10 @@ void kafka_handles_observe(const struct kafka_broker_peer *peer);
 const struct kafka_topic_handle *kafka_topic_handle(const struct kafka_topic_ref *topic);
 
 /* Returns the handle of the topic's name if that is known by now, otherwise `topic` itself, which may be NULL. */
-const struct kafka_topic_handle *kafka_topic_resolve(const struct kafka_topic_handle *topic);
+const struct kafka_topic_handle *kafka_topic_handle_resolve(const struct kafka_topic_handle *topic);
 
 /* Returns the frame of the evidence if `topic` (may be NULL) is an ID whose name is inferred, otherwise 0. */
-uint32_t kafka_topic_inferred_frame(const struct kafka_topic_handle *topic);
+uint32_t kafka_topic_handle_inferred_frame(const struct kafka_topic_handle *topic);
 
 /*
  * Adds a note that lists the inferred names in use. For a table that writes rows as packets arrive, also warns about
@@ -60,7 +60,7 @@ const struct kafka_broker_handle *kafka_broker_handle(const struct kafka_broker_
  * Returns the handle with the broker's ID if that is known by now, otherwise `broker` itself, which may be NULL. Equal
  * IDs at different addresses remain distinct, because they may belong to different clusters.
  */
-const struct kafka_broker_handle *kafka_broker_resolve(const struct kafka_broker_handle *broker);
+const struct kafka_broker_handle *kafka_broker_handle_resolve(const struct kafka_broker_handle *broker);
 
 /* Returns the state of the open capture, even if no message was tapped. */
 const struct kafka_history *kafka_handles_history(void);

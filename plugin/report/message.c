@@ -9,6 +9,7 @@
 #include "history/records/log_transactions.h"
 #include "host/registration.h"
 #include "report/handles.h"
+#include "containers/list.h"
 
 /* Key of the packet's last tapped message in its protocol data. */
 #define LAST_MESSAGE_KEY UINT32_MAX
@@ -117,26 +118,19 @@ bool kafka_tapped_is_assumed(const struct kafka_tapped *message)
 
 bool kafka_tapped_body(const struct kafka_tapped *message, struct kafka_body *body)
 {
-    int16_t api_key;
-    int16_t version;
-    const struct kafka_cursor bytes = kafka_pdu_valid_bytes(message->pdu, &message->bytes);
-
-    if (message->pdu->kind == KAFKA_PDU_REQUEST) {
-        return kafka_find_request_body(&bytes, body);
-    }
-    const struct kafka_api *api = kafka_tapped_api(message, &api_key, &version) ? kafka_api_find(api_key) : NULL;
-    return api != NULL && kafka_find_response_body(&bytes, api, version, body);
+    *body = message->decoded->info.body;
+    return body->message != NULL;
 }
 
-struct kafka_error_totals kafka_tapped_errors(const struct kafka_tapped *message, kafka_error_cb *callback,
-                                              void *context)
+struct kafka_response_errors kafka_tapped_errors(const struct kafka_tapped *message, kafka_error_cb *callback,
+                                                 void *context)
 {
-    struct kafka_body body;
+    const struct kafka_response_errors *errors = kafka_response_errors(message->decoded);
 
-    if (message->pdu->kind != KAFKA_PDU_RESPONSE || !kafka_tapped_body(message, &body)) {
-        return (struct kafka_error_totals){0};
+    for (uint32_t i = 0; i < kafka_list_count(errors->list); i++) {
+        callback(context, wmem_array_index(errors->list, i));
     }
-    return kafka_each_error(message->pdu->exchange, kafka_tapped_api_key(message), &body, callback, context);
+    return *errors;
 }
 
 const struct kafka_exchange_state *kafka_tapped_state(const struct kafka_tapped *message)

@@ -21,7 +21,8 @@
 
 /* Data passed to tap listeners, valid for the current packet. */
 struct kafka_tapped {
-    packet_info *pinfo; /* set by kafka_tap_message() */
+    packet_info *pinfo;                  /* set by kafka_tap_message() */
+    const struct kafka_decoded *decoded; /* without a body in a log file */
     struct kafka_history *history;
     struct kafka_connection *connection; /* NULL in a log file */
     const struct kafka_pdu *pdu;
@@ -75,10 +76,11 @@ bool kafka_tapped_is_assumed(const struct kafka_tapped *message);
 /* Finds the body of a request or response, including an assumed one. Returns false if its layout is unknown. */
 bool kafka_tapped_body(const struct kafka_tapped *message, struct kafka_body *body);
 
-/* Applies kafka_each_error() to a response. For anything without a readable response body, the totals are incomplete.
- */
-struct kafka_error_totals kafka_tapped_errors(const struct kafka_tapped *message, kafka_error_cb *callback,
-                                              void *context);
+typedef void kafka_error_cb(void *context, const struct kafka_response_error *error);
+
+/* Invokes `callback` for each of kafka_response_errors(), and returns them. */
+struct kafka_response_errors kafka_tapped_errors(const struct kafka_tapped *message, kafka_error_cb *callback,
+                                                 void *context);
 
 /* Returns the state of the message's exchange, or an empty one. Never NULL. */
 const struct kafka_exchange_state *kafka_tapped_state(const struct kafka_tapped *message);

@@ -56,7 +56,7 @@ static void on_leaf(void *context, const struct kafka_partition_ref *partition, 
     }
     walk->bytes = partition->topic.bytes;
     const struct kafka_topic_handle *topic = kafka_topic_handle(&partition->topic);
-    const struct kafka_topic_handle *resolved = kafka_topic_resolve(topic);
+    const struct kafka_topic_handle *resolved = kafka_topic_handle_resolve(topic);
     /* Some messages have both the name and the ID. */
     if (topic != NULL && resolved != walk->previous) {
         walk->previous = resolved;

@@ -80,14 +80,7 @@ void kafka_scan_begin(struct kafka_scan *scan, const struct kafka_tapped *messag
 
 wmem_array_t *kafka_scan_sets(const struct kafka_tapped *message)
 {
-    struct kafka_set_source source = {
-        .history = message->history,
-        .connection = message->connection,
-        .exchange = message->pdu->exchange,
-        .is_later_pass = message->is_later_pass,
-    };
-
-    return kafka_tapped_body(message, &source.body) ? kafka_record_sets(message->pinfo->pool, &source) : message->sets;
+    return message->stored != NULL ? message->sets : kafka_record_sets(message->decoded);
 }
 
 void kafka_scan_entries(struct kafka_scan *scan, const struct kafka_tapped *message, const struct kafka_record_set *set,
@@ -111,7 +104,7 @@ void kafka_scan_entries(struct kafka_scan *scan, const struct kafka_tapped *mess
 void kafka_scan_records(const struct kafka_tapped *message, struct kafka_entries *entries,
                         kafka_data_record_cb *callback, void *context)
 {
-    kafka_entries_read(entries, kafka_internal_topic_find(message->history->topic_ids, &entries->set->ref.topic),
+    kafka_entries_read(entries, kafka_internal_topic_find(message->history->model->topic_ids, &entries->set->ref.topic),
                        callback, context);
 }
 

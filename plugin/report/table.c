@@ -77,7 +77,7 @@ static bool has_topic_from_path(const struct kafka_tapped *message)
         message->stored != NULL && kafka_list_count(message->sets) > 0 ? wmem_array_index(message->sets, 0) : NULL;
 
     return set != NULL && set->ref.topic.bytes != NULL &&
-           kafka_internal_topic_find(message->history->topic_ids, &set->ref.topic) == NULL;
+           kafka_internal_topic_find(message->history->model->topic_ids, &set->ref.topic) == NULL;
 }
 
 void kafka_report_feed(struct kafka_report *report, const struct kafka_tapped *message)

@@ -25,15 +25,16 @@ void kafka_topic_selection_clear(struct kafka_topic_selection *selection)
 
 static bool matches(const struct kafka_topic_selection *selection, const struct kafka_topic_handle *topic)
 {
-    return topic != NULL && (kafka_topic_resolve(topic) == selection->name || topic == selection->id ||
-                             topic == kafka_topic_resolve(selection->id));
+    return topic != NULL && (kafka_topic_handle_resolve(topic) == selection->name || topic == selection->id ||
+                             topic == kafka_topic_handle_resolve(selection->id));
 }
 
 static bool includes(struct kafka_topic_selection *selection, const struct kafka_topic_handle *topic)
 {
     bool is_match = matches(selection, topic);
 
-    selection->has_seen_id = selection->has_seen_id || (is_match && kafka_topic_resolve(topic) != selection->name);
+    selection->has_seen_id =
+        selection->has_seen_id || (is_match && kafka_topic_handle_resolve(topic) != selection->name);
     return is_match;
 }
 
@@ -88,7 +89,7 @@ void kafka_topic_selection_warn(const struct kafka_topic_selection *selection, s
                        "topic= skipped %zu %s without a topic; omit it, or keep a log file in its TOPIC-PARTITION "
                        "directory",
                        GPOINTER_TO_SIZE(count), plurality(GPOINTER_TO_SIZE(count), singular, plural));
-        } else if (topic != NULL && kafka_topic_resolve(topic)->is_id && !selection->has_seen_id) {
+        } else if (topic != NULL && kafka_topic_handle_resolve(topic)->is_id && !selection->has_seen_id) {
             unnamed += GPOINTER_TO_SIZE(count);
         }
     }

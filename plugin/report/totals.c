@@ -3,7 +3,7 @@
 
 struct pending {
     const struct kafka_exchange *exchange;
-    struct kafka_topic_partition at;
+    const struct kafka_partition *partition;
     int64_t records;
 };
 
@@ -121,10 +121,8 @@ static void on_entry(void *context, struct kafka_entries *entries)
 
 static void add_pending(struct kafka_totals *totals, const struct kafka_tapped *message, const struct set_context *ctx)
 {
-    const struct kafka_partition_ref *ref = &ctx->set->ref;
-    const struct pending pending = {message->pdu->exchange,
-                                    {kafka_topic_intern(message->history->topics, &ref->topic), ref->partition},
-                                    ctx->produced};
+
+    const struct pending pending = {message->pdu->exchange, ctx->set->partition, ctx->produced};
 
     if (pending.exchange == NULL || !pending.exchange->expects_response) {
         totals->without_acks += pending.records;
@@ -162,9 +160,7 @@ void kafka_totals_settle(struct kafka_totals *totals, const struct kafka_history
 {
     for (unsigned i = 0; totals->pending != NULL && i < totals->pending->len; i++) {
         const struct pending *pending = &g_array_index(totals->pending, struct pending, i);
-        const struct kafka_partition_ref ref = {
-            pending->at.topic != NULL ? pending->at.topic->ref : (struct kafka_topic_ref){0}, pending->at.partition};
-        const struct kafka_produce_outcome outcome = kafka_outcome_find(history, pending->exchange, &ref);
+        const struct kafka_produce_outcome outcome = kafka_outcome_find(history, pending->exchange, pending->partition);
         totals->records[outcome.status] += pending->records;
         add_offsets(totals, outcome.base_offset, kafka_add64(outcome.base_offset, pending->records - 1));
         add_error(totals, outcome.error);

@@ -84,7 +84,7 @@ static void open_chunk(struct chunk_view *chunk, size_t header_size)
 /* Returns the chunk's topic if it is an internal topic, otherwise NULL. */
 static const struct kafka_record_topic *internal_topic(const struct chunk_view *chunk)
 {
-    return kafka_internal_topic_find(kafka_capture->topic_ids, &chunk->topic_partition.topic);
+    return kafka_internal_topic_find(kafka_capture->model->topic_ids, &chunk->topic_partition.topic);
 }
 
 /* Appends a summary of the decoded records if the topic is internal. */
@@ -226,14 +226,16 @@ static void tap_chunk(const struct chunk_view *chunk, packet_info *pinfo)
 {
     struct kafka_partition_ref *topic_partition =
         wmem_memdup(pinfo->pool, &chunk->topic_partition, sizeof *topic_partition);
-    const struct kafka_tapped message = {.history = kafka_capture,
-                                         .pdu = &no_pdu,
-                                         .bytes = chunk->cursor,
-                                         .stored = topic_partition,
-                                         .sets = chunk->sets,
-                                         .position = chunk->header.position,
-                                         .is_corrupt = chunk->is_corrupt,
-                                         .problems = kafka_pseudo_header_problems(&chunk->header)};
+    const struct kafka_tapped message = {
+        .decoded = kafka_decoded_new(pinfo->pool, kafka_capture, &(struct kafka_frame_time){pinfo->num, pinfo->abs_ts}),
+        .history = kafka_capture,
+        .pdu = &no_pdu,
+        .bytes = chunk->cursor,
+        .stored = topic_partition,
+        .sets = chunk->sets,
+        .position = chunk->header.position,
+        .is_corrupt = chunk->is_corrupt,
+        .problems = kafka_pseudo_header_problems(&chunk->header)};
 
     kafka_tap_message(pinfo, &message);
 }
@@ -274,7 +276,8 @@ static int dissect_chunk(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, vo
     if (!pinfo->fd->visited && chunk.header.kind == KAFKA_CHUNK_ENTRY) {
         size_t budget = KAFKA_FIND_MAX_BYTES;
         kafka_registry_track_records(kafka_capture, &chunk.topic_partition.topic, &chunk.cursor, pinfo->num);
-        kafka_internal_track(kafka_capture->internal, &chunk.topic_partition, &chunk.cursor, &budget, pinfo->num,
+        kafka_internal_track(kafka_capture->internal, &chunk.topic_partition, &chunk.cursor, &budget,
+                             &(struct kafka_frame_time){pinfo->num, pinfo->abs_ts},
                              chunk.header.base_offset == KAFKA_BASE_OFFSET_SNAPSHOT);
     }
     if (!pinfo->fd->visited && chunk.header.kind != KAFKA_CHUNK_UNUSED) {

@@ -39,6 +39,7 @@
 #include "report/scan.h"
 #include "host/tree.h"
 #include "host/tcp.h"
+#include "payload/store/registry.h"
 
 /* Upper bound on the items that a PDU adds without checking the item limit: its header and a few expert infos. */
 #define PDU_ITEMS 60
@@ -299,28 +300,30 @@ static struct kafka_arrival finish_arrival(const struct kafka_call *call, size_t
  * Classifies, pairs, stores and tracks a message in the first pass. `size` is the size to parse and `consumed` the
  * number of stream bytes that it occupies; both include the length prefix.
  */
-static struct kafka_pdu *track_pdu(struct kafka_call *call, size_t offset, size_t size, size_t consumed)
+static const struct kafka_decoded *track_pdu(struct kafka_call *call, size_t offset, size_t size, size_t consumed)
 {
     const struct kafka_cursor bytes = kafka_pdu_at(call, offset, (int32_t)(size - KAFKA_LENGTH_SIZE));
     enum kafka_pdu_kind kind;
     struct kafka_exchange *exchange =
         call->to_broker ? classify_request(call, offset, &bytes, &kind) : classify_response(call, &bytes, &kind);
     struct kafka_pdu *pdu = kafka_locate_store(call, offset, kind, consumed, exchange);
-    const struct kafka_received_pdu message = {
+    const struct kafka_received_pdu received = {
         .connection = call->connection,
         .pdu = pdu,
         .arrival = finish_arrival(call, offset),
-        .bytes = bytes,
+        .bytes = {bytes.data + offset, KAFKA_LENGTH_SIZE, size, bytes.captured - offset},
         .to_broker = call->to_broker,
     };
     struct kafka_findings_packet packet;
+    bool has_detectors = kafka_findings_prepare(call->pinfo, &packet);
 
     kafka_scan_share_reads(call->pinfo, kafka_capture);
-    kafka_track(kafka_capture, &message);
-    if (kafka_findings_prepare(call->pinfo, &packet)) {
-        kafka_findings_track(kafka_capture->findings, &packet, call->connection, pdu, &bytes);
+    const struct kafka_decoded *message = kafka_track(kafka_capture, call->pinfo->pool, &received);
+    kafka_registry_track(message);
+    if (has_detectors) {
+        kafka_findings_track(kafka_capture->findings, &packet, message);
     }
-    return pdu;
+    return message;
 }
 
 /* Shows a PDU, catching nonfatal exceptions so that the following PDUs are still dissected. */
@@ -348,6 +351,19 @@ static void show_guarded(tvbuff_t *tvb, const struct kafka_call *call, const str
     ENDTRY;
 }
 
+/* For a later pass, or if tracking did not know the layout or saw other bytes. */
+static const struct kafka_decoded *decode_again(const struct kafka_call *call, const struct kafka_pdu *pdu,
+                                                const struct kafka_cursor *bytes,
+                                                const struct kafka_assumption *assumption)
+{
+    const struct kafka_frame_time now = kafka_get_frame_time(call->pinfo);
+    struct kafka_decoded *message = kafka_decoded_new(call->pinfo->pool, kafka_capture, &now);
+
+    message->is_later_pass = call->pinfo->fd->visited;
+    kafka_decoded_set_pdu(message, call->connection, pdu, bytes, assumption);
+    return message;
+}
+
 static void show_pdu(struct kafka_call *call, size_t offset, const struct kafka_boundary *boundary)
 {
     size_t declared = KAFKA_LENGTH_SIZE + (size_t)kafka_load32(call->data + offset);
@@ -359,7 +375,8 @@ static void show_pdu(struct kafka_call *call, size_t offset, const struct kafka_
     tvbuff_t *tvb =
         fills_tvb ? call->tvb : tvb_new_subset_length_caplen(call->tvb, (int)offset, (int)available, (int)size);
 
-    const struct kafka_pdu *pdu = call->first_pass ? track_pdu(call, offset, size, boundary->size) : boundary->pdu;
+    const struct kafka_decoded *decoded = call->first_pass ? track_pdu(call, offset, size, boundary->size) : NULL;
+    const struct kafka_pdu *pdu = decoded != NULL ? decoded->pdu : boundary->pdu;
     if (!call->is_wanted && pdu != NULL && pdu->authentication == 0) {
         kafka_pdu_show_minimal(tvb, call->pinfo, tree_unless_full(call));
         return;
@@ -369,7 +386,11 @@ static void show_pdu(struct kafka_call *call, size_t offset, const struct kafka_
         pdu != NULL ? kafka_infer_response(kafka_capture, call->connection, pdu, &bytes) : NULL;
     show_guarded(tvb, call, pdu, assumption);
     if (pdu != NULL && kafka_tap_is_wanted()) {
-        const struct kafka_tapped message = {.history = kafka_capture,
+        if (decoded == NULL || assumption != NULL || size != boundary->size) {
+            decoded = decode_again(call, pdu, &bytes, assumption);
+        }
+        const struct kafka_tapped message = {.decoded = decoded,
+                                             .history = kafka_capture,
                                              .connection = call->connection,
                                              .pdu = pdu,
                                              .assumption = assumption,
@@ -400,7 +421,7 @@ static void track_incomplete_pdu(struct kafka_call *call, size_t offset)
         direction->partial_request = add_request(call, offset, &bytes);
         direction->partial_request_sequence = start;
         if (direction->partial_request != NULL) {
-            kafka_connection_track_identity(call->connection, direction->partial_request, &bytes);
+            kafka_connection_track_identity(call->connection, kafka_capture->model, direction->partial_request, &bytes);
         }
     }
 }

@@ -88,7 +88,7 @@ static kafka_heuristic_result recognize_tcp(tvbuff_t *tvb, packet_info *pinfo, p
 /* Returns whether a known broker sends this flow, and TCP's port table may fail to select this dissector for it. */
 static bool needs_assignment(const struct kafka_tcp_flow *server)
 {
-    if (server == server->tcp->client || !kafka_brokers_is_known(kafka_capture->brokers, &server->sender)) {
+    if (server == server->tcp->client || !kafka_brokers_is_known(kafka_capture->model->brokers, &server->sender)) {
         return false;
     }
     uint16_t client_port = kafka_tcp_peer(server)->sender.port;

@@ -11,7 +11,7 @@
 #include "host/tcp.h"
 #include "host/tcp_hook.h"
 
-struct kafka_client {
+struct kafka_client_side {
     uint32_t first_frame; /* frame in which the client was identified */
     uint16_t port;
     address address;
@@ -23,7 +23,7 @@ struct kafka_client {
  */
 static bool is_to_broker(const struct kafka_connection *connection, const packet_info *pinfo)
 {
-    const struct kafka_client *client = connection->client;
+    const struct kafka_client_side *client = connection->client;
 
     if (client != NULL && pinfo->num >= client->first_frame) {
         return pinfo->srcport == client->port && addresses_equal(&pinfo->src, &client->address);
@@ -42,7 +42,7 @@ static void set_endpoints(struct kafka_connection *connection, const packet_info
 
 void kafka_connection_set_client(struct kafka_connection *connection, const packet_info *pinfo, bool to_broker)
 {
-    struct kafka_client *client = wmem_new(connection->scope, struct kafka_client);
+    struct kafka_client_side *client = wmem_new(connection->scope, struct kafka_client_side);
 
     client->first_frame = pinfo->num;
     client->port = (uint16_t)(to_broker ? pinfo->srcport : pinfo->destport);

@@ -35,7 +35,7 @@ static const char *format_uuid(const struct kafka_show *show, const struct kafka
     const uint8_t *uuid = show->data + leaf->value.offset;
 
     if (leaf->field->meaning == KAFKA_MEANING_TOPIC_ID) {
-        struct kafka_topic topic = {{uuid, leaf->value.length, true}};
+        const struct kafka_topic_ref topic = {uuid, leaf->value.length, true};
         return kafka_topic_text(show->pinfo->pool, &topic);
     }
     const char *reserved = kafka_uuid_reserved_name(uuid, leaf->field->meaning);

@@ -66,7 +66,7 @@ void kafka_nested_set_protocol_name(const struct kafka_value *value)
 static void fill_group_protocol(struct kafka_show *show)
 {
     const struct kafka_group_exchange *use = show->state != NULL ? show->state->group : NULL;
-    const struct kafka_group *known = use != NULL ? use->group : NULL;
+    const struct kafka_classic_protocol *known = use != NULL ? use->group : NULL;
     struct kafka_group_protocol *group = &show->group;
 
     if (known != NULL && group->type == NULL && known->type != NULL) {

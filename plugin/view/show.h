@@ -45,7 +45,7 @@ struct kafka_show {
     struct kafka_decode_info decoded;
     const struct kafka_exchange_state *state; /* tracked state (history/exchange_state.h), or NULL */
     const struct kafka_pdu *pdu;              /* first-pass result for this PDU */
-    const struct kafka_identity *identity;    /* sender of the request (history/identity.h), or NULL */
+    const struct kafka_identity *identity;    /* sender of the request (model/identity.h), or NULL */
     unsigned identity_in_message;             /* bit n: the message itself contains kafka_identity_kind n */
     bool is_inner;                            /* the message is nested in another message */
     bool has_failed;        /* the parse of the body fails (kafka_body_valid_end()), so values are only displayed */

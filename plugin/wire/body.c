@@ -40,15 +40,26 @@ struct check {
     bool has_failed;
 };
 
+bool kafka_problem_fails_parse(const struct kafka_problem *problem, bool is_request)
+{
+    if (problem->kind == KAFKA_PROBLEM_TRAILING_BYTES) {
+        return !is_request;
+    }
+    return problem->kind >= KAFKA_PROBLEM_SHORT && problem->kind <= KAFKA_PROBLEM_COUNT;
+}
+
+size_t kafka_failed_body_end(const struct kafka_body *body)
+{
+    bool has_error_code = body->message == kafka_apis[KAFKA_API_API_VERSIONS].response;
+
+    return body->cursor.offset + (has_error_code ? sizeof(int16_t) : 0);
+}
+
 static void on_problem(void *context, const struct kafka_problem *problem)
 {
     struct check *check = context;
 
-    if (problem->kind == KAFKA_PROBLEM_TRAILING_BYTES) {
-        check->has_failed |= !check->is_request;
-    } else {
-        check->has_failed |= problem->kind >= KAFKA_PROBLEM_SHORT && problem->kind <= KAFKA_PROBLEM_COUNT;
-    }
+    check->has_failed |= kafka_problem_fails_parse(problem, check->is_request);
 }
 
 size_t kafka_body_valid_end(const struct kafka_body *body, bool is_request)
@@ -56,9 +67,8 @@ size_t kafka_body_valid_end(const struct kafka_body *body, bool is_request)
     struct kafka_visitor visitor = kafka_noop_visitor;
     struct kafka_cursor cursor = body->cursor;
     struct check check = {.is_request = is_request};
-    bool has_error_code = body->message == kafka_apis[KAFKA_API_API_VERSIONS].response;
 
     visitor.problem = on_problem;
     (void)kafka_walk(&cursor, body->message, body->version, &visitor, &check);
-    return check.has_failed ? body->cursor.offset + (has_error_code ? sizeof(int16_t) : 0) : SIZE_MAX;
+    return check.has_failed ? kafka_failed_body_end(body) : SIZE_MAX;
 }

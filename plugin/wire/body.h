@@ -5,6 +5,7 @@
 
 #include "wire/cursor.h"
 #include "wire/schema/schema.h"
+#include "wire/walk.h"
 
 struct kafka_body {
     const struct kafka_message *message;
@@ -35,5 +36,9 @@ bool kafka_find_response_body(const struct kafka_cursor *bytes, const struct kaf
  * (KIP-511). Truncation is no failure, nor are the trailing bytes of a request, which brokers ignore.
  */
 size_t kafka_body_valid_end(const struct kafka_body *body, bool is_request);
+
+/* The parts of kafka_body_valid_end(), for a caller that walks the body itself. */
+bool kafka_problem_fails_parse(const struct kafka_problem *problem, bool is_request);
+size_t kafka_failed_body_end(const struct kafka_body *body);
 
 #endif

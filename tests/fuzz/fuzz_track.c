@@ -28,8 +28,8 @@
 #include "history/slow_reason.h"
 #include "history/secrets.h"
 #include "history/exchange_state.h"
-#include "history/topic_ids.h"
-#include "history/topics.h"
+#include "model/topic_ids.h"
+#include "model/topics.h"
 #include "wire/record/record_set.h"
 #include "wire/record/topic_records.h"
 
@@ -109,7 +109,7 @@ static void query_records(struct query *query, const struct kafka_partition_ref 
     const struct kafka_cursor records = kafka_enter_span(&query->message->bytes, &leaf->value);
     size_t budget = KAFKA_FIND_MAX_BYTES;
 
-    query->topic = kafka_internal_topic_find(query->history->topic_ids, &partition_ref->topic);
+    query->topic = kafka_internal_topic_find(query->history->model->topic_ids, &partition_ref->topic);
     query->partition = partition_ref->partition;
     if (query->topic != NULL) {
         kafka_find_records(&records, &budget, on_record, query);
@@ -126,10 +126,10 @@ static void query_partition(const struct query *query, const struct kafka_partit
     const struct kafka_history *history = query->history;
     const struct kafka_exchange *exchange = query->exchange;
 
-    touch_text(kafka_topic_ids_text(history->topic_ids, history->scope, &partition_ref->topic));
+    touch_text(kafka_topic_ids_text(history->model->topic_ids, history->scope, &partition_ref->topic));
     if (partition_ref->topic.is_id) {
-        const struct kafka_topic_name *other =
-            kafka_topic_ids_find_conflict(history->topic_ids, partition_ref->topic.bytes, "orders", strlen("orders"));
+        const struct kafka_topic_name *other = kafka_topic_ids_find_conflict(
+            history->model->topic_ids, partition_ref->topic.bytes, "orders", strlen("orders"));
         REQUIRE(other == NULL || strcmp(other->name, "orders") != 0);
     }
     if (exchange == NULL) {
@@ -333,7 +333,7 @@ static void query_message(struct kafka_history *history, const struct kafka_rece
     struct kafka_body body;
 
     query_authentication(message);
-    fuzz_sink = (unsigned)kafka_brokers_find(history->brokers, &message->connection->broker, message->pdu->frame,
+    fuzz_sink = (unsigned)kafka_brokers_find(history->model->brokers, &message->connection->broker, message->pdu->frame,
                                              is_later_pass);
     if (exchange != NULL) {
         query_exchange(&query);
@@ -588,8 +588,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     run_second_pass(&capture);
     REQUIRE(check_findings(&capture) == finding_count);
     /* Carry the topic IDs over, as when another capture of the same cluster is opened. */
-    kafka_topic_ids_save(capture.history->topic_ids, capture.history->topic_ids);
-    kafka_topic_ids_restore(capture.history->topic_ids, capture.history->topic_ids);
+    kafka_topic_ids_save(capture.history->model->topic_ids, capture.history->model->topic_ids);
+    kafka_topic_ids_restore(capture.history->model->topic_ids, capture.history->model->topic_ids);
     close_capture(&capture);
     return 0;
 }

@@ -43,7 +43,8 @@ static void add_leader(const struct reader *reader, const struct kafka_partition
     struct kafka_advertised *broker = number != 0 ? wmem_array_index(reader->brokers, number - 1) : NULL;
 
     if (broker != NULL && broker->led++ < G_N_ELEMENTS(broker->first_led)) {
-        broker->first_led[broker->led - 1].topic = kafka_topic_intern_name(reader->seen->history->topics, &ref->topic);
+        broker->first_led[broker->led - 1].topic =
+            kafka_topic_intern_name(reader->seen->history->model->topics, &ref->topic);
         broker->first_led[broker->led - 1].partition = ref->partition;
     }
 }

@@ -25,7 +25,7 @@ static void on_error(void *state, const struct kafka_observation *seen, const st
                                                 error->code != KAFKA_ERROR_NOT_ENOUGH_REPLICAS_AFTER_APPEND)) {
         return;
     }
-    const struct kafka_key key = {.refs = {kafka_topic_intern_name(seen->history->topics, &error->ref.topic)}};
+    const struct kafka_key key = {.refs = {kafka_topic_intern_name(seen->history->model->topics, &error->ref.topic)}};
     struct failures *failures = kafka_lru_get(state, &key);
     kafka_tally_add(&failures->tally, seen, error->ref.partition);
     failures->is_certain |= seen->sender->transactional_id == NULL || error->code != KAFKA_ERROR_NOT_ENOUGH_REPLICAS;

@@ -109,7 +109,7 @@ static void on_error(void *state, const struct kafka_observation *seen, const st
     if (threshold == NULL || has_own_kind(seen, type)) {
         return;
     }
-    const struct kafka_key key = {{kafka_topic_intern_name(seen->history->topics, &error->ref.topic),
+    const struct kafka_key key = {{kafka_topic_intern_name(seen->history->model->topics, &error->ref.topic),
                                    kafka_subject_intern(seen->history, error->group)},
                                   {error->code, seen->info.api_key}};
     struct series *series = kafka_lru_get(state, &key);

@@ -51,7 +51,7 @@ static void on_message(void *state, const struct kafka_observation *seen)
         client->max_ms = delay;
         client->api_key = seen->info.api_key;
     }
-    client->topics = seen->history->topics;
+    client->topics = seen->history->model->topics;
     (void)kafka_walk_partitions(&seen->info.body, on_leaf, client);
 }
 

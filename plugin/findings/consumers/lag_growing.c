@@ -2,14 +2,24 @@
 /* Finds groups whose committed offsets fall ever further behind. Fetch offsets would hide that: clients fetch ahead. */
 #include <inttypes.h>
 
-#include "history/fetch/lag.h"
+#include "model/partitions.h"
+#include "history/group/offsets.h"
 #include "findings/detector.h"
 #include "findings/consumers/trend.h"
 #include "containers/list.h"
-#include "history/topic_ids.h"
+#include "model/topic_ids.h"
 
 #define MAX_GROUPS 8192
 #define MAX_OFFSET (INT64_C(1) << 59)
+
+/* TRANSITIONAL */
+struct kafka_commit_lag {
+    int64_t lag;
+    bool is_inferred;
+    uint32_t frame;
+    struct kafka_topic_partition topic_partition;
+    int64_t offset;
+};
 
 struct detector {
     struct kafka_lru *groups;     /* group → struct group */
@@ -85,9 +95,13 @@ static void on_message(void *state, const struct kafka_observation *seen)
     struct group *group = kafka_lru_get(detector->groups, &(struct kafka_key){.refs = {seen->sender->group}});
     struct kafka_lag_sample sample = group->trend.latest;
     for (uint32_t i = 0; i < kafka_list_count(seen->state->commits); i++) {
-        const struct kafka_commit_lag *commit = wmem_array_index(seen->state->commits, i);
-        if (kafka_commit_lag_is_valid(seen->history->watermarks, commit)) {
-            track_partition(detector, seen->sender, group, *commit, &sample);
+        const struct kafka_group_offset *commit = wmem_array_index(seen->state->commits, i);
+        const struct kafka_log_offset lag = kafka_partition_lag(commit->partition, commit->offset, seen->info.at.frame);
+        if (lag.frame != 0) {
+            track_partition(detector, seen->sender, group,
+                            (struct kafka_commit_lag){lag.offset, lag.is_inferred, lag.frame,
+                                                      kafka_named_partition(commit->partition), commit->offset},
+                            &sample);
             sample.at = seen->info.at;
         }
     }
@@ -116,8 +130,7 @@ static void add_finding(struct kafka_finding_report *report, const struct group 
         name, group->partitions > 1 ? several : "", kafka_describe_partition(report, worst->topic, worst->partition),
         end->growth - end->assumed - start->growth, kafka_describe_duration(report, kafka_evidence_duration(&evidence)),
         end->assumed > 0 ? "at least " : "", group->lag, end->consumed - start->consumed);
-    finding->is_likely = group->worst.topic_id != NULL &&
-                         kafka_topic_ids_is_inferred(report->history->topic_ids, &group->worst.topic_id->ref);
+    finding->is_likely = group->worst.is_inferred;
     finding->group = name;
     finding->client_id = group->client_id;
     finding->topic = topic;
@@ -132,7 +145,7 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
 
     for (const struct group *group = NULL; (group = kafka_lru_next(detector->groups, group)) != NULL;) {
         const struct kafka_lag_sample *start = kafka_trend_find_rise(&group->trend);
-        if (start != NULL && kafka_commit_lag_is_valid(report->history->watermarks, &group->worst)) {
+        if (start != NULL) {
             add_finding(report, group, start);
         }
     }

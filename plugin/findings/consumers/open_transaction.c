@@ -65,12 +65,6 @@ static void on_message(void *state, const struct kafka_observation *seen)
     }
 }
 
-static struct kafka_topic_partition resolve(const struct partitions *all, const struct kafka_topic_partition *key)
-{
-    return (struct kafka_topic_partition){kafka_topic_intern_name(all->report->history->topics, &key->topic->ref),
-                                          key->partition};
-}
-
 static int64_t offset_of(const struct stall *stall)
 {
     return stall->block != NULL ? stall->block->progress.last_stable_offset : -1;
@@ -85,7 +79,7 @@ static int64_t min_duration(const struct stall *stall)
 
 static void add_block(struct partitions *all, const struct kafka_block *block)
 {
-    const struct kafka_topic_partition key = resolve(all, &block->topic_partition);
+    const struct kafka_topic_partition key = kafka_named_partition(block->partition);
     struct partition *partition = wmem_map_lookup(all->by_key, &key);
 
     if (partition == NULL) {
@@ -107,11 +101,11 @@ static void add_block(struct partitions *all, const struct kafka_block *block)
     }
 }
 
-static void match_owner(void *context, const struct kafka_topic_partition *at, int64_t offset,
+static void match_owner(void *context, const struct kafka_partition *at, int64_t offset,
                         const struct kafka_transaction *transaction)
 {
     const struct partitions *all = context;
-    const struct kafka_topic_partition key = resolve(all, at);
+    const struct kafka_topic_partition key = kafka_named_partition(at);
     struct partition *partition = wmem_map_lookup(all->by_key, &key);
 
     if (partition != NULL && offset_of(&partition->longest) == offset) {

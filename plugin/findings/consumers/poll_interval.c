@@ -9,7 +9,6 @@
 #include "findings/detector.h"
 #include "history/group/offsets.h"
 #include "history/group/rebalances.h"
-#include "history/group/session_timeouts.h"
 #include "containers/list.h"
 
 #define MIN_DROPOUTS 2 /* unless the client states the reason */
@@ -177,7 +176,7 @@ static void on_message(void *state, const struct kafka_observation *seen)
     } else if (seen->info.api_key == KAFKA_API_OFFSET_COMMIT) {
         track_commit(get(detector->consumers, seen, seen->connection), seen);
     } else if (seen->state->member_change != NULL) {
-        track_assignment(get(detector->groups, seen, NULL), seen->history->topics,
+        track_assignment(get(detector->groups, seen, NULL), seen->history->model->topics,
                          seen->state->member_change->membership.assignment);
         kafka_lru_remove(detector->members, &(struct kafka_key){.refs = {seen->sender->group, seen->sender->member}});
     }

@@ -74,9 +74,9 @@ static void on_message(void *state, const struct kafka_observation *seen)
 
     for (uint32_t i = 0; !seen->info.is_request && i < kafka_list_count(seen->state->offsets); i++) {
         const struct kafka_group_offset *offset = wmem_array_index(seen->state->offsets, i);
-        const struct kafka_topic_partition *at = &offset->topic_partition;
-        const char *group = kafka_subject_intern(
-            seen->history, (struct kafka_name){(const uint8_t *)offset->group, strlen(offset->group)});
+        const struct kafka_topic_partition named = kafka_named_partition(offset->partition);
+        const struct kafka_topic_partition *at = &named;
+        const char *group = kafka_subject_intern(seen->history, offset->group->name);
         move_to(kafka_lru_find(detector->partitions, &(struct kafka_key){{group, at->topic}, {at->partition}}),
                 offset->offset);
         if (seen->info.api_key == KAFKA_API_OFFSET_FETCH && group != NULL) {

@@ -59,7 +59,7 @@ static void on_leaf(void *context, const struct kafka_partition_ref *ref, const 
     const struct state *state = context;
     const struct kafka_observation *seen = state->seen;
     const struct kafka_key key =
-        kafka_place_key(seen->sender, kafka_topic_find(seen->history->topics, &ref->topic), ref->partition);
+        kafka_place_key(seen->sender, kafka_topic_find(seen->history->model->topics, &ref->topic), ref->partition);
     struct reader *reader = kafka_lru_find(state->readers, &key);
 
     if (reader == NULL) {

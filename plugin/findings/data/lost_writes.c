@@ -245,7 +245,7 @@ static void on_write(void *context, const struct kafka_observation *seen, const 
 /* Returns whether the Fetch request came from the broker at the other end of `leader`. */
 static bool is_follower(const struct kafka_observation *seen, const struct kafka_connection *leader)
 {
-    int32_t id = kafka_brokers_find(seen->history->brokers, &leader->broker, seen->info.at.frame, true);
+    int32_t id = kafka_brokers_find(seen->history->model->brokers, &leader->broker, seen->info.at.frame, true);
     const struct kafka_endpoint *address = &leader->broker.endpoint;
 
     return id >= 0 ? id == seen->state->fetch.replica
@@ -261,7 +261,7 @@ static void on_fetch_leaf(void *context, const struct kafka_partition_ref *ref, 
     if (leaf->field != state->diverging_end || leaf->integer < 0) {
         return;
     }
-    struct kafka_topics *topics = seen->history->topics;
+    struct kafka_topics *topics = seen->history->model->topics;
     struct log *log = find_log(state, kafka_topic_intern_name(topics, &ref->topic),
                                kafka_topic_find(topics, &ref->topic), ref->partition);
     for (uint32_t i = 0; log != NULL && !log->is_ambiguous && i < log->count; i++) {

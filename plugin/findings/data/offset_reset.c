@@ -70,15 +70,16 @@ static void on_message(void *context, const struct kafka_observation *seen)
     }
     for (uint32_t i = 0; i < kafka_list_count(seen->state->offsets); i++) {
         const struct kafka_group_offset *committed = wmem_array_index(seen->state->offsets, i);
-        const struct kafka_topic_partition *at = &committed->topic_partition;
+        const struct kafka_topic_partition named = kafka_named_partition(committed->partition);
+        const struct kafka_topic_partition *at = &named;
         if (committed->offset < 0 || at->topic == NULL) {
             continue;
         }
         const struct kafka_key key = kafka_place_key(
-            seen->sender, kafka_topic_intern_name(seen->history->topics, &at->topic->ref), at->partition);
+            seen->sender, kafka_topic_intern_name(seen->history->model->topics, &at->topic->ref), at->partition);
         struct position *position = kafka_lru_get(state->positions, &key);
         if (position->refused == NULL) {
-            const struct kafka_name group = {(const uint8_t *)committed->group, strlen(committed->group)};
+            const struct kafka_name group = committed->group->name;
             *position =
                 (struct position){committed->offset, seen->info.at, kafka_subject_intern(seen->history, group), NULL};
         }

@@ -14,7 +14,7 @@ struct kafka_key kafka_place_locate(const struct kafka_lru *map, struct kafka_ke
     if (!set->ref.topic.is_id || kafka_lru_find(map, &key) != NULL) {
         return key;
     }
-    by_id.refs[0] = kafka_topic_find(seen->history->topics, &set->ref.topic);
+    by_id.refs[0] = kafka_topic_find(seen->history->model->topics, &set->ref.topic);
     return kafka_lru_find(map, &by_id) != NULL ? by_id : key;
 }
 

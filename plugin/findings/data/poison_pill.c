@@ -212,7 +212,7 @@ static void check_part(struct state *state, const struct kafka_observation *seen
     }
     const struct kafka_key key = {{kafka_lru_key(sample)->refs[0]}, {set->ref.partition}};
     suspect.partition = kafka_place_locate(state->partitions, key, seen, set);
-    suspect.pill.wire_topic = kafka_topic_intern(seen->history->topics, &set->ref.topic);
+    suspect.pill.wire_topic = kafka_topic_intern(seen->history->model->topics, &set->ref.topic);
     suspect.pill.offset = is_produced ? record->index : record->offset;
     /* A batch that is sent again has the same checksum. */
     uint32_t batch = record->v2 != NULL ? entries->entry.batch.crc : entries->entry.legacy_record.crc;
@@ -266,7 +266,9 @@ static void report_partition(const struct state *state, struct kafka_finding_rep
 
     if (is_produced) {
         const struct kafka_partition_ref ref = {pills->wire_topic->ref, (int32_t)key->numbers[0]};
-        int64_t base = kafka_outcome_find(report->history, pills->exchange, &ref).base_offset;
+        int64_t base = kafka_outcome_find(report->history, pills->exchange,
+                                          kafka_partition_intern(report->history->model->topics, &ref))
+                           .base_offset;
         offset = base >= 0 ? kafka_add64(base, offset) : -1;
     }
     struct kafka_finding *finding = kafka_finding_add(

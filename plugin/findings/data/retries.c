@@ -31,7 +31,8 @@ struct kafka_produce_outcome kafka_attempt_outcome(const struct kafka_history *h
                                                    const struct kafka_attempt *attempt,
                                                    const struct kafka_topic_partition *at)
 {
-    return kafka_outcome_find(history, attempt->exchange, &(struct kafka_partition_ref){at->topic->ref, at->partition});
+    return kafka_outcome_find(history, attempt->exchange,
+                              kafka_partition_get(history->model->topics, at->topic, at->partition));
 }
 
 static uint64_t hash_bytes(uint64_t hash, const uint8_t *bytes, size_t size)
@@ -157,7 +158,7 @@ static void track_fetched(struct kafka_retries *retries, const struct kafka_obse
 {
     /* An earlier timestamp belongs to an older record with the same content. */
     if (recent == NULL || recent->is_common || record->offset < 0 || record->timestamp < recent->timestamp ||
-        !may_be_same_topic(seen->history->topics, &recent->at.topic->ref, &set->ref.topic)) {
+        !may_be_same_topic(seen->history->model->topics, &recent->at.topic->ref, &set->ref.topic)) {
         return;
     }
     struct kafka_retry *retry = kafka_lru_find(retries->retried, &(struct kafka_key){.numbers = {recent->number}});
@@ -185,7 +186,7 @@ void kafka_retries_track(struct kafka_retries *retries, const struct kafka_obser
     }
     const struct recent now = {
         .sender = seen->sender,
-        .at = {kafka_topic_intern(seen->history->topics, &set->ref.topic), set->ref.partition},
+        .at = {kafka_topic_intern(seen->history->model->topics, &set->ref.topic), set->ref.partition},
         .attempt = {seen->connection, seen->exchange, record->index},
         .number = retries->count++,
         .timestamp = record->timestamp,

@@ -12,7 +12,7 @@ void kafka_writes_add(struct kafka_writes *writes, const struct kafka_observatio
     if (set->origin != KAFKA_SET_PRODUCE || !seen->exchange->expects_response) {
         return;
     }
-    struct kafka_write write = {topic, kafka_topic_intern(seen->history->topics, &set->ref.topic),
+    struct kafka_write write = {topic, kafka_topic_intern(seen->history->model->topics, &set->ref.topic),
                                 .partition = set->ref.partition};
     struct kafka_cursor cursor = set->records;
     struct kafka_record_set_entry entry;
@@ -47,7 +47,8 @@ void kafka_writes_complete(struct kafka_writes *writes, const struct kafka_obser
     for (struct kafka_key key = {{seen->exchange}, {0}}; (write = kafka_lru_find(writes->pending, &key)) != NULL;
          key.numbers[0]++) {
         const struct kafka_partition_ref ref = {write->wire_topic->ref, write->partition};
-        const struct kafka_produce_outcome outcome = kafka_outcome_find(seen->history, seen->exchange, &ref);
+        const struct kafka_produce_outcome outcome = kafka_outcome_find(
+            seen->history, seen->exchange, kafka_partition_intern(seen->history->model->topics, &ref));
         if (outcome.status == KAFKA_STATUS_ACKNOWLEDGED && outcome.base_offset >= 0 &&
             outcome.base_offset < INT64_MAX - write->end) {
             write->first = outcome.base_offset;

@@ -3,7 +3,8 @@
 #include <inttypes.h>
 
 #include "containers/hash.h"
-#include "history/fetch/lag.h"
+#include "model/partitions.h"
+#include "history/group/offsets.h"
 #include "findings/detector.h"
 #include "findings/waste/streak.h"
 #include "history/group/offsets.h"
@@ -49,12 +50,14 @@ static const struct kafka_group_offset *find_single_step(wmem_array_t *offsets)
 }
 
 /* Returns the lag of a committed partition, or a negative number if it is unknown. */
-static int64_t find_lag(const struct kafka_observation *seen, const struct kafka_topic_partition *partition)
+static int64_t find_lag(const struct kafka_observation *seen, const struct kafka_partition *partition)
 {
     for (uint32_t i = 0; i < kafka_list_count(seen->state->commits); i++) {
-        const struct kafka_commit_lag *commit = wmem_array_index(seen->state->commits, i);
-        if (kafka_topic_partitions_equal(&commit->topic_partition, partition)) {
-            return kafka_commit_lag_is_valid(seen->history->watermarks, commit) ? commit->lag : -1;
+        const struct kafka_group_offset *commit = wmem_array_index(seen->state->commits, i);
+        if (commit->partition == partition) {
+            const struct kafka_log_offset lag =
+                kafka_partition_lag(partition, commit->offset, seen->exchange->request_frame);
+            return lag.frame != 0 ? lag.offset : -1;
         }
     }
     return -1;
@@ -74,11 +77,12 @@ static void on_message(void *state, const struct kafka_observation *seen)
     bool is_wasteful = false;
 
     if (step != NULL) {
-        int64_t lag = find_lag(seen, &step->topic_partition);
+        int64_t lag = find_lag(seen, step->partition);
         is_wasteful = lag >= 0 ? lag >= MIN_LAG : kafka_time_between(&consumer->answered, &sent.time) <= MAX_IDLE;
         consumer->has_lag |= lag >= MIN_LAG;
-        consumer->has_several_topics |= consumer->topic != NULL && consumer->topic != step->topic_partition.topic;
-        consumer->topic = step->topic_partition.topic;
+        consumer->has_several_topics |=
+            consumer->topic != NULL && consumer->topic != kafka_topic_named(step->partition->topic);
+        consumer->topic = kafka_topic_named(step->partition->topic);
     }
     consumer->sender = sender;
     consumer->answered = seen->info.at.time;

@@ -77,7 +77,8 @@ static void on_metadata_leaf(void *context, const struct kafka_partition_ref *re
         return;
     }
     const struct placement placement = {walk->seen->pdu, (int32_t)leaf->integer};
-    const struct kafka_topic *topic = kafka_topic_intern_cached(walk->seen->history->topics, &walk->topic, &ref->topic);
+    const struct kafka_topic *topic =
+        kafka_topic_intern_cached(walk->seen->history->model->topics, &walk->topic, &ref->topic);
     struct kafka_key key = {{topic}, {ref->partition}};
     *(struct placement *)kafka_lru_get(walk->detector->placements, &key) = placement;
     key.refs[1] = find_rack(walk->detector, NULL, placement.replica);
@@ -119,7 +120,8 @@ static void on_set(void *state, const struct kafka_observation *seen, const stru
         return;
     }
     const char *rack = find_rack(detector, seen->connection, 0);
-    int32_t broker = kafka_brokers_find(seen->history->brokers, &seen->connection->broker, seen->info.at.frame, true);
+    int32_t broker =
+        kafka_brokers_find(seen->history->model->brokers, &seen->connection->broker, seen->info.at.frame, true);
     const char *broker_rack = find_rack(detector, NULL, broker);
     if (rack == NULL || broker_rack == NULL) {
         return;

@@ -91,11 +91,11 @@ static void on_message(void *state, const struct kafka_observation *seen)
 
     if (is_metadata) {
         (void)kafka_walk_partitions(&seen->info.body, on_metadata_leaf,
-                                    &(struct walk){.detector = detector, .topics = seen->history->topics});
+                                    &(struct walk){.detector = detector, .topics = seen->history->model->topics});
     }
     if (is_metadata || seen->exchange->is_first_of_version) {
         int32_t broker =
-            kafka_brokers_find(seen->history->brokers, &seen->connection->broker, seen->info.at.frame, true);
+            kafka_brokers_find(seen->history->model->brokers, &seen->connection->broker, seen->info.at.frame, true);
         (void)kafka_lru_get(detector->paths, &(struct kafka_key){{seen->sender->address}, {broker}});
     }
 }
@@ -261,7 +261,7 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
     wmem_map_t *topics = wmem_map_new(report->scope, kafka_direct_hash, g_direct_equal);
 
     for (const struct partition *each = NULL; (each = kafka_lru_next(detector->partitions, each)) != NULL;) {
-        const struct kafka_topic *named = kafka_topic_intern_name(report->history->topics, &each->at.topic->ref);
+        const struct kafka_topic *named = kafka_topic_intern_name(report->history->model->topics, &each->at.topic->ref);
         struct topic *topic = wmem_map_lookup(topics, named);
         if (topic == NULL) {
             topic = wmem_new0(report->scope, struct topic);
@@ -273,7 +273,7 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
     find_alternatives(detector, topics);
     /* Unlike the order of `topics`, this one is reproducible. */
     for (const struct partition *each = NULL; (each = kafka_lru_next(detector->partitions, each)) != NULL;) {
-        const struct kafka_topic *named = kafka_topic_intern_name(report->history->topics, &each->at.topic->ref);
+        const struct kafka_topic *named = kafka_topic_intern_name(report->history->model->topics, &each->at.topic->ref);
         const struct topic *topic = wmem_map_remove(topics, named);
         if (topic != NULL && is_skewed(topic)) {
             report_topic(report, named, topic);

@@ -79,7 +79,7 @@ static bool on_entry(void *state, const struct kafka_observation *seen, const st
                      is_single && producer->request != NULL && was_waiting(producer, &target, &seen->info.at.time));
     if (producer->request != NULL && producer->target.topic != topic && !producer->has_several_topics) {
         producer->has_several_topics =
-            kafka_topic_intern_name(seen->history->topics, &producer->target.topic->ref) != topic;
+            kafka_topic_intern_name(seen->history->model->topics, &producer->target.topic->ref) != topic;
     }
     producer->sender = seen->sender;
     producer->request = seen->exchange;

@@ -17,7 +17,7 @@ struct kafka_read_progress {
 
 /* The period in which one connection waited at one last stable offset. All are listed in kafka_history.blocks. */
 struct kafka_block {
-    struct kafka_topic_partition topic_partition; /* the topic as fetched, by name or by ID */
+    const struct kafka_partition *partition; /* the topic as fetched, by name or by ID */
     const struct kafka_connection *connection;
     const struct kafka_exchange *exchange; /* the first blocked Fetch, which identifies the client */
     struct kafka_read_progress progress;   /* in the latest response that listed the partition as blocked */
@@ -42,7 +42,7 @@ struct kafka_blocked_fetch {
  * Tracks one partition of a response to a read_committed request. `offset` is the byte offset of its records field in
  * the PDU. The last stable offset and the high watermark must not be negative. First pass only.
  */
-void kafka_blocked_track_partition(const struct kafka_tracking *tracking, const struct kafka_partition_ref *ref,
+void kafka_blocked_track_partition(const struct kafka_decoded *message, const struct kafka_partition *partition,
                                    size_t offset, const struct kafka_read_progress *progress);
 
 /*
@@ -50,6 +50,6 @@ void kafka_blocked_track_partition(const struct kafka_tracking *tracking, const 
  * unchanged partitions (KIP-227), so this confirms the connection's oldest block if the session still fetches the same
  * offset. Only the oldest is confirmed, to keep the cost per response constant. First pass only.
  */
-void kafka_blocked_track_unchanged(const struct kafka_tracking *tracking, bool has_partitions);
+void kafka_blocked_track_unchanged(const struct kafka_decoded *message, bool has_partitions);
 
 #endif

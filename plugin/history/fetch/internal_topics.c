@@ -4,15 +4,15 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "history/brokers.h"
+#include "model/brokers.h"
 #include "containers/hash.h"
-#include "history/fetch/followers.h"
 #include "history/produce/producers.h"
 #include "history/produce/transactions.h"
-#include "history/topic_ids.h"
+#include "model/topic_ids.h"
 #include "wire/record/internal.h"
 #include "wire/record/record_set.h"
 #include "wire/record/topic_records.h"
+#include "model/partitions.h"
 
 /* The latest contiguous range of offsets seen in a partition. */
 struct log_range {
@@ -66,6 +66,7 @@ struct change {
     int32_t value;
     struct kafka_span id; /* transactional ID or topic ID */
     int32_t partition;
+    size_t isr_offset; /* of its first element */
     uint32_t isr_size; /* includes the leader; 0 if the record has no ISR */
 };
 
@@ -87,6 +88,7 @@ static void on_change_leaf(void *context, const struct kafka_leaf *leaf)
         change->field = leaf->field;
         change->value = (int32_t)leaf->integer;
     } else if (leaf->field->meaning == KAFKA_MEANING_IN_SYNC_REPLICA && leaf->index >= 0) {
+        change->isr_offset = leaf->index == 0 ? leaf->offset : change->isr_offset;
         change->isr_size = (uint32_t)leaf->index + 1;
     }
 }
@@ -144,7 +146,26 @@ static const struct log_range *extend_range(struct kafka_internal_log *log, cons
     return seen;
 }
 
-static void track_change(struct kafka_internal_log *log, const struct kafka_logged_record *record)
+static void track_leadership(const struct kafka_model *model, const struct kafka_logged_record *record,
+                             const struct change *change, const struct kafka_frame_time *now)
+{
+    bool has_leader = change->field != NULL && change->field->meaning == KAFKA_MEANING_BROKER_ID && change->value >= -1;
+    const struct kafka_partition_ref ref = {{record->data + change->id.offset, change->id.length, true},
+                                            change->partition};
+    const struct kafka_leadership_update update = {
+        .leader = has_leader ? change->value : KAFKA_LEADER_UNKNOWN,
+        .epoch = -1,
+        .isr = change->isr_size > 0 ? record->data + change->isr_offset : NULL,
+        .isr_count = change->isr_size,
+    };
+
+    if ((has_leader || update.isr != NULL) && change->id.length == KAFKA_UUID_SIZE) {
+        (void)kafka_partition_update(model, kafka_partition_intern(model->topics, &ref), &update, now);
+    }
+}
+
+static void track_change(struct kafka_internal_log *log, const struct kafka_logged_record *record,
+                         const struct kafka_frame_time *now)
 {
     const struct log_range *seen = extend_range(log, record);
     struct change change;
@@ -152,13 +173,7 @@ static void track_change(struct kafka_internal_log *log, const struct kafka_logg
     if (seen == NULL || !read_change(record, &change)) {
         return;
     }
-    if (change.isr_size > 0) {
-        const struct kafka_partition_ref ref = {
-            {record->data + change.id.offset, change.id.length, true},
-            change.partition,
-        };
-        kafka_followers_set_isr_size(log->trackers.followers, &ref, change.isr_size);
-    }
+    track_leadership(log->trackers.model, record, &change, now);
     if (change.field == NULL) {
         return;
     }
@@ -215,7 +230,10 @@ static void add_listener(const struct registration *registration, uint16_t port)
     if (registration->broker >= 0 && registration->host.length > 0 && registration->host.length < sizeof host) {
         memcpy(host, registration->data + registration->host.offset, registration->host.length);
         host[registration->host.length] = '\0';
-        kafka_brokers_add_listener(registration->trackers->brokers, registration->broker, host, port);
+        struct kafka_endpoint at[2];
+        for (unsigned i = 0, count = kafka_parse_endpoints(host, port, at); i < count; i++) {
+            kafka_brokers_add_address(registration->trackers->model->brokers, &at[i], registration->broker, host);
+        }
     }
 }
 
@@ -279,7 +297,7 @@ static void track_registration(const struct kafka_trackers *trackers, const stru
 struct record_context {
     struct kafka_internal_log *log;
     struct kafka_logged_record record;
-    uint32_t frame;
+    const struct kafka_frame_time *now;
     bool is_snapshot; /* snapshot offsets are not log offsets */
 };
 
@@ -294,10 +312,10 @@ static void on_record(void *context, const struct kafka_data_record *found)
     ctx->record.value = &found->value;
     ctx->record.offset = found->offset;
     if (!ctx->is_snapshot) {
-        track_change(ctx->log, &ctx->record);
+        track_change(ctx->log, &ctx->record, ctx->now);
     }
     if (ctx->record.topic->types[0].key == NULL && kafka_topic_record_read(data, &found->value, &naming)) {
-        kafka_topic_ids_add(ctx->log->trackers.topic_ids, &naming, ctx->frame);
+        kafka_topics_add_name(ctx->log->trackers.model->topics, &naming, ctx->now->frame);
     } else {
         track_registration(&ctx->log->trackers, &ctx->record);
     }
@@ -308,46 +326,14 @@ static bool is_tracked_topic(const struct kafka_record_topic *topic)
     return strcmp(topic->name, "__cluster_metadata") == 0 || strcmp(topic->name, "__transaction_state") == 0;
 }
 
-static void track_set(struct record_context *ctx, const struct kafka_partition_ref *ref,
-                      const struct kafka_cursor *records, size_t *budget)
-{
-    const struct kafka_record_topic *topic = kafka_internal_topic_find(ctx->log->trackers.topic_ids, &ref->topic);
-
-    ctx->record.topic = topic;
-    ctx->record.partition = ref->partition;
-    if (topic != NULL && is_tracked_topic(topic)) {
-        kafka_find_records(records, budget, on_record, ctx);
-    }
-}
-
 void kafka_internal_track(struct kafka_internal_log *log, const struct kafka_partition_ref *ref,
-                          const struct kafka_cursor *records, size_t *budget, uint32_t frame, bool is_snapshot)
+                          const struct kafka_cursor *records, size_t *budget, const struct kafka_frame_time *now,
+                          bool is_snapshot)
 {
-    struct record_context ctx = {.log = log, .frame = frame, .is_snapshot = is_snapshot};
+    const struct kafka_record_topic *topic = kafka_internal_topic_find(log->trackers.model->topic_ids, &ref->topic);
+    struct record_context ctx = {log, {.topic = topic, .partition = ref->partition}, now, is_snapshot};
 
-    track_set(&ctx, ref, records, budget);
-}
-
-/* State for walking a FetchSnapshot response. */
-struct snapshot_context {
-    struct record_context ctx;
-    const struct kafka_body *body;
-    size_t budget;
-};
-
-static void on_snapshot_leaf(void *context, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)
-{
-    struct snapshot_context *snapshot = context;
-    const struct kafka_cursor records = kafka_enter_span(&snapshot->body->cursor, &leaf->value);
-
-    if (leaf->field->type == KAFKA_TYPE_RECORDS && leaf->value.length > 0) {
-        track_set(&snapshot->ctx, ref, &records, &snapshot->budget);
+    if (topic != NULL && is_tracked_topic(topic)) {
+        kafka_find_records(records, budget, on_record, &ctx);
     }
-}
-
-void kafka_internal_track_snapshot(struct kafka_internal_log *log, const struct kafka_body *body, uint32_t frame)
-{
-    struct snapshot_context snapshot = {{.log = log, .frame = frame, .is_snapshot = true}, body, KAFKA_FIND_MAX_BYTES};
-
-    (void)kafka_walk_partitions(body, on_snapshot_leaf, &snapshot);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Extracts state from records of internal topics: topic names, broker listeners, producer IDs, ISR sizes, and the
- * previous values of transaction states and partition leaders.
+ * Extracts state from records of internal topics: topic names, broker listeners, producer IDs, leaders and ISRs, and
+ * the previous values of transaction states and partition leaders.
  */
 #ifndef KAFKA_HISTORY_FETCH_INTERNAL_TOPICS_H
 #define KAFKA_HISTORY_FETCH_INTERNAL_TOPICS_H
@@ -9,11 +9,10 @@
 #include <wsutil/wmem/wmem.h>
 
 #include "wire/partitions.h"
+#include "model/model.h"
+#include "net/time.h"
 
-struct kafka_brokers;
-struct kafka_followers;
 struct kafka_producers;
-struct kafka_topic_ids;
 struct kafka_transactions;
 
 /* Returns the record schema of an internal topic, or NULL for other topics and for unresolved topic IDs. */
@@ -25,11 +24,9 @@ struct kafka_internal_log;
 
 /* The trackers that are updated from internal records. */
 struct kafka_trackers {
-    struct kafka_topic_ids *topic_ids;
-    struct kafka_brokers *brokers;
+    struct kafka_model *model;
     struct kafka_producers *producers;
     struct kafka_transactions *transactions;
-    struct kafka_followers *followers;
 };
 
 /* Allocates empty state that lives as long as `scope`. */
@@ -40,10 +37,8 @@ struct kafka_internal_log *kafka_internal_log_new(wmem_allocator_t *scope, const
  * *budget (see kafka_find_records()). Snapshot records are not treated as changes. First pass only.
  */
 void kafka_internal_track(struct kafka_internal_log *log, const struct kafka_partition_ref *ref,
-                          const struct kafka_cursor *records, size_t *budget, uint32_t frame, bool is_snapshot);
-
-/* Tracks the records in a FetchSnapshot response. First pass only. */
-void kafka_internal_track_snapshot(struct kafka_internal_log *log, const struct kafka_body *body, uint32_t frame);
+                          const struct kafka_cursor *records, size_t *budget, const struct kafka_frame_time *now,
+                          bool is_snapshot);
 
 /* A record of an internal topic. `key` and `value` are spans in `data`. */
 struct kafka_logged_record {

@@ -3,7 +3,7 @@
 #ifndef KAFKA_HISTORY_FETCH_RACKS_H
 #define KAFKA_HISTORY_FETCH_RACKS_H
 
-#include "history/identity.h"
+#include "model/identity.h"
 #include "wire/body.h"
 
 /* `rack` is not empty and points into the message. In a request, it is the sender's, and `broker` has no meaning. */

@@ -3,25 +3,19 @@
 
 #include "history/fetch/blocked.h"
 #include "history/fetch/internal_topics.h"
-#include "history/fetch/lag.h"
 #include "containers/list.h"
-#include "payload/store/registry.h"
-#include "history/clients.h"
 #include "history/fetch/sessions.h"
-#include "history/topics.h"
+#include "model/topics.h"
 #include "history/produce/transaction_log.h"
 #include "wire/record/record_set.h"
 #include "history/fetch/topic_inference.h"
+#include "model/partitions.h"
+#include "model/progress.h"
 
-struct walk_context {
-    const struct kafka_tracking *tracking;
-    struct kafka_topic_cache topic;
-    int16_t error;
-    bool has_session_id; /* the session ID is present and was captured */
-    int32_t session_id;
-    int64_t high_watermark;   /* high watermark of the current partition, or -1 */
-    uint32_t watermark_frame; /* previous frame with this partition's high watermark, or 0 */
-    int64_t end;              /* offset up to which the consumer may read this partition */
+/* What the partitions of a response show. */
+struct response {
+    const struct kafka_decoded *message;
+    const struct kafka_fetch_request *request; /* NULL if it could not be read */
     bool has_partitions;
     bool has_partition_error; /* some partition has no high watermark */
     bool has_more_data;
@@ -33,76 +27,69 @@ struct walk_context {
     wmem_array_t *markers;
 };
 
-static void track_watermark(struct walk_context *ctx, const struct kafka_partition_ref *ref)
+static bool reads_committed(const struct response *response)
 {
-    struct kafka_history *history = ctx->tracking->history;
-    struct kafka_topic_partition at = {kafka_topic_intern_cached(history->topics, &ctx->topic, &ref->topic),
-                                       ref->partition};
+    return response->request != NULL && response->request->reads_committed;
+}
 
-    if (at.topic != NULL) {
-        ctx->watermark_frame = kafka_watermarks_update(history->watermarks, &at, &ref->topic, ctx->high_watermark,
-                                                       ctx->tracking->info.at.frame);
-    }
+/* Returns the offset up to which the consumer may read a partition. */
+static int64_t readable_end(const struct response *response, const struct kafka_item *item)
+{
+    return reads_committed(response) && item->last_stable_offset >= 0 ? item->last_stable_offset : item->high_watermark;
 }
 
 /*
  * Returns whether the previous response omitted the partition because it had not been requested yet. Within a session,
  * omission alone does not prove that: responses also omit unchanged partitions.
  */
-static bool is_new_partition(const struct walk_context *ctx, const struct kafka_partition_ref *ref)
+static bool is_new_partition(const struct response *response, const struct kafka_partition *partition)
 {
-    const struct kafka_tracking *tracking = ctx->tracking;
-    const struct kafka_exchange_state *state = tracking->exchange->state;
-    const struct kafka_session_snapshot *session = state != NULL ? state->fetch.session : NULL;
+    const struct kafka_decoded *message = response->message;
+    const struct kafka_session_snapshot *session = response->request != NULL ? response->request->session : NULL;
 
-    if (ctx->watermark_frame >= tracking->connection->last_fetch.frame) {
+    if (kafka_partition_watermark(partition, UINT32_MAX).frame >= message->connection->last_fetch.frame) {
         return false;
     }
     return session == NULL || (session->changed_at == session->clock &&
-                               kafka_session_find_added_frame(tracking->history->sessions, session, &ref->topic,
-                                                              ref->partition) == tracking->exchange->request_frame);
+                               kafka_session_find_added_frame(message->history->sessions, session, partition) ==
+                                   message->exchange->request_frame);
 }
 
-/*
- * Records whether the log has more data after this record set. Returns false only if the set is known to contain no
- * complete entry.
- */
-static bool scan_records(struct walk_context *ctx, const struct kafka_partition_ref *ref,
-                         const struct kafka_span *records)
+/* Finds out whether the log has more data after a record set. */
+static void scan_records(struct response *response, const struct kafka_item *item, int64_t fetch_offset)
 {
-    struct kafka_cursor cursor = kafka_enter_span(&ctx->tracking->info.body.cursor, records);
+    struct kafka_cursor cursor = kafka_item_records(response->message, item);
     struct kafka_record_set_entry entry;
     enum kafka_item_status status = KAFKA_ITEM_END;
     int64_t end = -1;
 
-    while (records->length > 0 && (status = kafka_record_set_next(&cursor, &entry)) == KAFKA_ITEM_COMPLETE) {
-        kafka_topic_inference_track_entry(ctx->tracking, ref, &entry);
+    while (item->records.length > 0 && (status = kafka_record_set_next(&cursor, &entry)) == KAFKA_ITEM_COMPLETE) {
+        kafka_topic_inference_track_entry(response->message, item->partition, &entry);
         end = entry.kind == KAFKA_ENTRY_LEGACY_RECORD
                   ? kafka_add64(entry.legacy_record.offset, 1)
                   : kafka_add64(entry.batch.base_offset, (int64_t)entry.batch.last_offset_delta + 1);
     }
     bool is_readable = status == KAFKA_ITEM_PARTIAL || (status == KAFKA_ITEM_END && cursor.offset == cursor.limit);
-    ctx->has_unreadable = ctx->has_unreadable || !is_readable;
-    ctx->has_more_data = ctx->has_more_data || (end >= 0 && end < ctx->end);
-    ctx->has_new_partition = ctx->has_new_partition || (end >= 0 && is_new_partition(ctx, ref));
-    return end >= 0 || !is_readable;
+    int64_t position = end < 0 && is_readable ? fetch_offset : end;
+    response->has_unreadable |= !is_readable;
+    response->has_more_data |= position >= 0 && position < readable_end(response, item);
+    response->has_new_partition =
+        response->has_new_partition || (end >= 0 && is_new_partition(response, item->partition));
 }
 
 /* Stores and returns the partition's fetch offset, or returns -1. */
-static int64_t track_position(struct walk_context *ctx, const struct kafka_partition_ref *ref,
-                              const struct kafka_leaf *leaf)
+static int64_t track_fetch_offset(struct response *response, const struct kafka_item *item)
 {
-    const struct kafka_history *history = ctx->tracking->history;
-    const struct kafka_exchange_state *state = ctx->tracking->exchange->state;
-    int64_t fetch_offset;
+    const struct kafka_history *history = response->message->history;
+    const struct kafka_fetch_request *request = response->request;
+    struct kafka_fetch_position position = {.offset = item->records_field - response->message->info.start};
 
-    if (state != NULL && kafka_sessions_fetch_offset(history->sessions, state->fetch.session, state->fetch.offsets, ref,
-                                                     &fetch_offset)) {
-        struct kafka_fetch_position position = {leaf->offset - ctx->tracking->info.start, fetch_offset};
-        kafka_list_add(&ctx->positions, history->scope, &position, sizeof position);
-        return fetch_offset;
+    if (request == NULL || !kafka_sessions_fetch_offset(history->sessions, request->session, request->offsets,
+                                                        item->partition, &position.fetch_offset)) {
+        return -1;
     }
-    return -1;
+    kafka_list_add(&response->positions, history->scope, &position, sizeof position);
+    return position.fetch_offset;
 }
 
 /* Finds the last offset in a record set, ignoring partial and malformed entries. Returns false if there is none. */
@@ -126,52 +113,51 @@ static bool find_last_offset(struct kafka_cursor cursor, int64_t *last)
     return is_found;
 }
 
-static bool reads_committed(const struct walk_context *ctx)
+static void track_position(const struct response *response, const struct kafka_item *item, int64_t fetch_offset)
 {
-    const struct kafka_exchange_state *state = ctx->tracking->exchange->state;
-
-    return state != NULL && state->fetch.reads_committed;
-}
-
-static void track_progress(const struct walk_context *ctx, const struct kafka_partition_ref *ref,
-                           const struct kafka_leaf *leaf, int64_t fetch_offset)
-{
-    const struct kafka_cursor records = kafka_enter_span(&ctx->tracking->info.body.cursor, &leaf->value);
-    struct kafka_read_progress progress = {fetch_offset, ctx->end, ctx->high_watermark};
+    const struct kafka_decoded *message = response->message;
+    struct kafka_model *model = message->history->model;
+    struct kafka_read_progress progress = {fetch_offset, readable_end(response, item), item->high_watermark};
     int64_t last;
 
-    if (find_last_offset(records, &last)) {
+    if (find_last_offset(kafka_item_records(message, item), &last)) {
         progress.position = MAX(kafka_add64(last, 1), 0);
-    } else if (leaf->value.length > 0) {
+    } else if (item->records.length > 0) {
         progress.position = MAX(fetch_offset, 0); /* a lower bound */
-    } else if (fetch_offset < 0 && ctx->bytes > 0) {
+    } else if (fetch_offset < 0 && response->bytes > 0) {
         return; /* Earlier partitions may have used up the size limit, which only the first one can exceed (KIP-74). */
     }
-    kafka_blocked_track_partition(ctx->tracking, ref, leaf->offset - ctx->tracking->info.start, &progress);
+    if (reads_committed(response)) {
+        kafka_blocked_track_partition(message, item->partition, item->records_field - message->info.start, &progress);
+    }
+    if (kafka_events_are_wanted(model) && item->error == 0 && (progress.position > 0 || fetch_offset == 0)) {
+        kafka_progress_ensure(model, message->sender->client, item->partition)->position =
+            (struct kafka_mark){progress.position, message->info.at};
+    }
 }
 
-static void track_records(struct walk_context *ctx, const struct kafka_partition_ref *ref,
-                          const struct kafka_leaf *leaf)
+static void track_records(struct response *response, const struct kafka_item *item)
 {
-    const struct kafka_tracking *tracking = ctx->tracking;
-    const struct kafka_cursor records = kafka_enter_span(&tracking->info.body.cursor, &leaf->value);
+    const struct kafka_decoded *message = response->message;
+    const struct kafka_history *history = message->history;
+    const struct kafka_cursor records = kafka_item_records(message, item);
+    const struct kafka_partition_ref ref = kafka_partition_to_ref(item->partition);
+    int64_t fetch_offset = track_fetch_offset(response, item);
 
-    kafka_registry_track_records(tracking->history, &ref->topic, &records, tracking->info.at.frame);
-    kafka_transaction_log_track_fetch(tracking->history->transaction_log, &tracking->info, ref, leaf, &ctx->markers);
-    int64_t fetch_offset = track_position(ctx, ref, leaf);
-    if (ctx->high_watermark >= 0 && !scan_records(ctx, ref, &leaf->value)) {
-        ctx->has_more_data = ctx->has_more_data || (fetch_offset >= 0 && fetch_offset < ctx->end);
+    kafka_transaction_log_track_fetch(message, item, &response->markers);
+    if (item->high_watermark >= 0) {
+        scan_records(response, item, fetch_offset);
     }
     /* The scan may have recognized an internal topic. */
-    kafka_internal_track(tracking->history->internal, ref, &records, &ctx->budget, tracking->info.at.frame, false);
-    if (ctx->high_watermark >= 0 && reads_committed(ctx)) {
-        track_progress(ctx, ref, leaf, fetch_offset);
+    if (item->records.length > 0) {
+        kafka_internal_track(history->internal, &ref, &records, &response->budget, &message->info.at, false);
     }
-    ctx->has_partitions = true;
-    ctx->has_partition_error = ctx->has_partition_error || ctx->high_watermark < 0;
-    ctx->bytes += leaf->value.length;
-    ctx->high_watermark = -1;
-    ctx->watermark_frame = 0;
+    if (item->high_watermark >= 0 && (reads_committed(response) || kafka_events_are_wanted(history->model))) {
+        track_position(response, item, fetch_offset);
+    }
+    response->has_partitions = true;
+    response->has_partition_error |= item->high_watermark < 0;
+    response->bytes += item->records.length;
 }
 
 /* A KRaft leader waits for data even though voters send MinBytes = 0. */
@@ -181,84 +167,62 @@ static void track_records(struct walk_context *ctx, const struct kafka_partition
  * The broker waits up to MaxWaitMs for MinBytes of data. If it returned enough and the previous response left data in
  * the log, the data was available immediately.
  */
-static void track_wait(const struct walk_context *ctx)
+static void track_wait(const struct response *response, struct kafka_wait *wait)
 {
-    const struct kafka_exchange_state *state = ctx->tracking->exchange->state;
-    struct kafka_last_fetch *last = &ctx->tracking->connection->last_fetch;
-    const struct kafka_fetch_request *request = state != NULL ? &state->fetch : NULL;
+    struct kafka_last_fetch *last = &response->message->connection->last_fetch;
+    const struct kafka_fetch_request *request = response->request;
 
     if (request != NULL && request->max_wait > 0) {
         uint32_t min_bytes = request->min_bytes > MIN_FETCH_BYTES ? (uint32_t)request->min_bytes : MIN_FETCH_BYTES;
-        bool has_enough = ctx->bytes >= min_bytes;
+        bool has_enough = response->bytes >= min_bytes;
         bool had_data = last->frame != 0 && last->has_more_data;
-        bool is_known = !had_data && last->frame != 0 && !ctx->has_new_partition;
+        bool is_known = !had_data && last->frame != 0 && !response->has_new_partition;
         if (!has_enough || !had_data || min_bytes > MIN_FETCH_BYTES) {
-            *ctx->tracking->wait =
-                (struct kafka_wait){.max_ms = request->max_wait, .is_uncertain = has_enough && !is_known};
+            *wait = (struct kafka_wait){.max_ms = request->max_wait, .is_uncertain = has_enough && !is_known};
         }
     }
     *last = (struct kafka_last_fetch){
-        .frame = request != NULL && !ctx->has_unreadable ? ctx->tracking->info.at.frame : 0,
-        .has_more_data = ctx->has_more_data,
+        .frame = request != NULL && !response->has_unreadable ? response->message->info.at.frame : 0,
+        .has_more_data = response->has_more_data,
     };
 }
 
-static void on_leaf(void *context, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)
+void kafka_track_fetch_response(const struct kafka_decoded *message, struct kafka_wait *wait)
 {
-    struct walk_context *ctx = context;
-    const struct kafka_history *history = ctx->tracking->history;
+    struct kafka_history *history = message->history;
+    struct kafka_exchange *exchange = message->exchange;
+    const struct kafka_contents *contents = kafka_contents(message);
+    struct response response = {message, exchange->state != NULL ? &exchange->state->fetch : NULL,
+                                .budget = KAFKA_FIND_MAX_BYTES};
 
-    if (leaf->field == history->fetch_fields.error) {
-        ctx->error = (int16_t)leaf->integer;
-    } else if (leaf->field == history->fetch_fields.session_id) {
-        ctx->has_session_id = true;
-        ctx->session_id = (int32_t)leaf->integer;
-    } else if (leaf->field == history->fetch_fields.high_watermark && leaf->integer >= 0) {
-        ctx->high_watermark = leaf->integer;
-        ctx->end = leaf->integer;
-        track_watermark(ctx, ref);
-    } else if (leaf->field == history->fetch_fields.last_stable_offset) {
-        if (reads_committed(ctx) && leaf->integer >= 0) {
-            ctx->end = leaf->integer;
+    KAFKA_FOR_EACH_ITEM (item, message) {
+        if (item->has_records) {
+            track_records(&response, item);
         }
-    } else if (leaf->field->type == KAFKA_TYPE_RECORDS) {
-        track_records(ctx, ref, leaf);
+        if (item->high_watermark >= 0 && item->partition->topic != NULL) {
+            kafka_partition_set_watermark(history->model, item->partition, item->high_watermark,
+                                          message->info.at.frame);
+        }
     }
-}
-
-static void track_delivery(const struct kafka_tracking *tracking)
-{
-    struct kafka_client_state *client = kafka_client_state_get(tracking);
-
-    if (client != NULL) {
-        client->last_delivery = tracking->info.at;
+    if (contents->result == KAFKA_WALK_COMPLETE && contents->error == 0 && !response.has_partition_error &&
+        reads_committed(&response)) {
+        kafka_blocked_track_unchanged(message, response.has_partitions);
     }
-}
-
-void kafka_track_fetch_response(const struct kafka_tracking *tracking)
-{
-    struct kafka_exchange *exchange = tracking->exchange;
-    struct walk_context ctx = {.tracking = tracking, .high_watermark = -1, .budget = KAFKA_FIND_MAX_BYTES};
-
-    enum kafka_walk_result walked = kafka_walk_partitions(&tracking->info.body, on_leaf, &ctx);
-    if (walked == KAFKA_WALK_COMPLETE && ctx.error == 0 && !ctx.has_partition_error && reads_committed(&ctx)) {
-        kafka_blocked_track_unchanged(tracking, ctx.has_partitions);
+    track_wait(&response, wait);
+    if (response.bytes > 0) {
+        message->sender->client->last_delivery = message->info.at;
     }
-    track_wait(&ctx);
-    if (ctx.bytes > 0) {
-        track_delivery(tracking);
-    }
-    if (ctx.positions != NULL || ctx.markers != NULL) {
-        struct kafka_exchange_state *state = kafka_exchange_state_ensure(tracking->history, exchange);
-        state->positions = ctx.positions;
-        state->markers = ctx.markers;
+    if (response.positions != NULL || response.markers != NULL) {
+        struct kafka_exchange_state *state = kafka_exchange_state_ensure(history, exchange);
+        state->positions = response.positions;
+        state->markers = response.markers;
     }
     if (exchange->state != NULL) {
-        wmem_free(tracking->history->scope, exchange->state->fetch.offsets);
+        wmem_free(history->scope, exchange->state->fetch.offsets);
         exchange->state->fetch.offsets = NULL;
     }
-    if (ctx.has_session_id) {
-        kafka_exchange_state_track_session_response(tracking, ctx.error, ctx.session_id);
+    if (contents->fetch.has_session_id) {
+        kafka_exchange_state_track_session_response(message, contents->error, contents->fetch.session_id);
     }
 }
 

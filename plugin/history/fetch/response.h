@@ -29,7 +29,7 @@ struct kafka_fetch_lag {
 struct kafka_fetch_lag kafka_fetch_lag_find(const struct kafka_exchange_state *state, struct kafka_cursor records,
                                             size_t offset, int64_t high_watermark);
 
-/* Tracks a Fetch response and sets *tracking->wait if the broker may have waited for data. First pass only. */
-void kafka_track_fetch_response(const struct kafka_tracking *tracking);
+/* Tracks a Fetch response and sets *wait if the broker may have waited for data. First pass only. */
+void kafka_track_fetch_response(const struct kafka_decoded *message, struct kafka_wait *wait);
 
 #endif

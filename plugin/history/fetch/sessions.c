@@ -31,7 +31,7 @@ struct interval {
 /* A current or former partition of a session. */
 struct session_entry {
     const struct kafka_session *session;
-    struct kafka_topic_partition at;
+    const struct kafka_partition *partition;
     const struct kafka_session_entry_list *entry_list; /* newest list that contains this entry */
     uint32_t requested_at;                             /* session clock when a request last listed the partition */
     int64_t fetch_offset;                              /* most recently requested offset */
@@ -72,51 +72,21 @@ struct kafka_session {
 
 struct kafka_sessions {
     wmem_allocator_t *scope;
-    struct kafka_topics *topics;
-    wmem_map_t *entries; /* set of struct session_entry, keyed by session, topic and partition */
-    const struct kafka_field *fetch_id;
-    const struct kafka_field *fetch_epoch;
-    const struct kafka_field *share_epoch;
-    const struct kafka_field *acknowledge_epoch;
-    const struct kafka_field *fetch_offset;
-    const struct kafka_field *fetch_wait;
-    const struct kafka_field *fetch_replica;
-    const struct kafka_field *fetch_replica_state;
-    const struct kafka_field *fetch_min_bytes;
-    const struct kafka_field *fetch_isolation;
-    const struct kafka_field *share_wait;
-    const struct kafka_field *share_error;
-    const struct kafka_field *acknowledge_error;
+    wmem_map_t *entries; /* set of struct session_entry, keyed by session and partition */
 };
 
 struct kafka_connection_sessions {
     wmem_map_t *fetch; /* session ID → struct kafka_session */
-    wmem_map_t *share; /* group and member ID → struct kafka_session */
+    wmem_map_t *share; /* struct kafka_member → struct kafka_session */
 };
 
-struct change {
-    struct kafka_topic_ref topic;
-    int32_t partition;
-    int64_t fetch_offset;
-    bool is_forgotten;
-};
-
-/* The session-related fields of a request. */
 struct request {
     const struct kafka_sessions *sessions;
-    const struct kafka_message_info *info;
+    const struct kafka_decoded *message;
     int32_t id;
     int32_t epoch;
-    bool has_epoch;
+    bool is_share;
     bool is_truncated;
-    int32_t max_wait;
-    int32_t min_bytes;
-    int32_t replica;
-    bool reads_committed;
-    struct kafka_topic_ref group;
-    struct kafka_topic_ref member;
-    wmem_array_t *changes; /* struct change */
-    char *share_key;       /* group and member ID, which identify a share session; NULL for Fetch */
 };
 
 struct kafka_fetch_offsets {
@@ -124,8 +94,7 @@ struct kafka_fetch_offsets {
     uint32_t next;  /* index to try first: responses usually follow the order of the request */
     uint32_t steps; /* remaining search budget */
     struct requested_offset {
-        const struct kafka_topic *topic;
-        int32_t partition;
+        const struct kafka_partition *partition;
         int64_t fetch_offset;
     } list[];
 };
@@ -134,7 +103,7 @@ static unsigned hash_entry(const void *key)
 {
     const struct session_entry *entry = key;
 
-    return KAFKA_HASH_WORDS((uintptr_t)entry->session, (uintptr_t)entry->at.topic, entry->at.partition);
+    return KAFKA_HASH_WORDS((uintptr_t)entry->session, (uintptr_t)entry->partition);
 }
 
 static gboolean entries_equal(const void *a, const void *b)
@@ -142,79 +111,23 @@ static gboolean entries_equal(const void *a, const void *b)
     const struct session_entry *one = a;
     const struct session_entry *other = b;
 
-    return one->session == other->session && kafka_topic_partitions_equal(&one->at, &other->at);
+    return one->session == other->session && one->partition == other->partition;
 }
 
-struct kafka_sessions *kafka_sessions_new(wmem_allocator_t *scope, struct kafka_topics *topics)
+struct kafka_sessions *kafka_sessions_new(wmem_allocator_t *scope)
 {
     struct kafka_sessions *sessions = wmem_new0(scope, struct kafka_sessions);
 
     sessions->scope = scope;
-    sessions->topics = topics;
+
     sessions->entries = wmem_map_new(scope, hash_entry, entries_equal);
-    sessions->fetch_id = kafka_field_at(kafka_apis[KAFKA_API_FETCH].request, "SessionId");
-    sessions->fetch_epoch = kafka_field_at(kafka_apis[KAFKA_API_FETCH].request, "SessionEpoch");
-    sessions->share_epoch = kafka_field_at(kafka_apis[KAFKA_API_SHARE_FETCH].request, "ShareSessionEpoch");
-    sessions->acknowledge_epoch = kafka_field_at(kafka_apis[KAFKA_API_SHARE_ACKNOWLEDGE].request, "ShareSessionEpoch");
-    sessions->fetch_offset = kafka_field_at(kafka_apis[KAFKA_API_FETCH].request, "Topics.Partitions.FetchOffset");
-    sessions->fetch_wait = kafka_field_at(kafka_apis[KAFKA_API_FETCH].request, "MaxWaitMs");
-    sessions->fetch_replica = kafka_field_at(kafka_apis[KAFKA_API_FETCH].request, "ReplicaId");
-    sessions->fetch_replica_state = kafka_field_at(kafka_apis[KAFKA_API_FETCH].request, "ReplicaState.ReplicaId");
-    sessions->fetch_min_bytes = kafka_field_at(kafka_apis[KAFKA_API_FETCH].request, "MinBytes");
-    sessions->fetch_isolation = kafka_field_at(kafka_apis[KAFKA_API_FETCH].request, "IsolationLevel");
-    sessions->share_wait = kafka_field_at(kafka_apis[KAFKA_API_SHARE_FETCH].request, "MaxWaitMs");
-    sessions->share_error = kafka_field_at(kafka_apis[KAFKA_API_SHARE_FETCH].response, "ErrorCode");
-    sessions->acknowledge_error = kafka_field_at(kafka_apis[KAFKA_API_SHARE_ACKNOWLEDGE].response, "ErrorCode");
     return sessions;
 }
 
-static struct kafka_topic_ref get_string(const struct request *request, const struct kafka_leaf *leaf)
-{
-    return (struct kafka_topic_ref){request->info->body.cursor.data + leaf->value.offset, leaf->value.length, false};
-}
-
-static bool is_epoch(const struct kafka_sessions *sessions, const struct kafka_field *field)
-{
-    return field == sessions->fetch_epoch || field == sessions->share_epoch || field == sessions->acknowledge_epoch;
-}
-
-static void on_request_leaf(void *context, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)
-{
-    struct request *request = context;
-    const struct kafka_sessions *sessions = request->sessions;
-    const struct kafka_field *field = leaf->field;
-
-    if (field == sessions->fetch_id) {
-        request->id = (int32_t)leaf->integer;
-    } else if (is_epoch(sessions, field)) {
-        request->epoch = (int32_t)leaf->integer;
-        request->has_epoch = true;
-    } else if (field == sessions->fetch_wait || field == sessions->share_wait) {
-        request->max_wait = (int32_t)leaf->integer;
-    } else if (field == sessions->fetch_min_bytes) {
-        request->min_bytes = (int32_t)leaf->integer;
-    } else if (field == sessions->fetch_isolation) {
-        request->reads_committed = leaf->integer == 1;
-    } else if (field->meaning == KAFKA_MEANING_GROUP_ID) {
-        request->group = get_string(request, leaf);
-    } else if (field->meaning == KAFKA_MEANING_MEMBER_ID) {
-        request->member = get_string(request, leaf);
-    } else if (field->meaning == KAFKA_MEANING_PARTITION && ref->topic.bytes != NULL) {
-        /* Forgotten partitions are plain array elements; fetched partitions are struct members. */
-        struct change change = {ref->topic, ref->partition, -1, leaf->index >= 0};
-        wmem_array_append_one(request->changes, change);
-    } else if (field == sessions->fetch_offset && wmem_array_get_count(request->changes) > 0) {
-        struct change *last = wmem_array_index(request->changes, wmem_array_get_count(request->changes) - 1);
-        last->fetch_offset = leaf->integer;
-    } else if (field == sessions->fetch_replica || field == sessions->fetch_replica_state) {
-        request->replica = (int32_t)leaf->integer;
-    }
-}
-
 static struct session_entry *find_entry(const struct kafka_sessions *sessions, const struct kafka_session *session,
-                                        const struct kafka_topic *topic, int32_t partition)
+                                        const struct kafka_partition *partition)
 {
-    const struct session_entry key = {.session = session, .at = {topic, partition}};
+    const struct session_entry key = {.session = session, .partition = partition};
 
     return wmem_map_lookup(sessions->entries, &key);
 }
@@ -262,9 +175,9 @@ static const struct interval *find_interval(const struct session_entry *entry, u
 }
 
 static void add_partition(const struct kafka_sessions *sessions, struct kafka_session *session, uint32_t frame,
-                          const struct kafka_topic *topic, const struct change *change)
+                          const struct kafka_item *item)
 {
-    struct session_entry *entry = find_entry(sessions, session, topic, change->partition);
+    struct session_entry *entry = find_entry(sessions, session, item->partition);
 
     if (entry == NULL || !is_active(entry)) {
         if (session->intervals == MAX_INTERVALS) {
@@ -274,7 +187,7 @@ static void add_partition(const struct kafka_sessions *sessions, struct kafka_se
         if (entry == NULL) {
             entry = wmem_new0(sessions->scope, struct session_entry);
             entry->session = session;
-            entry->at = (struct kafka_topic_partition){topic, change->partition};
+            entry->partition = item->partition;
             wmem_map_insert(sessions->entries, entry, entry);
         }
         if (entry->entry_list != session->entry_list) {
@@ -291,13 +204,13 @@ static void add_partition(const struct kafka_sessions *sessions, struct kafka_se
         session->changed_at = session->clock;
     }
     entry->requested_at = session->clock;
-    entry->fetch_offset = change->fetch_offset;
+    entry->fetch_offset = item->offset;
 }
 
 static void forget_partition(const struct kafka_sessions *sessions, struct kafka_session *session,
-                             const struct kafka_topic *topic, int32_t partition)
+                             const struct kafka_partition *partition)
 {
-    struct session_entry *entry = find_entry(sessions, session, topic, partition);
+    struct session_entry *entry = find_entry(sessions, session, partition);
 
     if (entry != NULL && is_active(entry)) {
         entry->intervals[entry->count - 1].to = session->clock;
@@ -320,44 +233,27 @@ static void free_session(const struct kafka_sessions *sessions, struct kafka_ses
     wmem_free(sessions->scope, session);
 }
 
-static const struct change *get_change(const struct request *request, unsigned index)
-{
-    return wmem_array_index(request->changes, index);
-}
-
-/* Partitions are grouped by topic, so `previous` is reused until the topic changes. */
-static const struct kafka_topic *intern_topic(const struct request *request, unsigned index,
-                                              const struct kafka_topic *previous)
-{
-    const struct kafka_topic_ref *topic = &get_change(request, index)->topic;
-
-    return index > 0 && topic->bytes == get_change(request, index - 1)->topic.bytes
-               ? previous
-               : kafka_topic_intern(request->sessions->topics, topic);
-}
-
 static void apply_changes(struct kafka_session *session, const struct request *request)
 {
-    const struct kafka_topic *topic = NULL;
+    wmem_array_t *forgotten = kafka_contents(request->message)->fetch.forgotten;
 
     compact_entries(request->sessions, session);
     session->clock++;
-    for (unsigned i = 0; i < wmem_array_get_count(request->changes); i++) {
-        const struct change *change = get_change(request, i);
-        topic = intern_topic(request, i, topic);
-        if (change->is_forgotten) {
-            forget_partition(request->sessions, session, topic, change->partition);
-        } else {
-            add_partition(request->sessions, session, request->info->at.frame, topic, change);
+    KAFKA_FOR_EACH_ITEM (item, request->message) {
+        if (item->partition->topic != NULL) {
+            add_partition(request->sessions, session, request->message->info.at.frame, item);
         }
+    }
+    for (uint32_t i = 0; i < kafka_list_count(forgotten); i++) {
+        forget_partition(request->sessions, session, *(struct kafka_partition **)wmem_array_index(forgotten, i));
     }
 }
 
 /* Returns the fetch offsets of a sessionless request, or NULL if it has none. */
 static struct kafka_fetch_offsets *copy_fetch_offsets(const struct request *request)
 {
-    unsigned count = wmem_array_get_count(request->changes);
-    const struct kafka_topic *topic = NULL;
+    const struct kafka_contents *contents = kafka_contents(request->message);
+    uint32_t count = contents->item_count;
 
     if (count == 0) {
         return NULL;
@@ -368,9 +264,7 @@ static struct kafka_fetch_offsets *copy_fetch_offsets(const struct request *requ
     requested->next = 0;
     requested->steps = count + MAX_EXTRA_STEPS;
     for (unsigned i = 0; i < count; i++) {
-        topic = intern_topic(request, i, topic);
-        requested->list[i] =
-            (struct requested_offset){topic, get_change(request, i)->partition, get_change(request, i)->fetch_offset};
+        requested->list[i] = (struct requested_offset){contents->items[i].partition, contents->items[i].offset};
     }
     return requested;
 }
@@ -379,30 +273,21 @@ static struct kafka_session *new_session(const struct request *request, bool fro
 {
     struct kafka_session *session = wmem_new0(request->sessions->scope, struct kafka_session);
 
-    session->is_share = request->share_key != NULL;
+    session->is_share = request->is_share;
     session->from_start = from_start;
-    session->first_frame = request->info->at.frame;
+    session->first_frame = request->message->info.at.frame;
     compact_entries(request->sessions, session);
     return session;
 }
 
-static void drop_session(const struct kafka_connection_sessions *connection, int32_t id, const char *share_key)
+static wmem_map_t *session_map(const struct kafka_connection_sessions *connection, const struct request *request)
 {
-    if (share_key != NULL) {
-        wmem_map_remove(connection->share, share_key);
-    } else {
-        wmem_map_remove(connection->fetch, GINT_TO_POINTER(id));
-    }
+    return request->is_share ? connection->share : connection->fetch;
 }
 
-static void store_session(const struct kafka_connection_sessions *connection, const struct request *request,
-                          struct kafka_session *session)
+static const void *session_key(const struct request *request)
 {
-    if (request->share_key != NULL) {
-        wmem_map_insert(connection->share, wmem_strdup(request->sessions->scope, request->share_key), session);
-    } else {
-        wmem_map_insert(connection->fetch, GINT_TO_POINTER(request->id), session);
-    }
+    return request->is_share ? (const void *)request->message->sender->member : GINT_TO_POINTER(request->id);
 }
 
 /* A fetch session is not stored until the response assigns its ID. */
@@ -411,9 +296,9 @@ static struct kafka_session *open_session(const struct kafka_connection_sessions
 {
     struct kafka_session *session = new_session(request, true);
 
-    drop_session(connection, request->id, request->share_key);
+    wmem_map_remove(session_map(connection, request), session_key(request));
     if (session->is_share) {
-        store_session(connection, request, session);
+        wmem_map_insert(session_map(connection, request), session_key(request), session);
     }
     return session;
 }
@@ -422,14 +307,12 @@ static struct kafka_session *open_session(const struct kafka_connection_sessions
 static struct kafka_session *continue_session(const struct kafka_connection_sessions *connection,
                                               const struct request *request)
 {
-    struct kafka_session *session = request->share_key != NULL
-                                        ? wmem_map_lookup(connection->share, request->share_key)
-                                        : wmem_map_lookup(connection->fetch, GINT_TO_POINTER(request->id));
+    struct kafka_session *session = wmem_map_lookup(session_map(connection, request), session_key(request));
 
     if (session == NULL) {
         session = new_session(request, false);
         session->id = request->id;
-        store_session(connection, request, session);
+        wmem_map_insert(session_map(connection, request), session_key(request), session);
     }
     return session;
 }
@@ -451,16 +334,16 @@ static struct kafka_session_snapshot *update_session(struct kafka_connection_ses
         session->is_incomplete = session->is_incomplete || snapshot->expected_epoch != request->epoch;
         session->gap_at = snapshot->expected_epoch != request->epoch ? session->clock : session->gap_at;
     }
-    if (request->info->api_key != KAFKA_API_SHARE_ACKNOWLEDGE && !is_last) {
+    if (request->message->info.api_key != KAFKA_API_SHARE_ACKNOWLEDGE && !is_last) {
         session->gap_at = request->is_truncated ? session->clock : session->gap_at;
         apply_changes(session, request);
         session->is_incomplete = session->is_incomplete || request->is_truncated;
     }
     if (is_last) {
-        drop_session(connection, request->id, request->share_key);
+        wmem_map_remove(session_map(connection, request), session_key(request));
     }
     session->last_epoch = request->epoch;
-    session->last_frame = request->info->at.frame;
+    session->last_frame = request->message->info.at.frame;
     snapshot->id = session->id;
     snapshot->is_share = session->is_share;
     snapshot->first_frame = session->first_frame;
@@ -477,75 +360,45 @@ static struct kafka_connection_sessions *new_connection(wmem_allocator_t *scope)
     struct kafka_connection_sessions *connection = wmem_new0(scope, struct kafka_connection_sessions);
 
     connection->fetch = wmem_map_new(scope, kafka_direct_hash, g_direct_equal);
-    connection->share = wmem_map_new(scope, kafka_str_hash, g_str_equal);
+    connection->share = wmem_map_new(scope, kafka_direct_hash, g_direct_equal);
     return connection;
 }
 
-static char *new_share_key(const struct request *request)
+struct kafka_fetch_request kafka_sessions_track_request(const struct kafka_decoded *message)
 {
-    return wmem_strdup_printf(NULL, "%.*s %.*s", (int)request->group.length,
-                              request->group.bytes != NULL ? (const char *)request->group.bytes : "",
-                              (int)request->member.length,
-                              request->member.bytes != NULL ? (const char *)request->member.bytes : "");
-}
+    const struct kafka_contents *contents = kafka_contents(message);
+    const struct kafka_fetch_parameters *fetch = &contents->fetch;
+    struct kafka_connection *connection = message->connection;
+    const struct request request = {
+        .sessions = message->history->sessions,
+        .message = message,
+        .id = fetch->session_id,
+        .epoch = fetch->epoch,
+        .is_share = message->info.api_key != KAFKA_API_FETCH,
+        .is_truncated = contents->result != KAFKA_WALK_COMPLETE,
+    };
+    struct kafka_fetch_request found = {
+        .max_wait = MAX(fetch->max_wait, 0),
+        .min_bytes = fetch->min_bytes,
+        .replica = fetch->replica,
+        .is_consumer = fetch->replica == -1 && !request.is_truncated,
+        .reads_committed = fetch->reads_committed,
+    };
 
-struct kafka_fetch_request kafka_sessions_track_request(struct kafka_sessions *sessions,
-                                                        struct kafka_connection_sessions **connection,
-                                                        const struct kafka_message_info *info)
-{
-    struct request request = {
-        .sessions = sessions, .info = info, .replica = -1, .changes = wmem_array_new(NULL, sizeof(struct change))};
-    struct kafka_fetch_request found = {.replica = -1};
-    enum kafka_walk_result result = kafka_walk_partitions(&info->body, on_request_leaf, &request);
-
-    request.is_truncated = result != KAFKA_WALK_COMPLETE;
-    if (result != KAFKA_WALK_MALFORMED) {
-        bool is_share = info->api_key != KAFKA_API_FETCH;
-        found.max_wait = request.max_wait > 0 ? request.max_wait : 0;
-        found.min_bytes = request.min_bytes;
-        found.replica = request.replica;
-        found.is_consumer = request.replica == -1 && !request.is_truncated;
-        found.reads_committed = request.reads_committed;
-        if (!request.has_epoch || (!is_share && request.id == 0 && request.epoch != KAFKA_SESSION_EPOCH_INITIAL)) {
-            found.offsets = copy_fetch_offsets(&request);
-        } else {
-            *connection = *connection != NULL ? *connection : new_connection(sessions->scope);
-            request.share_key = is_share ? new_share_key(&request) : NULL;
-            found.session = update_session(*connection, &request);
-            /* The request that closes a fetch session is itself a full, sessionless fetch (KIP-227). */
-            found.offsets =
-                !is_share && request.epoch == KAFKA_SESSION_EPOCH_FINAL ? copy_fetch_offsets(&request) : NULL;
-            wmem_free(NULL, request.share_key);
+    if (contents->result == KAFKA_WALK_MALFORMED) {
+        return (struct kafka_fetch_request){.replica = -1};
+    }
+    if (fetch->has_epoch && (request.is_share || request.id != 0 || request.epoch == KAFKA_SESSION_EPOCH_INITIAL)) {
+        if (connection->sessions == NULL) {
+            connection->sessions = new_connection(request.sessions->scope);
         }
+        found.session = update_session(connection->sessions, &request);
     }
-    wmem_destroy_array(request.changes);
+    /* The request that closes a fetch session is itself a full, sessionless fetch (KIP-227). */
+    if (!request.is_share && (found.session == NULL || request.epoch == KAFKA_SESSION_EPOCH_FINAL)) {
+        found.offsets = copy_fetch_offsets(&request);
+    }
     return found;
-}
-
-struct share_response {
-    const struct kafka_sessions *sessions;
-    bool has_error;
-    int16_t error;
-};
-
-static void on_share_response_leaf(void *context, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)
-{
-    struct share_response *response = context;
-
-    (void)ref;
-    if (leaf->field == response->sessions->share_error || leaf->field == response->sessions->acknowledge_error) {
-        response->has_error = true;
-        response->error = (int16_t)leaf->integer;
-    }
-}
-
-bool kafka_sessions_share_error(const struct kafka_sessions *sessions, const struct kafka_body *body, int16_t *error)
-{
-    struct share_response response = {.sessions = sessions};
-
-    (void)kafka_walk_partitions(body, on_share_response_leaf, &response);
-    *error = response.error;
-    return response.has_error;
 }
 
 bool kafka_sessions_track_response(struct kafka_sessions *sessions, struct kafka_connection_sessions *connection,
@@ -569,23 +422,19 @@ bool kafka_sessions_track_response(struct kafka_sessions *sessions, struct kafka
         snapshot->error = error;
         /* A lost share session is replaced when the client reopens it under the same key. */
         if (!session->is_share && wmem_map_lookup(connection->fetch, GINT_TO_POINTER(session->id)) == session) {
-            drop_session(connection, session->id, NULL);
+            wmem_map_remove(connection->fetch, GINT_TO_POINTER(session->id));
         }
     }
     return true;
 }
 
 bool kafka_sessions_fetch_offset(const struct kafka_sessions *sessions, const struct kafka_session_snapshot *snapshot,
-                                 struct kafka_fetch_offsets *requested, const struct kafka_partition_ref *ref,
+                                 struct kafka_fetch_offsets *requested, const struct kafka_partition *partition,
                                  int64_t *offset)
 {
-    const struct kafka_topic *topic = kafka_topic_find(sessions->topics, &ref->topic);
 
-    if (topic == NULL) {
-        return false;
-    }
     if (snapshot != NULL && requested == NULL) {
-        const struct session_entry *entry = find_entry(sessions, snapshot->session, topic, ref->partition);
+        const struct session_entry *entry = find_entry(sessions, snapshot->session, partition);
         *offset = entry != NULL ? entry->fetch_offset : -1;
         /* A later in-flight request may have overwritten the offset. */
         return entry != NULL && entry->requested_at <= snapshot->clock &&
@@ -593,7 +442,7 @@ bool kafka_sessions_fetch_offset(const struct kafka_sessions *sessions, const st
     }
     for (uint32_t i = 0; requested != NULL && i < requested->count && requested->steps > 0; i++, requested->steps--) {
         const struct requested_offset *item = &requested->list[(requested->next + i) % requested->count];
-        if (item->topic == topic && item->partition == ref->partition) {
+        if (item->partition == partition) {
             requested->next = (requested->next + i + 1) % requested->count;
             *offset = item->fetch_offset;
             return *offset >= 0;
@@ -604,11 +453,10 @@ bool kafka_sessions_fetch_offset(const struct kafka_sessions *sessions, const st
 
 uint32_t kafka_session_find_added_frame(const struct kafka_sessions *sessions,
                                         const struct kafka_session_snapshot *snapshot,
-                                        const struct kafka_topic_ref *topic, int32_t partition)
+                                        const struct kafka_partition *partition)
 {
-    const struct kafka_topic *found = kafka_topic_find(sessions->topics, topic);
-    const struct session_entry *entry =
-        found != NULL ? find_entry(sessions, snapshot->session, found, partition) : NULL;
+
+    const struct session_entry *entry = find_entry(sessions, snapshot->session, partition);
     const struct interval *interval = entry != NULL ? find_interval(entry, snapshot->clock) : NULL;
 
     return interval != NULL ? interval->frame : 0;
@@ -645,13 +493,13 @@ static uint32_t collect_entries(const struct kafka_session_snapshot *snapshot, u
             continue;
         }
         uint32_t topic = i + 1;
-        if (count > 0 && entry->at.topic == list[count - 1].entry->at.topic) {
+        if (count > 0 && entry->partition->topic == list[count - 1].entry->partition->topic) {
             topic = list[count - 1].topic;
-        } else if (g_hash_table_contains(first, entry->at.topic)) {
-            topic = GPOINTER_TO_UINT(g_hash_table_lookup(first, entry->at.topic));
+        } else if (g_hash_table_contains(first, entry->partition->topic)) {
+            topic = GPOINTER_TO_UINT(g_hash_table_lookup(first, entry->partition->topic));
             is_in_order = false;
         } else {
-            g_hash_table_insert(first, (void *)entry->at.topic, GUINT_TO_POINTER(topic));
+            g_hash_table_insert(first, (void *)entry->partition->topic, GUINT_TO_POINTER(topic));
         }
         list[count++] = (struct sort_item){entry, topic, i};
     }
@@ -680,10 +528,10 @@ const struct kafka_session_partitions *kafka_session_list(const struct kafka_ses
         wmem_realloc(sessions->scope, cached->topics, ((size_t)limit + 1) * sizeof(struct kafka_session_topic));
     for (uint32_t i = 0; i < cached->count; i++) {
         if (i == 0 || list[i].topic != list[i - 1].topic) {
-            cached->topics[cached->topic_count++].topic = list[i].entry->at.topic;
+            cached->topics[cached->topic_count++].topic = list[i].entry->partition->topic;
         }
         cached->topics[cached->topic_count - 1].end = i + 1;
-        cached->partitions[i] = list[i].entry->at.partition;
+        cached->partitions[i] = list[i].entry->partition->index;
     }
     wmem_free(NULL, list);
     session->cached_at = snapshot->changed_at;

@@ -6,8 +6,7 @@
 #ifndef KAFKA_HISTORY_FETCH_SESSIONS_H
 #define KAFKA_HISTORY_FETCH_SESSIONS_H
 
-#include "history/message_info.h"
-#include "history/topics.h"
+#include "history/decoded.h"
 
 /* Opaque state per capture, per connection and per session. */
 struct kafka_sessions;
@@ -59,13 +58,11 @@ struct kafka_session_partitions {
     uint32_t count;
 };
 
-/* Allocates empty state that lives as long as `scope`. Borrows `topics`. */
-struct kafka_sessions *kafka_sessions_new(wmem_allocator_t *scope, struct kafka_topics *topics);
+/* Allocates empty state that lives as long as `scope`. */
+struct kafka_sessions *kafka_sessions_new(wmem_allocator_t *scope);
 
-/* Tracks a request. *connection is initially NULL and is allocated on first use. First pass only. */
-struct kafka_fetch_request kafka_sessions_track_request(struct kafka_sessions *sessions,
-                                                        struct kafka_connection_sessions **connection,
-                                                        const struct kafka_message_info *info);
+/* Tracks a Fetch, ShareFetch or ShareAcknowledge request. First pass only. */
+struct kafka_fetch_request kafka_sessions_track_request(const struct kafka_decoded *message);
 
 /*
  * Applies a response's error code and session ID (0 if none). If the broker declined to open a fetch session, frees
@@ -74,21 +71,18 @@ struct kafka_fetch_request kafka_sessions_track_request(struct kafka_sessions *s
 bool kafka_sessions_track_response(struct kafka_sessions *sessions, struct kafka_connection_sessions *connection,
                                    struct kafka_session_snapshot *snapshot, int16_t error, int32_t session_id);
 
-/* Reads the top-level error code of a ShareFetch or ShareAcknowledge response. Returns false if it is truncated. */
-bool kafka_sessions_share_error(const struct kafka_sessions *sessions, const struct kafka_body *body, int16_t *error);
-
 /*
  * Finds the fetch offset requested for a partition: in `requested` or, if that is NULL, in `snapshot` (may also be
  * NULL). Returns false if the offset is unknown. First pass only.
  */
 bool kafka_sessions_fetch_offset(const struct kafka_sessions *sessions, const struct kafka_session_snapshot *snapshot,
-                                 struct kafka_fetch_offsets *requested, const struct kafka_partition_ref *ref,
+                                 struct kafka_fetch_offsets *requested, const struct kafka_partition *partition,
                                  int64_t *offset);
 
 /* Returns the frame of the request that added a partition to the session, or 0 if the snapshot lacks it. */
 uint32_t kafka_session_find_added_frame(const struct kafka_sessions *sessions,
                                         const struct kafka_session_snapshot *snapshot,
-                                        const struct kafka_topic_ref *topic, int32_t partition);
+                                        const struct kafka_partition *partition);
 
 /*
  * Returns up to `limit` partitions of a snapshot, grouped by topic in order of first appearance. The result belongs to

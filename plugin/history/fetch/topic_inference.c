@@ -3,9 +3,8 @@
 
 #include <string.h>
 
-#include "history/clients.h"
 #include "containers/hash.h"
-#include "history/topic_ids.h"
+#include "model/topic_ids.h"
 #include "wire/record/internal.h"
 #include "wire/record/reader.h"
 
@@ -15,20 +14,20 @@
 #define MAX_RANGES 64
 
 /* In order of precedence. */
-enum evidence_kind { EVIDENCE_BATCH, EVIDENCE_OFFSETS, EVIDENCE_KINDS };
+enum pairing_kind { PAIRING_BATCH, PAIRING_OFFSETS, PAIRING_KINDS };
 
 /* One identical batch, or a committed offset that advanced twice. */
-static const unsigned required_matches[EVIDENCE_KINDS] = {1, 2};
+static const unsigned required_matches[PAIRING_KINDS] = {1, 2};
 
 /* A topic name or ID, and what the evidence pairs it with. */
 struct node {
     const struct kafka_topic *topic;
-    struct evidence {
+    struct pairing {
         struct node *partner; /* the first match, or NULL */
         bool is_ambiguous;    /* something else matched too, or the match was contradicted */
         unsigned matches;
         uint32_t frame; /* frame that reached the required number of matches, or 0 */
-    } evidence[EVIDENCE_KINDS];
+    } pairing[PAIRING_KINDS];
     const struct kafka_record_topic *internal; /* the internal topic that all records so far fit, or NULL */
     uint32_t internal_frame;                   /* frame of the first of them */
     bool is_ordinary;                          /* the contents need no further examination */
@@ -55,7 +54,7 @@ struct range {
 /* A client's ranges for one partition index. */
 struct reader {
     struct reader_key {
-        const struct kafka_client_state *client;
+        const struct kafka_client *client;
         intptr_t partition;
     } key;
     unsigned range_count; /* MAX_RANGES + 1 if some are missing */
@@ -65,7 +64,7 @@ struct reader {
 struct kafka_topic_inference {
     wmem_map_t *nodes;   /* struct kafka_topic → struct node */
     wmem_map_t *readers; /* struct reader_key → struct reader */
-    const struct kafka_field *committed_offset;
+
     struct batch_slot {
         struct fingerprint fingerprint;
         struct node *produced_to; /* NULL if the batch was fetched first, as it is by a mirroring tool */
@@ -88,15 +87,12 @@ static struct kafka_topic_inference *ensure_state(struct kafka_history *history)
         history->topic_inference = wmem_new0(history->scope, struct kafka_topic_inference);
         history->topic_inference->nodes = wmem_map_new(history->scope, kafka_direct_hash, g_direct_equal);
         history->topic_inference->readers = wmem_map_new(history->scope, hash_reader, readers_equal);
-        history->topic_inference->committed_offset =
-            kafka_field_at(kafka_apis[KAFKA_API_OFFSET_COMMIT].request, "Topics.Partitions.CommittedOffset");
     }
     return history->topic_inference;
 }
 
-static struct node *ensure_node(struct kafka_history *history, const struct kafka_topic_ref *ref)
+static struct node *ensure_node(struct kafka_history *history, const struct kafka_topic *topic)
 {
-    const struct kafka_topic *topic = kafka_topic_intern(history->topics, ref);
     struct node *node = wmem_map_lookup(ensure_state(history)->nodes, topic);
 
     if (node == NULL) {
@@ -107,80 +103,78 @@ static struct node *ensure_node(struct kafka_history *history, const struct kafk
     return node;
 }
 
-static const struct evidence *strongest_evidence(const struct node *node)
+static const struct pairing *strongest_pairing(const struct node *node)
 {
-    return &node->evidence[node->evidence[EVIDENCE_BATCH].partner != NULL ? EVIDENCE_BATCH : EVIDENCE_OFFSETS];
+    return &node->pairing[node->pairing[PAIRING_BATCH].partner != NULL ? PAIRING_BATCH : PAIRING_OFFSETS];
 }
 
 /* Names a node that is an ID, or withdraws its name. `id` may be NULL. */
 static void publish(const struct kafka_history *history, const struct node *id)
 {
-    const struct evidence *evidence = id != NULL && id->topic->ref.is_id ? strongest_evidence(id) : NULL;
+    const struct pairing *pairing = id != NULL && id->topic->ref.is_id ? strongest_pairing(id) : NULL;
 
-    if (evidence != NULL && id->internal != NULL) {
+    if (pairing != NULL && id->internal != NULL) {
         const struct kafka_topic_ref name = {(const uint8_t *)id->internal->name, strlen(id->internal->name), false};
-        kafka_topic_ids_set_inferred(history->topic_ids, id->topic->ref.bytes, &name, id->internal_frame);
-    } else if (evidence != NULL && evidence->partner != NULL) {
-        const struct evidence *reverse = strongest_evidence(evidence->partner);
-        const struct kafka_topic_ref *name = &evidence->partner->topic->ref;
-        bool is_conclusive = evidence->frame != 0 && !evidence->is_ambiguous && !reverse->is_ambiguous &&
+        kafka_topics_infer_name(history->model->topics, id->topic, &name, id->internal_frame);
+    } else if (pairing != NULL && pairing->partner != NULL) {
+        const struct pairing *reverse = strongest_pairing(pairing->partner);
+        const struct kafka_topic_ref *name = &pairing->partner->topic->ref;
+        bool is_conclusive = pairing->frame != 0 && !pairing->is_ambiguous && !reverse->is_ambiguous &&
                              reverse->partner == id && !name->is_id;
-        kafka_topic_ids_set_inferred(history->topic_ids, id->topic->ref.bytes, is_conclusive ? name : NULL,
-                                     evidence->frame);
+        kafka_topics_infer_name(history->model->topics, id->topic, is_conclusive ? name : NULL, pairing->frame);
     }
 }
 
 enum match { MATCH_POSSIBLE, MATCH_SUPPORTED, MATCH_CONTRADICTED };
 
 /* Returns whether the node's verdict may have changed. */
-static bool add_evidence(struct node *node, struct node *partner, enum evidence_kind kind, enum match match,
-                         uint32_t frame)
+static bool add_match(struct node *node, struct node *partner, enum pairing_kind kind, enum match match, uint32_t frame)
 {
-    struct evidence *evidence = &node->evidence[kind];
+    struct pairing *pairing = &node->pairing[kind];
 
-    if (evidence->is_ambiguous) {
+    if (pairing->is_ambiguous) {
         return false;
     }
-    if (evidence->partner == NULL) {
-        evidence->partner = partner;
+    if (pairing->partner == NULL) {
+        pairing->partner = partner;
     }
-    evidence->is_ambiguous = evidence->partner != partner || match == MATCH_CONTRADICTED;
-    if (match == MATCH_SUPPORTED && evidence->frame == 0 && ++evidence->matches == required_matches[kind]) {
-        evidence->frame = frame;
+    pairing->is_ambiguous = pairing->partner != partner || match == MATCH_CONTRADICTED;
+    if (match == MATCH_SUPPORTED && pairing->frame == 0 && ++pairing->matches == required_matches[kind]) {
+        pairing->frame = frame;
         return true;
     }
-    return evidence->is_ambiguous;
+    return pairing->is_ambiguous;
 }
 
-static void pair(const struct kafka_tracking *tracking, struct node *one, struct node *other, enum evidence_kind kind,
+static void pair(const struct kafka_decoded *message, struct node *one, struct node *other, enum pairing_kind kind,
                  enum match match)
 {
     struct node *nodes[] = {one, other};
 
     for (size_t i = 0; i < G_N_ELEMENTS(nodes); i++) {
-        if (add_evidence(nodes[i], nodes[1 - i], kind, match, tracking->info.at.frame)) {
-            publish(tracking->history, nodes[i]);
-            publish(tracking->history, nodes[i]->evidence[EVIDENCE_BATCH].partner);
-            publish(tracking->history, nodes[i]->evidence[EVIDENCE_OFFSETS].partner);
+        if (add_match(nodes[i], nodes[1 - i], kind, match, message->info.at.frame)) {
+            publish(message->history, nodes[i]);
+            publish(message->history, nodes[i]->pairing[PAIRING_BATCH].partner);
+            publish(message->history, nodes[i]->pairing[PAIRING_OFFSETS].partner);
         }
     }
 }
 
-static void match_batch(const struct kafka_tracking *tracking, struct node *node, int32_t partition,
+static void match_batch(const struct kafka_decoded *message, struct node *node, int32_t partition,
                         const struct kafka_batch *batch)
 {
-    const struct kafka_endpoint *broker = &tracking->connection->broker.endpoint;
+    const struct kafka_endpoint *broker = &message->connection->broker.endpoint;
     struct fingerprint fingerprint = {.timestamp = batch->base_timestamp, .crc = batch->crc, .partition = partition};
     struct batch_slot *slot =
-        &tracking->history->topic_inference->batches[(batch->crc + (uint32_t)partition) % BATCH_SLOTS];
-    bool is_produce = tracking->info.is_request;
+        &message->history->topic_inference->batches[(batch->crc + (uint32_t)partition) % BATCH_SLOTS];
+    bool is_produce = message->info.is_request;
 
     memcpy(fingerprint.broker, broker->address, broker->length);
     if (memcmp(&slot->fingerprint, &fingerprint, sizeof fingerprint) != 0) {
         *slot = (struct batch_slot){fingerprint, is_produce ? node : NULL};
     } else if (slot->produced_to != NULL && slot->produced_to != node) {
         /* Batches do not distinguish two topics that receive identical ones. */
-        pair(tracking, slot->produced_to, node, EVIDENCE_BATCH, is_produce ? MATCH_CONTRADICTED : MATCH_SUPPORTED);
+        pair(message, slot->produced_to, node, PAIRING_BATCH, is_produce ? MATCH_CONTRADICTED : MATCH_SUPPORTED);
     }
 }
 
@@ -225,74 +219,74 @@ static void on_record(void *context, const struct kafka_data_record *record)
 }
 
 /* Coordinators do not compress by default, so at most one batch of an ordinary topic is read, and none decompressed. */
-static void match_contents(const struct kafka_tracking *tracking, struct node *node,
+static void match_contents(const struct kafka_decoded *message, struct node *node,
                            const struct kafka_record_set_entry *entry)
 {
     const struct kafka_record_topic *previous = node->internal;
-    const struct kafka_topic_name *name = kafka_topic_ids_find(tracking->history->topic_ids, node->topic->ref.bytes);
+    const struct kafka_topic_name *name =
+        kafka_topic_ids_find(message->history->model->topic_ids, node->topic->ref.bytes);
     struct kafka_reader reader = {.options.show_passwords = true, .max_records = UINT32_MAX};
 
     if ((name != NULL && !name->is_inferred) || kafka_attributes_codec(entry->batch.attributes) != KAFKA_CODEC_NONE) {
         node->is_ordinary = true;
     } else {
-        (void)kafka_reader_read(&reader, entry, tracking->info.body.cursor.data, NULL, on_record, node);
+        (void)kafka_reader_read(&reader, entry, message->info.body.cursor.data, NULL, on_record, node);
     }
     node->internal = node->is_ordinary ? NULL : node->internal;
     if (node->internal != previous) {
-        node->internal_frame = tracking->info.at.frame;
-        kafka_topic_ids_set_inferred(tracking->history->topic_ids, node->topic->ref.bytes, NULL, 0);
-        publish(tracking->history, node);
+        node->internal_frame = message->info.at.frame;
+        kafka_topics_infer_name(message->history->model->topics, node->topic, NULL, 0);
+        publish(message->history, node);
     }
 }
 
-void kafka_topic_inference_track_entry(const struct kafka_tracking *tracking, const struct kafka_partition_ref *ref,
+void kafka_topic_inference_track_entry(const struct kafka_decoded *message, const struct kafka_partition *partition,
                                        const struct kafka_record_set_entry *entry)
 {
-    if (entry->kind != KAFKA_ENTRY_BATCH || !kafka_batch_has_header(&entry->batch) || ref->topic.bytes == NULL) {
+    if (entry->kind != KAFKA_ENTRY_BATCH || !kafka_batch_has_header(&entry->batch) || partition->topic == NULL) {
         return;
     }
-    struct node *node = ensure_node(tracking->history, &ref->topic);
-    bool is_consumer = !tracking->info.is_request && !tracking->connection->is_replication;
-    const struct reader_key key = {is_consumer ? kafka_client_state_get(tracking) : NULL, ref->partition};
+    struct node *node = ensure_node(message->history, partition->topic);
+    bool is_consumer = !message->info.is_request && !message->connection->is_replication;
+    const struct reader_key key = {is_consumer ? kafka_client_if_distinct(message->sender->client) : NULL,
+                                   partition->index};
 
-    if (ref->topic.is_id && !node->is_ordinary && !tracking->info.is_request && !kafka_entry_is_control(entry)) {
-        match_contents(tracking, node, entry);
+    if (partition->topic->ref.is_id && !node->is_ordinary && !message->info.is_request &&
+        !kafka_entry_is_control(entry)) {
+        match_contents(message, node, entry);
     }
-    match_batch(tracking, node, ref->partition, &entry->batch);
+    match_batch(message, node, partition->index, &entry->batch);
     if (key.client != NULL) {
-        extend_range(tracking->history, key, node, &entry->batch);
+        extend_range(message->history, key, node, &entry->batch);
     }
 }
 
-static void on_commit_leaf(void *context, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)
+static void match_commit(const struct kafka_decoded *message, const struct kafka_item *commit)
 {
-    const struct kafka_tracking *tracking = context;
-    const struct kafka_topic_inference *state = tracking->history->topic_inference;
+    const struct reader_key key = {kafka_client_if_distinct(message->sender->client), commit->partition->index};
+    const struct reader *reader = wmem_map_lookup(message->history->topic_inference->readers, &key);
+    struct node *node = ensure_node(message->history, commit->partition->topic);
 
-    if (leaf->field != state->committed_offset || ref->topic.bytes == NULL) {
-        return;
-    }
-    const struct reader *reader =
-        wmem_map_lookup(state->readers, &(struct reader_key){kafka_client_state_get(tracking), ref->partition});
-    struct node *node = ensure_node(tracking->history, &ref->topic);
     for (struct range *range = reader != NULL ? reader->ranges : NULL; range != NULL; range = range->next) {
-        if (leaf->integer > range->end || reader->range_count > MAX_RANGES) {
+        if (commit->offset > range->end || reader->range_count > MAX_RANGES) {
             /* A client does not commit records that it has not received. */
             range->excluded = node;
-            if (range->node->evidence[EVIDENCE_OFFSETS].partner == node) {
-                pair(tracking, node, range->node, EVIDENCE_OFFSETS, MATCH_CONTRADICTED);
+            if (range->node->pairing[PAIRING_OFFSETS].partner == node) {
+                pair(message, node, range->node, PAIRING_OFFSETS, MATCH_CONTRADICTED);
             }
-        } else if (leaf->integer >= range->first) {
-            bool has_advanced = range->excluded != node && range->committed >= 0 && leaf->integer > range->committed;
-            range->committed = MAX(range->committed, leaf->integer);
-            pair(tracking, node, range->node, EVIDENCE_OFFSETS, has_advanced ? MATCH_SUPPORTED : MATCH_POSSIBLE);
+        } else if (commit->offset >= range->first) {
+            bool has_advanced = range->excluded != node && range->committed >= 0 && commit->offset > range->committed;
+            range->committed = MAX(range->committed, commit->offset);
+            pair(message, node, range->node, PAIRING_OFFSETS, has_advanced ? MATCH_SUPPORTED : MATCH_POSSIBLE);
         }
     }
 }
 
-void kafka_topic_inference_track_commit(const struct kafka_tracking *tracking)
+void kafka_topic_inference_track_commit(const struct kafka_decoded *message)
 {
-    if (tracking->history->topic_inference != NULL) {
-        (void)kafka_walk_partitions(&tracking->info.body, on_commit_leaf, (void *)tracking);
+    KAFKA_FOR_EACH_ITEM (item, message) {
+        if (message->history->topic_inference != NULL && item->has_offset && item->partition->topic != NULL) {
+            match_commit(message, item);
+        }
     }
 }

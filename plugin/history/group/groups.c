@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "containers/hash.h"
-#include "history/identity.h"
+#include "model/identity.h"
 #include "wire/key_fields.h"
 
 /* Returns NULL for a null or empty string. */
@@ -22,10 +22,10 @@ static bool strings_equal(const char *one, const char *other)
 }
 
 /* Merges a message's protocol type and name (either may be NULL) into the stored group. */
-static const struct kafka_group *update_group(wmem_map_t *groups, wmem_allocator_t *scope, const char *group_id,
-                                              const char *type, const char *name)
+static const struct kafka_classic_protocol *update_group(wmem_map_t *groups, wmem_allocator_t *scope,
+                                                         const char *group_id, const char *type, const char *name)
 {
-    const struct kafka_group *known = wmem_map_lookup(groups, group_id);
+    const struct kafka_classic_protocol *known = wmem_map_lookup(groups, group_id);
 
     if (known != NULL) {
         type = type != NULL ? type : known->type;
@@ -35,7 +35,7 @@ static const struct kafka_group *update_group(wmem_map_t *groups, wmem_allocator
     if (known != NULL && strings_equal(type, known->type) && strings_equal(name, known->name)) {
         return known;
     }
-    struct kafka_group *group = wmem_new0(scope, struct kafka_group);
+    struct kafka_classic_protocol *group = wmem_new0(scope, struct kafka_classic_protocol);
     group->type = type;
     group->name = name;
     wmem_map_insert(groups, group_id, group);

@@ -10,7 +10,7 @@
 #include "wire/body.h"
 
 /* A group's protocol type and name. Immutable: a change creates a new instance. */
-struct kafka_group {
+struct kafka_classic_protocol {
     const char *type; /* NULL if unknown */
     const char *name;
 };
@@ -18,13 +18,14 @@ struct kafka_group {
 /* The group state of one exchange. */
 struct kafka_group_exchange {
     const char *group_id;
-    const struct kafka_group *group;
+    const struct kafka_classic_protocol *group;
     bool waits; /* the coordinator delays the response for the other members or the group leader */
 };
 
 /*
- * Tracks a JoinGroup or SyncGroup message. *groups is the connection's map from group ID to struct kafka_group, and
- * *state belongs to the exchange. Both are initially NULL and are allocated in `scope` as needed. First pass only.
+ * Tracks a JoinGroup or SyncGroup message. *groups is the connection's map from group ID to struct
+ * kafka_classic_protocol, and *state belongs to the exchange. Both are initially NULL and are allocated in `scope` as
+ * needed. First pass only.
  */
 void kafka_groups_track(wmem_map_t **groups, wmem_allocator_t *scope, const struct kafka_body *body, bool is_request,
                         struct kafka_group_exchange **state);

@@ -3,43 +3,21 @@
 
 #include <string.h>
 
-#include "containers/hash.h"
 #include "wire/partitions.h"
 #include "wire/walk.h"
 
 /* Bounds the search through a group's events, since a group may rebalance indefinitely. */
 #define MAX_SEARCHED 500
 
-struct kafka_members {
-    wmem_allocator_t *scope;
-    wmem_map_t *groups; /* group ID → struct group */
-    const struct kafka_field *session_timeout;
-};
-
-struct group {
-    wmem_tree_t *by_frame; /* frame number → the last event in that frame */
-    struct kafka_member_event *last;
-};
-
-struct kafka_members *kafka_members_new(wmem_allocator_t *scope)
-{
-    struct kafka_members *members = wmem_new0(scope, struct kafka_members);
-
-    members->scope = scope;
-    members->groups = wmem_map_new(scope, kafka_str_hash, g_str_equal);
-    members->session_timeout = kafka_field_at(kafka_apis[KAFKA_API_JOIN_GROUP].request, "SessionTimeoutMs");
-    return members;
-}
+/* Default of the broker's group.min.session.timeout.ms. */
+#define MIN_TIMEOUT_MS 6000
 
 /* State for walking a request or response. Strings are copied only when an event is stored. */
 struct walk_context {
-    struct kafka_members *members;
-    const struct kafka_message_info *info;
-    const struct kafka_identity *identity;
-    const struct kafka_connection *connection;
+    wmem_allocator_t *scope;
+    const struct kafka_decoded *message;
     bool is_leave;
-    struct kafka_span group_id;
-    struct group *group; /* cached lookup of group_id */
+
     struct kafka_span member;
     struct kafka_span instance;
     struct kafka_span reason;
@@ -55,69 +33,54 @@ struct walk_context {
 
 static const char *copy_string(const struct walk_context *ctx, const struct kafka_span *span)
 {
-    const struct kafka_cursor *cursor = &ctx->info->body.cursor;
+    const struct kafka_cursor *cursor = &ctx->message->info.body.cursor;
 
     if (span->length == 0 || span->offset + span->length > cursor->captured) {
         return NULL;
     }
-    return wmem_strndup(ctx->members->scope, (const char *)cursor->data + span->offset, span->length);
-}
-
-/* Finds or creates the message's group. Returns NULL if the message has no group ID. */
-static struct group *ensure_group(const struct walk_context *ctx)
-{
-    const struct kafka_members *members = ctx->members;
-    const char *id = copy_string(ctx, &ctx->group_id);
-    struct group *group = id != NULL ? wmem_map_lookup(members->groups, id) : NULL;
-
-    if (id != NULL && group == NULL) {
-        group = wmem_new0(members->scope, struct group);
-        group->by_frame = wmem_tree_new(members->scope);
-        wmem_map_insert(members->groups, id, group);
-    }
-    return group;
+    return wmem_strndup(ctx->scope, (const char *)cursor->data + span->offset, span->length);
 }
 
 /* Stores a join or leave event for the current member. Returns NULL if the message has no group ID. */
 static struct kafka_member_event *add_event(struct walk_context *ctx)
 {
-    const struct kafka_members *members = ctx->members;
+    struct kafka_group *group = ctx->message->sender->group;
 
-    if (ctx->group == NULL) {
-        ctx->group = ensure_group(ctx);
-    }
-    if (ctx->group == NULL) {
+    if (group == NULL) {
         return NULL;
     }
-    struct kafka_member_event *event = wmem_new(members->scope, struct kafka_member_event);
+    if (group->events == NULL) {
+        group->events = wmem_tree_new(ctx->scope);
+    }
+    struct kafka_member_event *event = wmem_new(ctx->scope, struct kafka_member_event);
     *event = (struct kafka_member_event){
         .is_leave = ctx->is_leave,
         .member = copy_string(ctx, &ctx->member),
         .instance = copy_string(ctx, &ctx->instance),
         .reason = copy_string(ctx, &ctx->reason),
         .protocols = ctx->protocols != NULL ? wmem_strbuf_get_str(ctx->protocols) : NULL,
-        .identity = ctx->identity,
+        .identity = ctx->message->exchange->identity,
         .session_timeout = ctx->session_timeout,
         .rebalance_timeout = ctx->rebalance_timeout,
-        .connection = ctx->connection,
-        .at = ctx->info->at,
+        .connection = ctx->message->connection,
+        .at = ctx->message->info.at,
         .index = ctx->count++,
-        .previous = ctx->group->last,
+        .previous = group->last_event,
     };
-    ctx->group->last = event;
-    wmem_tree_insert32(ctx->group->by_frame, event->at.frame, event);
+    group->last_event = event;
+    wmem_tree_insert32(group->events, event->at.frame, event);
     return event;
 }
 
 static void add_protocol(struct walk_context *ctx, const struct kafka_span *span)
 {
-    const struct kafka_cursor *cursor = &ctx->info->body.cursor;
+    const struct kafka_cursor *cursor = &ctx->message->info.body.cursor;
 
     if (span->offset + span->length > cursor->captured) {
         return;
     }
     if (ctx->protocols == NULL) {
-        ctx->protocols = wmem_strbuf_new(ctx->members->scope, "");
+        ctx->protocols = wmem_strbuf_new(ctx->scope, "");
     } else {
         wmem_strbuf_append(ctx->protocols, ", ");
     }
@@ -129,9 +92,7 @@ static void on_request_leaf(void *context, const struct kafka_leaf *leaf)
     struct walk_context *ctx = context;
 
     switch (leaf->field->meaning) {
-    case KAFKA_MEANING_GROUP_ID:
-        ctx->group_id = leaf->value;
-        break;
+
     case KAFKA_MEANING_MEMBER_ID:
         if (ctx->member.length > 0 || ctx->instance.length > 0) {
             (void)add_event(ctx);
@@ -152,7 +113,7 @@ static void on_request_leaf(void *context, const struct kafka_leaf *leaf)
         ctx->epoch = leaf->integer;
         break;
     case KAFKA_MEANING_DURATION_MS:
-        if (leaf->field == ctx->members->session_timeout) {
+        if (leaf->field->path == KAFKA_PATH_JoinGroupRequest_SessionTimeoutMs) {
             ctx->session_timeout = leaf->integer;
         } else if (strcmp(leaf->field->name, "RebalanceTimeoutMs") == 0) {
             ctx->rebalance_timeout = MAX(leaf->integer, 0);
@@ -165,7 +126,7 @@ static void on_request_leaf(void *context, const struct kafka_leaf *leaf)
 
 static bool span_equals(const struct walk_context *ctx, const struct kafka_span *span, const char *text)
 {
-    const struct kafka_cursor *cursor = &ctx->info->body.cursor;
+    const struct kafka_cursor *cursor = &ctx->message->info.body.cursor;
 
     return text != NULL && span->length == strlen(text) && span->offset + span->length <= cursor->captured &&
            memcmp(cursor->data + span->offset, text, span->length) == 0;
@@ -228,7 +189,7 @@ static void on_response_leaf(void *context, const struct kafka_leaf *leaf)
 
 static void walk_body(struct walk_context *ctx, void (*leaf)(void *context, const struct kafka_leaf *leaf))
 {
-    const struct kafka_body *body = &ctx->info->body;
+    const struct kafka_body *body = &ctx->message->info.body;
     struct kafka_visitor visitor = kafka_noop_visitor;
     struct kafka_cursor cursor = body->cursor;
 
@@ -236,12 +197,11 @@ static void walk_body(struct walk_context *ctx, void (*leaf)(void *context, cons
     (void)kafka_walk(&cursor, body->message, body->version, &visitor, ctx);
 }
 
-struct kafka_member_event *kafka_members_track(struct kafka_members *members, const struct kafka_message_info *info,
-                                               const struct kafka_identity *identity,
-                                               const struct kafka_connection *connection)
+struct kafka_member_event *kafka_members_track(const struct kafka_decoded *request)
 {
+    const struct kafka_message_info *info = &request->info;
     bool is_heartbeat = info->api_key != KAFKA_API_JOIN_GROUP && info->api_key != KAFKA_API_LEAVE_GROUP;
-    struct walk_context ctx = {members, info, identity, connection, .is_leave = info->api_key == KAFKA_API_LEAVE_GROUP};
+    struct walk_context ctx = {request->history->scope, request, .is_leave = info->api_key == KAFKA_API_LEAVE_GROUP};
 
     /* Heartbeat-based protocols join with epoch 0 and leave with a negative epoch. */
     ctx.epoch = is_heartbeat ? 1 : 0;
@@ -250,14 +210,13 @@ struct kafka_member_event *kafka_members_track(struct kafka_members *members, co
     return ctx.epoch <= 0 ? add_event(&ctx) : NULL;
 }
 
-void kafka_members_track_response(struct kafka_members *members, const struct kafka_message_info *info,
-                                  struct kafka_member_event *last)
+void kafka_members_track_response(const struct kafka_decoded *response, struct kafka_member_event *last)
 {
-    struct walk_context ctx = {.members = members, .info = info, .count = last->index + 1};
+    struct walk_context ctx = {response->history->scope, response, .count = last->index + 1};
 
     ctx.events = wmem_alloc_array(NULL, struct kafka_member_event *, ctx.count);
     for (uint32_t remaining = ctx.count; remaining > 0; remaining--, last = last->previous) {
-        last->response_frame = info->at.frame;
+        last->response_frame = response->info.at.frame;
         ctx.events[remaining - 1] = last;
     }
     last = ctx.events[ctx.count - 1];
@@ -277,15 +236,12 @@ static bool name_equals(const char *text, const struct kafka_name *name)
 typedef bool match_cb(const struct kafka_member_event *event, const struct kafka_member_ref *ref, const char *instance);
 
 /* Returns the latest matching event before ref->frame, or NULL. */
-static const struct kafka_member_event *search(const struct kafka_members *members, const struct kafka_member_ref *ref,
-                                               match_cb *matches, const char *instance)
+static const struct kafka_member_event *search(const struct kafka_member_ref *ref, match_cb *matches,
+                                               const char *instance)
 {
-    char *id = wmem_strndup(NULL, (const char *)ref->group->bytes, ref->group->length);
-    const struct group *group = wmem_map_lookup(members->groups, id);
-    const struct kafka_member_event *event =
-        group != NULL ? wmem_tree_lookup32_le(group->by_frame, ref->frame - 1) : NULL;
+    wmem_tree_t *events = ref->group->events;
+    const struct kafka_member_event *event = events != NULL ? wmem_tree_lookup32_le(events, ref->frame - 1) : NULL;
 
-    wmem_free(NULL, id);
     for (unsigned i = 0; event != NULL && i < MAX_SEARCHED; i++, event = event->previous) {
         if (matches(event, ref, instance)) {
             return event;
@@ -340,37 +296,32 @@ static bool is_other_member(const struct kafka_member_event *event, const struct
     return has_joined(event, ref) && event->protocols != NULL && !name_equals(event->member, ref->member);
 }
 
-const struct kafka_member_event *kafka_members_find_leave(const struct kafka_members *members,
-                                                          const struct kafka_member_ref *ref)
+const struct kafka_member_event *kafka_members_find_leave(const struct kafka_member_ref *ref)
 {
-    return search(members, ref, is_leaving, NULL);
+    return search(ref, is_leaving, NULL);
 }
 
-const struct kafka_member_event *kafka_members_find_fencing_join(const struct kafka_members *members,
-                                                                 const struct kafka_member_ref *ref)
+const struct kafka_member_event *kafka_members_find_fencing_join(const struct kafka_member_ref *ref)
 {
-    const struct kafka_member_event *own_join = search(members, ref, is_own_join, NULL);
+    const struct kafka_member_event *own_join = search(ref, is_own_join, NULL);
 
-    return own_join != NULL ? search(members, ref, has_instance, own_join->instance) : NULL;
+    return own_join != NULL ? search(ref, has_instance, own_join->instance) : NULL;
 }
 
-const struct kafka_member_event *kafka_members_find_instance_owner(const struct kafka_members *members,
-                                                                   const struct kafka_member_ref *ref,
+const struct kafka_member_event *kafka_members_find_instance_owner(const struct kafka_member_ref *ref,
                                                                    const char *instance)
 {
-    return search(members, ref, has_instance, instance);
+    return search(ref, has_instance, instance);
 }
 
-const struct kafka_member_event *kafka_members_find_rebalance_cause(const struct kafka_members *members,
-                                                                    const struct kafka_member_ref *ref)
+const struct kafka_member_event *kafka_members_find_rebalance_cause(const struct kafka_member_ref *ref)
 {
-    return search(members, ref, is_rebalance_cause, NULL);
+    return search(ref, is_rebalance_cause, NULL);
 }
 
-const struct kafka_member_event *kafka_members_find_other_join(const struct kafka_members *members,
-                                                               const struct kafka_member_ref *ref)
+const struct kafka_member_event *kafka_members_find_other_join(const struct kafka_member_ref *ref)
 {
-    return search(members, ref, is_other_member, NULL);
+    return search(ref, is_other_member, NULL);
 }
 
 static bool is_last_join(const struct kafka_member_event *event, const struct kafka_member_ref *ref,
@@ -380,9 +331,35 @@ static bool is_last_join(const struct kafka_member_event *event, const struct ka
     return !event->is_leave && name_equals(event->member, ref->member);
 }
 
-int64_t kafka_members_session_timeout(const struct kafka_members *members, const struct kafka_member_ref *ref)
+static const struct kafka_session_timeout *detect_timeout(const struct kafka_decoded *request,
+                                                          const struct kafka_member *member)
 {
-    const struct kafka_member_event *joined = search(members, ref, is_last_join, NULL);
+    const struct kafka_member_ref ref = {member->group, &member->name, .frame = request->info.at.frame};
+    int64_t idle_ms = kafka_time_between(&member->last_activity.time, &request->info.at.time) / KAFKA_MILLISECOND;
+    const struct kafka_member_event *join =
+        member->last_activity.frame != 0 && idle_ms > MIN_TIMEOUT_MS ? search(&ref, is_last_join, NULL) : NULL;
 
-    return joined != NULL ? joined->session_timeout : 0;
+    /* A member that has left or was removed has no session that could expire. */
+    if (join == NULL || join->session_timeout <= 0 || idle_ms <= join->session_timeout ||
+        kafka_members_find_leave(&ref) != NULL) {
+        return NULL;
+    }
+    const struct kafka_session_timeout timeout = {member->last_activity.frame, idle_ms, join->session_timeout};
+    return wmem_memdup(request->history->scope, &timeout, sizeof timeout);
+}
+
+const struct kafka_session_timeout *kafka_members_track_activity(const struct kafka_decoded *message)
+{
+    struct kafka_member *member = message->sender->member;
+    const struct kafka_contents *contents = kafka_contents(message);
+
+    if (member == NULL) {
+        return NULL;
+    }
+    const struct kafka_session_timeout *timeout = message->info.is_request ? detect_timeout(message, member) : NULL;
+    if (timeout != NULL || (contents->has_error && contents->error == 0)) {
+        member->session_timeout = timeout;
+    }
+    member->last_activity = message->info.at;
+    return message->info.is_request ? member->session_timeout : NULL;
 }

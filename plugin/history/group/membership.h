@@ -3,14 +3,9 @@
 #ifndef KAFKA_HISTORY_GROUP_MEMBERSHIP_H
 #define KAFKA_HISTORY_GROUP_MEMBERSHIP_H
 
-#include "history/identity.h"
+#include "model/identity.h"
 #include "wire/partitions.h"
-
-/* A partition, or an active Kafka Streams task (KIP-1071). */
-struct kafka_assigned {
-    struct kafka_partition_ref ref; /* for a task, the "topic" is the subtopology ID */
-    bool is_task;
-};
+#include "model/groups.h"
 
 /* The epoch with which a static member leaves but keeps its assignment (KIP-848). Any other member leaves with -1. */
 #define KAFKA_EPOCH_STATIC_LEAVE (-2)

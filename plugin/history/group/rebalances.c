@@ -1,114 +1,162 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/group/rebalances.h"
 
-#include <string.h>
-
-#include "history/clients.h"
-#include "containers/hash.h"
-#include "history/group/groups.h"
-#include "history/group/members.h"
 #include "containers/list.h"
+#include "history/group/assignments.h"
+#include "history/group/groups.h"
 
 /* An assignment with more elements than this is carried over to at most this many epochs, to keep the output linear. */
 #define MAX_CARRIED 64
 
-struct group {
-    struct kafka_name id;
-    wmem_map_t *members; /* struct kafka_name → struct member */
-    int64_t epoch;       /* highest known */
-    /* The latest rebalance: */
-    int64_t target; /* the generation or epoch that it leads to */
-    nstime_t start;
-    uint32_t frame; /* of its first response; 0 if there is no rebalance */
-};
+/* Default of group.consumer.max.session.timeout.ms. It applies unless a member has joined with a longer timeout. */
+#define SESSION_TIMEOUT_MS 60000
 
-struct member {
-    struct kafka_name id;
-    const struct kafka_client_state *client; /* NULL if unknown */
-    uint32_t request_frame;                  /* of its last request */
-    bool is_pending;                         /* its last request has no complete response */
-    bool has_generation;
-    int32_t generation;
-    wmem_array_t *assignment; /* NULL if unknown */
-    unsigned carried;         /* epochs since the assignment was sent */
-};
-
-static unsigned hash_name(const void *key)
+static void publish(const struct kafka_decoded *message, const struct kafka_member *member, struct kafka_event event)
 {
-    const struct kafka_name *name = key;
-
-    return kafka_hash(name->bytes, name->length);
+    event.group = message->sender->group;
+    event.member = member != NULL && member->id != NULL ? member : NULL;
+    kafka_decoded_publish(message, event);
 }
 
-static gboolean names_equal(const void *a, const void *b)
+/* Returns the number of active members that have reached the group's epoch. */
+static uint32_t *reconciled_count(struct kafka_group *group)
 {
-    return kafka_names_equal(a, b);
+    if (group->counted_epoch != group->epoch) {
+        group->counted_epoch = group->epoch;
+        group->reconciled = 0;
+    }
+    return &group->reconciled;
 }
 
-/* Finds or creates a zeroed struct of `size` bytes whose first member is the nonempty name. */
-static void *ensure_named(wmem_allocator_t *scope, wmem_map_t **map, struct kafka_name name, size_t size)
+static void deactivate(struct kafka_member *member)
 {
-    if (*map == NULL) {
-        *map = wmem_map_new(scope, hash_name, names_equal);
+    if (!member->is_active) {
+        return;
     }
-    struct kafka_name *entry = wmem_map_lookup(*map, &name);
-    if (entry == NULL) {
-        entry = wmem_alloc0(scope, size);
-        *entry = (struct kafka_name){wmem_memdup(scope, name.bytes, name.length), name.length};
-        wmem_map_insert(*map, entry, entry);
+    uint32_t *reconciled = reconciled_count(member->group);
+    if (member->counted_epoch == member->group->epoch && *reconciled > 0) {
+        (*reconciled)--;
     }
-    return entry;
+    member->counted_epoch = -1;
+    member->is_active = false;
+    g_queue_unlink(&member->group->active, &member->link);
+}
+
+static bool has_expired(const struct kafka_member *member, const struct kafka_frame_time *now)
+{
+    int64_t timeout = member->join != NULL ? member->join->session_timeout : 0;
+
+    return kafka_time_between(&member->answered.time, &now->time) / KAFKA_MILLISECOND >
+           MAX(timeout, SESSION_TIMEOUT_MS);
+}
+
+/* Records that the coordinator accepted a member's request, and drops the members that have fallen silent. */
+static void activate(struct kafka_member *member, const struct kafka_frame_time *now)
+{
+    struct kafka_group *group = member->group;
+
+    deactivate(member);
+    member->is_active = true;
+    member->is_gone = false;
+    member->answered = *now;
+    member->counted_epoch = member->generation;
+    g_queue_push_tail_link(&group->active, &member->link);
+    if (member->generation == group->epoch) {
+        (*reconciled_count(group))++;
+    }
+    while (has_expired(group->active.head->data, now)) {
+        deactivate(group->active.head->data);
+    }
 }
 
 /* A LeaveGroup request is a removal if it names several members, only an instance ID, or another client's member. */
-static void mark_removals(const struct kafka_tracking *tracking, const struct group *group,
-                          struct kafka_member_event *event)
+static void track_leave(const struct kafka_decoded *request, struct kafka_member_event *event, bool has_several)
 {
-    const struct kafka_client_state *sender = kafka_client_state_get(tracking);
-    bool has_several = event != NULL && event->index > 0;
+    struct kafka_member *member =
+        kafka_member_intern(request->history->model, request->sender->group, kafka_name_of(event->member));
+    bool is_foreign = member != NULL && member->client != NULL && kafka_client_if_distinct(member->client) != NULL &&
+                      member->client != request->sender->client;
 
-    for (; event != NULL; event = event->index > 0 ? event->previous : NULL) {
-        if (has_several || event->member == NULL) {
-            event->is_removal = has_several || event->instance != NULL;
-        } else if (group->members != NULL) {
-            const struct kafka_name id = {(const uint8_t *)event->member, strlen(event->member)};
-            const struct member *member = wmem_map_lookup(group->members, &id);
-            event->is_removal = member != NULL && member->client != NULL && member->client != sender;
-        }
+    if (request->info.api_key == KAFKA_API_LEAVE_GROUP) {
+        event->is_removal = has_several || is_foreign || (member == NULL && event->instance != NULL);
     }
+    if (member != NULL) {
+        deactivate(member);
+        member->is_gone = true;
+    }
+    publish(request, member, (struct kafka_event){KAFKA_EVENT_MEMBER_LEFT, .request = event});
 }
 
-static void track_request(const struct kafka_tracking *tracking, struct member *member,
+static void track_request(const struct kafka_decoded *message, struct kafka_member *member,
                           const struct kafka_membership *request)
 {
     /* A response that was not captured may have changed the assignment. */
-    if (member->is_pending || tracking->connection->lost_frame > member->request_frame ||
+    if (member->is_pending || message->connection->lost_frame > member->request_frame ||
         (request->generation >= 0 && member->generation != request->generation)) {
         member->assignment = NULL;
     }
-    member->request_frame = tracking->info.at.frame;
+    member->request_frame = message->info.at.frame;
     member->is_pending = true;
     member->has_generation = request->has_generation;
     member->generation = request->generation;
 }
 
 /* Tracks an accepted join or leave. All requests that were waiting for the same generation belong to one rebalance. */
-static void track_start(struct group *group, const struct kafka_member_event *event, int32_t generation)
+static void track_start(struct kafka_group *group, const struct kafka_member_event *event, int32_t generation)
 {
+    struct kafka_rebalance *rebalance = &group->rebalance;
     /* Leaving increments the group epoch, which the response does not reveal (KIP-848). */
     int64_t target = event->is_leave ? group->epoch + 1 : generation;
 
-    if (target != group->target || event->at.frame > group->frame) {
-        group->epoch = group->target = target;
-        group->start = event->at.time;
-        group->frame = event->response_frame;
-    } else if (kafka_time_between(&event->at.time, &group->start) > 0) {
-        group->start = event->at.time;
+    if (rebalance->trigger == NULL || target != rebalance->target || event->at.frame > rebalance->frame) {
+        group->epoch = target;
+        *rebalance = (struct kafka_rebalance){event, target, event->response_frame};
+    } else if (kafka_time_between(&event->at.time, &rebalance->trigger->at.time) > 0) {
+        rebalance->trigger = event;
+    }
+}
+
+/* Returns the nanoseconds since the rebalance that leads to `generation` was triggered, or -1 if that is unknown. */
+static int64_t rebalance_duration(const struct kafka_decoded *message, int64_t generation)
+{
+    const struct kafka_rebalance *rebalance = &message->sender->group->rebalance;
+
+    return rebalance->trigger != NULL && rebalance->target == generation
+               ? kafka_time_between(&rebalance->trigger->at.time, &message->info.at.time)
+               : -1;
+}
+
+/* A classic member that rejoins because the coordinator told it to is not the cause; an earlier leave may be. */
+static const struct kafka_member_event *find_cause(const struct kafka_group *group, int64_t generation)
+{
+    const struct kafka_member_event *cause = group->rebalance.target == generation ? group->rebalance.trigger : NULL;
+
+    if (cause == NULL || group->notified_frame == 0 || cause->at.frame < group->notified_frame) {
+        return cause;
+    }
+    cause = wmem_tree_lookup32_le(group->events, group->notified_frame);
+    return cause != NULL && cause->is_leave && !cause->is_rejected && cause->at.frame > group->stable_frame ? cause
+                                                                                                            : NULL;
+}
+
+/* `is_observed` is false if the group may have been at this generation since before the capture. */
+static void complete_rebalance(const struct kafka_decoded *message, int64_t generation, bool is_observed)
+{
+    struct kafka_group *group = message->sender->group;
+    const struct kafka_event event = {
+        KAFKA_EVENT_REBALANCE_COMPLETED,
+        .rebalance = {find_cause(group, generation), rebalance_duration(message, generation), generation}};
+
+    group->stable_epoch = generation;
+    group->stable_frame = message->info.at.frame;
+    group->notified_frame = 0;
+    if (is_observed) {
+        publish(message, NULL, event);
     }
 }
 
 /* A heartbeat response omits an unchanged assignment. */
-static void carry_assignment(struct member *member, struct kafka_membership *now)
+static void carry_assignment(struct kafka_member *member, struct kafka_membership *now)
 {
     if (now->assignment != NULL) {
         member->carried = 0;
@@ -118,10 +166,11 @@ static void carry_assignment(struct member *member, struct kafka_membership *now
     }
 }
 
-static void track_response(const struct kafka_tracking *tracking, struct group *group, struct member *member,
-                           struct kafka_membership now)
+/* Stores a new generation or assignment. Returns whether the generation is new. */
+static bool track_change(const struct kafka_decoded *message, struct kafka_member *member, struct kafka_membership now)
 {
-    int16_t api_key = tracking->info.api_key;
+    struct kafka_group *group = member->group;
+    int16_t api_key = message->info.api_key;
     bool is_classic = api_key == KAFKA_API_JOIN_GROUP || api_key == KAFKA_API_SYNC_GROUP;
 
     if (api_key == KAFKA_API_SYNC_GROUP) {
@@ -132,50 +181,144 @@ static void track_response(const struct kafka_tracking *tracking, struct group *
     group->epoch = MAX(group->epoch, now.generation);
     member->is_pending = !now.is_complete;
     if (!is_new && (now.assignment == NULL || kafka_assignments_equal(now.assignment, member->assignment))) {
-        return;
+        return false;
     }
-    struct kafka_exchange_state *state = kafka_exchange_state_ensure(tracking->history, tracking->exchange);
+    struct kafka_exchange_state *state = kafka_exchange_state_ensure(message->history, message->exchange);
     if (state->member_event != NULL && now.has_generation && now.generation != KAFKA_EPOCH_STATIC_LEAVE) {
         track_start(group, state->member_event, now.generation);
     }
     /* If the previous assignment is unknown, the response may only repeat it. */
-    bool has_duration = api_key != KAFKA_API_JOIN_GROUP && group->frame != 0 && now.generation == group->target &&
-                        (is_new || member->assignment != NULL);
+    bool has_duration = api_key != KAFKA_API_JOIN_GROUP && (is_new || member->assignment != NULL);
     if (!is_classic) {
         carry_assignment(member, &now);
     }
+    member->has_generation |= now.has_generation;
     member->generation = now.generation;
     member->assignment = now.assignment;
-    now.member = member->id;
-    const struct kafka_member_change change = {
-        now, has_duration ? kafka_time_between(&group->start, &tracking->info.at.time) : -1};
-    state->member_change = wmem_memdup(tracking->history->scope, &change, sizeof change);
+    now.member = member->name;
+    const struct kafka_member_change change = {now, has_duration ? rebalance_duration(message, now.generation) : -1};
+    state->member_change = wmem_memdup(message->history->scope, &change, sizeof change);
+    return is_new;
 }
 
-void kafka_rebalances_track(const struct kafka_tracking *tracking)
+static void track_acceptance(const struct kafka_decoded *message, struct kafka_member *member,
+                             struct kafka_membership now)
 {
-    wmem_allocator_t *scope = tracking->history->scope;
-    const struct kafka_identity *identity = tracking->exchange->identity;
-    const struct kafka_exchange_state *state = tracking->exchange->state;
+    struct kafka_group *group = member->group;
+    const struct kafka_member_event *request = kafka_exchange_state(message)->member_event;
+    const wmem_array_t *previous = member->assignment;
+    bool is_new = track_change(message, member, now);
 
-    if (identity == NULL || identity->names[KAFKA_IDENTITY_GROUP_ID].length == 0) {
+    if (member->id == NULL || member->generation < 0 || (request != NULL && request->is_leave)) {
         return;
     }
-    struct group *group =
-        ensure_named(scope, &tracking->history->rebalances, identity->names[KAFKA_IDENTITY_GROUP_ID], sizeof *group);
-    if (tracking->info.api_key == KAFKA_API_LEAVE_GROUP) {
-        mark_removals(tracking, group, tracking->info.is_request && state != NULL ? state->member_event : NULL);
-        return;
+    activate(member, &message->info.at);
+    if (request != NULL) {
+        member->join = request;
+        member->notified = (struct kafka_frame_time){0};
+        publish(message, member, (struct kafka_event){KAFKA_EVENT_MEMBER_JOINED, .request = request});
     }
-    const char *type = state != NULL && state->group != NULL ? state->group->group->type : NULL;
-    const struct kafka_membership now = kafka_membership_read(scope, &tracking->info.body, type);
-    const struct kafka_name id = now.member.length > 0 ? now.member : identity->names[KAFKA_IDENTITY_MEMBER_ID];
-    struct member anonymous = {0};
-    struct member *member = id.length > 0 ? ensure_named(scope, &group->members, id, sizeof *member) : &anonymous;
-    member->client = kafka_client_state_get(tracking);
-    if (tracking->info.is_request) {
-        track_request(tracking, member, &now);
+    if (member->assignment != NULL && member->assignment != previous) {
+        kafka_assignments_track(message, member);
+        publish(message, member, (struct kafka_event){.kind = KAFKA_EVENT_ASSIGNMENT_CHANGED});
+    }
+    if (group->type == KAFKA_GROUP_CLASSIC) {
+        /* All members receive their assignments at once. A static member may rejoin without a rebalance (KIP-345). */
+        if (message->info.api_key == KAFKA_API_SYNC_GROUP && member->generation != group->stable_epoch) {
+            complete_rebalance(message, member->generation, true);
+        }
+    } else if (group->epoch != group->stable_epoch && *reconciled_count(group) == group->active.length) {
+        complete_rebalance(message, group->epoch, is_new || group->stable_epoch != 0);
+    }
+}
+
+static void track_rejection(const struct kafka_decoded *message, struct kafka_member *member, int16_t error)
+{
+    struct kafka_group *group = member->group;
+
+    if (error == KAFKA_ERROR_REBALANCE_IN_PROGRESS) {
+        member->notified = member->notified.frame != 0 ? member->notified : message->info.at;
+        group->notified_frame = group->notified_frame != 0 ? group->notified_frame : message->info.at.frame;
+    } else if (error == KAFKA_ERROR_UNKNOWN_MEMBER_ID || error == KAFKA_ERROR_FENCED_MEMBER_EPOCH ||
+               error == KAFKA_ERROR_FENCED_INSTANCE_ID) {
+        deactivate(member);
+        if (!member->is_gone) {
+            member->is_gone = true;
+            publish(message, member, (struct kafka_event){KAFKA_EVENT_MEMBER_EVICTED, .error = error});
+        }
+    }
+}
+
+static enum kafka_group_type group_type(int16_t api_key)
+{
+    switch (api_key) {
+    case KAFKA_API_CONSUMER_GROUP_HEARTBEAT:
+        return KAFKA_GROUP_CONSUMER;
+    case KAFKA_API_SHARE_GROUP_HEARTBEAT:
+        return KAFKA_GROUP_SHARE;
+    case KAFKA_API_STREAMS_GROUP_HEARTBEAT:
+        return KAFKA_GROUP_STREAMS;
+    default:
+        return KAFKA_GROUP_CLASSIC;
+    }
+}
+
+static void track_member(const struct kafka_decoded *message)
+{
+    struct kafka_history *history = message->history;
+    const struct kafka_identity *sender = message->sender;
+    const struct kafka_exchange_state *state = kafka_exchange_state(message);
+    const char *protocol_type = state->group != NULL ? state->group->group->type : NULL;
+    const struct kafka_membership now = kafka_membership_read(history->scope, &message->info.body, protocol_type);
+    struct kafka_member *member =
+        now.member.length > 0 ? kafka_member_intern(history->model, sender->group, now.member) : sender->member;
+    struct kafka_member anonymous = {.group = sender->group};
+
+    member = member != NULL ? member : &anonymous;
+    member->client = sender->client;
+    sender->group->type = group_type(message->info.api_key);
+    if (message->info.is_request) {
+        track_request(message, member, &now);
     } else if (now.is_accepted) {
-        track_response(tracking, group, member, now);
+        track_acceptance(message, member, now);
+    }
+}
+
+void kafka_rebalances_track(const struct kafka_decoded *message)
+{
+    struct kafka_member_event *event = kafka_exchange_state(message)->member_event;
+    bool has_several = event != NULL && event->index > 0;
+
+    if (message->sender->group == NULL) {
+        return;
+    }
+    if (message->info.api_key != KAFKA_API_LEAVE_GROUP) {
+        track_member(message);
+    }
+    for (; message->info.is_request && event != NULL && event->is_leave;
+         event = event->index > 0 ? event->previous : NULL) {
+        track_leave(message, event, has_several);
+    }
+}
+
+void kafka_rebalances_track_answer(const struct kafka_decoded *response)
+{
+    struct kafka_member *member = response->sender->member;
+    const struct kafka_contents *contents = kafka_contents(response);
+    int16_t error = contents->has_error ? contents->error : 0;
+
+    if (member == NULL) {
+        return;
+    }
+    if (!contents->has_error && contents->item_count > 0) {
+        error = contents->items[0].error; /* OffsetCommit repeats the member's error for each partition. */
+    }
+    if (error != 0) {
+        track_rejection(response, member, error);
+    } else if (response->info.api_key == KAFKA_API_HEARTBEAT && contents->has_error) {
+        activate(member, &response->info.at);
+        if (member->group->stable_epoch == 0) {
+            complete_rebalance(response, member->generation, false);
+        }
     }
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tracks the current generation and assignment of each group member, and how long rebalances take. */
+/* Tracks the members of each group, their generations and assignments, and rebalances. */
 #ifndef KAFKA_HISTORY_GROUP_REBALANCES_H
 #define KAFKA_HISTORY_GROUP_REBALANCES_H
 
@@ -14,8 +14,12 @@ struct kafka_member_change {
 
 /*
  * Tracks a JoinGroup, SyncGroup, LeaveGroup or heartbeat message, after members.h and groups.h have. Sets
- * kafka_exchange_state.member_change and kafka_member_event.is_removal. First pass only.
+ * kafka_exchange_state.member_change and kafka_member_event.is_removal, and publishes the events of groups. First pass
+ * only.
  */
-void kafka_rebalances_track(const struct kafka_tracking *tracking);
+void kafka_rebalances_track(const struct kafka_decoded *message);
+
+/* Tracks what any response from the coordinator means for the membership of its sender. First pass only. */
+void kafka_rebalances_track_answer(const struct kafka_decoded *response);
 
 #endif

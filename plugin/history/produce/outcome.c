@@ -8,7 +8,7 @@
 /* One transmission of a batch that was sent more than once. */
 struct attempt {
     const struct kafka_exchange *exchange;
-    struct kafka_topic_partition at;
+    const struct kafka_partition *partition;
     struct attempt *first;
     const struct kafka_exchange *acknowledged; /* in the first attempt: the exchange that succeeded first, or NULL */
 };
@@ -17,7 +17,7 @@ static unsigned hash_attempt(const void *key)
 {
     const struct attempt *attempt = key;
 
-    return KAFKA_HASH_WORDS((uintptr_t)attempt->exchange, (uintptr_t)attempt->at.topic, attempt->at.partition);
+    return KAFKA_HASH_WORDS((uintptr_t)attempt->exchange, (uintptr_t)attempt->partition);
 }
 
 static gboolean is_same_attempt(const void *a, const void *b)
@@ -25,23 +25,23 @@ static gboolean is_same_attempt(const void *a, const void *b)
     const struct attempt *one = a;
     const struct attempt *other = b;
 
-    return one->exchange == other->exchange && kafka_topic_partitions_equal(&one->at, &other->at);
+    return one->exchange == other->exchange && one->partition == other->partition;
 }
 
 static struct attempt *find_attempt(const struct kafka_history *history, const struct kafka_exchange *exchange,
-                                    const struct kafka_partition_ref *ref)
+                                    const struct kafka_partition *partition)
 {
     if (exchange->state == NULL || exchange->state->retries == NULL) {
         return NULL;
     }
-    const struct attempt key = {exchange, .at = {kafka_topic_find(history->topics, &ref->topic), ref->partition}};
+    const struct attempt key = {exchange, .partition = partition};
     return wmem_map_lookup(history->attempts, &key);
 }
 
-static void apply_response(const struct kafka_history *history, const struct attempt *attempt)
+static void apply_response(const struct attempt *attempt)
 {
-    const struct kafka_partition_ref ref = {attempt->at.topic->ref, attempt->at.partition};
-    const struct kafka_ack *ack = kafka_acks_find(history, attempt->exchange->acks, &ref);
+
+    const struct kafka_ack *ack = kafka_acks_find(attempt->exchange->acks, attempt->partition);
     /* DUPLICATE_SEQUENCE_NUMBER confirms that an earlier attempt was stored. */
     bool is_stored =
         ack != NULL &&
@@ -53,49 +53,49 @@ static void apply_response(const struct kafka_history *history, const struct att
 }
 
 static struct attempt *ensure_attempt(struct kafka_history *history, struct kafka_exchange *exchange,
-                                      const struct kafka_partition_ref *ref, struct attempt *first)
+                                      const struct kafka_partition *partition, struct attempt *first)
 {
-    struct attempt *attempt = find_attempt(history, exchange, ref);
+    struct attempt *attempt = find_attempt(history, exchange, partition);
 
     if (attempt == NULL) {
         attempt = wmem_new(history->scope, struct attempt);
         *attempt = (struct attempt){
             .exchange = exchange,
-            .at = {kafka_topic_intern(history->topics, &ref->topic), ref->partition},
+            .partition = partition,
             .first = first != NULL ? first : attempt,
         };
         wmem_map_insert(history->attempts, attempt, attempt);
         kafka_list_add(&kafka_exchange_state_ensure(history, exchange)->retries, history->scope, &attempt,
                        sizeof(struct attempt *));
-        apply_response(history, attempt);
+        apply_response(attempt);
     }
     return attempt;
 }
 
 void kafka_outcome_track_retry(struct kafka_history *history, struct kafka_exchange *original,
-                               struct kafka_exchange *retry, const struct kafka_partition_ref *ref)
+                               struct kafka_exchange *retry, const struct kafka_partition *partition)
 {
     if (history->attempts == NULL) {
         history->attempts = wmem_map_new(history->scope, hash_attempt, is_same_attempt);
     }
-    (void)ensure_attempt(history, retry, ref, ensure_attempt(history, original, ref, NULL));
+    (void)ensure_attempt(history, retry, partition, ensure_attempt(history, original, partition, NULL));
 }
 
-void kafka_outcome_track_response(const struct kafka_history *history, const struct kafka_exchange *exchange)
+void kafka_outcome_track_response(const struct kafka_exchange *exchange)
 {
     wmem_array_t *retries = exchange->state != NULL ? exchange->state->retries : NULL;
 
     for (uint32_t i = 0; i < kafka_list_count(retries); i++) {
-        apply_response(history, *(struct attempt **)wmem_array_index(retries, i));
+        apply_response(*(struct attempt **)wmem_array_index(retries, i));
     }
 }
 
 struct kafka_produce_outcome kafka_outcome_find(const struct kafka_history *history,
                                                 const struct kafka_exchange *exchange,
-                                                const struct kafka_partition_ref *ref)
+                                                const struct kafka_partition *partition)
 {
-    const struct kafka_ack *ack = kafka_acks_find(history, exchange->acks, ref);
-    const struct attempt *attempt = find_attempt(history, exchange, ref);
+    const struct kafka_ack *ack = kafka_acks_find(exchange->acks, partition);
+    const struct attempt *attempt = find_attempt(history, exchange, partition);
     const struct kafka_exchange *acknowledged = attempt != NULL ? attempt->first->acknowledged : NULL;
 
     if (ack == NULL) {

@@ -20,14 +20,14 @@ struct kafka_produce_outcome {
 
 /* Records that `retry` repeats the batch that `original` first sent to a partition. First pass only. */
 void kafka_outcome_track_retry(struct kafka_history *history, struct kafka_exchange *original,
-                               struct kafka_exchange *retry, const struct kafka_partition_ref *ref);
+                               struct kafka_exchange *retry, const struct kafka_partition *partition);
 
 /* Tracks a Produce response that has been stored in exchange->acks. First pass only. */
-void kafka_outcome_track_response(const struct kafka_history *history, const struct kafka_exchange *exchange);
+void kafka_outcome_track_response(const struct kafka_exchange *exchange);
 
 /* Returns the outcome as far as the capture has been read. It is final once exchange->acks is set. Any pass. */
 struct kafka_produce_outcome kafka_outcome_find(const struct kafka_history *history,
                                                 const struct kafka_exchange *exchange,
-                                                const struct kafka_partition_ref *ref);
+                                                const struct kafka_partition *partition);
 
 #endif

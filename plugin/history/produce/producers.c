@@ -19,17 +19,17 @@ struct block {
 
 struct kafka_producers {
     wmem_allocator_t *scope;
-    struct kafka_topics *topics;
+
     wmem_map_t *all;    /* struct kafka_producer_partition → struct producer_entry */
     wmem_map_t *blocks; /* first producer ID of a block → struct block */
 };
 
-struct kafka_producers *kafka_producers_new(wmem_allocator_t *scope, struct kafka_topics *topics)
+struct kafka_producers *kafka_producers_new(wmem_allocator_t *scope)
 {
     struct kafka_producers *producers = wmem_new0(scope, struct kafka_producers);
 
     producers->scope = scope;
-    producers->topics = topics;
+
     producers->all = wmem_map_new(scope, kafka_producer_partition_hash, kafka_producer_partitions_equal);
     producers->blocks = wmem_map_new(scope, kafka_int64_hash, g_int64_equal);
     return producers;
@@ -55,15 +55,14 @@ static struct kafka_producer *ensure_producer(struct kafka_producers *producers,
 }
 
 struct kafka_exchange *kafka_producers_track_batch(struct kafka_producers *producers,
-                                                   const struct kafka_partition_ref *ref,
+                                                   const struct kafka_partition *partition,
                                                    const struct kafka_batch *batch, struct kafka_exchange *exchange,
                                                    size_t offset, wmem_array_t **anomalies)
 {
     struct kafka_batch_anomaly anomaly = {.offset = offset};
     struct kafka_producer_batch sequences = {batch->base_sequence, kafka_batch_last_sequence(batch),
                                              exchange->request_frame, exchange};
-    struct kafka_producer_partition key = {batch->producer_id,
-                                           {kafka_topic_intern(producers->topics, &ref->topic), ref->partition}};
+    struct kafka_producer_partition key = {batch->producer_id, partition};
 
     kafka_producer_add_batch(ensure_producer(producers, &key), batch->producer_epoch, &sequences, &anomaly.report);
     if (anomaly.report.status != KAFKA_PRODUCER_IN_ORDER) {

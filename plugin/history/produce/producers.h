@@ -8,15 +8,15 @@
 
 #include <wsutil/wmem/wmem.h>
 
-#include "history/topics.h"
+#include "model/topics.h"
 #include "wire/record/batch.h"
 #include "wire/record/producer.h"
 #include "history/in_flight.h"
 
 struct kafka_producers;
 
-/* Allocates empty state that lives as long as `scope`. Borrows `topics`. */
-struct kafka_producers *kafka_producers_new(wmem_allocator_t *scope, struct kafka_topics *topics);
+/* Allocates empty state that lives as long as `scope`.  */
+struct kafka_producers *kafka_producers_new(wmem_allocator_t *scope);
 
 /* A batch that is not the expected successor of the previous one. */
 struct kafka_batch_anomaly {
@@ -25,12 +25,12 @@ struct kafka_batch_anomaly {
 };
 
 /*
- * Tracks a batch produced to the partition `ref`. `offset` is its byte offset in the PDU. If the batch is out of
+ * Tracks a batch produced to a partition. `offset` is its byte offset in the PDU. If the batch is out of
  * sequence, appends a struct kafka_batch_anomaly to *anomalies (see list.h). Returns the exchange of the first attempt
  * if the batch is a retry, otherwise NULL. First pass only.
  */
 struct kafka_exchange *kafka_producers_track_batch(struct kafka_producers *producers,
-                                                   const struct kafka_partition_ref *ref,
+                                                   const struct kafka_partition *partition,
                                                    const struct kafka_batch *batch, struct kafka_exchange *exchange,
                                                    size_t offset, wmem_array_t **anomalies);
 

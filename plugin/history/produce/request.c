@@ -1,114 +1,162 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/produce/request.h"
 
-#include "payload/store/registry.h"
 #include "history/produce/producers.h"
 #include "history/produce/transactions.h"
 #include "wire/partitions.h"
 #include "wire/record/record_set.h"
 #include "history/produce/outcome.h"
 #include "history/fetch/topic_inference.h"
+#include "containers/list.h"
+#include "model/partitions.h"
+#include "model/progress.h"
 
-struct walk_context {
-    const struct kafka_tracking *tracking;
-    struct kafka_span transactional_id; /* cleared once the transaction is tracked */
+/* What the record sets of a request show. */
+struct request {
+    const struct kafka_decoded *message;
+    struct kafka_name transactional_id; /* cleared once the transaction is tracked */
     wmem_array_t *anomalies;
+    wmem_array_t *writes; /* struct pending_write */
     struct kafka_transaction_refs transactions;
     struct kafka_sent_sets sent;
     unsigned sent_count;
 };
 
+/* A record set that awaits its offsets. */
+struct pending_write {
+    struct kafka_partition *partition;
+    struct kafka_written written; /* from offset 0 */
+};
+
 /* Tracks the transaction once per request, with the producer ID and epoch of the first batch. */
-static void track_transaction(struct walk_context *ctx, int64_t producer_id, int16_t epoch)
+static void track_transaction(struct request *request, int64_t producer_id, int16_t epoch)
 {
-    const struct kafka_message_info *info = &ctx->tracking->info;
-    struct kafka_span *id = &ctx->transactional_id;
+    struct kafka_name *id = &request->transactional_id;
 
     if (id->length > 0) {
-        kafka_transactions_track_produce(ctx->tracking->history->transactions, info,
-                                         (const char *)info->body.cursor.data + id->offset, id->length, producer_id,
-                                         epoch, &ctx->transactions);
+        kafka_transactions_track_produce(request->message->history->transactions, &request->message->info,
+                                         (const char *)id->bytes, id->length, producer_id, epoch,
+                                         &request->transactions);
         id->length = 0;
     }
 }
 
-static void track_batch(struct walk_context *ctx, const struct kafka_partition_ref *ref,
+static void track_batch(struct request *request, const struct kafka_partition *partition,
                         const struct kafka_batch *batch)
 {
-    const struct kafka_message_info *info = &ctx->tracking->info;
+    const struct kafka_decoded *message = request->message;
 
     if (!kafka_batch_has_header(batch) || batch->producer_id < 0 || batch->base_sequence < 0 ||
-        batch->last_offset_delta < 0 || ref->topic.bytes == NULL) {
+        batch->last_offset_delta < 0) {
         return;
     }
-    track_transaction(ctx, batch->producer_id, batch->producer_epoch);
+    track_transaction(request, batch->producer_id, batch->producer_epoch);
     struct kafka_exchange *original =
-        kafka_producers_track_batch(ctx->tracking->history->producers, ref, batch, ctx->tracking->exchange,
-                                    batch->offset - info->start, &ctx->anomalies);
+        kafka_producers_track_batch(message->history->producers, partition, batch, message->exchange,
+                                    batch->offset - message->info.start, &request->anomalies);
     if (original != NULL) {
-        kafka_outcome_track_retry(ctx->tracking->history, original, ctx->tracking->exchange, ref);
+        kafka_outcome_track_retry(message->history, original, message->exchange, partition);
     }
 }
 
-static void store_offset_count(struct walk_context *ctx, const struct kafka_partition_ref *ref, int64_t offsets)
+/* Adds to a sum that becomes -1 once a count is unknown. */
+static int64_t add_count(int64_t sum, int64_t count)
 {
-    if (offsets > 1 && ctx->sent_count < KAFKA_MAX_SENT_SETS && ref->topic.bytes != NULL) {
-        ctx->sent.sets[ctx->sent_count++] = (struct kafka_sent_set){
-            .topic_partition = {kafka_topic_intern(ctx->tracking->history->topics, &ref->topic), ref->partition},
-            .offset_count = offsets,
-        };
-    }
+    return sum >= 0 && count > 0 ? sum + count : -1;
 }
 
-static void on_leaf(void *context, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)
+static void track_set(struct request *request, const struct kafka_item *item)
 {
-    struct walk_context *ctx = context;
+    const struct kafka_decoded *message = request->message;
+    struct kafka_cursor cursor = kafka_item_records(message, item);
     struct kafka_record_set_entry entry;
-
-    if (leaf->field->meaning == KAFKA_MEANING_TRANSACTIONAL_ID && leaf->value.length > 0) {
-        ctx->transactional_id = leaf->value;
-    }
-    if (leaf->field->type != KAFKA_TYPE_RECORDS || leaf->value.is_null) {
-        return;
-    }
-    struct kafka_cursor cursor = kafka_enter_span(&ctx->tracking->info.body.cursor, &leaf->value);
-    kafka_registry_track_write(ctx->tracking, ref, &cursor);
+    struct pending_write write = {.partition = item->partition};
     int64_t offsets = 0;
+
     while (kafka_record_set_next(&cursor, &entry) != KAFKA_ITEM_END) {
-        kafka_topic_inference_track_entry(ctx->tracking, ref, &entry);
-        int64_t entry_offsets = kafka_entry_offset_count(&entry);
-        offsets = offsets >= 0 && entry_offsets > 0 ? offsets + entry_offsets : -1;
-        if (entry.kind == KAFKA_ENTRY_BATCH) {
-            track_batch(ctx, ref, &entry.batch);
+        bool is_batch = entry.kind == KAFKA_ENTRY_BATCH && kafka_entry_has_header(&entry);
+        int64_t count = kafka_entry_offset_count(&entry);
+        kafka_topic_inference_track_entry(message, item->partition, &entry);
+        offsets = add_count(offsets, count);
+        write.written = (struct kafka_written){
+            .end = add_count(write.written.end, is_batch ? entry.batch.record_count : count),
+            .crc = is_batch ? entry.batch.crc : 0,
+            .is_legacy = !is_batch,
+            .producer_id = is_batch ? MAX(entry.batch.producer_id, -1) : -1,
+        };
+        if (is_batch) {
+            track_batch(request, item->partition, &entry.batch);
         }
     }
-    store_offset_count(ctx, ref, offsets);
-}
-
-void kafka_track_produce_request(const struct kafka_tracking *tracking)
-{
-    struct walk_context ctx = {.tracking = tracking};
-
-    (void)kafka_walk_partitions(&tracking->info.body, on_leaf, &ctx);
-    track_transaction(&ctx, -1, -1);
-    if (ctx.anomalies != NULL || ctx.transactions.all != NULL || ctx.transactions.fenced_frame != 0) {
-        struct kafka_exchange_state *state = kafka_exchange_state_ensure(tracking->history, tracking->exchange);
-        state->anomalies = ctx.anomalies;
-        state->transactions = ctx.transactions;
+    if (offsets > 1 && request->sent_count < KAFKA_MAX_SENT_SETS) {
+        request->sent.sets[request->sent_count++] = (struct kafka_sent_set){item->partition, offsets};
     }
-    if (ctx.sent_count > 0) {
-        tracking->exchange->sent = wmem_memdup(tracking->history->scope, &ctx.sent, sizeof ctx.sent);
+    if (write.written.end > 0 && message->exchange->expects_response &&
+        kafka_events_are_wanted(message->history->model)) {
+        kafka_list_add(&request->writes, message->history->scope, &write, sizeof write);
     }
 }
 
-int64_t kafka_sent_offsets(const struct kafka_history *history, const struct kafka_sent_sets *sent,
-                           const struct kafka_partition_ref *ref)
+void kafka_track_produce_request(const struct kafka_decoded *message)
 {
-    const struct kafka_topic_partition at = {kafka_topic_find(history->topics, &ref->topic), ref->partition};
+    struct request request = {message, .transactional_id = message->sender->names[KAFKA_IDENTITY_TRANSACTIONAL_ID]};
 
-    for (const struct kafka_sent_set *set = sent != NULL ? sent->sets : NULL;
-         set != NULL && set->topic_partition.topic != NULL; set++) {
-        if (kafka_topic_partitions_equal(&set->topic_partition, &at)) {
+    KAFKA_FOR_EACH_ITEM (item, message) {
+        if (item->has_records && item->partition->topic != NULL) {
+            track_set(&request, item);
+        }
+    }
+    track_transaction(&request, -1, -1);
+    if (request.anomalies != NULL || request.writes != NULL || request.transactions.all != NULL ||
+        request.transactions.fenced_frame != 0) {
+        struct kafka_exchange_state *state = kafka_exchange_state_ensure(message->history, message->exchange);
+        state->anomalies = request.anomalies;
+        state->pending = request.writes;
+        state->transactions = request.transactions;
+    }
+    if (request.sent_count > 0) {
+        message->exchange->sent = wmem_memdup(message->history->scope, &request.sent, sizeof request.sent);
+    }
+}
+
+static void publish_write(const struct kafka_decoded *response, struct pending_write write)
+{
+    struct kafka_model *model = response->history->model;
+    const struct kafka_produce_outcome outcome =
+        kafka_outcome_find(response->history, response->exchange, write.partition);
+
+    if (outcome.status != KAFKA_STATUS_ACKNOWLEDGED || outcome.base_offset < 0 ||
+        outcome.base_offset >= INT64_MAX - write.written.end) {
+        return;
+    }
+    struct kafka_progress *progress = kafka_progress_ensure(model, response->sender->client, write.partition);
+    progress->written_records = kafka_add64(progress->written_records, write.written.end);
+    write.written.first = outcome.base_offset;
+    write.written.end += outcome.base_offset;
+    progress->written = (struct kafka_mark){write.written.end, response->info.at};
+    kafka_partition_set_written(model, write.partition, write.written.end, response->info.at.frame);
+    kafka_decoded_publish(response, (struct kafka_event){KAFKA_EVENT_WRITE_ACKNOWLEDGED, .partition = write.partition,
+                                                         .write = write.written});
+}
+
+void kafka_publish_writes(const struct kafka_decoded *response)
+{
+    struct kafka_exchange_state *state = response->exchange->state;
+    wmem_array_t *writes = state != NULL ? g_steal_pointer(&state->pending) : NULL;
+
+    for (uint32_t i = 0; i < kafka_list_count(writes); i++) {
+        publish_write(response, *(struct pending_write *)wmem_array_index(writes, i));
+    }
+    if (writes != NULL) {
+        wmem_destroy_array(writes);
+    }
+}
+
+int64_t kafka_sent_offsets(const struct kafka_sent_sets *sent, const struct kafka_partition *partition)
+{
+    for (const struct kafka_sent_set *set = sent != NULL ? sent->sets : NULL; set != NULL && set->partition != NULL;
+         set++) {
+        if (set->partition == partition) {
             return set->offset_count;
         }
     }

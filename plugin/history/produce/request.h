@@ -4,18 +4,18 @@
 #define KAFKA_HISTORY_PRODUCE_REQUEST_H
 
 #include "history/exchange_state.h"
-#include "history/topics.h"
+#include "model/topics.h"
 
 /* Record sets stored per request; the summary line cannot show more. */
 #define KAFKA_MAX_SENT_SETS 4
 
 /* A produced record set that spans more than one offset. */
 struct kafka_sent_set {
-    struct kafka_topic_partition topic_partition;
+    const struct kafka_partition *partition;
     int64_t offset_count;
 };
 
-/* The record sets of a request, terminated by an element with a NULL topic. */
+/* The record sets of a request, terminated by an element with a NULL partition. */
 struct kafka_sent_sets {
     struct kafka_sent_set sets[KAFKA_MAX_SENT_SETS + 1];
 };
@@ -24,10 +24,12 @@ struct kafka_sent_sets {
  * Returns the number of offsets that a request produced to a partition, or 0 if no count was stored, as for a single
  * record. `sent` may be NULL.
  */
-int64_t kafka_sent_offsets(const struct kafka_history *history, const struct kafka_sent_sets *sent,
-                           const struct kafka_partition_ref *ref);
+int64_t kafka_sent_offsets(const struct kafka_sent_sets *sent, const struct kafka_partition *partition);
 
 /* Tracks a Produce request and stores the results in its exchange. First pass only. */
-void kafka_track_produce_request(const struct kafka_tracking *tracking);
+void kafka_track_produce_request(const struct kafka_decoded *message);
+
+/* Publishes the writes that a Produce response acknowledges, after kafka_outcome_track_response(). */
+void kafka_publish_writes(const struct kafka_decoded *response);
 
 #endif

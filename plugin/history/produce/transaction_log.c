@@ -21,48 +21,45 @@ struct start_list {
 
 struct kafka_transaction_log {
     wmem_allocator_t *scope;
-    struct kafka_topics *topics;
+
     const struct kafka_transactions *transactions;
     wmem_map_t *partitions; /* struct kafka_producer_partition → struct start_list */
-    const struct kafka_field *produce_error;
-    const struct kafka_field *produce_offset;
 };
 
-struct kafka_transaction_log *kafka_transaction_log_new(wmem_allocator_t *scope, struct kafka_topics *topics,
+struct kafka_transaction_log *kafka_transaction_log_new(wmem_allocator_t *scope,
                                                         const struct kafka_transactions *transactions)
 {
-    const struct kafka_message *response = kafka_apis[KAFKA_API_PRODUCE].response;
+
     struct kafka_transaction_log *log = wmem_new0(scope, struct kafka_transaction_log);
 
     log->scope = scope;
-    log->topics = topics;
+
     log->transactions = transactions;
     log->partitions = wmem_map_new(scope, kafka_producer_partition_hash, kafka_producer_partitions_equal);
-    log->produce_error = kafka_field_at(response, "Responses.PartitionResponses.ErrorCode");
-    log->produce_offset = kafka_field_at(response, "Responses.PartitionResponses.BaseOffset");
     return log;
 }
 
-static struct kafka_producer_partition make_key(const struct kafka_transaction_log *log, int64_t producer_id,
-                                                const struct kafka_partition_ref *ref)
+static struct start_list *find_starts(const struct kafka_transaction_log *log, int64_t producer_id,
+                                      const struct kafka_partition *partition)
 {
-    return (struct kafka_producer_partition){producer_id,
-                                             {kafka_topic_intern_name(log->topics, &ref->topic), ref->partition}};
+    struct start_list *starts =
+        wmem_map_lookup(log->partitions, &(struct kafka_producer_partition){producer_id, partition});
+
+    return starts != NULL
+               ? starts
+               : wmem_map_lookup(log->partitions,
+                                 &(struct kafka_producer_partition){producer_id, kafka_partition_other(partition)});
 }
 
 /* Records the base offset of a transaction's first batch in a partition. Later batches are ignored. */
 static void add_start(const struct kafka_transaction_log *log, struct kafka_transaction *transaction,
-                      const struct kafka_partition_ref *ref, int64_t offset)
+                      const struct kafka_partition *partition, int64_t offset)
 {
-    struct kafka_producer_partition key = make_key(log, transaction->producer_id, ref);
+    struct start_list *starts = find_starts(log, transaction->producer_id, partition);
 
-    if (key.topic_partition.topic == NULL) {
-        return;
-    }
-    struct start_list *starts = wmem_map_lookup(log->partitions, &key);
     if (starts == NULL) {
         starts = wmem_new0(log->scope, struct start_list);
-        starts->key = key;
+        starts->key = (struct kafka_producer_partition){transaction->producer_id, partition};
         wmem_map_insert(log->partitions, &starts->key, starts);
     }
     if (starts->count > 0 && starts->list[starts->count - 1].transaction == transaction) {
@@ -79,30 +76,13 @@ static void add_start(const struct kafka_transaction_log *log, struct kafka_tran
     starts->list[starts->count++] = (struct transaction_start){offset, transaction};
 }
 
-struct walk_context {
-    struct kafka_transaction_log *log;
-    struct kafka_transaction *transaction;
-    int16_t error;
-};
-
-static void on_produce_leaf(void *context, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)
+void kafka_transaction_log_track_produce(const struct kafka_decoded *response, struct kafka_transaction *transaction)
 {
-    struct walk_context *ctx = context;
-    const struct kafka_transaction_log *log = ctx->log;
-
-    if (leaf->field == log->produce_error) {
-        ctx->error = (int16_t)leaf->integer;
-    } else if (leaf->field == log->produce_offset && ctx->error == 0 && leaf->integer >= 0) {
-        add_start(log, ctx->transaction, ref, leaf->integer);
+    KAFKA_FOR_EACH_ITEM (item, response) {
+        if (item->error == 0 && item->offset >= 0 && item->partition->topic != NULL) {
+            add_start(response->history->transaction_log, transaction, item->partition, item->offset);
+        }
     }
-}
-
-void kafka_transaction_log_track_produce(struct kafka_transaction_log *log, const struct kafka_body *body,
-                                         struct kafka_transaction *transaction)
-{
-    struct walk_context ctx = {.log = log, .transaction = transaction};
-
-    (void)kafka_walk_partitions(body, on_produce_leaf, &ctx);
 }
 
 void kafka_transaction_log_for_each(const struct kafka_transaction_log *log, kafka_transaction_start_cb *callback,
@@ -113,7 +93,7 @@ void kafka_transaction_log_for_each(const struct kafka_transaction_log *log, kaf
     for (wmem_list_frame_t *key = wmem_list_head(keys); key != NULL; key = wmem_list_frame_next(key)) {
         const struct start_list *starts = wmem_list_frame_data(key);
         for (uint32_t i = 0; i < starts->count; i++) {
-            callback(context, &starts->key.topic_partition, starts->list[i].offset, starts->list[i].transaction);
+            callback(context, starts->key.partition, starts->list[i].offset, starts->list[i].transaction);
         }
     }
     wmem_destroy_list(keys);
@@ -121,10 +101,9 @@ void kafka_transaction_log_for_each(const struct kafka_transaction_log *log, kaf
 
 /* Returns the producer's last transaction that starts before `offset` in the partition, or NULL. */
 static struct kafka_transaction *find_started_before(const struct kafka_transaction_log *log, int64_t producer_id,
-                                                     const struct kafka_partition_ref *ref, int64_t offset)
+                                                     const struct kafka_partition *partition, int64_t offset)
 {
-    struct kafka_producer_partition key = make_key(log, producer_id, ref);
-    const struct start_list *starts = key.topic_partition.topic != NULL ? wmem_map_lookup(log->partitions, &key) : NULL;
+    const struct start_list *starts = find_starts(log, producer_id, partition);
     uint32_t next;
 
     KAFKA_LOWER_BOUND(next, starts != NULL ? starts->count : 0, starts->list[next].offset < offset);
@@ -133,7 +112,7 @@ static struct kafka_transaction *find_started_before(const struct kafka_transact
 
 /* Returns the transaction that a marker ends, or NULL. Completes the transaction if it is still ongoing. */
 static struct kafka_transaction *match_marker(const struct kafka_transaction_log *log, uint32_t frame,
-                                              const struct kafka_partition_ref *ref, const struct kafka_batch *batch,
+                                              const struct kafka_partition *partition, const struct kafka_batch *batch,
                                               bool is_committed)
 {
     struct kafka_transaction_history *history = kafka_transactions_find(log->transactions, batch->producer_id);
@@ -141,7 +120,7 @@ static struct kafka_transaction *match_marker(const struct kafka_transaction_log
     if (history == NULL) {
         return NULL;
     }
-    struct kafka_transaction *transaction = find_started_before(log, batch->producer_id, ref, batch->base_offset);
+    struct kafka_transaction *transaction = find_started_before(log, batch->producer_id, partition, batch->base_offset);
     if (transaction == NULL) {
         transaction = history->ended;
         return transaction != NULL && transaction->has_unique_epoch && transaction->producer_id == batch->producer_id &&
@@ -172,23 +151,24 @@ static bool read_marker(const uint8_t *data, const struct kafka_batch *batch, bo
     return type == KAFKA_CONTROL_COMMIT || type == KAFKA_CONTROL_ABORT;
 }
 
-void kafka_transaction_log_track_fetch(struct kafka_transaction_log *log, const struct kafka_message_info *info,
-                                       const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf,
+void kafka_transaction_log_track_fetch(const struct kafka_decoded *response, const struct kafka_item *item,
                                        wmem_array_t **markers)
 {
-    struct kafka_cursor cursor = kafka_enter_span(&info->body.cursor, &leaf->value);
+    const struct kafka_transaction_log *log = response->history->transaction_log;
+    const struct kafka_message_info *info = &response->info;
+    struct kafka_cursor cursor = kafka_item_records(response, item);
     struct kafka_record_set_entry entry;
     bool is_committed;
 
-    if (leaf->value.length == 0 || !kafka_transactions_has_producers(log->transactions)) {
+    if (item->records.length == 0 || !kafka_transactions_has_producers(log->transactions)) {
         return;
     }
     while (kafka_record_set_next(&cursor, &entry) != KAFKA_ITEM_END) {
         if (entry.kind != KAFKA_ENTRY_BATCH || !read_marker(cursor.data, &entry.batch, &is_committed)) {
             continue;
         }
-        struct kafka_transaction_marker marker = {entry.offset - info->start,
-                                                  match_marker(log, info->at.frame, ref, &entry.batch, is_committed)};
+        struct kafka_transaction_marker marker = {
+            entry.offset - info->start, match_marker(log, info->at.frame, item->partition, &entry.batch, is_committed)};
         if (marker.transaction != NULL) {
             kafka_list_add(markers, log->scope, &marker, sizeof marker);
         }

@@ -6,21 +6,21 @@
 #include <wsutil/wmem/wmem.h>
 
 #include "history/message_info.h"
-#include "history/topics.h"
+#include "model/topics.h"
 #include "history/produce/transactions.h"
 #include "wire/partitions.h"
+#include "history/decoded.h"
 
 struct kafka_transaction_log;
 
-/* Allocates empty state that lives as long as `scope`. Borrows `topics` and `transactions`. */
-struct kafka_transaction_log *kafka_transaction_log_new(wmem_allocator_t *scope, struct kafka_topics *topics,
+/* Allocates empty state that lives as long as `scope`. Borrows `transactions`. */
+struct kafka_transaction_log *kafka_transaction_log_new(wmem_allocator_t *scope,
                                                         const struct kafka_transactions *transactions);
 
 /* Tracks the response to a Produce request of `transaction`. First pass only. */
-void kafka_transaction_log_track_produce(struct kafka_transaction_log *log, const struct kafka_body *body,
-                                         struct kafka_transaction *transaction);
+void kafka_transaction_log_track_produce(const struct kafka_decoded *response, struct kafka_transaction *transaction);
 
-typedef void kafka_transaction_start_cb(void *context, const struct kafka_topic_partition *partition, int64_t offset,
+typedef void kafka_transaction_start_cb(void *context, const struct kafka_partition *partition, int64_t offset,
                                         const struct kafka_transaction *transaction);
 
 /* Reports the first acknowledged offset of each transaction in each of its partitions, in no particular order. */
@@ -34,11 +34,10 @@ struct kafka_transaction_marker {
 };
 
 /*
- * Tracks the record set `leaf`, fetched from the partition `ref`. Appends a struct kafka_transaction_marker to *markers
+ * Tracks the records of one partition of a Fetch response. Appends a struct kafka_transaction_marker to *markers
  * (see list.h) for each matched marker, in wire order. First pass only.
  */
-void kafka_transaction_log_track_fetch(struct kafka_transaction_log *log, const struct kafka_message_info *info,
-                                       const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf,
+void kafka_transaction_log_track_fetch(const struct kafka_decoded *response, const struct kafka_item *item,
                                        wmem_array_t **markers);
 
 #endif

@@ -5,8 +5,8 @@
 
 #include "containers/hash.h"
 #include "containers/list.h"
-#include "history/identity.h"
-#include "history/topics.h"
+#include "model/identity.h"
+#include "model/topics.h"
 #include "wire/fit.h"
 #include "wire/partitions.h"
 
@@ -370,12 +370,8 @@ void kafka_transactions_track_request(struct kafka_transactions *transactions, c
                                       struct kafka_transaction_refs *refs)
 {
     struct walk_context ctx = {.transactions = transactions, .info = info, .refs = refs};
-    const struct kafka_body *body = &info->body;
 
-    if (kafka_check_fit(&body->cursor, body->message, body->version) == KAFKA_WALK_MALFORMED) {
-        return;
-    }
-    (void)kafka_walk_partitions(body, on_leaf, &ctx);
+    (void)kafka_walk_partitions(&info->body, on_leaf, &ctx);
     if (ctx.id != NULL) {
         track_request(&ctx);
     }

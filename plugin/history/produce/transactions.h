@@ -37,7 +37,8 @@ struct kafka_transaction_refs {
 /* Returns the first element of kafka_transaction_refs.all, which must not be NULL. */
 struct kafka_transaction *kafka_transactions_first(wmem_array_t *all);
 
-/* Tracks a transactional request other than Produce and fills the zero-initialized *refs. First pass only. */
+/* Tracks a transactional request other than Produce, which must not be malformed, and fills the zero-initialized *refs.
+ * First pass only. */
 void kafka_transactions_track_request(struct kafka_transactions *transactions, const struct kafka_message_info *info,
                                       struct kafka_transaction_refs *refs);
 

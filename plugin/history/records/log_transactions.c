@@ -19,7 +19,7 @@ static struct kafka_log_transaction *ensure_open(struct kafka_history *history, 
 {
     struct kafka_log_transactions *log = history->log_transactions;
     const struct kafka_log_transaction started = {
-        .key = {batch->producer_id, {kafka_topic_intern(history->topics, &ref->topic), ref->partition}},
+        .key = {batch->producer_id, kafka_partition_intern(history->model->topics, ref)},
         .epoch = batch->producer_epoch,
         .first_frame = frame,
         .first_offset = batch->base_offset,

@@ -4,7 +4,7 @@
 #define KAFKA_HISTORY_RECORDS_LOG_TRANSACTIONS_H
 
 #include "history/history.h"
-#include "history/topics.h"
+#include "model/topics.h"
 #include "wire/record/record_set.h"
 
 enum kafka_log_outcome {

@@ -7,43 +7,19 @@
 #include "history/records/log_transactions.h"
 #include "wire/record/control.h"
 
-/* Schema fields that have no meaning of their own. */
-static struct {
-    const struct kafka_field *log_start_offset;
-    const struct kafka_field *aborted_first;
-    const struct kafka_field *acknowledge_error;
-    const struct kafka_field *acquired_first;
-    const struct kafka_field *acquired_last;
-    const struct kafka_field *delivery_count;
-} fields;
-
-struct walk_context {
+/* The set that is being described. */
+struct description {
     wmem_allocator_t *scope;
-    const struct kafka_set_source *source;
-    wmem_array_t *sets;
-    struct kafka_record_set set; /* the current partition */
-    wmem_array_t *aborted;       /* struct kafka_aborted_transaction of the current partition */
-    int64_t producer_id;
-    struct kafka_status_range acquired;
+    struct kafka_record_set set;
+    wmem_array_t *aborted; /* struct kafka_aborted_transaction */
 };
 
-static void find_fields(void)
-{
-    const struct kafka_message *fetch = kafka_apis[KAFKA_API_FETCH].response;
-    const struct kafka_message *share = kafka_apis[KAFKA_API_SHARE_FETCH].response;
-
-    fields.log_start_offset = kafka_field_at(fetch, "Responses.Partitions.LogStartOffset");
-    fields.aborted_first = kafka_field_at(fetch, "Responses.Partitions.AbortedTransactions.FirstOffset");
-    fields.acknowledge_error = kafka_field_at(share, "Responses.Partitions.AcknowledgeErrorCode");
-    fields.acquired_first = kafka_field_at(share, "Responses.Partitions.AcquiredRecords.FirstOffset");
-    fields.acquired_last = kafka_field_at(share, "Responses.Partitions.AcquiredRecords.LastOffset");
-    fields.delivery_count = kafka_field_at(share, "Responses.Partitions.AcquiredRecords.DeliveryCount");
-}
-
-static struct kafka_record_set empty_set(enum kafka_set_origin origin)
+static struct kafka_record_set empty_set(enum kafka_set_origin origin, const struct kafka_partition *partition)
 {
     return (struct kafka_record_set){
         .origin = origin,
+        .partition = partition,
+        .ref = kafka_partition_to_ref(partition),
         .fetch_offset = -1,
         .high_watermark = -1,
         .last_stable_offset = -1,
@@ -64,7 +40,7 @@ static int compare_first(const void *a, const void *b)
 }
 
 /* Compares a marker with what the consumer did. `delivered` is as in find_aborted_ranges(). */
-static void check_marker(struct walk_context *ctx, GHashTable *delivered, int64_t producer_id, bool is_abort)
+static void check_marker(struct description *ctx, GHashTable *delivered, int64_t producer_id, bool is_abort)
 {
     const struct kafka_aborted_transaction *found = g_hash_table_lookup(delivered, &producer_id);
 
@@ -74,7 +50,7 @@ static void check_marker(struct walk_context *ctx, GHashTable *delivered, int64_
     g_hash_table_remove(delivered, &producer_id);
 }
 
-static void add_delivered(const struct walk_context *ctx, GHashTable *delivered, const struct kafka_batch *batch)
+static void add_delivered(const struct description *ctx, GHashTable *delivered, const struct kafka_batch *batch)
 {
     /* Compaction can leave an empty batch of a transaction that is no longer listed. */
     if (batch->record_count > 0 && kafka_batch_last_offset(batch) >= ctx->set.fetch_offset &&
@@ -86,7 +62,7 @@ static void add_delivered(const struct walk_context *ctx, GHashTable *delivered,
 }
 
 /* A consumer drops a producer's transactional batches from a listed first offset up to its abort marker (KIP-98). */
-static void find_aborted_ranges(struct walk_context *ctx)
+static void find_aborted_ranges(struct description *ctx)
 {
     GHashTable *aborting = g_hash_table_new(kafka_int64_hash, g_int64_equal);
     /* Producer ID → its current transaction, if the consumer kept records of it. */
@@ -129,10 +105,9 @@ static void find_aborted_ranges(struct walk_context *ctx)
     g_hash_table_destroy(aborting);
 }
 
-static void describe_fetch(struct walk_context *ctx, size_t field_offset)
+static void describe_fetch(const struct kafka_decoded *message, struct description *ctx, size_t field_offset)
 {
-    const struct kafka_set_source *source = ctx->source;
-    const struct kafka_exchange_state *state = source->exchange != NULL ? source->exchange->state : NULL;
+    const struct kafka_exchange_state *state = message->exchange != NULL ? message->exchange->state : NULL;
     struct kafka_record_set *set = &ctx->set;
 
     set->status = KAFKA_STATUS_DELIVERED;
@@ -143,7 +118,7 @@ static void describe_fetch(struct walk_context *ctx, size_t field_offset)
     /* Without the request: only followers receive records beyond the high watermark. */
     set->is_replication =
         state != NULL ? state->fetch.replica >= 0
-                      : (source->connection != NULL && source->connection->is_replication) || lag.exceeds_watermark;
+                      : (message->connection != NULL && message->connection->is_replication) || lag.exceeds_watermark;
     /* Brokers list aborted transactions only for read_committed, so the list suffices without the request. */
     bool reads_committed = state != NULL ? state->fetch.reads_committed : ctx->aborted != NULL;
     if (reads_committed && kafka_remaining(&set->records) > 0) {
@@ -151,10 +126,11 @@ static void describe_fetch(struct walk_context *ctx, size_t field_offset)
     }
 }
 
-static void describe_produce(const struct kafka_set_source *source, struct kafka_record_set *set)
+static void describe_produce(const struct kafka_decoded *message, struct kafka_record_set *set)
 {
-    if (source->is_later_pass && source->exchange != NULL) {
-        const struct kafka_produce_outcome outcome = kafka_outcome_find(source->history, source->exchange, &set->ref);
+    if (message->is_later_pass && message->exchange != NULL) {
+        const struct kafka_produce_outcome outcome =
+            kafka_outcome_find(message->history, message->exchange, set->partition);
         set->status = outcome.status;
         set->error = outcome.error;
         set->assigned_offset = outcome.base_offset;
@@ -162,96 +138,79 @@ static void describe_produce(const struct kafka_set_source *source, struct kafka
     }
 }
 
-static void add_set(struct walk_context *ctx, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)
+static void describe_share_fetch(struct description *ctx, const struct kafka_item *item)
 {
-    struct kafka_record_set *set = &ctx->set;
+    ctx->set.status = KAFKA_STATUS_NOT_ACQUIRED;
+    for (uint32_t i = 0; i < kafka_list_count(item->ranges); i++) {
+        const struct kafka_share_range *acquired = wmem_array_index(item->ranges, i);
+        const struct kafka_status_range range = {acquired->first, acquired->last, KAFKA_STATUS_DELIVERED,
+                                                 acquired->delivery_count};
+        kafka_list_add(&ctx->set.ranges, ctx->scope, &range, sizeof range);
+    }
+}
 
-    set->ref = *ref;
-    set->position = leaf->offset + leaf->length - leaf->value.length;
-    set->records = kafka_enter_span(&ctx->source->body.cursor, &leaf->value);
-    if (set->origin == KAFKA_SET_PRODUCE) {
-        describe_produce(ctx->source, set);
-    } else if (set->origin == KAFKA_SET_FETCH) {
-        describe_fetch(ctx, leaf->offset - ctx->source->start);
-    } else if (set->origin == KAFKA_SET_SHARE_FETCH) {
-        set->status = KAFKA_STATUS_NOT_ACQUIRED;
-    } else {
+static struct kafka_record_set describe(const struct kafka_decoded *message, const struct kafka_item *item)
+{
+    struct description ctx = {message->pool, empty_set(KAFKA_SET_PRODUCE, item->partition), item->aborted};
+    struct kafka_record_set *set = &ctx.set;
+
+    set->position = item->records.offset;
+    set->records = kafka_item_records(message, item);
+    set->error = item->error;
+    set->high_watermark = item->high_watermark;
+    set->last_stable_offset = item->last_stable_offset;
+    set->log_start_offset = item->log_start_offset;
+    switch (message->info.api_key) {
+    case KAFKA_API_PRODUCE:
+        describe_produce(message, set);
+        break;
+    case KAFKA_API_FETCH:
+        set->origin = KAFKA_SET_FETCH;
+        describe_fetch(message, &ctx, item->records_field - message->info.start);
+        break;
+    case KAFKA_API_SHARE_FETCH:
+        set->origin = KAFKA_SET_SHARE_FETCH;
+        describe_share_fetch(&ctx, item);
+        break;
+    default:
+        set->origin = KAFKA_SET_SNAPSHOT;
         set->status = KAFKA_STATUS_DELIVERED;
         set->is_replication = true;
+        break;
     }
-    kafka_list_add(&ctx->sets, ctx->scope, set, sizeof *set);
-    *set = empty_set(set->origin);
-    ctx->aborted = NULL;
-}
-
-static struct kafka_record_set *last_set(const struct walk_context *ctx)
-{
-    return wmem_array_index(ctx->sets, wmem_array_get_count(ctx->sets) - 1);
-}
-
-static void on_leaf(void *context, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)
-{
-    struct walk_context *ctx = context;
-    const struct kafka_history *history = ctx->source->history;
-    const struct kafka_field *field = leaf->field;
-
-    if (field->type == KAFKA_TYPE_RECORDS) {
-        add_set(ctx, ref, leaf);
-    } else if (field->meaning == KAFKA_MEANING_ERROR_CODE && field != fields.acknowledge_error) {
-        ctx->set.error = (int16_t)leaf->integer;
-    } else if (field == history->fetch_fields.high_watermark) {
-        ctx->set.high_watermark = MAX(leaf->integer, -1);
-    } else if (field == history->fetch_fields.last_stable_offset) {
-        ctx->set.last_stable_offset = MAX(leaf->integer, -1);
-    } else if (field == fields.log_start_offset) {
-        ctx->set.log_start_offset = MAX(leaf->integer, -1);
-    } else if (field->meaning == KAFKA_MEANING_PRODUCER_ID) {
-        ctx->producer_id = leaf->integer;
-    } else if (field == fields.aborted_first) {
-        const struct kafka_aborted_transaction aborted = {leaf->integer, ctx->producer_id};
-        kafka_list_add(&ctx->aborted, ctx->scope, &aborted, sizeof aborted);
-    } else if (field == fields.acquired_first) {
-        ctx->acquired.first = leaf->integer;
-    } else if (field == fields.acquired_last) {
-        ctx->acquired.last = leaf->integer;
-    } else if (field == fields.delivery_count && ctx->sets != NULL) {
-        /* AcquiredRecords follows the records that it describes. */
-        ctx->acquired.status = KAFKA_STATUS_DELIVERED;
-        ctx->acquired.delivery_count = (int16_t)leaf->integer;
-        kafka_list_add(&last_set(ctx)->ranges, ctx->scope, &ctx->acquired, sizeof ctx->acquired);
+    if (set->ranges != NULL) {
+        wmem_array_sort(set->ranges, compare_first);
     }
+    return *set;
 }
 
-wmem_array_t *kafka_record_sets(wmem_allocator_t *scope, const struct kafka_set_source *source)
+static bool has_records(const struct kafka_message_info *info)
 {
-    const struct kafka_message *const messages[] = {
-        [KAFKA_SET_PRODUCE] = kafka_apis[KAFKA_API_PRODUCE].request,
-        [KAFKA_SET_FETCH] = kafka_apis[KAFKA_API_FETCH].response,
-        [KAFKA_SET_SHARE_FETCH] = kafka_apis[KAFKA_API_SHARE_FETCH].response,
-        [KAFKA_SET_SNAPSHOT] = kafka_apis[KAFKA_API_FETCH_SNAPSHOT].response,
-    };
-    enum kafka_set_origin origin = KAFKA_SET_PRODUCE;
+    return info->is_request ? info->api_key == KAFKA_API_PRODUCE
+                            : info->api_key == KAFKA_API_FETCH || info->api_key == KAFKA_API_SHARE_FETCH ||
+                                  info->api_key == KAFKA_API_FETCH_SNAPSHOT;
+}
 
-    while (messages[origin] != source->body.message) {
-        if (++origin == G_N_ELEMENTS(messages)) {
-            return NULL;
+wmem_array_t *kafka_record_sets(const struct kafka_decoded *message)
+{
+    struct kafka_decoded_cache *cache = message->cache;
+
+    if (cache->has_sets || !has_records(&message->info)) {
+        return cache->sets;
+    }
+    cache->has_sets = true;
+    KAFKA_FOR_EACH_ITEM (item, message) {
+        if (item->has_records) {
+            const struct kafka_record_set set = describe(message, item);
+            kafka_list_add(&cache->sets, message->pool, &set, sizeof set);
         }
     }
-    if (fields.delivery_count == NULL) {
-        find_fields();
+    if (message->info.api_key == KAFKA_API_SHARE_FETCH && cache->sets != NULL &&
+        kafka_contents(message)->result != KAFKA_WALK_COMPLETE) {
+        struct kafka_record_set *last = wmem_array_index(cache->sets, kafka_list_count(cache->sets) - 1);
+        last->status = KAFKA_STATUS_UNKNOWN; /* acquired ranges may be missing */
     }
-    struct walk_context ctx = {.scope = scope, .source = source, .set = empty_set(origin)};
-    enum kafka_walk_result walked = kafka_walk_partitions(&source->body, on_leaf, &ctx);
-    if (origin == KAFKA_SET_SHARE_FETCH && walked != KAFKA_WALK_COMPLETE && ctx.sets != NULL) {
-        last_set(&ctx)->status = KAFKA_STATUS_UNKNOWN; /* acquired ranges may be missing */
-    }
-    for (uint32_t i = 0; i < kafka_list_count(ctx.sets); i++) {
-        const struct kafka_record_set *set = wmem_array_index(ctx.sets, i);
-        if (set->ranges != NULL) {
-            wmem_array_sort(set->ranges, compare_first);
-        }
-    }
-    return ctx.sets;
+    return cache->sets;
 }
 
 wmem_array_t *kafka_record_sets_of_log(wmem_allocator_t *scope, const struct kafka_history *history,
@@ -261,11 +220,11 @@ wmem_array_t *kafka_record_sets_of_log(wmem_allocator_t *scope, const struct kaf
     const struct kafka_log_transaction *transaction = kafka_log_transactions_find(history, frame);
     enum kafka_log_outcome outcome = transaction != NULL ? transaction->outcome : KAFKA_LOG_COMMITTED;
     bool is_aborted = outcome == KAFKA_LOG_ABORTED || (is_indexed_as_aborted && outcome != KAFKA_LOG_COMMITTED);
-    struct kafka_record_set set = empty_set(KAFKA_SET_LOG);
+    struct kafka_record_set set = empty_set(KAFKA_SET_LOG, kafka_partition_intern(history->model->topics, ref));
     wmem_array_t *sets = NULL;
 
     set.position = records->offset;
-    set.ref = *ref;
+
     set.records = *records;
     set.status = is_aborted ? KAFKA_STATUS_ABORTED : KAFKA_STATUS_STORED;
     kafka_list_add(&sets, scope, &set, sizeof set);

@@ -1,37 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The record sets of a message or log file, with everything that determines the status of their records. The tree, the
- * Info column and the tables all read statuses from here. Nothing is stored: sets are derived on demand, in any pass.
+ * Info column and the tables all read statuses from here.  Sets are derived on demand, in any pass.
  */
 #ifndef KAFKA_HISTORY_RECORDS_SETS_H
 #define KAFKA_HISTORY_RECORDS_SETS_H
 
 #include "history/produce/outcome.h"
 #include "wire/body.h"
-
-/* A message that may contain records. */
-struct kafka_set_source {
-    const struct kafka_history *history;
-    const struct kafka_connection *connection; /* may be NULL */
-    const struct kafka_exchange *exchange;     /* NULL if the request was not captured */
-    struct kafka_body body;
-    size_t start;       /* offset of the PDU's length prefix in body.cursor.data */
-    bool is_later_pass; /* the outcome of Produce requests is known */
-};
+#include "history/decoded.h"
 
 enum kafka_set_origin { KAFKA_SET_PRODUCE, KAFKA_SET_FETCH, KAFKA_SET_SHARE_FETCH, KAFKA_SET_SNAPSHOT, KAFKA_SET_LOG };
-
-/* A transaction in one partition, as in the AbortedTransactions list of a Fetch response. */
-struct kafka_aborted_transaction {
-    int64_t first_offset;
-    int64_t producer_id;
-};
 
 /* The records of one partition; there may be none. Offsets that are unknown or do not apply are -1. */
 struct kafka_record_set {
     size_t position; /* byte offset of the records in records.data; the key for kafka_list_find() */
     enum kafka_set_origin origin;
-    struct kafka_partition_ref ref;
+    const struct kafka_partition *partition; /* never NULL, but its topic may be */
+    struct kafka_partition_ref ref;          /* the same */
     struct kafka_cursor records;
     enum kafka_record_status status; /* of records that are not in `ranges` or before `fetch_offset` */
     wmem_array_t *ranges;            /* struct kafka_status_range in offset order, or NULL */
@@ -56,11 +42,8 @@ struct kafka_status_range {
     int16_t delivery_count; /* of acquired records (KIP-932); otherwise 0 */
 };
 
-/*
- * Returns the message's struct kafka_record_set in wire order, allocated in `scope`, or NULL if it has none. They point
- * into the message.
- */
-wmem_array_t *kafka_record_sets(wmem_allocator_t *scope, const struct kafka_set_source *source);
+/* Returns the message's struct kafka_record_set in wire order, or NULL if it has none. Valid for the current packet. */
+wmem_array_t *kafka_record_sets(const struct kafka_decoded *message);
 
 /*
  * Like kafka_record_sets(), for the entry in a frame of a log file. `is_indexed_as_aborted` comes from the transaction

@@ -7,7 +7,7 @@
 #include "payload/store/avro_names.h"
 #include "payload/store/store.h"
 #include "history/produce/outcome.h"
-#include "history/topic_ids.h"
+#include "model/topic_ids.h"
 #include "wire/payload/avro/schema.h"
 #include "wire/payload/json_scan.h"
 #include "wire/record/reader.h"
@@ -287,7 +287,7 @@ static bool has_schemas(const struct kafka_history *history, const struct kafka_
     if (!topic->is_id) {
         return topic->length == strlen(TOPIC) && memcmp(topic->bytes, TOPIC, topic->length) == 0;
     }
-    const struct kafka_topic_name *name = kafka_topic_ids_find(history->topic_ids, topic->bytes);
+    const struct kafka_topic_name *name = kafka_topic_ids_find(history->model->topic_ids, topic->bytes);
     return name != NULL && strcmp(name->name, TOPIC) == 0;
 }
 
@@ -306,37 +306,36 @@ void kafka_registry_track_records(const struct kafka_history *history, const str
 
 /* A schema that a Produce request defines. */
 struct schema_write {
-    struct kafka_partition_ref partition; /* with an interned topic */
+    const struct kafka_partition *partition;
     struct kafka_stored_schema *stored;
 };
 
-void kafka_registry_track_write(const struct kafka_tracking *tracking, const struct kafka_partition_ref *ref,
-                                const struct kafka_cursor *records)
+static void track_write(const struct kafka_decoded *message, const struct kafka_partition *partition,
+                        const struct kafka_cursor *records)
 {
-    struct kafka_history *history = tracking->history;
+    struct kafka_history *history = message->history;
 
-    if (!has_schemas(history, &ref->topic, records)) {
+    if (!has_schemas(history, &partition->topic->ref, records)) {
         return;
     }
     GPtrArray *written = history->schemas->written = g_ptr_array_new();
-    kafka_registry_track_records(history, &ref->topic, records, tracking->info.at.frame);
+    kafka_registry_track_records(history, &partition->topic->ref, records, message->info.at.frame);
     history->schemas->written = NULL;
     for (unsigned i = 0; i < written->len; i++) {
-        const struct schema_write write = {{kafka_topic_intern(history->topics, &ref->topic)->ref, ref->partition},
-                                           written->pdata[i]};
-        kafka_list_add(&kafka_exchange_state_ensure(history, tracking->exchange)->schema_writes, history->scope, &write,
+        const struct schema_write write = {partition, written->pdata[i]};
+        kafka_list_add(&kafka_exchange_state_ensure(history, message->exchange)->schema_writes, history->scope, &write,
                        sizeof write);
     }
     g_ptr_array_unref(written);
 }
 
-void kafka_registry_track_outcome(const struct kafka_history *history, const struct kafka_exchange *exchange)
+static void track_outcome(const struct kafka_history *history, const struct kafka_exchange *exchange)
 {
     wmem_array_t *writes = exchange->state != NULL ? g_steal_pointer(&exchange->state->schema_writes) : NULL;
 
     for (uint32_t i = 0; i < kafka_list_count(writes); i++) {
         const struct schema_write *write = wmem_array_index(writes, i);
-        struct kafka_produce_outcome outcome = kafka_outcome_find(history, exchange, &write->partition);
+        struct kafka_produce_outcome outcome = kafka_outcome_find(history, exchange, write->partition);
         /* After these errors, the broker may still have stored the record. */
         bool is_open = outcome.status == KAFKA_STATUS_UNACKNOWLEDGED ||
                        outcome.error == KAFKA_ERROR_REQUEST_TIMED_OUT ||
@@ -344,6 +343,30 @@ void kafka_registry_track_outcome(const struct kafka_history *history, const str
                        outcome.error == KAFKA_ERROR_NOT_LEADER_OR_FOLLOWER;
         if (!is_open) {
             kafka_store_settle_write(history->schemas, write->stored, outcome.status != KAFKA_STATUS_FAILED);
+        }
+    }
+}
+
+void kafka_registry_track(const struct kafka_decoded *message)
+{
+    const struct kafka_message_info *info = &message->info;
+
+    if (info->api_key == KAFKA_API_PRODUCE && !info->is_request) {
+        track_outcome(message->history, message->exchange);
+        return;
+    }
+    if (info->api_key != (info->is_request ? KAFKA_API_PRODUCE : KAFKA_API_FETCH)) {
+        return;
+    }
+    KAFKA_FOR_EACH_ITEM (item, message) {
+        const struct kafka_cursor records = kafka_item_records(message, item);
+        if (item->records.length == 0 || item->partition->topic == NULL) {
+            continue;
+        }
+        if (info->is_request) {
+            track_write(message, item->partition, &records);
+        } else {
+            kafka_registry_track_records(message->history, &item->partition->topic->ref, &records, info->at.frame);
         }
     }
 }

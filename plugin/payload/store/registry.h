@@ -28,12 +28,11 @@ void kafka_registry_add_records(struct kafka_schemas *schemas, const struct kafk
 void kafka_registry_track_records(const struct kafka_history *history, const struct kafka_topic_ref *topic,
                                   const struct kafka_cursor *records, uint32_t frame);
 
-/* Like kafka_registry_track_records(), for produced records. Their schemas are unconfirmed until the response. */
-void kafka_registry_track_write(const struct kafka_tracking *tracking, const struct kafka_partition_ref *ref,
-                                const struct kafka_cursor *records);
-
-/* Confirms or removes the schemas of a Produce request whose response has been tracked. First pass only. */
-void kafka_registry_track_outcome(const struct kafka_history *history, const struct kafka_exchange *exchange);
+/*
+ * Adds the schemas in a message that kafka_track() has returned. Produced ones are unconfirmed until the response
+ * confirms or removes them. First pass only.
+ */
+void kafka_registry_track(const struct kafka_decoded *message);
 
 /* Returns whether a request for `uri` or its response may contain a schema. */
 bool kafka_registry_is_uri(const char *uri);

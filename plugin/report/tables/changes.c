@@ -203,7 +203,7 @@ static void keep_first_error(void *context, const struct kafka_response_error *e
 
 static void set_result(struct change *change, const struct kafka_tapped *response)
 {
-    const struct kafka_error_totals totals =
+    const struct kafka_response_errors totals =
         kafka_tapped_errors(response, keep_first_error, &change->row[COLUMN_ERROR]);
 
     if (totals.failed > 0 && totals.succeeded > 0) {

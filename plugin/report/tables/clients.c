@@ -286,7 +286,7 @@ static void list_broker_racks(const struct clients *clients, const struct client
 
     for (GList *item = racks; item != NULL; item = item->next) {
         const struct kafka_connection *connection = item->data;
-        int32_t id = kafka_broker_resolve(kafka_broker_handle(&connection->broker))->id;
+        int32_t id = kafka_broker_handle_resolve(kafka_broker_handle(&connection->broker))->id;
         item->data = id >= 0 ? g_hash_table_lookup(clients->racks, GINT_TO_POINTER(id)) : NULL;
     }
     racks = g_list_sort(g_list_remove_all(racks, NULL), (GCompareFunc)strcmp);

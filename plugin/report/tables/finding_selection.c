@@ -78,7 +78,7 @@ static void on_leaf(void *context, const struct kafka_partition_ref *ref, const 
     struct kafka_finding_selection *selection = context;
 
     add_subject(selection, selection->topics,
-                kafka_topic_intern_cached(selection->history->topics, &selection->cache, &ref->topic));
+                kafka_topic_intern_cached(selection->history->model->topics, &selection->cache, &ref->topic));
 }
 
 void kafka_finding_selection_add(struct kafka_finding_selection *selection, uint32_t frame,

@@ -218,8 +218,8 @@ static void merge_resolved(void *key _U_, void *value, void *merged)
     const struct series *series = value;
     struct key resolved = series->key;
 
-    resolved.broker = kafka_broker_resolve(resolved.broker);
-    resolved.topic = kafka_topic_resolve(resolved.topic);
+    resolved.broker = kafka_broker_handle_resolve(resolved.broker);
+    resolved.topic = kafka_topic_handle_resolve(resolved.topic);
     add_samples(merged, &resolved, series->processing->data, series->processing->len, series->totals);
 }
 

@@ -3,7 +3,7 @@
 
 #include "report/tables/tables.h"
 
-#include "history/fetch/lag.h"
+#include "model/partitions.h"
 #include "report/source.h"
 
 enum {
@@ -74,9 +74,6 @@ struct walk {
     struct kafka_report *report;
     const struct kafka_tapped *message;
     struct kafka_cell row[COLUMN_COUNT];
-    const struct kafka_field *offset_field; /* the field that completes a row */
-    struct kafka_cell *offset;              /* its cell */
-    uint32_t offset_count;                  /* such fields so far */
 };
 
 static void add_row(struct walk *walk, const struct kafka_partition_ref *ref)
@@ -131,27 +128,26 @@ static void add_set(struct walk *walk, const struct kafka_record_set *set)
     add_row(walk, &set->ref);
 }
 
-static void on_leaf(void *context, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)
+/* Adds a row for each offset in a Produce response or a commit request. */
+static void add_offsets(struct walk *walk, size_t column)
 {
-    struct walk *walk = context;
+    const struct kafka_decoded *message = walk->message->decoded;
 
-    if (leaf->field->meaning == KAFKA_MEANING_ERROR_CODE) {
-        walk->row[COLUMN_ERROR] = kafka_cell_error(leaf->integer);
-    } else if (leaf->field == walk->offset_field) {
-        const struct kafka_tapped *message = walk->message;
-        const struct kafka_commit_lag *commit = kafka_commit_lag_at(
-            message->history->watermarks, kafka_tapped_state(message)->commits, walk->offset_count++);
-        *walk->offset = kafka_cell_nonnegative(leaf->integer);
-        walk->row[COLUMN_LAG] = kafka_cell_nonnegative(commit != NULL ? commit->lag : -1);
-        add_row(walk, ref);
+    KAFKA_FOR_EACH_ITEM (item, message) {
+        const struct kafka_partition_ref ref = kafka_partition_to_ref(item->partition);
+        if (!item->has_offset) {
+            continue;
+        }
+        if (column == COLUMN_COMMITTED_OFFSET) {
+            const struct kafka_log_offset lag =
+                kafka_partition_lag(item->partition, item->offset, message->info.at.frame);
+            walk->row[COLUMN_LAG] = kafka_cell_if(lag.frame != 0, kafka_cell_integer(lag.offset));
+        } else {
+            walk->row[COLUMN_ERROR] = kafka_cell_error(item->error);
+        }
+        walk->row[column] = kafka_cell_nonnegative(item->offset);
+        add_row(walk, &ref);
     }
-}
-
-static void add_offsets(struct walk *walk, const struct kafka_body *body, const char *path, size_t column)
-{
-    walk->offset_field = kafka_field_at(body->message, path);
-    walk->offset = &walk->row[column];
-    (void)kafka_walk_partitions(body, on_leaf, walk);
 }
 
 static void on_error(void *context, const struct kafka_response_error *error)
@@ -178,10 +174,10 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
             add_set(&walk, wmem_array_index(sets, i));
         }
     } else if (body.message == kafka_apis[KAFKA_API_PRODUCE].response) {
-        add_offsets(&walk, &body, "Responses.PartitionResponses.BaseOffset", COLUMN_BASE_OFFSET);
+        add_offsets(&walk, COLUMN_BASE_OFFSET);
     } else if (body.message == kafka_apis[KAFKA_API_OFFSET_COMMIT].request ||
                body.message == kafka_apis[KAFKA_API_TXN_OFFSET_COMMIT].request) {
-        add_offsets(&walk, &body, "Topics.Partitions.CommittedOffset", COLUMN_COMMITTED_OFFSET);
+        add_offsets(&walk, COLUMN_COMMITTED_OFFSET);
     } else {
         (void)kafka_tapped_errors(message, on_error, &walk);
     }

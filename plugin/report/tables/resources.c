@@ -172,19 +172,18 @@ void kafka_resources_set_previous(struct kafka_elements *list, wmem_array_t *off
 
     for (uint32_t i = 0; i < kafka_list_count(offsets); i++) {
         struct kafka_group_offset *offset = wmem_array_index(offsets, i);
-        const void *topic = kafka_topic_resolve(kafka_topic_handle(&offset->topic_partition.topic->ref));
+        const void *topic = kafka_topic_handle_resolve(kafka_topic_handle(&offset->partition->topic->ref));
         g_hash_table_insert(
-            by_text,
-            g_strdup_printf("%p %d: ?" ARROW "%" PRId64, topic, offset->topic_partition.partition, offset->offset),
+            by_text, g_strdup_printf("%p %d: ?" ARROW "%" PRId64, topic, offset->partition->index, offset->offset),
             offset);
     }
     for (unsigned i = 0; list->array != NULL && i < list->array->len; i++) {
         struct kafka_element *element = &g_array_index(list->array, struct kafka_element, i);
-        char *key = g_strdup_printf("%p%s", (const void *)kafka_topic_resolve(element->topic), element->text);
+        char *key = g_strdup_printf("%p%s", (const void *)kafka_topic_handle_resolve(element->topic), element->text);
         const struct kafka_group_offset *offset = g_hash_table_lookup(by_text, key);
         if (offset != NULL && offset->previous >= 0) {
             g_free(element->text);
-            element->text = g_strdup_printf(" %d: %" PRId64 ARROW "%" PRId64, offset->topic_partition.partition,
+            element->text = g_strdup_printf(" %d: %" PRId64 ARROW "%" PRId64, offset->partition->index,
                                             offset->previous, offset->offset);
         }
         g_free(key);

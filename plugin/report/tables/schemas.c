@@ -223,8 +223,8 @@ static gboolean revise_group(void *key _U_, void *value, void *report)
     if (problem != KAFKA_PAYLOAD_OK) {
         row[COLUMN_PROBLEM] = kafka_cell_string(problem_names[problem]);
     }
-    if (kafka_topic_inferred_frame(row[COLUMN_TOPIC].topic) == 0) {
-        row[COLUMN_TOPIC] = kafka_cell_topic(kafka_topic_resolve(row[COLUMN_TOPIC].topic));
+    if (kafka_topic_handle_inferred_frame(row[COLUMN_TOPIC].topic) == 0) {
+        row[COLUMN_TOPIC] = kafka_cell_topic(kafka_topic_handle_resolve(row[COLUMN_TOPIC].topic));
     }
     group->baseline = NULL;
     group->shape = KAFKA_SHAPE_NONE;

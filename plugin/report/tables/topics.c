@@ -306,8 +306,8 @@ static void add_commits(const struct topics *topics, const struct kafka_tapped *
 
     for (uint32_t i = 0; i < kafka_list_count(commits); i++) {
         const struct kafka_group_offset *commit = wmem_array_index(commits, i);
-        struct key key = {kafka_topic_handle(&commit->topic_partition.topic->ref), commit->topic_partition.partition,
-                          .group = intern_name(topics, commit->group, strlen(commit->group))};
+        struct key key = {kafka_topic_handle(&commit->partition->topic->ref), commit->partition->index,
+                          .group = kafka_intern(topics->strings, commit->group->id)};
         set_offset(topics, key, (struct sample){commit->offset, topics->clock});
         if (exchange->api_key != KAFKA_API_OFFSET_FETCH && key.group != NULL) {
             key.api = kafka_api_text(api_key);
@@ -399,7 +399,7 @@ static void resolve_row(void *data, void *topics)
     struct row *row = data;
     struct key key = row->key;
 
-    key.topic = kafka_topic_resolve(key.topic);
+    key.topic = kafka_topic_handle_resolve(key.topic);
     if (key.topic != row->key.topic) {
         move_row(topics, row, &key);
     }
@@ -411,7 +411,7 @@ static void resolve_offset(void *data, void *context)
     const struct key *key = data;
     struct key resolved = *key;
 
-    resolved.topic = kafka_topic_resolve(key->topic);
+    resolved.topic = kafka_topic_handle_resolve(key->topic);
     if (resolved.topic != key->topic) {
         const GArray *samples = ensure_samples(topics, *key);
         g_array_append_vals(ensure_samples(topics, resolved), samples->data, samples->len);
@@ -613,8 +613,8 @@ static void add_row(void *data, void *context)
         all_records += totals->records[i];
     }
     struct kafka_cell cells[COLUMN_COUNT] = {
-        [COLUMN_TOPIC] =
-            kafka_cell_topic(kafka_topic_resolve(row->topic_id) == row->key.topic ? row->topic_id : row->key.topic),
+        [COLUMN_TOPIC] = kafka_cell_topic(kafka_topic_handle_resolve(row->topic_id) == row->key.topic ? row->topic_id
+                                                                                                      : row->key.topic),
         [COLUMN_PARTITION] = kafka_cell_nonnegative(row->key.partition),
         [COLUMN_API] = kafka_cell_string(row->key.api),
         [COLUMN_ADDRESS] = kafka_cell_string(row->key.address),

@@ -201,8 +201,8 @@ static void set_captured(struct kafka_cell *cells, struct row *row, const nstime
 
     for (uint32_t i = 0; i < kafka_list_count(transaction->offsets); i++) {
         const struct kafka_group_offset *offset = wmem_array_index(transaction->offsets, i);
-        kafka_elements_add(&row->offsets, kafka_topic_handle(&offset->topic_partition.topic->ref), " %d at %" PRId64,
-                           offset->topic_partition.partition, offset->offset);
+        kafka_elements_add(&row->offsets, kafka_topic_handle(&offset->partition->topic->ref), " %d at %" PRId64,
+                           offset->partition->index, offset->offset);
     }
     cells[COLUMN_TRANSACTIONAL_ID] = kafka_cell_string(transaction->history->id);
     cells[COLUMN_PRODUCER_ID] = kafka_cell_nonnegative(transaction->producer_id);

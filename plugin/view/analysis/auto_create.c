@@ -18,7 +18,7 @@ void kafka_auto_create_show(struct kafka_show *show, wmem_array_t *topics)
 {
     for (uint32_t i = 0; i < wmem_array_get_count(topics); i++) {
         const struct kafka_created_topic *created = wmem_array_index(topics, i);
-        const char *name = kafka_topic_text(show->pinfo->pool, created->topic);
+        const char *name = kafka_topic_text(show->pinfo->pool, &created->topic->ref);
         kafka_generate_string(show, show->tree, hf_topic, 0, 0, name);
         kafka_generate_uint(show, show->tree, hf_frame, 0, 0, created->frame);
         if (show->summary != NULL) {

@@ -3,7 +3,7 @@
 
 #include "view/analysis/brokers.h"
 
-#include "history/brokers.h"
+#include "model/brokers.h"
 #include "history/history.h"
 #include "view/capture.h"
 #include "view/item/fields.h"
@@ -17,7 +17,7 @@ void kafka_brokers_show(struct kafka_show *show)
     if (!kafka_is_visible_or_referenced(show, hf_kafka_broker)) {
         return;
     }
-    int32_t id = kafka_brokers_find(kafka_capture->brokers, &kafka_connection_get(show->pinfo)->broker,
+    int32_t id = kafka_brokers_find(kafka_capture->model->brokers, &kafka_connection_get(show->pinfo)->broker,
                                     show->pinfo->num, show->pinfo->fd->visited);
     if (id >= 0) {
         proto_item_set_generated(kafka_add_int(show->tree, hf_kafka_broker, show->tvb, 0, 0, id));

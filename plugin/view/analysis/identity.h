@@ -3,7 +3,7 @@
 #ifndef KAFKA_VIEW_ANALYSIS_IDENTITY_H
 #define KAFKA_VIEW_ANALYSIS_IDENTITY_H
 
-#include "history/identity.h"
+#include "model/identity.h"
 #include "view/show.h"
 
 /* Looks up the field IDs. Call once, during handoff. */

@@ -5,7 +5,8 @@
 
 #include "history/fetch/response.h"
 #include "history/fetch/internal_topics.h"
-#include "history/fetch/lag.h"
+#include "model/partitions.h"
+#include "history/group/offsets.h"
 #include "history/exchange_state.h"
 #include "view/generated.h"
 #include "view/item/expert.h"
@@ -14,6 +15,7 @@
 #include "view/show.h"
 #include "view/capture.h"
 #include "view/summary/summary.h"
+#include "containers/list.h"
 
 static int hf_fetch_lag = -1;
 static int hf_commit_lag = -1;
@@ -21,35 +23,36 @@ static int hf_watermark_frame = -1;
 static int ett_lag = -1;
 static expert_field ei_beyond_watermark = EI_INIT;
 
-static const struct kafka_field *fetch_watermark;
-static const struct kafka_field *committed;
-static const struct kafka_field *committed_in_transaction;
-
 static void show_committed(struct kafka_show *show, proto_tree *tree, proto_item *item, const struct kafka_leaf *leaf,
-                           const struct kafka_commit_lag *lag)
+                           const struct kafka_log_offset *lag)
 {
     if (item != NULL && (kafka_is_wanted(show, hf_commit_lag) || kafka_is_wanted(show, hf_watermark_frame))) {
         tree = proto_item_add_subtree(item, ett_lag);
     }
-    kafka_generate_int64(show, tree, hf_commit_lag, leaf->offset, leaf->length, lag->lag);
+    kafka_generate_int64(show, tree, hf_commit_lag, leaf->offset, leaf->length, lag->offset);
     kafka_generate_uint(show, tree, hf_watermark_frame, leaf->offset, leaf->length, lag->frame);
 }
 
 void kafka_lag_show_offset(struct kafka_lag_walk *walk, struct kafka_show *show, proto_tree *tree, proto_item *item,
                            const struct kafka_leaf *leaf)
 {
-    if (leaf->field == fetch_watermark) {
+    if (leaf->field->path == KAFKA_PATH_FetchResponse_Responses_Partitions_HighWatermark) {
         walk->high_watermark = leaf->integer;
         walk->has_high_watermark = leaf->integer >= 0;
         return;
     }
-    if (leaf->field != committed && leaf->field != committed_in_transaction) {
+    if (leaf->field->path != KAFKA_PATH_OffsetCommitRequest_Topics_Partitions_CommittedOffset &&
+        leaf->field->path != KAFKA_PATH_TxnOffsetCommitRequest_Topics_Partitions_CommittedOffset) {
         return;
     }
-    wmem_array_t *lags = show->state != NULL && show->is_request ? show->state->commits : NULL;
-    const struct kafka_commit_lag *lag = kafka_commit_lag_at(kafka_capture->watermarks, lags, walk->commits++);
-    if (lag != NULL) {
-        show_committed(show, tree, item, leaf, lag);
+    wmem_array_t *commits = show->state != NULL && show->is_request ? show->state->commits : NULL;
+    if (walk->commits >= kafka_list_count(commits)) {
+        return;
+    }
+    const struct kafka_group_offset *commit = wmem_array_index(commits, walk->commits++);
+    const struct kafka_log_offset lag = kafka_partition_lag(commit->partition, commit->offset, show->pinfo->num);
+    if (lag.frame != 0) {
+        show_committed(show, tree, item, leaf, &lag);
     }
 }
 
@@ -81,7 +84,7 @@ void kafka_lag_check_records(const struct kafka_lag_walk *walk, const struct kaf
         return;
     }
     /* KRaft observers replicate the metadata log without a replica ID (KIP-595). */
-    const struct kafka_record_topic *internal = kafka_internal_topic_find(kafka_capture->topic_ids, topic);
+    const struct kafka_record_topic *internal = kafka_internal_topic_find(kafka_capture->model->topic_ids, topic);
     if (internal != NULL && strcmp(internal->name, "__cluster_metadata") == 0) {
         return;
     }
@@ -118,8 +121,4 @@ void kafka_lag_register(int proto)
     kafka_register_rows(fields, array_length(fields));
     proto_register_subtree_array(etts, array_length(etts));
     expert_register_field_array(expert_register_protocol(proto), infos, array_length(infos));
-    fetch_watermark = kafka_field_at(kafka_apis[KAFKA_API_FETCH].response, "Responses.Partitions.HighWatermark");
-    committed = kafka_field_at(kafka_apis[KAFKA_API_OFFSET_COMMIT].request, "Topics.Partitions.CommittedOffset");
-    committed_in_transaction =
-        kafka_field_at(kafka_apis[KAFKA_API_TXN_OFFSET_COMMIT].request, "Topics.Partitions.CommittedOffset");
 }

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "history/group/members.h"
-#include "history/group/session_timeouts.h"
 #include "history/exchange_state.h"
 #include "view/capture.h"
 #include "view/item/string_fields.h"
@@ -107,23 +106,22 @@ static const char *explain_session_timeout(const struct kafka_show *show,
 static const struct kafka_member_event *find_cause(const struct kafka_show *show, const struct kafka_member_ref *ref,
                                                    int64_t code)
 {
-    const struct kafka_members *members = kafka_capture->members;
+
     const struct kafka_member_event *request = show->state != NULL ? show->state->member_event : NULL;
 
     switch (code) {
     case KAFKA_ERROR_UNKNOWN_MEMBER_ID:
-        return kafka_members_find_leave(members, ref);
+        return kafka_members_find_leave(ref);
     case KAFKA_ERROR_FENCED_INSTANCE_ID:
-        return kafka_members_find_fencing_join(members, ref);
+        return kafka_members_find_fencing_join(ref);
     case KAFKA_ERROR_UNRELEASED_INSTANCE_ID:
-        return request != NULL && request->instance != NULL
-                   ? kafka_members_find_instance_owner(members, ref, request->instance)
-                   : NULL;
+        return request != NULL && request->instance != NULL ? kafka_members_find_instance_owner(ref, request->instance)
+                                                            : NULL;
     case KAFKA_ERROR_REBALANCE_IN_PROGRESS:
     case KAFKA_ERROR_ILLEGAL_GENERATION:
-        return kafka_members_find_rebalance_cause(members, ref);
+        return kafka_members_find_rebalance_cause(ref);
     case KAFKA_ERROR_INCONSISTENT_GROUP_PROTOCOL:
-        return kafka_members_find_other_join(members, ref);
+        return kafka_members_find_other_join(ref);
     default:
         return NULL;
     }
@@ -133,11 +131,11 @@ const char *kafka_members_explain(const struct kafka_show *show, int64_t code, u
 {
     wmem_allocator_t *scope = show->pinfo->pool;
 
-    if (show->is_request || show->identity == NULL || show->identity->names[KAFKA_IDENTITY_GROUP_ID].length == 0) {
+    if (show->is_request || show->identity == NULL || show->identity->group == NULL) {
         return NULL;
     }
     const struct kafka_member_ref ref = {
-        .group = &show->identity->names[KAFKA_IDENTITY_GROUP_ID],
+        .group = show->identity->group,
         .member = &show->identity->names[KAFKA_IDENTITY_MEMBER_ID],
         .connection = kafka_connection_get(show->pinfo),
         .frame = show->pinfo->num,

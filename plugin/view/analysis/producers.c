@@ -31,7 +31,8 @@ static expert_field ei_kafka_producer_wrapped = EI_INIT;
 
 static const char *retry_label(const struct kafka_show *show, const struct kafka_partition_ref *partition)
 {
-    const struct kafka_produce_outcome outcome = kafka_outcome_find(kafka_capture, show->pdu->exchange, partition);
+    const struct kafka_produce_outcome outcome = kafka_outcome_find(
+        kafka_capture, show->pdu->exchange, kafka_partition_intern(kafka_capture->model->topics, partition));
 
     return outcome.status == KAFKA_STATUS_DUPLICATE ? "Duplicate of an acknowledged batch" : "Retried batch";
 }
@@ -126,10 +127,11 @@ void kafka_producers_summarize_last_offset(const struct kafka_show *show, const 
     const struct kafka_exchange *exchange = show->pdu != NULL ? show->pdu->exchange : NULL;
 
     if (show->summary == NULL || exchange == NULL || exchange->sent == NULL || leaf->integer < 0 ||
-        leaf->field != kafka_capture->produce_fields.base_offset) {
+        leaf->field->path != KAFKA_PATH_ProduceResponse_Responses_PartitionResponses_BaseOffset) {
         return;
     }
-    int64_t offsets = kafka_sent_offsets(kafka_capture, exchange->sent, partition);
+    int64_t offsets =
+        kafka_sent_offsets(exchange->sent, kafka_partition_intern(kafka_capture->model->topics, partition));
     if (offsets > 0) {
         kafka_summary_extend_details(show->summary, wmem_strdup_printf(show->pinfo->pool, "up to %" PRId64,
                                                                        kafka_add64(leaf->integer, offsets - 1)));

@@ -50,9 +50,9 @@ static uint32_t show_partitions(struct kafka_show *show, proto_tree *tree, const
         proto_tree *topic_tree = tree;
         if (wants_topics && kafka_show_can_add_item(show)) {
             proto_item *item = proto_tree_add_string(tree, hf_session_topic, show->tvb, 0, 0,
-                                                     kafka_topic_text(show->pinfo->pool, topic->topic));
+                                                     kafka_topic_text(show->pinfo->pool, &topic->topic->ref));
             proto_item_set_generated(item);
-            if (kafka_topic_ids_is_inferred(kafka_capture->topic_ids, &topic->topic->ref)) {
+            if (kafka_topic_ids_is_inferred(kafka_capture->model->topic_ids, &topic->topic->ref)) {
                 proto_item_append_text(item, " (inferred)");
             }
             topic_tree = proto_item_add_subtree(item, ett_session_topic);
@@ -121,7 +121,10 @@ void kafka_sessions_show_partition(struct kafka_show *show, proto_tree *tree, pr
           show->wants_expert)) {
         return;
     }
-    uint32_t since = kafka_session_find_added_frame(kafka_capture->sessions, use, topic, (int32_t)leaf->integer);
+    uint32_t since = kafka_session_find_added_frame(
+        kafka_capture->sessions, use,
+        kafka_partition_intern(kafka_capture->model->topics,
+                               &(struct kafka_partition_ref){*topic, (int32_t)leaf->integer}));
     if (since != 0) {
         tree = item != NULL ? proto_item_add_subtree(item, ett_session_partition) : tree;
         kafka_generate_uint(show, tree, hf_session_since_frame, leaf->offset, leaf->length, since);

@@ -63,7 +63,7 @@ const char *kafka_topic_ids_resolve_unnamed(const struct kafka_topic_ids_walk *w
         return NULL;
     }
     const struct kafka_topic_name *topic =
-        kafka_topic_ids_find(kafka_capture->topic_ids, show->data + leaf->value.offset);
+        kafka_topic_ids_find(kafka_capture->model->topic_ids, show->data + leaf->value.offset);
     return topic != NULL ? topic->name : NULL;
 }
 
@@ -81,7 +81,7 @@ static void add_name(struct kafka_show *show, proto_tree *tree, size_t offset)
     bool wants_source = kafka_is_wanted(show, hf_topic_name_frame) || kafka_is_wanted(show, hf_topic_name_inferred);
     const struct kafka_topic_name *topic =
         wants_name || wants_source || kafka_short_name(show, hf_topic_name, offset) >= 0
-            ? kafka_topic_ids_find(kafka_capture->topic_ids, show->data + offset)
+            ? kafka_topic_ids_find(kafka_capture->model->topic_ids, show->data + offset)
             : NULL;
 
     if (topic == NULL) {
@@ -110,7 +110,7 @@ static void check_conflict(struct kafka_show *show, proto_tree *tree, proto_item
 {
     bool is_complete = name->offset + name->length <= tvb_captured_length(show->tvb);
     const struct kafka_topic_name *topic =
-        is_complete ? kafka_topic_ids_find_conflict(kafka_capture->topic_ids, show->data + id_offset,
+        is_complete ? kafka_topic_ids_find_conflict(kafka_capture->model->topic_ids, show->data + id_offset,
                                                     (const char *)show->data + name->offset, name->length)
                     : NULL;
 
@@ -170,20 +170,20 @@ static void index_name_fields(const struct kafka_struct *layout)
 
 void kafka_topic_ids_seed_history(struct kafka_history *history)
 {
-    kafka_preferences_apply_topic_ids(history->topic_ids);
-    kafka_topic_ids_restore(history->topic_ids, saved_names);
+    kafka_preferences_apply_topic_ids(history->model->topic_ids);
+    kafka_topic_ids_restore(history->model->topic_ids, saved_names);
 }
 
 static void save_names(void)
 {
     if (kafka_capture != NULL) {
-        kafka_topic_ids_save(saved_names, kafka_capture->topic_ids);
+        kafka_topic_ids_save(saved_names, kafka_capture->model->topic_ids);
     }
 }
 
-const char *kafka_topic_text(wmem_allocator_t *scope, const struct kafka_topic *topic)
+const char *kafka_topic_text(wmem_allocator_t *scope, const struct kafka_topic_ref *topic)
 {
-    return kafka_topic_ids_text(kafka_capture->topic_ids, scope, &topic->ref);
+    return kafka_topic_ids_text(kafka_capture->model->topic_ids, scope, topic);
 }
 
 void kafka_topic_ids_register(int proto)

@@ -5,8 +5,8 @@
 
 #include "compat.h"
 
-#include "history/topic_ids.h"
-#include "history/topics.h"
+#include "model/topic_ids.h"
+#include "model/topics.h"
 #include "wire/walk.h"
 
 /* State for pairing topic IDs with names in the same structure during the walk of one message; zero-initialize it. */
@@ -46,7 +46,7 @@ void kafka_topic_ids_show_name(struct kafka_topic_ids_walk *walk, struct kafka_s
                                const struct kafka_leaf *leaf);
 
 /* Returns the topic name if known, otherwise the topic ID in Kafka's text form, allocated in `scope`. */
-const char *kafka_topic_text(wmem_allocator_t *scope, const struct kafka_topic *topic);
+const char *kafka_topic_text(wmem_allocator_t *scope, const struct kafka_topic_ref *topic);
 
 /* Registers fields and expert infos. Call once, after the schema fields are registered. */
 void kafka_topic_ids_register(int proto);

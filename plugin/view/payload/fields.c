@@ -125,7 +125,7 @@ struct kafka_payload_wants kafka_payload_wants_find(const struct kafka_show *sho
 
     wants.custom = wants_custom_fields(show, wants.displayed);
     if (topic->bytes != NULL && (is_visible || kafka_has_topic_dissectors())) {
-        wants.topic = kafka_topic_text(show->pinfo->pool, &(struct kafka_topic){*topic});
+        wants.topic = kafka_topic_text(show->pinfo->pool, topic);
         wants.dissector = kafka_topic_dissector(wants.topic);
         kafka_offer_decode_as(show->pinfo, wants.topic);
     }

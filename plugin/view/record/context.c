@@ -48,8 +48,8 @@ proto_item *kafka_add_raw_records(const struct kafka_records_view *view, int hf,
 const char *kafka_entry_text(const struct kafka_records_view *view)
 {
     wmem_allocator_t *scope = view->show->pinfo->pool;
-    struct kafka_topic topic = {view->topic_partition->topic};
-    const char *name = topic.ref.bytes != NULL ? kafka_topic_text(scope, &topic) : "partition";
+    const struct kafka_topic_ref *topic = &view->topic_partition->topic;
+    const char *name = topic->bytes != NULL ? kafka_topic_text(scope, topic) : "partition";
 
     if (!kafka_view_has_offsets(view)) {
         return wmem_strdup_printf(scope, "%s [%d]", name, view->topic_partition->partition);

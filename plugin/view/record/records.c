@@ -346,7 +346,7 @@ static void apply_ack(struct kafka_records_view *view, const struct kafka_span *
 static void find_topic_wants(struct kafka_records_view *view)
 {
     const struct kafka_topic_ref *topic = &view->topic_partition->topic;
-    const struct kafka_record_topic *internal = kafka_internal_topic_find(kafka_capture->topic_ids, topic);
+    const struct kafka_record_topic *internal = kafka_internal_topic_find(kafka_capture->model->topic_ids, topic);
 
     if (internal == NULL) {
         view->payloads = kafka_payload_wants_find(view->show, topic);
@@ -414,7 +414,7 @@ void kafka_show_record_set(struct kafka_show *show, proto_tree *tree, proto_item
         char buffer[KAFKA_RECORD_SUMMARY_SIZE - sizeof ": " + KAFKA_TEXT_MIN_RESERVE];
         struct kafka_text record_summary;
         const struct kafka_logged_record first = {
-            .topic = kafka_internal_topic_find(kafka_capture->topic_ids, &partition->topic),
+            .topic = kafka_internal_topic_find(kafka_capture->model->topic_ids, &partition->topic),
             .partition = partition->partition,
             .offset = kafka_carries_log_offsets(show) ? 0 : -1,
         };

@@ -13,15 +13,18 @@
 const struct kafka_record_set *kafka_status_find_set(struct kafka_show *show, size_t position)
 {
     if (show->sets == NULL && !show->is_inner && !show->has_failed) {
-        const struct kafka_set_source source = {
-            .history = kafka_capture,
-            .exchange = show->pdu->exchange,
-            .body = {show->decoded.message,
-                     show->decoded.version,
-                     {show->data, show->decoded.start, tvb_reported_length(show->tvb), tvb_captured_length(show->tvb)}},
-            .is_later_pass = show->pinfo->fd->visited,
-        };
-        show->sets = kafka_record_sets(show->pinfo->pool, &source);
+        /* The tree may show a masked copy of the bytes, or a version that is newer than the schema. */
+        struct kafka_decoded *message = kafka_decoded_new(
+            show->pinfo->pool, kafka_capture, &(struct kafka_frame_time){show->pinfo->num, show->pinfo->abs_ts});
+        message->exchange = show->pdu->exchange;
+        message->is_later_pass = show->pinfo->fd->visited;
+        message->info.api_key = show->api_key;
+        message->info.is_request = show->is_request;
+        message->info.body = (struct kafka_body){
+            show->decoded.message,
+            show->decoded.version,
+            {show->data, show->decoded.start, tvb_reported_length(show->tvb), tvb_captured_length(show->tvb)}};
+        show->sets = kafka_record_sets(message);
     }
     return kafka_list_find(show->sets, position, sizeof(struct kafka_record_set));
 }

@@ -14,7 +14,7 @@
 #include "view/capture.h"
 #include "wire/text/builder.h"
 #include "host/value_names.h"
-#include "history/topic_ids.h"
+#include "model/topic_ids.h"
 
 /*
  * Summary templates by record type. tombstone_text is used when the record value is null.
@@ -256,8 +256,9 @@ static void append_value(const struct formatter *formatter, const struct slot *s
     } else if (field->type == KAFKA_TYPE_UUID) {
         struct kafka_topic_ref id = {formatter->data + slot->leaf.value.offset, slot->leaf.value.length, true};
         char text[KAFKA_UUID_TEXT_SIZE];
-        const struct kafka_topic_name *topic =
-            field->meaning == KAFKA_MEANING_TOPIC_ID ? kafka_topic_ids_find(kafka_capture->topic_ids, id.bytes) : NULL;
+        const struct kafka_topic_name *topic = field->meaning == KAFKA_MEANING_TOPIC_ID
+                                                   ? kafka_topic_ids_find(kafka_capture->model->topic_ids, id.bytes)
+                                                   : NULL;
         kafka_uuid_to_text(id.bytes, text);
         kafka_text_string(line, topic != NULL ? topic->name : text);
         kafka_text_string(line, topic != NULL ? kafka_topic_name_suffix(topic) : "");

@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "wire/text/kind.h"
-#include "history/topic_ids.h"
+#include "model/topic_ids.h"
 #include "view/capture.h"
 #include "host/value_names.h"
 #include "wire/text/builder.h"
@@ -198,7 +198,7 @@ void kafka_summary_append_topic_id(struct kafka_summary *summary)
 {
     char text[KAFKA_UUID_TEXT_SIZE];
 
-    const struct kafka_topic_name *topic = kafka_topic_ids_find(kafka_capture->topic_ids, summary->pending_id);
+    const struct kafka_topic_name *topic = kafka_topic_ids_find(kafka_capture->model->topic_ids, summary->pending_id);
     kafka_text_begin(&summary->line);
     kafka_text_string(&summary->line, next_separator(summary));
     if (topic != NULL) {

@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "wire/topic_names.h"
-#include "history/topic_ids.h"
+#include "model/topic_ids.h"
 #include "view/capture.h"
 #include "wire/text/builder.h"
 #include "host/value_names.h"
@@ -28,7 +28,7 @@ void kafka_summary_on_topic_id(struct kafka_summary *summary, const struct kafka
     kafka_summary_close_partitions(summary);
     /* Skip reserved IDs, except for the cluster metadata topic, whose ID is reserved but has a name. */
     if (kafka_uuid_reserved_name(uuid, KAFKA_MEANING_TOPIC_ID) == NULL ||
-        kafka_topic_ids_find(kafka_capture->topic_ids, uuid) != NULL) {
+        kafka_topic_ids_find(kafka_capture->model->topic_ids, uuid) != NULL) {
         summary->pending_id = uuid;
         summary->pending_id_depth = depth;
     }

@@ -56,7 +56,7 @@ static inline const struct kafka_topic *rig_topic(const struct rig *rig, const c
 {
     const struct kafka_topic_ref ref = make_topic_ref(name);
 
-    return kafka_topic_intern(rig->history->topics, &ref);
+    return kafka_topic_intern(rig->history->model->topics, &ref);
 }
 
 /* Asserts that the detector reports `count` findings, and returns the first one or NULL. */

@@ -2,9 +2,9 @@
 /* Tests identifying the broker of a connection. See tests/history/test_brokers.py for tests on captures. */
 #include "fixture.h"
 
-#include "history/brokers.h"
-#include "history/topic_ids.h"
-#include "history/topics.h"
+#include "model/brokers.h"
+#include "model/topic_ids.h"
+#include "model/topics.h"
 
 #define PRODUCE          0
 #define METADATA         3

@@ -3,7 +3,7 @@
 #include "fixture.h"
 
 #include "history/fetch/followers.h"
-#include "history/topic_ids.h"
+#include "model/topic_ids.h"
 
 #define PRODUCE  0
 #define FETCH    1

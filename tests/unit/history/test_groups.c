@@ -41,7 +41,7 @@ static void receive_join_response(struct fixture *fixture, struct kafka_group_ex
     kafka_groups_track(&fixture->groups, fixture->scope, &info.body, false, &use);
 }
 
-static const struct kafka_group *sync_group(struct fixture *fixture, const char *group)
+static const struct kafka_classic_protocol *sync_group(struct fixture *fixture, const char *group)
 {
     struct builder body = {.size = 0};
     struct kafka_group_exchange *use = NULL;
@@ -59,7 +59,7 @@ static void test_protocol_applies_to_later_messages(void **state)
 {
     struct fixture fixture = {.scope = *state};
     struct kafka_group_exchange *use = join(&fixture, "readers", "consumer");
-    const struct kafka_group *before = use->group;
+    const struct kafka_classic_protocol *before = use->group;
 
     assert_string_equal(use->group_id, "readers");
     assert_string_equal(before->type, "consumer");
@@ -76,7 +76,7 @@ static void test_groups_are_independent(void **state)
     struct fixture fixture = {.scope = *state};
 
     join(&fixture, "readers", "consumer");
-    const struct kafka_group *other = sync_group(&fixture, "workers");
+    const struct kafka_classic_protocol *other = sync_group(&fixture, "workers");
     assert_null(other->type);
     assert_null(other->name);
 }
@@ -86,7 +86,7 @@ static void test_new_type_resets_protocol_name(void **state)
     struct fixture fixture = {.scope = *state};
 
     receive_join_response(&fixture, join(&fixture, "readers", "consumer"), "range");
-    const struct kafka_group *other = join(&fixture, "readers", "connect")->group;
+    const struct kafka_classic_protocol *other = join(&fixture, "readers", "connect")->group;
     assert_string_equal(other->type, "connect");
     assert_null(other->name);
 }

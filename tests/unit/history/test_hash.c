@@ -2,7 +2,7 @@
 /* Keys that were built to collide under well-known hash functions must spread. */
 #include "fixture.h"
 
-#include "history/brokers.h"
+#include "model/brokers.h"
 #include "containers/hash.h"
 
 #define KEYS 4096

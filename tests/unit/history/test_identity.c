@@ -2,7 +2,7 @@
 /* Tests extracting the client identity from requests, and sharing it between requests of the same client. */
 #include "fixture.h"
 
-#include "history/identity.h"
+#include "model/identity.h"
 
 #define FETCH            1
 #define FIND_COORDINATOR 10

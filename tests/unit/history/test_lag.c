@@ -4,7 +4,7 @@
 
 #include "history/fetch/response.h"
 #include "history/fetch/lag.h"
-#include "history/topic_ids.h"
+#include "model/topic_ids.h"
 
 #define OFFSET_COMMIT 8
 

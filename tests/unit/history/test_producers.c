@@ -4,7 +4,7 @@
 
 #include "containers/list.h"
 #include "history/produce/producers.h"
-#include "history/topic_ids.h"
+#include "model/topic_ids.h"
 
 struct fixture {
     struct kafka_producers *producers;

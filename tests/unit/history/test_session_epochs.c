@@ -3,7 +3,7 @@
 #include "fixture.h"
 
 #include "history/fetch/sessions.h"
-#include "history/topic_ids.h"
+#include "model/topic_ids.h"
 #include "wire/session.h"
 
 #define FETCH       1

@@ -3,7 +3,7 @@
 #include "fixture.h"
 
 #include "history/fetch/sessions.h"
-#include "history/topic_ids.h"
+#include "model/topic_ids.h"
 
 #define FETCH   1
 #define VERSION 7 /* first version with sessions */

@@ -2,8 +2,8 @@
 /* Tests topic interning, and topic ID resolution from messages and preferences. */
 #include "fixture.h"
 
-#include "history/topic_ids.h"
-#include "history/topics.h"
+#include "model/topic_ids.h"
+#include "model/topics.h"
 
 #define DELETE_TOPICS 20
 #define METADATA      3

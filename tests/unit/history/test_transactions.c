@@ -3,7 +3,7 @@
 #include "fixture.h"
 
 #include "containers/list.h"
-#include "history/topic_ids.h"
+#include "model/topic_ids.h"
 #include "history/produce/transaction_log.h"
 #include "history/produce/transactions.h"
 

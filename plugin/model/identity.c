@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "history/identity.h"
+#include "model/identity.h"
 
 #include <string.h>
 
@@ -136,7 +136,7 @@ static bool is_same(const struct kafka_identity *identity, const struct kafka_na
     return true;
 }
 
-static const struct kafka_identity *find(const struct kafka_identity *known, const struct kafka_name *names)
+static struct kafka_identity *find(struct kafka_identity *known, const struct kafka_name *names)
 {
     for (unsigned i = 0; known != NULL && i < MAX_COMPARED; i++, known = known->previous) {
         if (is_same(known, names)) {
@@ -156,9 +156,9 @@ static void intern_name(wmem_allocator_t *scope, struct kafka_name *name, const 
     }
 }
 
-const struct kafka_identity *kafka_identity_track(const struct kafka_identity **known, wmem_allocator_t *scope,
-                                                  const struct kafka_request_header *header,
-                                                  const struct kafka_cursor *cursor, const struct kafka_name *user)
+struct kafka_identity *kafka_identity_track(struct kafka_identity **known, wmem_allocator_t *scope,
+                                            const struct kafka_request_header *header,
+                                            const struct kafka_cursor *cursor, const struct kafka_name *user)
 {
     struct kafka_name names[KAFKA_IDENTITY_KINDS] = {{0}};
 
@@ -170,11 +170,11 @@ const struct kafka_identity *kafka_identity_track(const struct kafka_identity **
         names[KAFKA_IDENTITY_USER] = *user;
     }
     read_body(header, cursor, names);
-    const struct kafka_identity *found = find(*known, names);
+    struct kafka_identity *found = find(*known, names);
     if (found != NULL) {
         return found;
     }
-    struct kafka_identity *identity = wmem_new(scope, struct kafka_identity);
+    struct kafka_identity *identity = wmem_new0(scope, struct kafka_identity);
     identity->previous = *known;
     for (unsigned kind = 0; kind < KAFKA_IDENTITY_KINDS; kind++) {
         intern_name(scope, &names[kind], *known != NULL ? &(*known)->names[kind] : NULL);

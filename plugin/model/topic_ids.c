@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "history/topic_ids.h"
+#include "model/topic_ids.h"
 
 #include <string.h>
 
@@ -23,11 +23,7 @@ struct kafka_topic_ids {
     wmem_map_t *known_names;          /* set of the names in `tracked` and `fallbacks` */
     bool has_conflicts;               /* some ID has more than one name */
     struct naming_versions *versions; /* indexed by API key */
-};
-
-struct walk_context {
-    struct kafka_topic_ids *ids;
-    uint32_t frame;
+    uint64_t generation;
 };
 
 static unsigned hash_id(const void *id)
@@ -83,7 +79,7 @@ static bool is_named(const struct kafka_topic_name *topic, const char *name, siz
     return strlen(topic->name) == length && memcmp(topic->name, name, length) == 0;
 }
 
-static struct kafka_topic_name *add_name(const struct kafka_topic_ids *ids, wmem_map_t *names, const uint8_t *id,
+static struct kafka_topic_name *add_name(struct kafka_topic_ids *ids, wmem_map_t *names, const uint8_t *id,
                                          const char *name, size_t length)
 {
     struct kafka_topic_name *topic = wmem_new0(ids->scope, struct kafka_topic_name);
@@ -91,6 +87,7 @@ static struct kafka_topic_name *add_name(const struct kafka_topic_ids *ids, wmem
     topic->name = wmem_strndup(ids->scope, name, length);
     wmem_map_insert(names, wmem_memdup(ids->scope, id, KAFKA_UUID_SIZE), topic);
     topic->is_inferred = names == ids->inferred;
+    ids->generation++;
     if (!topic->is_inferred) {
         wmem_map_insert(ids->known_names, topic->name, topic);
     }
@@ -111,6 +108,7 @@ void kafka_topic_ids_set_inferred(struct kafka_topic_ids *ids, const uint8_t id[
 
     if (name == NULL || !kafka_is_valid_topic_name((const char *)name->bytes, name->length)) {
         wmem_map_remove(ids->inferred, id);
+        ids->generation++;
     } else if (current == NULL || !is_named(current, (const char *)name->bytes, name->length)) {
         add_name(ids, ids->inferred, id, (const char *)name->bytes, name->length)->frame = frame;
     }
@@ -150,6 +148,11 @@ const struct kafka_topic_name *kafka_topic_ids_find(const struct kafka_topic_ids
     found = found != NULL ? found : wmem_map_lookup(ids->fallbacks, id);
     found = found != NULL ? found : wmem_map_lookup(ids->inferred, id);
     return found != NULL && found->is_inferred && wmem_map_contains(ids->known_names, found->name) ? NULL : found;
+}
+
+uint64_t kafka_topic_ids_generation(const struct kafka_topic_ids *ids)
+{
+    return ids->generation;
 }
 
 struct listing {
@@ -214,30 +217,14 @@ const struct kafka_topic_name *kafka_topic_ids_find_conflict(const struct kafka_
     return topic != NULL && topic->conflict_frame != 0 && !is_named(topic, name, length) ? topic : NULL;
 }
 
-static void on_topic_name(void *context, const struct kafka_topic_mapping *naming)
+void kafka_topic_ids_add(struct kafka_topic_ids *ids, const struct kafka_topic_mapping *naming, uint32_t frame)
 {
-    const struct walk_context *ctx = context;
-    struct kafka_topic_ids *ids = ctx->ids;
     struct kafka_topic_name *topic = wmem_map_lookup(ids->tracked, naming->id);
 
     if (topic == NULL) {
-        add_name(ids, ids->tracked, naming->id, naming->name, naming->name_length)->frame = ctx->frame;
+        add_name(ids, ids->tracked, naming->id, naming->name, naming->name_length)->frame = frame;
     } else if (topic->conflict_frame == 0 && !is_named(topic, naming->name, naming->name_length)) {
-        topic->conflict_frame = ctx->frame;
+        topic->conflict_frame = frame;
         ids->has_conflicts = true;
     }
-}
-
-void kafka_topic_ids_track(struct kafka_topic_ids *ids, const struct kafka_body *body, uint32_t frame)
-{
-    struct walk_context ctx = {ids, frame};
-
-    kafka_find_topic_names(body, on_topic_name, &ctx);
-}
-
-void kafka_topic_ids_add(struct kafka_topic_ids *ids, const struct kafka_topic_mapping *naming, uint32_t frame)
-{
-    struct walk_context ctx = {ids, frame};
-
-    on_topic_name(&ctx, naming);
 }

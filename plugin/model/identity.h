@@ -3,12 +3,14 @@
  * The identity of a request's sender: the IDs in the request plus the connection's authenticated user. A response has
  * the identity of its request. A connection has few distinct identities, so its requests share them.
  */
-#ifndef KAFKA_HISTORY_IDENTITY_H
-#define KAFKA_HISTORY_IDENTITY_H
+#ifndef KAFKA_MODEL_IDENTITY_H
+#define KAFKA_MODEL_IDENTITY_H
 
 #include <wsutil/wmem/wmem.h>
 
 #include "wire/header.h"
+
+#include <string.h>
 
 /* A byte string that is not NUL-terminated and may not be valid text. Length 0 means absent. */
 struct kafka_name {
@@ -33,8 +35,20 @@ enum kafka_identity_kind {
 
 struct kafka_identity {
     struct kafka_name names[KAFKA_IDENTITY_KINDS];
-    const struct kafka_identity *previous; /* next older identity of the connection, or NULL */
+    struct kafka_identity *previous; /* next older identity of the connection, or NULL */
+    /* Set by kafka_model_identify(). All but the client are NULL unless the request names them. */
+    struct kafka_client *client;
+    struct kafka_group *group;
+    struct kafka_member *member;
+    const char *transactional_id; /* interned */
+    const char *user;             /* interned */
 };
+
+/* Returns a name that points to a NUL-terminated string, which may be NULL. */
+static inline struct kafka_name kafka_name_of(const char *text)
+{
+    return (struct kafka_name){(const uint8_t *)text, text != NULL ? strlen(text) : 0};
+}
 
 /* Compares two names byte by byte. An absent name equals an empty one. */
 bool kafka_names_equal(const struct kafka_name *one, const struct kafka_name *other);
@@ -50,8 +64,8 @@ char *kafka_name_to_text(wmem_allocator_t *scope, const void *bytes, size_t leng
  * prepending a new one allocated in `scope`. `cursor` is positioned after `header`. `user` is the authenticated user or
  * NULL.
  */
-const struct kafka_identity *kafka_identity_track(const struct kafka_identity **known, wmem_allocator_t *scope,
-                                                  const struct kafka_request_header *header,
-                                                  const struct kafka_cursor *cursor, const struct kafka_name *user);
+struct kafka_identity *kafka_identity_track(struct kafka_identity **known, wmem_allocator_t *scope,
+                                            const struct kafka_request_header *header,
+                                            const struct kafka_cursor *cursor, const struct kafka_name *user);
 
 #endif

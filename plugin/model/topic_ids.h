@@ -3,8 +3,8 @@
  * Resolves topic IDs (KIP-516) to names. IDs are globally unique, so one table serves all connections. Names found in
  * the capture take precedence over configured ones, and both over inferred ones.
  */
-#ifndef KAFKA_HISTORY_TOPIC_IDS_H
-#define KAFKA_HISTORY_TOPIC_IDS_H
+#ifndef KAFKA_MODEL_TOPIC_IDS_H
+#define KAFKA_MODEL_TOPIC_IDS_H
 
 #include <wsutil/wmem/wmem.h>
 
@@ -34,7 +34,7 @@ void kafka_topic_ids_add_fallback(struct kafka_topic_ids *ids, const uint8_t id[
 
 /*
  * Sets the inferred name of an ID, copying both, or withdraws it if `name` is NULL. The name is ignored while it is
- * known to belong to another ID. First pass only.
+ * known to belong to another ID. Trackers call kafka_topics_infer_name() instead.
  */
 void kafka_topic_ids_set_inferred(struct kafka_topic_ids *ids, const uint8_t id[KAFKA_UUID_SIZE],
                                   const struct kafka_topic_ref *name, uint32_t frame);
@@ -48,6 +48,9 @@ void kafka_topic_ids_restore(struct kafka_topic_ids *ids, const struct kafka_top
 /* Returns the name currently known for an ID, or NULL. */
 const struct kafka_topic_name *kafka_topic_ids_find(const struct kafka_topic_ids *ids,
                                                     const uint8_t id[KAFKA_UUID_SIZE]);
+
+/* Returns a number that changes whenever a result of kafka_topic_ids_find() may have changed. */
+uint64_t kafka_topic_ids_generation(const struct kafka_topic_ids *ids);
 
 /* Returns the IDs that currently have a name, in byte order. Free the list, but not the IDs, with g_slist_free(). */
 GSList *kafka_topic_ids_list(const struct kafka_topic_ids *ids);
@@ -71,10 +74,7 @@ const struct kafka_topic_name *kafka_topic_ids_find_conflict(const struct kafka_
 bool kafka_topic_ids_api_has_names(const struct kafka_topic_ids *ids, int16_t api_key, bool is_request,
                                    int16_t version);
 
-/* Records all pairs of topic ID and name in a message body. First pass only. */
-void kafka_topic_ids_track(struct kafka_topic_ids *ids, const struct kafka_body *body, uint32_t frame);
-
-/* Records one pair of topic ID and name, copying both. First pass only. */
+/* Records one pair of topic ID and name, copying both. Trackers call kafka_topics_add_name() instead. */
 void kafka_topic_ids_add(struct kafka_topic_ids *ids, const struct kafka_topic_mapping *naming, uint32_t frame);
 
 #endif

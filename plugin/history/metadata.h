@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Tracks what responses say about the cluster: topic names, broker addresses and racks, leaders and in-sync replicas.
+ *
+ * Addresses identify the broker at the other end of a connection. If host names are advertised instead, a broker that
+ * accepts a Produce request is identified as the leader of the partition.
+ */
+#ifndef KAFKA_HISTORY_METADATA_H
+#define KAFKA_HISTORY_METADATA_H
+
+#include "history/decoded.h"
+
+/* Tracks a matched response with a known layout. First pass only. */
+void kafka_metadata_track(const struct kafka_decoded *response);
+
+/* Records the pairs of topic ID and name in any message body. First pass only. */
+void kafka_metadata_track_names(const struct kafka_decoded *message, const struct kafka_body *body);
+
+#endif

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Clients. A client is identified across its connections by its source address and client ID. */
+#ifndef KAFKA_MODEL_CLIENTS_H
+#define KAFKA_MODEL_CLIENTS_H
+
+#include "model/model.h"
+#include "net/endpoint.h"
+#include "net/time.h"
+
+/* A client ID that more groups share identifies none of them. */
+#define KAFKA_MAX_CLIENT_GROUPS 100
+
+/* Strings are interned, and NULL if unknown. */
+struct kafka_client {
+    const char *address; /* without the port */
+    const char *id;
+    const char *rack;                      /* from its Fetch requests (KIP-392) */
+    struct kafka_frame_time last_delivery; /* when it last received records; frame 0 if never */
+    /* The struct kafka_group * that its requests name, up to one more than KAFKA_MAX_CLIENT_GROUPS; or NULL. */
+    wmem_array_t *groups;
+};
+
+/* Links an identity to the model's objects, creating them as needed. `source` is the client's end of the connection. */
+void kafka_model_identify(struct kafka_model *model, struct kafka_identity *identity,
+                          const struct kafka_endpoint *source);
+
+/* Returns `client` if both its address and its ID are known, so that it is unlikely to stand for several; else NULL. */
+static inline struct kafka_client *kafka_client_if_distinct(struct kafka_client *client)
+{
+    return client->address != NULL && client->id != NULL ? client : NULL;
+}
+
+/* Returns the client's group, or NULL if it has none or several. Fetch requests do not name it. */
+const struct kafka_group *kafka_client_group(const struct kafka_client *client);
+
+#endif

@@ -1,0 +1,329 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "model/contents.h"
+
+#include "containers/list.h"
+#include "model/groups.h"
+#include "model/partitions.h"
+
+struct reader {
+    struct kafka_contents *contents;
+    wmem_allocator_t *pool;
+    struct kafka_model *model;
+    const struct kafka_cursor *bytes;
+    bool is_request;
+    uint32_t capacity; /* of contents->items */
+    /* The latest values: */
+    struct kafka_topic_ref topic;
+    struct kafka_group *group;
+    struct kafka_item *item; /* never NULL */
+    int16_t early_error;     /* precedes the index or name that it belongs to */
+    struct kafka_advertised_broker broker;
+    int64_t producer_id;
+    struct kafka_share_range range;
+};
+
+static void *last_of(wmem_array_t *list)
+{
+    return wmem_array_index(list, wmem_array_get_count(list) - 1);
+}
+
+static struct kafka_name name_of(const struct reader *reader, const struct kafka_leaf *leaf)
+{
+    return (struct kafka_name){reader->bytes->data + leaf->value.offset, leaf->value.length};
+}
+
+static struct kafka_partition *intern_partition(const struct reader *reader, const struct kafka_leaf *leaf)
+{
+    return kafka_partition_intern(reader->model->topics,
+                                  &(struct kafka_partition_ref){reader->topic, (int32_t)leaf->integer});
+}
+
+static void add_item(struct reader *reader, const struct kafka_leaf *leaf)
+{
+    struct kafka_contents *contents = reader->contents;
+
+    if (contents->item_count == reader->capacity) {
+        reader->capacity = MAX(2 * reader->capacity, 1);
+        contents->items = wmem_realloc(reader->pool, contents->items, reader->capacity * sizeof *contents->items);
+    }
+    reader->item = &contents->items[contents->item_count++];
+    *reader->item = (struct kafka_item){
+        .partition = intern_partition(reader, leaf),
+        .offset = -1,
+        .error = reader->early_error,
+        .leader = KAFKA_LEADER_UNKNOWN,
+        .leader_epoch = -1,
+        .group = reader->group,
+        .high_watermark = -1,
+        .last_stable_offset = -1,
+        .log_start_offset = -1,
+        .diverging_offset = -1,
+        .append_time = -1,
+    };
+}
+
+static void read_error(struct reader *reader, const struct kafka_leaf *leaf)
+{
+    struct kafka_contents *contents = reader->contents;
+    int16_t code = (int16_t)leaf->integer;
+
+    contents->has_errors |= code != 0;
+    if (!contents->has_error && contents->item_count == 0) {
+        contents->has_error = true;
+        contents->error = code;
+    }
+    switch (leaf->field->path) {
+    case KAFKA_PATH_MetadataResponse_Topics_ErrorCode:
+    case KAFKA_PATH_MetadataResponse_Topics_Partitions_ErrorCode:
+    case KAFKA_PATH_OffsetForLeaderEpochResponse_Topics_Partitions_ErrorCode:
+        reader->early_error = code;
+        break;
+    case KAFKA_PATH_ShareFetchResponse_Responses_Partitions_AcknowledgeErrorCode:
+        reader->item->acknowledge_error = code;
+        break;
+    case KAFKA_PATH_MetadataResponse_ErrorCode:
+        break;
+    default:
+        if (!reader->item->has_error) {
+            reader->item->has_error = true;
+            reader->item->error = code;
+        }
+        break;
+    }
+}
+
+/* Reads the fields that have the same role in every message. */
+static void read_by_meaning(struct reader *reader, const struct kafka_leaf *leaf)
+{
+    struct kafka_contents *contents = reader->contents;
+
+    switch (leaf->field->meaning) {
+    case KAFKA_MEANING_TOPIC_NAME:
+    case KAFKA_MEANING_TOPIC_ID:
+        kafka_partition_ref_set_topic(&reader->topic, reader->bytes->data, leaf,
+                                      leaf->field->meaning == KAFKA_MEANING_TOPIC_ID);
+        break;
+    case KAFKA_MEANING_PARTITION:
+        if (leaf->index < 0) {
+            add_item(reader, leaf);
+        }
+        break;
+    case KAFKA_MEANING_ERROR_CODE:
+        read_error(reader, leaf);
+        break;
+    case KAFKA_MEANING_BROKER_ID:
+    case KAFKA_MEANING_SUBJECT_BROKER:
+        reader->broker.id = (int32_t)leaf->integer;
+        break;
+    case KAFKA_MEANING_HOST:
+        reader->broker.host = name_of(reader, leaf);
+        break;
+    case KAFKA_MEANING_PORT:
+        reader->broker.port = (int32_t)leaf->integer;
+        kafka_list_add(&contents->brokers, reader->pool, &reader->broker, sizeof reader->broker);
+        break;
+    case KAFKA_MEANING_RACK:
+        if (reader->is_request) {
+            contents->rack = name_of(reader, leaf);
+        } else if (contents->brokers != NULL) {
+            ((struct kafka_advertised_broker *)last_of(contents->brokers))->rack = name_of(reader, leaf);
+        }
+        break;
+    default:
+        break;
+    }
+}
+
+static void read_message_field(struct reader *reader, const struct kafka_leaf *leaf)
+{
+    struct kafka_contents *contents = reader->contents;
+    struct kafka_fetch_parameters *fetch = &contents->fetch;
+
+    switch (leaf->field->path) {
+    case KAFKA_PATH_FetchRequest_SessionId:
+    case KAFKA_PATH_FetchResponse_SessionId:
+        fetch->has_session_id = true;
+        fetch->session_id = (int32_t)leaf->integer;
+        break;
+    case KAFKA_PATH_FetchRequest_SessionEpoch:
+    case KAFKA_PATH_ShareFetchRequest_ShareSessionEpoch:
+    case KAFKA_PATH_ShareAcknowledgeRequest_ShareSessionEpoch:
+        fetch->has_epoch = true;
+        fetch->epoch = (int32_t)leaf->integer;
+        break;
+    case KAFKA_PATH_FetchRequest_MaxWaitMs:
+    case KAFKA_PATH_ShareFetchRequest_MaxWaitMs:
+        fetch->max_wait = (int32_t)leaf->integer;
+        break;
+    case KAFKA_PATH_FetchRequest_MinBytes:
+        fetch->min_bytes = (int32_t)leaf->integer;
+        break;
+    case KAFKA_PATH_FetchRequest_IsolationLevel:
+        fetch->reads_committed = leaf->integer == 1;
+        break;
+    case KAFKA_PATH_FetchRequest_ReplicaId:
+    case KAFKA_PATH_FetchRequest_ReplicaState_ReplicaId:
+        fetch->replica = (int32_t)leaf->integer;
+        break;
+    case KAFKA_PATH_FetchRequest_ForgottenTopicsData_Partitions:
+    case KAFKA_PATH_ShareFetchRequest_ForgottenTopicsData_Partitions: {
+        const struct kafka_partition *forgotten = intern_partition(reader, leaf);
+        kafka_list_add(&fetch->forgotten, reader->pool, (const void *)&forgotten, sizeof(struct kafka_partition *));
+        break;
+    }
+    case KAFKA_PATH_MetadataRequest_AllowAutoTopicCreation:
+        contents->forbids_auto_create = leaf->integer == 0;
+        break;
+    case KAFKA_PATH_MetadataResponse_ClusterId:
+        contents->cluster_id = name_of(reader, leaf);
+        break;
+    case KAFKA_PATH_MetadataResponse_Topics_Name: {
+        const struct kafka_topic_status topic = {name_of(reader, leaf), NULL, reader->early_error};
+        kafka_list_add(&contents->topics, reader->pool, &topic, sizeof topic);
+        break;
+    }
+    case KAFKA_PATH_MetadataResponse_Topics_TopicId:
+        if (contents->topics != NULL) {
+            ((struct kafka_topic_status *)last_of(contents->topics))->id = name_of(reader, leaf).bytes;
+        }
+        break;
+    case KAFKA_PATH_OffsetFetchResponse_Groups_GroupId:
+        reader->group = kafka_group_intern(reader->model, name_of(reader, leaf));
+        break;
+    default:
+        break;
+    }
+}
+
+static void read_partition_field(struct reader *reader, const struct kafka_leaf *leaf)
+{
+    struct kafka_item *item = reader->item;
+
+    switch (leaf->field->path) {
+    case KAFKA_PATH_FetchRequest_Topics_Partitions_FetchOffset:
+    case KAFKA_PATH_ProduceResponse_Responses_PartitionResponses_BaseOffset:
+    case KAFKA_PATH_OffsetCommitRequest_Topics_Partitions_CommittedOffset:
+    case KAFKA_PATH_TxnOffsetCommitRequest_Topics_Partitions_CommittedOffset:
+    case KAFKA_PATH_OffsetFetchResponse_Topics_Partitions_CommittedOffset:
+    case KAFKA_PATH_OffsetFetchResponse_Groups_Topics_Partitions_CommittedOffset:
+    case KAFKA_PATH_OffsetForLeaderEpochResponse_Topics_Partitions_EndOffset:
+        item->has_offset = true;
+        item->offset = leaf->integer;
+        break;
+    case KAFKA_PATH_ProduceResponse_Responses_PartitionResponses_LogAppendTimeMs:
+        item->append_time = leaf->integer;
+        break;
+    case KAFKA_PATH_FetchResponse_Responses_Partitions_HighWatermark:
+        item->high_watermark = MAX(leaf->integer, -1);
+        break;
+    case KAFKA_PATH_FetchResponse_Responses_Partitions_LastStableOffset:
+        item->last_stable_offset = MAX(leaf->integer, -1);
+        break;
+    case KAFKA_PATH_FetchResponse_Responses_Partitions_LogStartOffset:
+        item->log_start_offset = MAX(leaf->integer, -1);
+        break;
+    case KAFKA_PATH_FetchResponse_Responses_Partitions_DivergingEpoch_EndOffset:
+        item->diverging_offset = MAX(leaf->integer, -1);
+        break;
+    case KAFKA_PATH_MetadataResponse_Topics_Partitions_LeaderId:
+    case KAFKA_PATH_FetchResponse_Responses_Partitions_CurrentLeader_LeaderId:
+    case KAFKA_PATH_ProduceResponse_Responses_PartitionResponses_CurrentLeader_LeaderId:
+    case KAFKA_PATH_ShareFetchResponse_Responses_Partitions_CurrentLeader_LeaderId:
+        item->leader = (int32_t)MAX(leaf->integer, -1);
+        break;
+    case KAFKA_PATH_MetadataResponse_Topics_Partitions_LeaderEpoch:
+    case KAFKA_PATH_FetchResponse_Responses_Partitions_CurrentLeader_LeaderEpoch:
+    case KAFKA_PATH_ProduceResponse_Responses_PartitionResponses_CurrentLeader_LeaderEpoch:
+    case KAFKA_PATH_ShareFetchResponse_Responses_Partitions_CurrentLeader_LeaderEpoch:
+    case KAFKA_PATH_OffsetForLeaderEpochRequest_Topics_Partitions_LeaderEpoch:
+    case KAFKA_PATH_OffsetForLeaderEpochResponse_Topics_Partitions_LeaderEpoch:
+        item->leader_epoch = (int32_t)leaf->integer;
+        break;
+    case KAFKA_PATH_FetchResponse_Responses_Partitions_AbortedTransactions_ProducerId:
+        reader->producer_id = leaf->integer;
+        break;
+    case KAFKA_PATH_FetchResponse_Responses_Partitions_AbortedTransactions_FirstOffset: {
+        const struct kafka_aborted_transaction aborted = {leaf->integer, reader->producer_id};
+        kafka_list_add(&item->aborted, reader->pool, &aborted, sizeof aborted);
+        break;
+    }
+    case KAFKA_PATH_ShareFetchResponse_Responses_Partitions_AcquiredRecords_FirstOffset:
+    case KAFKA_PATH_ShareFetchRequest_Topics_Partitions_AcknowledgementBatches_FirstOffset:
+    case KAFKA_PATH_ShareAcknowledgeRequest_Topics_Partitions_AcknowledgementBatches_FirstOffset:
+        reader->range.first = leaf->integer;
+        break;
+    case KAFKA_PATH_ShareFetchResponse_Responses_Partitions_AcquiredRecords_LastOffset:
+    case KAFKA_PATH_ShareFetchRequest_Topics_Partitions_AcknowledgementBatches_LastOffset:
+    case KAFKA_PATH_ShareAcknowledgeRequest_Topics_Partitions_AcknowledgementBatches_LastOffset:
+        reader->range.last = leaf->integer;
+        break;
+    case KAFKA_PATH_ShareFetchResponse_Responses_Partitions_AcquiredRecords_DeliveryCount:
+        reader->range.delivery_count = (int16_t)leaf->integer;
+        kafka_list_add(&item->ranges, reader->pool, &reader->range, sizeof reader->range);
+        break;
+    default:
+        read_message_field(reader, leaf);
+        break;
+    }
+}
+
+static void on_leaf(void *context, const struct kafka_leaf *leaf)
+{
+    struct reader *reader = context;
+
+    if (leaf->field->type == KAFKA_TYPE_RECORDS) {
+        reader->item->has_records = true;
+        reader->item->records_field = leaf->offset;
+        reader->item->records = leaf->value;
+        reader->item->records.offset = leaf->offset + leaf->length - leaf->value.length;
+    } else if (leaf->value.offset + leaf->value.length <= reader->bytes->captured) {
+        read_by_meaning(reader, leaf);
+        read_partition_field(reader, leaf);
+    }
+}
+
+/* Keeps arrays of fixed-size numbers as they are on the wire, if they were captured completely. */
+static void on_array_begin(void *context, const struct kafka_field *field, size_t offset, size_t prefix, int32_t count)
+{
+    struct reader *reader = context;
+    size_t start = offset + prefix;
+    size_t end = MIN(reader->bytes->captured, reader->bytes->limit);
+
+    if (count < 0 || start > end) {
+        return;
+    }
+    if (field->path == KAFKA_PATH_MetadataResponse_Topics_Partitions_IsrNodes &&
+        (size_t)count <= (end - start) / sizeof(int32_t)) {
+        reader->item->isr = reader->bytes->data + start;
+        reader->item->isr_count = (uint32_t)count;
+    } else if ((field->path == KAFKA_PATH_ShareFetchRequest_Topics_Partitions_AcknowledgementBatches_AcknowledgeTypes ||
+                field->path ==
+                    KAFKA_PATH_ShareAcknowledgeRequest_Topics_Partitions_AcknowledgementBatches_AcknowledgeTypes) &&
+               (size_t)count <= end - start) {
+        reader->range.types = reader->bytes->data + start;
+        reader->range.type_count = (uint32_t)count;
+        kafka_list_add(&reader->item->ranges, reader->pool, &reader->range, sizeof reader->range);
+    }
+}
+
+static void on_problem(void *context, const struct kafka_problem *problem)
+{
+    const struct reader *reader = context;
+
+    reader->contents->has_failed |= kafka_problem_fails_parse(problem, reader->is_request);
+}
+
+void kafka_contents_read(struct kafka_contents *contents, wmem_allocator_t *pool, struct kafka_model *model,
+                         const struct kafka_body *body, bool is_request)
+{
+    struct kafka_item unused = {0}; /* takes the values that precede the first partition */
+    struct reader reader = {contents, pool, model, &body->cursor, is_request, .item = &unused, .broker.id = -1};
+    struct kafka_visitor visitor = kafka_noop_visitor;
+    struct kafka_cursor cursor = body->cursor;
+
+    *contents = (struct kafka_contents){.fetch.replica = -1};
+    visitor.leaf = on_leaf;
+    visitor.array_begin = on_array_begin;
+    visitor.problem = on_problem;
+    contents->result = kafka_walk(&cursor, body->message, body->version, &visitor, &reader);
+}

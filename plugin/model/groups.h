@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Groups and their members, for all group protocols. Their offsets are in progress.h. */
+#ifndef KAFKA_MODEL_GROUPS_H
+#define KAFKA_MODEL_GROUPS_H
+
+#include "model/model.h"
+#include "net/time.h"
+
+struct kafka_connection;
+
+enum kafka_group_type {
+    KAFKA_GROUP_UNKNOWN, /* no membership request was captured */
+    KAFKA_GROUP_CLASSIC,
+    KAFKA_GROUP_CONSUMER, /* KIP-848 */
+    KAFKA_GROUP_SHARE,    /* KIP-932 */
+    KAFKA_GROUP_STREAMS,  /* KIP-1071 */
+};
+
+/* One member's request to join or leave a group. Absent strings are NULL. */
+struct kafka_member_event {
+    bool is_leave;
+    bool is_removal;    /* a leave that another client requested, such as an admin client */
+    const char *member; /* member ID; for a first join, taken from the response */
+    const char *instance;
+    const char *reason;
+    const char *protocols; /* protocols offered in a join, e.g. "range, sticky" */
+    const struct kafka_identity *identity;
+    const struct kafka_connection *connection;
+    struct kafka_frame_time at;
+    struct kafka_frame_time last_delivery; /* when a leaving client last received records; frame 0 if never */
+    int64_t session_timeout;               /* timeout requested in a join, in milliseconds, or 0 */
+    int64_t rebalance_timeout;             /* likewise */
+    uint32_t response_frame;               /* 0 until the response is seen */
+    bool is_rejected;                      /* the response has an error for this member */
+    uint32_t index;                        /* position among the members in the request */
+    struct kafka_member_event *previous;   /* previous event in the same group, or NULL */
+};
+
+/* A member was idle for longer than its session timeout. */
+struct kafka_session_timeout {
+    uint32_t last_frame; /* frame of the last message from or to the member */
+    int64_t idle_ms;     /* time from last_frame to the member's next request */
+    int64_t timeout_ms;
+};
+
+/* A partition, or an active Kafka Streams task (KIP-1071). */
+struct kafka_assigned {
+    struct kafka_partition_ref ref; /* for a task, the "topic" is the subtopology ID */
+    bool is_task;
+};
+
+/* What a group's latest join or leave has set off. A generation is the same as an epoch here. */
+struct kafka_rebalance {
+    const struct kafka_member_event *trigger; /* the earliest accepted request; NULL if none was captured */
+    int64_t target;                           /* the generation that it leads to */
+    uint32_t frame;                           /* of its first response */
+};
+
+struct kafka_group {
+    struct kafka_name name;
+    const char *id; /* interned text of `name` */
+    enum kafka_group_type type;
+    wmem_map_t *members; /* struct kafka_name → struct kafka_member, including former ones; or NULL */
+    GQueue active;       /* the current struct kafka_member, least recently answered first */
+    struct kafka_member_event *last_event; /* NULL if there is none */
+    wmem_tree_t *events;                   /* frame number → the last struct kafka_member_event in it; or NULL */
+    wmem_map_t *subtopologies;             /* Streams: ID → array of its source topics; or NULL */
+    int64_t epoch;                         /* highest known */
+    int64_t stable_epoch;                  /* that of the latest completed rebalance; 0 if unknown */
+    struct kafka_rebalance rebalance;
+    /* Private to history/group/rebalances.c: */
+    uint32_t stable_frame;
+    uint32_t notified_frame;
+    int64_t counted_epoch;
+    uint32_t reconciled;
+};
+
+struct kafka_member {
+    struct kafka_name name;
+    const char *id; /* interned text of `name` */
+    struct kafka_group *group;
+    struct kafka_client *client; /* of its latest membership request, or NULL */
+    /* Accepted by the coordinator, and not known to have left, been evicted or been silent for a session timeout. */
+    bool is_active;
+    bool is_gone; /* it has left or been evicted since it was last active */
+    bool has_generation;
+    int32_t generation;                    /* or member epoch */
+    wmem_array_t *assignment;              /* struct kafka_assigned; NULL if unknown */
+    const struct kafka_member_event *join; /* its latest accepted one, or NULL */
+    struct kafka_frame_time answered;      /* its latest accepted membership request */
+    struct kafka_frame_time notified;      /* of a classic rebalance that it has not joined yet; otherwise frame 0 */
+    /* Private to history/group/: */
+    GList link;             /* in group->active */
+    uint32_t request_frame; /* of its last membership request */
+    bool is_pending;        /* that request has no complete response */
+    unsigned carried;       /* epochs since the assignment was sent */
+    int64_t counted_epoch;  /* it counts in group->reconciled for this one */
+    struct kafka_frame_time last_activity;
+    const struct kafka_session_timeout *session_timeout; /* since the last accepted request, or NULL */
+};
+
+/* These return the object, adding it if needed. They return NULL for an empty name or a NULL group. */
+struct kafka_group *kafka_group_intern(struct kafka_model *model, struct kafka_name name);
+struct kafka_member *kafka_member_intern(struct kafka_model *model, struct kafka_group *group, struct kafka_name name);
+
+#endif

@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "model/partitions.h"
+
+#include "containers/list.h"
+#include "model/events.h"
+
+/* A name with more topic IDs than this identifies none of them. */
+#define MAX_IDS 16
+
+struct kafka_partition_log {
+    wmem_array_t *watermarks;        /* struct kafka_log_offset in frame order, or NULL */
+    struct kafka_log_offset written; /* end of the latest acknowledged write */
+};
+
+const struct kafka_leadership *kafka_partition_leadership(const struct kafka_partition *partition)
+{
+    static const struct kafka_leadership unknown = {.leader = KAFKA_LEADER_UNKNOWN, .epoch = -1};
+    const struct kafka_partition *other = kafka_partition_other(partition);
+    const struct kafka_leadership *own = partition->leadership != NULL ? partition->leadership : &unknown;
+
+    return other != NULL && other->leadership != NULL && other->leadership->frame > own->frame ? other->leadership
+                                                                                               : own;
+}
+
+static int compare_ids(const void *a, const void *b)
+{
+    int32_t one = *(const int32_t *)a;
+    int32_t other = *(const int32_t *)b;
+
+    return (one > other) - (one < other);
+}
+
+/* Keeps the previous array if the replicas are the same. */
+static void set_isr(wmem_allocator_t *scope, struct kafka_leadership *leadership,
+                    const struct kafka_leadership_update *update)
+{
+    size_t size = update->isr_count * sizeof(int32_t);
+    int32_t *isr = wmem_alloc(scope, MAX(size, 1));
+
+    for (uint32_t i = 0; i < update->isr_count; i++) {
+        isr[i] = (int32_t)kafka_load32(update->isr + i * sizeof *isr);
+    }
+    qsort(isr, update->isr_count, sizeof *isr, compare_ids);
+    if (leadership->isr != NULL && leadership->isr_count == update->isr_count &&
+        memcmp(leadership->isr, isr, size) == 0) {
+        wmem_free(scope, isr);
+        return;
+    }
+    leadership->isr = isr;
+    leadership->isr_count = update->isr_count;
+}
+
+struct kafka_leadership *kafka_partition_update(const struct kafka_model *model, struct kafka_partition *partition,
+                                                const struct kafka_leadership_update *update,
+                                                const struct kafka_frame_time *now)
+{
+    const struct kafka_leadership previous = *kafka_partition_leadership(partition);
+    struct kafka_event event = {.at = *now, .partition = partition, .previous = &previous};
+    bool has_leader = update->leader != KAFKA_LEADER_UNKNOWN;
+    bool is_new_leader = has_leader && previous.leader != KAFKA_LEADER_UNKNOWN && update->leader != previous.leader;
+
+    if (partition->leadership == NULL) {
+        partition->leadership = wmem_new(model->scope, struct kafka_leadership);
+    }
+    struct kafka_leadership *current = partition->leadership;
+    *current = previous;
+    current->frame = now->frame;
+    current->is_disputed |= is_new_leader && previous.recipient != NULL;
+    /* Under a name, a lower epoch may also be that of a recreated topic. */
+    if (partition->topic->ref.is_id && update->epoch >= 0 && update->epoch < previous.epoch) {
+        return current;
+    }
+    if (has_leader) {
+        current->leader = update->leader;
+        current->epoch = update->epoch >= 0 || is_new_leader ? update->epoch : previous.epoch;
+    }
+    if (update->isr != NULL) {
+        set_isr(model->scope, current, update);
+        current->isr_frame = now->frame;
+    }
+    if (is_new_leader) {
+        event.kind = KAFKA_EVENT_LEADER_CHANGED;
+        kafka_events_publish(model, &event);
+    }
+    if (previous.isr != NULL && current->isr != previous.isr) {
+        event.kind = KAFKA_EVENT_ISR_CHANGED;
+        kafka_events_publish(model, &event);
+    }
+    return current;
+}
+
+static struct kafka_partition_log *ensure_log(const struct kafka_model *model, struct kafka_partition *partition)
+{
+    if (partition->log == NULL) {
+        partition->log = wmem_new0(model->scope, struct kafka_partition_log);
+    }
+    return partition->log;
+}
+
+void kafka_partition_set_watermark(const struct kafka_model *model, struct kafka_partition *partition, int64_t offset,
+                                   uint32_t frame)
+{
+    const struct kafka_log_offset watermark = {offset, frame, false};
+
+    kafka_list_add(&ensure_log(model, partition)->watermarks, model->scope, &watermark, sizeof watermark);
+}
+
+void kafka_partition_set_written(const struct kafka_model *model, struct kafka_partition *partition, int64_t end,
+                                 uint32_t frame)
+{
+    ensure_log(model, partition)->written = (struct kafka_log_offset){end, frame, false};
+}
+
+static struct kafka_log_offset later(struct kafka_log_offset one, struct kafka_log_offset other)
+{
+    return other.frame > one.frame ? other : one;
+}
+
+/* Considers only this form of the partition, which may be NULL. */
+static struct kafka_log_offset own_watermark(const struct kafka_partition *partition, uint32_t frame)
+{
+    wmem_array_t *list = partition != NULL && partition->log != NULL ? partition->log->watermarks : NULL;
+    const struct kafka_log_offset *all = list != NULL ? wmem_array_get_raw(list) : NULL;
+    uint32_t next = kafka_list_count(list);
+
+    if (all != NULL && all[next - 1].frame > frame) {
+        KAFKA_LOWER_BOUND(next, kafka_list_count(list), all[next].frame <= frame);
+    }
+    return all != NULL && next > 0 ? all[next - 1] : (struct kafka_log_offset){0};
+}
+
+struct kafka_log_offset kafka_partition_watermark(const struct kafka_partition *partition, uint32_t frame)
+{
+    const struct kafka_topic *topic = partition->topic;
+    wmem_array_t *ids = kafka_topic_ids_of(kafka_topic_named(topic));
+    const struct kafka_topic *source = NULL; /* the ID that links the forms */
+    struct kafka_log_offset linked = {0};
+
+    if (topic != NULL && topic->ref.is_id) {
+        if (kafka_list_count(ids) == 1) {
+            source = topic;
+            linked = own_watermark(kafka_partition_other(partition), frame);
+        }
+    } else if (kafka_list_count(ids) > MAX_IDS) {
+        return linked;
+    } else {
+        for (uint32_t i = 0; i < kafka_list_count(ids); i++) {
+            const struct kafka_topic *id = *(const struct kafka_topic **)wmem_array_index(ids, i);
+            const struct kafka_log_offset found = own_watermark(kafka_partition_in(partition, id), frame);
+            if (found.frame == 0 || id == source || kafka_topic_named(id) != topic) {
+                continue;
+            }
+            if (source != NULL) {
+                return (struct kafka_log_offset){0};
+            }
+            source = id;
+            linked = found;
+        }
+    }
+    linked.is_inferred = kafka_topic_inferred_frame(source) != 0;
+    return later(own_watermark(partition, frame), linked);
+}
+
+struct kafka_log_offset kafka_partition_log_end(const struct kafka_partition *partition)
+{
+    const struct kafka_partition *forms[] = {partition, kafka_partition_other(partition)};
+    const struct kafka_log_offset watermark = kafka_partition_watermark(partition, UINT32_MAX);
+    struct kafka_log_offset written = {0};
+
+    for (size_t i = 0; i < G_N_ELEMENTS(forms); i++) {
+        if (forms[i] != NULL && forms[i]->log != NULL) {
+            written = later(written, forms[i]->log->written);
+        }
+    }
+    /* With acks=1, the high watermark trails the acknowledged offsets. */
+    return written.frame != 0 && written.offset > watermark.offset ? written : watermark;
+}
+
+struct kafka_log_offset kafka_partition_lag(const struct kafka_partition *partition, int64_t committed, uint32_t frame)
+{
+    struct kafka_log_offset lag = kafka_partition_watermark(partition, frame);
+
+    if (lag.frame == 0 || committed < 0 || committed > lag.offset) {
+        return (struct kafka_log_offset){0};
+    }
+    lag.offset -= committed;
+    return lag;
+}

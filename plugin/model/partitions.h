@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The leader, in-sync replicas and log end of each partition. Facts are stored with the form of the topic that reported
+ * them and read from both forms, so a name that is learned late, or withdrawn, needs no repair.
+ */
+#ifndef KAFKA_MODEL_PARTITIONS_H
+#define KAFKA_MODEL_PARTITIONS_H
+
+#include "model/model.h"
+#include "net/time.h"
+
+/* Value of kafka_leadership.leader if no message has named one. Kafka itself uses -1 for an offline partition. */
+#define KAFKA_LEADER_UNKNOWN (-2)
+
+struct kafka_leadership {
+    int32_t leader;     /* broker ID */
+    int32_t epoch;      /* leader epoch; -1 if unknown */
+    const int32_t *isr; /* broker IDs in ascending order, including the leader; NULL if unknown */
+    uint32_t isr_count;
+    uint32_t isr_frame; /* latest frame that listed the ISR; 0 if it is unknown */
+    uint32_t frame;     /* of the latest update; 0 if nothing is known */
+    /* For identifying brokers as the leaders of partitions (history/metadata.c): */
+    const struct kafka_client *recipient; /* NULL if addresses suffice */
+    nstime_t received;
+    bool is_disputed; /* another leader has been named since there was a recipient */
+};
+
+/* What a message reports about a partition's replicas. */
+struct kafka_leadership_update {
+    int32_t leader;     /* may be KAFKA_LEADER_UNKNOWN */
+    int32_t epoch;      /* -1 if absent */
+    const uint8_t *isr; /* big-endian 32-bit broker IDs; NULL if absent */
+    uint32_t isr_count;
+};
+
+/*
+ * Applies an update and publishes the changes. Under a topic ID, an update with an older leader epoch is stale and
+ * ignored. Returns the partition's own state. First pass only.
+ */
+struct kafka_leadership *kafka_partition_update(const struct kafka_model *model, struct kafka_partition *partition,
+                                                const struct kafka_leadership_update *update,
+                                                const struct kafka_frame_time *now);
+
+/* Returns the latest state; never NULL. */
+const struct kafka_leadership *kafka_partition_leadership(const struct kafka_partition *partition);
+
+/* Records the high watermark in a Fetch response. First pass only. */
+void kafka_partition_set_watermark(const struct kafka_model *model, struct kafka_partition *partition, int64_t offset,
+                                   uint32_t frame);
+
+/* Records that a leader has acknowledged the offsets below `end`. First pass only. */
+void kafka_partition_set_written(const struct kafka_model *model, struct kafka_partition *partition, int64_t end,
+                                 uint32_t frame);
+
+/* An offset of a partition, and where it was seen. */
+struct kafka_log_offset {
+    int64_t offset;
+    uint32_t frame;   /* 0 if the offset is unknown */
+    bool is_inferred; /* it was reported for the topic's other form, and the link is inferred */
+};
+
+/*
+ * Returns the latest high watermark up to and including `frame`, given the names known so far. It is unknown for a name
+ * under which several topic IDs had one by then. Any pass.
+ */
+struct kafka_log_offset kafka_partition_watermark(const struct kafka_partition *partition, uint32_t frame);
+
+/* Returns the lower bound for the log end that the latest high watermark and acknowledged write give. */
+struct kafka_log_offset kafka_partition_log_end(const struct kafka_partition *partition);
+
+/*
+ * Returns the distance from an offset committed in `frame` to the high watermark at that time, with the frame of the
+ * latter. It is unknown if the high watermark is below the offset, and therefore stale.
+ */
+struct kafka_log_offset kafka_partition_lag(const struct kafka_partition *partition, int64_t committed, uint32_t frame);
+
+#endif

@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Topics and partitions, interned for the lifetime of a capture.
+ *
+ * A message refers to a topic by name or by ID (KIP-516). Each of these forms is one immutable object, which is the
+ * right key for matching a response to its request. Once a name is learned for an ID, the two forms are linked:
+ *
+ * - kafka_topic_resolve() gives the object that identifies the topic. That is the ID, so a recreated topic is a new
+ *   object, and a name stands for its newest ID. An inferred name can be withdrawn, so there the ID stands for the
+ * name.
+ * - kafka_topic_other() gives the form under which state may have been stored before the link.
+ *
+ * The functions that take a topic or a partition accept NULL, and then return NULL or false.
+ */
+#ifndef KAFKA_MODEL_TOPICS_H
+#define KAFKA_MODEL_TOPICS_H
+
+#include "model/topic_ids.h"
+
+struct kafka_topic {
+    struct kafka_topic_ref ref;    /* points to an interned copy */
+    const char *text;              /* the name as valid UTF-8, or the ID in Kafka's text form */
+    struct kafka_topic_link *link; /* private */
+};
+
+/* Read the state with the functions in partitions.h, which also consider the topic's other form. */
+struct kafka_partition {
+    const struct kafka_topic *topic; /* NULL if the message names none */
+    int32_t index;                   /* negative if the message names none */
+    struct kafka_leadership *leadership;
+    struct kafka_partition_log *log;
+    struct kafka_follower *followers; /* private to history/fetch/followers.c */
+};
+
+struct kafka_topics;
+
+/* Allocates empty state that lives as long as `scope`. Borrows `ids`. */
+struct kafka_topics *kafka_topics_new(wmem_allocator_t *scope, struct kafka_topic_ids *ids);
+
+/* These update the names in topic_ids.h and link the two forms. First pass only. */
+void kafka_topics_add_name(struct kafka_topics *topics, const struct kafka_topic_mapping *mapping, uint32_t frame);
+void kafka_topics_infer_name(struct kafka_topics *topics, const struct kafka_topic *id,
+                             const struct kafka_topic_ref *name, uint32_t frame);
+
+/* Returns the topic in the given form, adding it if needed, or NULL if ref->bytes is NULL. */
+const struct kafka_topic *kafka_topic_intern(struct kafka_topics *topics, const struct kafka_topic_ref *ref);
+
+/* Returns the topic's identity, given the names known so far. */
+const struct kafka_topic *kafka_topic_resolve(const struct kafka_topic *topic);
+
+/* Returns the newest ID of a name, or the name of an ID that is its newest. NULL if there is no such link. */
+const struct kafka_topic *kafka_topic_other(const struct kafka_topic *topic);
+
+/* Returns the form to show: the name if that is known by now, otherwise `topic`. */
+const struct kafka_topic *kafka_topic_named(const struct kafka_topic *topic);
+
+/* Returns the frame that completed the evidence if `topic` is an ID whose name is inferred, otherwise 0. */
+uint32_t kafka_topic_inferred_frame(const struct kafka_topic *topic);
+
+/*
+ * Returns the IDs (const struct kafka_topic *) that a name has had, oldest first, or NULL. There are several if the
+ * topic was recreated or exists in several clusters. The list includes inferred links that were withdrawn.
+ */
+wmem_array_t *kafka_topic_ids_of(const struct kafka_topic *name);
+
+static inline bool kafka_topics_equal(const struct kafka_topic *one, const struct kafka_topic *other)
+{
+    return one == other || kafka_topic_resolve(one) == kafka_topic_resolve(other);
+}
+
+/* These return a partition, adding it if needed; never NULL. `topic` may be NULL. */
+struct kafka_partition *kafka_partition_get(struct kafka_topics *topics, const struct kafka_topic *topic,
+                                            int32_t index);
+struct kafka_partition *kafka_partition_intern(struct kafka_topics *topics, const struct kafka_partition_ref *ref);
+
+/* Returns the partition with the same index in `topic`, or NULL if there is no such object yet. */
+struct kafka_partition *kafka_partition_in(const struct kafka_partition *partition, const struct kafka_topic *topic);
+
+/* Like kafka_topic_resolve() and kafka_topic_other(). The latter returns NULL if that form was never interned. */
+const struct kafka_partition *kafka_partition_resolve(const struct kafka_partition *partition);
+struct kafka_partition *kafka_partition_other(const struct kafka_partition *partition);
+
+static inline bool kafka_partitions_equal(const struct kafka_partition *one, const struct kafka_partition *other)
+{
+    return one == other || kafka_partition_resolve(one) == kafka_partition_resolve(other);
+}
+
+/* Returns a reference that stays valid as long as the partition, which must not be NULL. */
+static inline struct kafka_partition_ref kafka_partition_to_ref(const struct kafka_partition *partition)
+{
+    return (struct kafka_partition_ref){partition->topic != NULL ? partition->topic->ref : (struct kafka_topic_ref){0},
+                                        partition->index};
+}
+
+/* Map key for the state of one producer in one partition. */
+struct kafka_producer_partition {
+    int64_t producer_id;
+    const struct kafka_partition *partition;
+};
+
+/* Hash and equality functions for maps keyed by struct kafka_producer_partition. */
+unsigned kafka_producer_partition_hash(const void *key);
+gboolean kafka_producer_partitions_equal(const void *a, const void *b);
+
+/* TRANSITIONAL: everything below is being replaced by the functions above. */
+static inline const struct kafka_topic *kafka_topic_intern_name(struct kafka_topics *topics,
+                                                                const struct kafka_topic_ref *ref)
+{
+    return kafka_topic_named(kafka_topic_intern(topics, ref));
+}
+
+#define kafka_topic_find kafka_topic_intern
+
+struct kafka_topic_cache {
+    const struct kafka_topic *topic;
+};
+
+static inline const struct kafka_topic *kafka_topic_intern_cached(struct kafka_topics *topics,
+                                                                  struct kafka_topic_cache *cache,
+                                                                  const struct kafka_topic_ref *ref)
+{
+    return cache->topic = kafka_topic_intern_name(topics, ref);
+}
+
+struct kafka_topic_partition {
+    const struct kafka_topic *topic;
+    int32_t partition;
+};
+
+static inline struct kafka_topic_partition kafka_named_partition(const struct kafka_partition *partition)
+{
+    return (struct kafka_topic_partition){kafka_topic_named(partition->topic), partition->index};
+}
+
+unsigned kafka_topic_partition_hash(const void *key);
+gboolean kafka_topic_partitions_equal(const void *a, const void *b);
+
+#endif
