@@ -35,6 +35,12 @@ if(NOT KAFKA_FUZZ)
     target_link_libraries(dump_records PRIVATE kafka_wire kafka_compiler)
 endif()
 
+# Prints the events and the model for tests/history.
+if(NOT KAFKA_FUZZ)
+    add_executable(dump_model history/dump_model.c)
+    target_link_libraries(dump_model PRIVATE kafka_history kafka_compiler)
+endif()
+
 # Prints Protobuf values as JSON for tests/wire/protobuf.
 if(NOT KAFKA_FUZZ)
     add_executable(dump_protobuf wire/protobuf/dump_protobuf.c)

@@ -11,7 +11,6 @@
 #include "history/auto_create.h"
 #include "history/fetch/response.h"
 #include "history/fetch/internal_topics.h"
-#include "history/fetch/lag.h"
 #include "findings/findings.h"
 #include "payload/store/store.h"
 #include "history/forwarded.h"
@@ -19,7 +18,6 @@
 #include "history/track.h"
 #include "containers/list.h"
 #include "history/group/members.h"
-#include "history/group/session_timeouts.h"
 #include "history/produce/acks.h"
 #include "history/produce/request.h"
 #include "history/produce/producers.h"
@@ -32,6 +30,10 @@
 #include "model/topics.h"
 #include "wire/record/record_set.h"
 #include "wire/record/topic_records.h"
+#include "history/group/offsets.h"
+#include "model/partitions.h"
+#include "model/progress.h"
+#include "payload/store/registry.h"
 
 #define CONNECTIONS  4
 #define MAX_MESSAGES 64
@@ -135,13 +137,14 @@ static void query_partition(const struct query *query, const struct kafka_partit
     if (exchange == NULL) {
         return;
     }
-    const struct kafka_ack *ack = kafka_acks_find(history, exchange->acks, partition_ref);
+    const struct kafka_partition *partition = kafka_partition_intern(history->model->topics, partition_ref);
+const struct kafka_ack *ack = kafka_acks_find(exchange->acks, partition);
     REQUIRE(ack == NULL || ((ack->error == 0 || ack->base_offset == -1) &&
-                            ack->topic_partition.partition == partition_ref->partition));
-    REQUIRE(kafka_sent_offsets(history, exchange->sent, partition_ref) >= 0);
+                            ack->partition == partition));
+    REQUIRE(kafka_sent_offsets(exchange->sent, partition) >= 0);
     if (exchange->state != NULL && exchange->state->fetch.session != NULL) {
         uint32_t since = kafka_session_find_added_frame(history->sessions, exchange->state->fetch.session,
-                                                        &partition_ref->topic, partition_ref->partition);
+                                                        partition);
         REQUIRE(since <= exchange->request_frame);
     }
 }
@@ -175,8 +178,7 @@ static void query_session(const struct kafka_history *history, const struct kafk
         for (uint32_t topic = 0; topic < list->topic_count; topic++) {
             REQUIRE(list->topics[topic].end > at && list->topics[topic].end <= list->count);
             for (; at < list->topics[topic].end; at++) {
-                REQUIRE(kafka_session_find_added_frame(history->sessions, use, &list->topics[topic].topic->ref,
-                                                       list->partitions[at]) != 0);
+                REQUIRE(kafka_session_find_added_frame(history->sessions, use, kafka_partition_get(history->model->topics, list->topics[topic].topic, list->partitions[at])) != 0);
             }
         }
         REQUIRE(at == list->count);
@@ -232,8 +234,13 @@ static void query_state(const struct query *query, const struct kafka_exchange_s
         touch_bytes(created->topic->ref.bytes, created->topic->ref.length);
     }
     for (uint32_t i = 0; i < kafka_list_count(state->commits); i++) {
-        REQUIRE(((struct kafka_commit_lag *)wmem_array_index(state->commits, i))->frame <=
-                query->exchange->request_frame);
+        const struct kafka_group_offset *commit = wmem_array_index(state->commits, i);
+const struct kafka_log_offset lag = kafka_partition_lag(commit->partition, commit->offset, query->exchange->request_frame);
+REQUIRE(lag.offset >= 0 && lag.frame <= query->exchange->request_frame);
+if (commit->group != NULL) {
+const struct kafka_member *owner = kafka_group_progress(query->history->model, commit->group, commit->partition).owner;
+REQUIRE(owner == NULL || owner->group == commit->group);
+}
     }
     for (size_t i = 0; state->secrets != NULL && i < state->secrets->count; i++) {
         touch_bytes(state->secrets->all[i].bytes, state->secrets->all[i].length);
@@ -251,18 +258,21 @@ static void query_state(const struct query *query, const struct kafka_exchange_s
 /* Queries the membership changes that could explain an error returned to the requesting member. */
 static void query_members(const struct query *query, const struct kafka_identity *identity)
 {
-    const struct kafka_members *members = query->history->members;
+    if (identity->group == NULL) {
+return;
+}
+
     const struct kafka_member_ref ref = {
-        .group = &identity->names[KAFKA_IDENTITY_GROUP_ID],
+        .group = identity->group,
         .member = &identity->names[KAFKA_IDENTITY_MEMBER_ID],
         .connection = query->message->connection,
         .frame = query->message->arrival.last.frame,
     };
     const struct kafka_member_event *explanations[] = {
-        kafka_members_find_leave(members, &ref),
-        kafka_members_find_fencing_join(members, &ref),
-        kafka_members_find_rebalance_cause(members, &ref),
-        kafka_members_find_other_join(members, &ref),
+        kafka_members_find_leave(&ref),
+        kafka_members_find_fencing_join(&ref),
+        kafka_members_find_rebalance_cause(&ref),
+        kafka_members_find_other_join(&ref),
     };
 
     for (size_t i = 0; i < sizeof explanations / sizeof *explanations; i++) {
@@ -303,7 +313,7 @@ static void query_exchange(const struct query *query)
     }
     if (!query->message->to_broker) {
         query_times(query);
-        if (identity != NULL && identity->names[KAFKA_IDENTITY_GROUP_ID].length > 0) {
+        if (identity != NULL &identity->group.length > 0) {
             query_members(query, identity);
         }
     }
@@ -346,8 +356,10 @@ static void query_message(struct kafka_history *history, const struct kafka_rece
         (message->to_broker ? kafka_find_request_body(&message->bytes, &body)
                             : kafka_find_response_body(&message->bytes, api, exchange->api_version, &body))) {
         (void)kafka_walk_partitions(&body, on_leaf, &query);
-        const struct kafka_set_source source = {history, message->connection, exchange, body, 0, is_later_pass};
-        check_sets(kafka_record_sets(history->scope, &source), query.topic);
+        struct kafka_decoded *decoded = kafka_decoded_new(history->scope, history, &message->arrival.last);
+decoded->is_later_pass = is_later_pass;
+kafka_decoded_set_pdu(decoded, message->connection, message->pdu, &message->bytes, NULL);
+check_sets(kafka_record_sets(decoded), query.topic);
     }
 }
 
@@ -452,7 +464,7 @@ static void advance_clock(nstime_t *now, uint8_t exponent)
     }
 }
 
-static void run_detectors(const struct capture *capture, const struct kafka_received_pdu *message)
+static void track_and_detect(const struct capture *capture, const struct kafka_received_pdu *message)
 {
     const struct kafka_findings_packet packet = {
         .pool = wmem_allocator_new(WMEM_ALLOCATOR_SIMPLE),
@@ -461,7 +473,9 @@ static void run_detectors(const struct capture *capture, const struct kafka_rece
         .max_items = 1000,
     };
 
-    kafka_findings_track(capture->findings, &packet, message->connection, message->pdu, &message->bytes);
+    const struct kafka_decoded *decoded = kafka_track(capture->history, packet.pool, message);
+kafka_registry_track(decoded);
+kafka_findings_track(capture->findings, &packet, decoded);
     wmem_destroy_allocator(packet.pool);
 }
 
@@ -509,8 +523,7 @@ static void track(struct capture *capture, const struct spec *spec, const struct
     }
     message->pdu = kafka_pdu_store(message->connection, message->arrival.last.frame, kind, 0);
     message->pdu->exchange = exchange;
-    kafka_track(capture->history, message);
-    run_detectors(capture, message);
+    track_and_detect(capture, message);
     query_message(capture->history, message, false);
     free((void *)message->bytes.data);
     message->bytes = copy_captured(&bytes);

@@ -7,8 +7,8 @@
 
 #include <wsutil/wmem/wmem.h>
 
-#include "history/message_info.h"
 #include "wire/partitions.h"
+#include "history/decoded.h"
 
 /* cmocka setup function. Stores the capture's wmem_allocator_t in *state. */
 static inline int setup_capture(void **state)
@@ -49,10 +49,40 @@ static inline struct kafka_message_info make_info(const struct builder *body, in
     };
 }
 
+/* Like make_info(), for a whole message from an unknown sender on a new connection. */
+static inline struct kafka_decoded *make_message(struct kafka_history *history, const struct builder *body,
+                                                 int16_t api_key, bool is_request, int16_t version, uint32_t frame)
+{
+    const struct kafka_message_info info = make_info(body, api_key, is_request, version, frame);
+    struct kafka_decoded *message = kafka_decoded_new(history->scope, history, &info.at);
+
+    message->info = info;
+    message->connection = kafka_connection_new(history->scope);
+    message->exchange = wmem_new0(history->scope, struct kafka_exchange);
+    return message;
+}
+
+/* Returns the sender of a request that names a group and a member, either of which may be NULL. */
+static inline struct kafka_identity *make_sender(struct kafka_history *history, const char *group, const char *member)
+{
+    struct kafka_identity *sender = wmem_new0(history->scope, struct kafka_identity);
+
+    sender->names[KAFKA_IDENTITY_GROUP_ID] = kafka_name_of(group);
+    sender->names[KAFKA_IDENTITY_MEMBER_ID] = kafka_name_of(member);
+    kafka_model_identify(history->model, sender, &(struct kafka_endpoint){0});
+    return sender;
+}
+
 /* Returns a reference to a topic by name. The name is not copied. */
 static inline struct kafka_topic_ref make_topic_ref(const char *name)
 {
     return (struct kafka_topic_ref){(const uint8_t *)name, strlen(name), false};
+}
+
+static inline struct kafka_partition *make_partition(const struct kafka_history *history, const char *topic,
+                                                     int32_t index)
+{
+    return kafka_partition_intern(history->model->topics, &(struct kafka_partition_ref){make_topic_ref(topic), index});
 }
 
 #endif

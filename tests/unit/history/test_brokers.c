@@ -3,8 +3,7 @@
 #include "fixture.h"
 
 #include "model/brokers.h"
-#include "model/topic_ids.h"
-#include "model/topics.h"
+#include "history/metadata.h"
 
 #define PRODUCE          0
 #define METADATA         3
@@ -13,15 +12,15 @@
 
 struct cluster {
     struct kafka_brokers *brokers;
-    struct kafka_identity identity;
+    struct kafka_history *history;
     uint32_t frame;
 };
 
 static struct cluster make_cluster(void **state)
 {
-    wmem_allocator_t *scope = *state;
+    struct kafka_history *history = kafka_history_new(*state);
 
-    return (struct cluster){.brokers = kafka_brokers_new(scope, kafka_topics_new(scope, kafka_topic_ids_new(scope)))};
+    return (struct cluster){.brokers = history->model->brokers, .history = history};
 }
 
 /* Returns the endpoint 10.0.0.<last_octet>:9092. */
@@ -33,9 +32,12 @@ static struct kafka_broker_peer make_endpoint(uint8_t last_octet)
 static void track(struct cluster *cluster, struct kafka_broker_peer *endpoint, const struct builder *body,
                   int16_t api_key, int16_t version)
 {
-    const struct kafka_message_info info = make_info(body, api_key, false, version, ++cluster->frame);
+    const struct kafka_decoded *response =
+        make_message(cluster->history, body, api_key, false, version, ++cluster->frame);
 
-    kafka_brokers_track(cluster->brokers, endpoint, &info, &cluster->identity);
+    response->connection->broker = *endpoint;
+    kafka_metadata_track(response);
+    *endpoint = response->connection->broker;
 }
 
 static void find_coordinator(struct cluster *cluster, struct kafka_broker_peer *endpoint, int id, const char *host,

@@ -12,7 +12,7 @@
 
 struct client {
     wmem_allocator_t *scope;
-    const struct kafka_identity *identities;
+    struct kafka_identity *identities;
     struct kafka_name user;
 };
 

@@ -7,23 +7,26 @@
 #define JOIN_GROUP  11
 #define LEAVE_GROUP 13
 
-static struct kafka_name make_name(const char *text)
+static struct kafka_decoded *make_request(struct kafka_history *history, const struct builder *body, int16_t api_key,
+                                          uint32_t frame)
 {
-    return (struct kafka_name){text[0] != '\0' ? (const uint8_t *)text : NULL, strlen(text)};
+    struct kafka_decoded *request = make_message(history, body, api_key, true, 0, frame);
+
+    request->sender = make_sender(history, "billing", NULL);
+    return request;
 }
 
-static struct kafka_member_event *leave(struct kafka_members *members, const char *member, uint32_t frame)
+static struct kafka_member_event *leave(struct kafka_history *history, const char *member, uint32_t frame)
 {
     struct builder body = {.size = 0};
 
     put_string(&body, "billing");
     put_string(&body, member);
-    const struct kafka_message_info info = make_info(&body, LEAVE_GROUP, true, 0, frame);
-    return kafka_members_track(members, &info, NULL, NULL);
+    return kafka_members_track(make_request(history, &body, LEAVE_GROUP, frame));
 }
 
 /* Tracks a JoinGroup request with one protocol, and its response in the next frame. */
-static struct kafka_member_event *join(struct kafka_members *members, const char *member, const char *protocol,
+static struct kafka_member_event *join(struct kafka_history *history, const char *member, const char *protocol,
                                        uint32_t frame)
 {
     struct builder body = {.size = 0};
@@ -36,68 +39,66 @@ static struct kafka_member_event *join(struct kafka_members *members, const char
     put32(&body, 1);
     put_string(&body, protocol);
     put32(&body, 0);
-    struct kafka_message_info info = make_info(&body, JOIN_GROUP, true, 0, frame);
-    struct kafka_member_event *joining = kafka_members_track(members, &info, NULL, NULL);
+    struct kafka_member_event *joining = kafka_members_track(make_request(history, &body, JOIN_GROUP, frame));
     put16(&response, 0);
     put32(&response, 1);
     put_string(&response, protocol);
     put_string(&response, "leader");
     put_string(&response, member);
     put32(&response, 0);
-    info = make_info(&response, JOIN_GROUP, false, 0, frame + 1);
-    kafka_members_track_response(members, &info, joining);
+    kafka_members_track_response(make_message(history, &response, JOIN_GROUP, false, 0, frame + 1), joining);
     return joining;
 }
 
 static void test_member_left(void **state)
 {
-    struct kafka_members *members = kafka_members_new(*state);
-    const struct kafka_name group = make_name("billing");
-    const struct kafka_name other_group = make_name("orders");
-    const struct kafka_name member = make_name("one");
-    struct kafka_member_ref ref = {.group = &group, .member = &member, .frame = 9};
+    struct kafka_history *history = kafka_history_new(*state);
+    const struct kafka_group *group = make_sender(history, "billing", NULL)->group;
 
-    const struct kafka_member_event *first = leave(members, "one", 3);
-    leave(members, "two", 5);
-    assert_ptr_equal(kafka_members_find_leave(members, &ref), first);
+    const struct kafka_name member = kafka_name_of("one");
+    struct kafka_member_ref ref = {.group = group, .member = &member, .frame = 9};
+
+    const struct kafka_member_event *first = leave(history, "one", 3);
+    leave(history, "two", 5);
+    assert_ptr_equal(kafka_members_find_leave(&ref), first);
     /* Only earlier frames are considered. */
     ref.frame = 3;
-    assert_null(kafka_members_find_leave(members, &ref));
+    assert_null(kafka_members_find_leave(&ref));
     /* Other groups are not considered. */
     ref.frame = 9;
-    ref.group = &other_group;
-    assert_null(kafka_members_find_leave(members, &ref));
+    ref.group = make_sender(history, "orders", NULL)->group;
+    assert_null(kafka_members_find_leave(&ref));
 }
 
 static void test_other_members(void **state)
 {
-    struct kafka_members *members = kafka_members_new(*state);
-    const struct kafka_name group = make_name("billing");
-    const struct kafka_name member = make_name("one");
-    const struct kafka_member_ref ref = {.group = &group, .member = &member, .frame = 9};
+    struct kafka_history *history = kafka_history_new(*state);
+    const struct kafka_group *group = make_sender(history, "billing", NULL)->group;
+    const struct kafka_name member = kafka_name_of("one");
+    const struct kafka_member_ref ref = {.group = group, .member = &member, .frame = 9};
 
-    const struct kafka_member_event *two = join(members, "two", "range", 1);
-    const struct kafka_member_event *one = join(members, "one", "sticky", 5);
+    const struct kafka_member_event *two = join(history, "two", "range", 1);
+    const struct kafka_member_event *one = join(history, "one", "sticky", 5);
     assert_string_equal(one->protocols, "sticky");
-    assert_ptr_equal(kafka_members_find_other_join(members, &ref), two);
-    assert_ptr_equal(kafka_members_find_rebalance_cause(members, &ref), two);
+    assert_ptr_equal(kafka_members_find_other_join(&ref), two);
+    assert_ptr_equal(kafka_members_find_rebalance_cause(&ref), two);
 }
 
 /* A member ID that starts with a NUL byte must not match the empty member ID. */
 static void test_member_id_with_leading_nul(void **state)
 {
-    struct kafka_members *members = kafka_members_new(*state);
+    struct kafka_history *history = kafka_history_new(*state);
     struct builder body = {.size = 0};
-    const struct kafka_name group = make_name("billing");
-    const struct kafka_name empty = make_name("");
-    const struct kafka_member_ref ref = {.group = &group, .member = &empty, .frame = 9};
+    const struct kafka_group *group = make_sender(history, "billing", NULL)->group;
+    const struct kafka_name empty = kafka_name_of("");
+    const struct kafka_member_ref ref = {.group = group, .member = &empty, .frame = 9};
 
     put_string(&body, "billing");
     put16(&body, 1);
     put8(&body, 0);
-    const struct kafka_message_info info = make_info(&body, LEAVE_GROUP, true, 0, 1);
-    const struct kafka_member_event *zero = kafka_members_track(members, &info, NULL, NULL);
-    assert_ptr_equal(kafka_members_find_rebalance_cause(members, &ref), zero);
+
+    const struct kafka_member_event *zero = kafka_members_track(make_request(history, &body, LEAVE_GROUP, 1));
+    assert_ptr_equal(kafka_members_find_rebalance_cause(&ref), zero);
 }
 
 int main(void)

@@ -4,29 +4,27 @@
 
 #include "containers/list.h"
 #include "history/produce/producers.h"
-#include "model/topic_ids.h"
 
 struct fixture {
-    struct kafka_producers *producers;
+    struct kafka_history *history;
     wmem_array_t *anomalies;
     uint32_t frame;
 };
 
 static struct fixture make_fixture(wmem_allocator_t *scope)
 {
-    return (struct fixture){.producers =
-                                kafka_producers_new(scope, kafka_topics_new(scope, kafka_topic_ids_new(scope)))};
+    return (struct fixture){.history = kafka_history_new(scope)};
 }
 
 /* Tracks a single-record batch in the next frame, using the frame number as its offset in the message. */
 static void add_batch(struct fixture *fixture, int64_t producer_id, const char *topic, int32_t partition,
                       int32_t sequence)
 {
-    struct kafka_partition_ref partition_ref = {make_topic_ref(topic), partition};
+
     struct kafka_batch batch = {.producer_id = producer_id, .base_sequence = sequence, .record_count = 1};
 
     fixture->frame++;
-    kafka_producers_track_batch(fixture->producers, &partition_ref, &batch,
+    kafka_producers_track_batch(fixture->history->producers, make_partition(fixture->history, topic, partition), &batch,
                                 &(struct kafka_exchange){.request_frame = fixture->frame}, fixture->frame,
                                 &fixture->anomalies);
 }

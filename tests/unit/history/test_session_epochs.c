@@ -3,7 +3,6 @@
 #include "fixture.h"
 
 #include "history/fetch/sessions.h"
-#include "model/topic_ids.h"
 #include "wire/session.h"
 
 #define FETCH       1
@@ -11,7 +10,8 @@
 
 struct client {
     struct kafka_sessions *sessions;
-    struct kafka_connection_sessions *connection_sessions;
+    struct kafka_history *history;
+    struct kafka_connection *connection;
     uint32_t frame; /* frame number of the latest request */
 };
 
@@ -24,9 +24,10 @@ struct fetch_partition {
 
 static struct client open_client(wmem_allocator_t *scope)
 {
-    struct kafka_topics *topics = kafka_topics_new(scope, kafka_topic_ids_new(scope));
+    struct kafka_history *history = kafka_history_new(scope);
 
-    return (struct client){.sessions = kafka_sessions_new(scope, topics)};
+    return (struct client){
+        .history = history, .sessions = history->sessions, .connection = kafka_connection_new(scope)};
 }
 
 /* Tracks a Fetch v7 request that has a separate topic entry for each partition. */
@@ -58,8 +59,9 @@ static struct kafka_fetch_request fetch(struct client *client, int32_t id, int32
         put32(&body, 1);
         put32(&body, forgotten[i].partition);
     }
-    struct kafka_message_info info = make_info(&body, FETCH, true, 7, ++client->frame);
-    return kafka_sessions_track_request(client->sessions, &client->connection_sessions, &info);
+    struct kafka_decoded *request = make_message(client->history, &body, FETCH, true, 7, ++client->frame);
+    request->connection = client->connection;
+    return kafka_sessions_track_request(request);
 }
 
 /* Tracks the response to `request` and asserts that it belongs to a session. */
@@ -67,7 +69,7 @@ static void receive_response(struct client *client, const struct kafka_fetch_req
                              int32_t id)
 {
     assert_true(
-        kafka_sessions_track_response(client->sessions, client->connection_sessions, request->session, error, id));
+        kafka_sessions_track_response(client->sessions, client->connection->sessions, request->session, error, id));
 }
 
 static const struct fetch_partition first[] = {{"orders", 0, 10}, {"payments", 0, 20}, {"orders", 1, 30}};
@@ -75,31 +77,29 @@ static const struct fetch_partition first[] = {{"orders", 0, 10}, {"payments", 0
 static void test_fetch_offsets(void **state)
 {
     struct client client = open_client(*state);
-    const struct kafka_partition_ref partition_ref = {make_topic_ref("orders"), 1};
-    const struct kafka_partition_ref other = {make_topic_ref("orders"), 2};
+    const struct kafka_partition *partition = make_partition(client.history, "orders", 1);
+    const struct kafka_partition *other = make_partition(client.history, "orders", 2);
     int64_t offset = 0;
 
     struct kafka_fetch_request initial = fetch(&client, 0, 0, first, 3, NULL, 0);
     assert_int_equal(initial.max_wait, 500);
-    assert_true(
-        kafka_sessions_fetch_offset(client.sessions, initial.session, initial.offsets, &partition_ref, &offset));
+    assert_true(kafka_sessions_fetch_offset(client.sessions, initial.session, initial.offsets, partition, &offset));
     assert_int_equal(offset, 30);
-    assert_false(kafka_sessions_fetch_offset(client.sessions, initial.session, initial.offsets, &other, &offset));
+    assert_false(kafka_sessions_fetch_offset(client.sessions, initial.session, initial.offsets, other, &offset));
     receive_response(&client, &initial, 0, 7);
     /* A later request for the same partition overwrites the earlier fetch offset. */
     struct kafka_fetch_request next = fetch(&client, 7, 1, &(struct fetch_partition){"orders", 1, 31}, 1, NULL, 0);
-    assert_false(
-        kafka_sessions_fetch_offset(client.sessions, initial.session, initial.offsets, &partition_ref, &offset));
-    assert_true(kafka_sessions_fetch_offset(client.sessions, next.session, next.offsets, &partition_ref, &offset));
+    assert_false(kafka_sessions_fetch_offset(client.sessions, initial.session, initial.offsets, partition, &offset));
+    assert_true(kafka_sessions_fetch_offset(client.sessions, next.session, next.offsets, partition, &offset));
     assert_int_equal(offset, 31);
     /* Without a session, the offsets come from the request alone. */
     struct kafka_fetch_request sessionless = fetch(&client, 0, -1, first, 3, NULL, 0);
     assert_null(sessionless.session);
-    assert_true(kafka_sessions_fetch_offset(client.sessions, sessionless.session, sessionless.offsets, &partition_ref,
-                                            &offset));
+    assert_true(
+        kafka_sessions_fetch_offset(client.sessions, sessionless.session, sessionless.offsets, partition, &offset));
     assert_int_equal(offset, 30);
     assert_false(
-        kafka_sessions_fetch_offset(client.sessions, sessionless.session, sessionless.offsets, &other, &offset));
+        kafka_sessions_fetch_offset(client.sessions, sessionless.session, sessionless.offsets, other, &offset));
 }
 
 static void test_epochs(void **state)
@@ -136,7 +136,7 @@ static void test_rejected_and_evicted_sessions(void **state)
     struct client client = open_client(*state);
     struct kafka_fetch_request rejected = fetch(&client, 0, 0, first, 3, NULL, 0);
 
-    assert_false(kafka_sessions_track_response(client.sessions, client.connection_sessions, rejected.session, 0, 0));
+    assert_false(kafka_sessions_track_response(client.sessions, client.connection->sessions, rejected.session, 0, 0));
     struct kafka_fetch_request initial = fetch(&client, 0, 0, first, 3, NULL, 0);
     receive_response(&client, &initial, 0, 7);
     struct kafka_fetch_request next = fetch(&client, 7, 1, NULL, 0, NULL, 0);
@@ -170,8 +170,10 @@ static struct kafka_fetch_request share_fetch(struct client *client, const char 
     put8(&body, 0);
     put_uvarint(&body, 1);
     put8(&body, 0);
-    struct kafka_message_info info = make_info(&body, SHARE_FETCH, true, 1, ++client->frame);
-    return kafka_sessions_track_request(client->sessions, &client->connection_sessions, &info);
+    struct kafka_decoded *request = make_message(client->history, &body, SHARE_FETCH, true, 1, ++client->frame);
+    request->sender = make_sender(client->history, "group", member);
+    request->connection = client->connection;
+    return kafka_sessions_track_request(request);
 }
 
 /* Each group member has its own share session. */

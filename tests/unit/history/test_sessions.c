@@ -3,7 +3,6 @@
 #include "fixture.h"
 
 #include "history/fetch/sessions.h"
-#include "model/topic_ids.h"
 
 #define FETCH   1
 #define VERSION 7 /* first version with sessions */
@@ -12,16 +11,18 @@
 
 struct client {
     struct kafka_sessions *sessions;
-    struct kafka_connection_sessions *connection_sessions;
+    struct kafka_history *history;
+    struct kafka_connection *connection;
     uint32_t frame;
     size_t missing; /* bytes missing from the capture at the end of each request */
 };
 
 static struct client open_client(wmem_allocator_t *scope)
 {
-    struct kafka_topics *topics = kafka_topics_new(scope, kafka_topic_ids_new(scope));
+    struct kafka_history *history = kafka_history_new(scope);
 
-    return (struct client){kafka_sessions_new(scope, topics), NULL, 0, 0};
+    return (struct client){
+        .history = history, .sessions = history->sessions, .connection = kafka_connection_new(scope)};
 }
 
 /* Tracks a Fetch request that adds one partition and forgets another. A negative partition is omitted. */
@@ -52,12 +53,12 @@ static struct kafka_session_snapshot *fetch(struct client *client, int epoch, co
         put32(&body, 1);
         put32(&body, forgotten);
     }
-    struct kafka_message_info info = make_info(&body, FETCH, true, VERSION, ++client->frame);
-    info.body.cursor.captured -= client->missing;
-    struct kafka_session_snapshot *use =
-        kafka_sessions_track_request(client->sessions, &client->connection_sessions, &info).session;
+    struct kafka_decoded *request = make_message(client->history, &body, FETCH, true, VERSION, ++client->frame);
+    request->connection = client->connection;
+    request->info.body.cursor.captured -= client->missing;
+    struct kafka_session_snapshot *use = kafka_sessions_track_request(request).session;
     if (epoch == 0) {
-        assert_true(kafka_sessions_track_response(client->sessions, client->connection_sessions, use, 0, SESSION));
+        assert_true(kafka_sessions_track_response(client->sessions, client->connection->sessions, use, 0, SESSION));
     }
     return use;
 }
@@ -109,10 +110,13 @@ static void test_sliding_partition_set(void **state)
         assert_partitions(&client, uses[i], i - WINDOW + 1, WINDOW);
     }
     assert_partitions(&client, uses[0], 0, 1);
-    struct kafka_topic_ref orders = make_topic_ref("orders");
-    assert_int_equal(kafka_session_find_added_frame(client.sessions, uses[50], &orders, 45), 46);
-    assert_int_equal(kafka_session_find_added_frame(client.sessions, uses[50], &orders, 40), 0);
-    assert_int_equal(kafka_session_find_added_frame(client.sessions, uses[50], &orders, 51), 0);
+
+    assert_int_equal(
+        kafka_session_find_added_frame(client.sessions, uses[50], make_partition(client.history, "orders", 45)), 46);
+    assert_int_equal(
+        kafka_session_find_added_frame(client.sessions, uses[50], make_partition(client.history, "orders", 40)), 0);
+    assert_int_equal(
+        kafka_session_find_added_frame(client.sessions, uses[50], make_partition(client.history, "orders", 51)), 0);
     /* Forget a partition, then add it back. */
     assert_partitions(&client, fetch(&client, REQUESTS, "orders", -1, REQUESTS - 1), REQUESTS - WINDOW, WINDOW - 1);
     assert_partitions(&client, fetch(&client, REQUESTS + 1, "orders", REQUESTS - 1, -1), REQUESTS - WINDOW, WINDOW);

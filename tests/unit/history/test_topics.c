@@ -10,6 +10,18 @@
 
 static const uint8_t id[KAFKA_UUID_SIZE] = {1, 2, 3, [15] = 7};
 
+struct naming {
+    struct kafka_topic_ids *ids;
+    uint32_t frame;
+};
+
+static void add_name(void *context, const struct kafka_topic_mapping *mapping)
+{
+    const struct naming *naming = context;
+
+    kafka_topic_ids_add(naming->ids, mapping, naming->frame);
+}
+
 /* Tracks a DeleteTopics v6 response that maps `id` to `name`. */
 static void track_name(struct kafka_topic_ids *ids, const char *name, uint32_t frame)
 {
@@ -25,7 +37,7 @@ static void track_name(struct kafka_topic_ids *ids, const char *name, uint32_t f
     put8(&body, 0);
     put8(&body, 0);
     struct kafka_message_info info = make_info(&body, DELETE_TOPICS, false, 6, frame);
-    kafka_topic_ids_track(ids, &info.body, frame);
+    kafka_find_topic_names(&info.body, add_name, &(struct naming){ids, frame});
 }
 
 static void test_name_lookup(void **state)
@@ -100,39 +112,21 @@ static void test_interning(void **state)
     struct kafka_topic_ref other = make_topic_ref("order");
     struct kafka_topic_ref none = {0};
 
-    assert_null(kafka_topic_find(topics, &ref));
     const struct kafka_topic *topic = kafka_topic_intern(topics, &ref);
     memset(name, 'x', sizeof name - 1);
     struct kafka_topic_ref same = make_topic_ref("orders");
-    assert_ptr_equal(kafka_topic_find(topics, &same), topic);
+
     assert_ptr_equal(kafka_topic_intern(topics, &same), topic);
     assert_ptr_not_equal(kafka_topic_intern(topics, &other), topic);
     assert_null(kafka_topic_intern(topics, &none));
-    assert_null(kafka_topic_intern_name(topics, &none));
-}
-
-static void test_id_and_name_are_one_topic(void **state)
-{
-    struct kafka_topic_ids *ids = kafka_topic_ids_new(*state);
-    struct kafka_topics *topics = kafka_topics_new(*state, ids);
-    struct kafka_topic_ref by_name = make_topic_ref("orders");
-    struct kafka_topic_ref by_id = {id, sizeof id, true};
-
-    assert_ptr_not_equal(kafka_topic_intern_name(topics, &by_id), kafka_topic_intern_name(topics, &by_name));
-    track_name(ids, "orders", 3);
-    assert_ptr_equal(kafka_topic_intern_name(topics, &by_id), kafka_topic_intern_name(topics, &by_name));
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        CAPTURE_TEST(test_name_lookup),
-        CAPTURE_TEST(test_conflicting_names),
-        CAPTURE_TEST(test_fallback_names),
-        CAPTURE_TEST(test_reserved_ids),
-        CAPTURE_TEST(test_versions_with_mappings),
-        CAPTURE_TEST(test_interning),
-        CAPTURE_TEST(test_id_and_name_are_one_topic),
+        CAPTURE_TEST(test_name_lookup),  CAPTURE_TEST(test_conflicting_names),      CAPTURE_TEST(test_fallback_names),
+        CAPTURE_TEST(test_reserved_ids), CAPTURE_TEST(test_versions_with_mappings), CAPTURE_TEST(test_interning),
+
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

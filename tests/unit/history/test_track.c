@@ -4,7 +4,6 @@
 
 #include "history/track.h"
 #include "history/fetch/response.h"
-#include "history/fetch/lag.h"
 #include "containers/list.h"
 #include "history/produce/acks.h"
 #include "history/produce/request.h"
@@ -12,6 +11,8 @@
 #include "history/exchange_state.h"
 #include "history/produce/transactions.h"
 #include "wire/header.h"
+#include "history/group/offsets.h"
+#include "model/partitions.h"
 
 struct fixture {
     struct kafka_history *history;
@@ -40,7 +41,7 @@ static void track(struct fixture *fixture, struct kafka_exchange *exchange, bool
         .bytes = {.data = frame->data, .offset = KAFKA_LENGTH_SIZE, .limit = frame->size, .captured = frame->size},
         .to_broker = is_request,
     };
-    kafka_track(fixture->history, &message);
+    (void)kafka_track(fixture->history, fixture->history->scope, &message);
 }
 
 /* Sends a request with a v1 header. */
@@ -115,10 +116,8 @@ static void test_produce(void **state)
     assert_int_equal(anomaly->report.status, KAFKA_PRODUCER_GAP);
     assert_int_equal(anomaly->report.frame, 1);
 
-    struct kafka_partition_ref partition_ref = {{.bytes = (const uint8_t *)"orders", .length = strlen("orders")}, 0};
-    assert_int_equal(kafka_sent_offsets(fixture.history, first->sent, &partition_ref), 2);
-    partition_ref.partition = 1;
-    assert_int_equal(kafka_sent_offsets(fixture.history, first->sent, &partition_ref), 0);
+    assert_int_equal(kafka_sent_offsets(first->sent, make_partition(fixture.history, "orders", 0)), 2);
+    assert_int_equal(kafka_sent_offsets(first->sent, make_partition(fixture.history, "orders", 1)), 0);
 }
 
 /* A response may list partitions in any order. Only accepted ones get a base offset and log append time. */
@@ -145,7 +144,6 @@ static void test_acknowledged_offsets(void **state)
         put8(&body, 0);
     }
     struct kafka_exchange *exchange = send_request(&fixture, KAFKA_API_PRODUCE, 3, &body);
-    const struct kafka_topic_ref orders = {.bytes = (const uint8_t *)"orders", .length = strlen("orders")};
     const struct kafka_ack *acks[3];
     assert_null(exchange->acks);
 
@@ -162,8 +160,8 @@ static void test_acknowledged_offsets(void **state)
     put32(&body, 0);
     receive_response(&fixture, exchange, &body);
     for (int i = 0; i < 3; i++) {
-        const struct kafka_partition_ref partition_ref = {orders, i};
-        acks[i] = kafka_acks_find(fixture.history, exchange->acks, &partition_ref);
+
+        acks[i] = kafka_acks_find(exchange->acks, make_partition(fixture.history, "orders", i));
     }
     assert_int_equal(acks[0]->base_offset, 7);
     assert_int_equal(acks[1]->base_offset, -1);
@@ -218,9 +216,10 @@ static void test_fetch_and_commit(void **state)
     put64(&body, 12);
     put_string(&body, NULL);
     const struct kafka_exchange *commit = send_request(&fixture, KAFKA_API_OFFSET_COMMIT, 0, &body);
-    const struct kafka_commit_lag *lag = wmem_array_index(commit->state->commits, 0);
-    assert_int_equal(lag->lag, 13);
-    assert_int_equal(lag->frame, 2);
+    const struct kafka_group_offset *offset = wmem_array_index(commit->state->commits, 0);
+    const struct kafka_log_offset lag = kafka_partition_lag(offset->partition, offset->offset, commit->request_frame);
+    assert_int_equal(lag.offset, 13);
+    assert_int_equal(lag.frame, 2);
 }
 
 /* Most messages have nothing to track and must not allocate state. */

@@ -3,7 +3,6 @@
 #include "fixture.h"
 
 #include "containers/list.h"
-#include "model/topic_ids.h"
 #include "history/produce/transaction_log.h"
 #include "history/produce/transactions.h"
 
@@ -18,17 +17,16 @@
 
 struct broker {
     struct kafka_transactions *transactions;
-    struct kafka_transaction_log *log;
+    struct kafka_history *history;
     uint32_t frame; /* frame number of the latest message */
     size_t missing; /* bytes missing from the capture at the end of each message */
 };
 
 static struct broker open_broker(wmem_allocator_t *scope)
 {
-    struct kafka_topics *topics = kafka_topics_new(scope, kafka_topic_ids_new(scope));
-    struct kafka_transactions *transactions = kafka_transactions_new(scope);
+    struct kafka_history *history = kafka_history_new(scope);
 
-    return (struct broker){transactions, kafka_transaction_log_new(scope, topics, transactions), 0, 0};
+    return (struct broker){history->transactions, history, 0, 0};
 }
 
 static struct kafka_message_info next_info(struct broker *broker, int16_t api_key, bool is_request,
@@ -246,8 +244,8 @@ static void acknowledge_batch(struct broker *broker, struct kafka_transaction *t
     put32(&body, 0);
     put16(&body, 0);
     put64(&body, offset);
-    struct kafka_message_info info = make_info(&body, PRODUCE, false, 0, ++broker->frame);
-    kafka_transaction_log_track_produce(broker->log, &info.body, transaction);
+    kafka_transaction_log_track_produce(make_message(broker->history, &body, PRODUCE, false, 0, ++broker->frame),
+                                        transaction);
 }
 
 /* Tracks a fetched marker at `offset` of "orders" partition 0. Returns its transaction, or NULL. */
@@ -264,7 +262,7 @@ static const struct kafka_transaction *fetch_marker(struct broker *broker, int64
                                   .producer_epoch = epoch,
                                   .base_sequence = -1,
                                   .record_count = 1};
-    struct kafka_partition_ref partition_ref = {make_topic_ref("orders"), 0};
+
     wmem_array_t *markers = NULL;
 
     put8(&record, 0);
@@ -277,9 +275,9 @@ static const struct kafka_transaction *fetch_marker(struct broker *broker, int64
     put_varint(&record, 0);
     put_record_body(&records, &record);
     put_batch(&set, &values, records.data, records.size);
-    struct kafka_message_info info = make_info(&set, FETCH, false, 4, ++broker->frame);
-    struct kafka_leaf leaf = {.value = {.length = set.size}};
-    kafka_transaction_log_track_fetch(broker->log, &info, &partition_ref, &leaf, &markers);
+    const struct kafka_item item = {make_partition(broker->history, "orders", 0), .records.length = set.size};
+    kafka_transaction_log_track_fetch(make_message(broker->history, &set, FETCH, false, 4, ++broker->frame), &item,
+                                      &markers);
     const struct kafka_transaction_marker *found = kafka_list_find(markers, 0, sizeof *found);
     return found != NULL ? found->transaction : NULL;
 }
