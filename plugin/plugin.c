@@ -4,6 +4,7 @@
 
 #include "report/frontends.h"
 #include "report/message.h"
+#include "report/names.h"
 #include "report/tables/tables.h"
 #include "segment/packet.h"
 #include "segment/reader.h"
@@ -90,7 +91,7 @@ static void register_protoinfo(void)
     kafka_findings_register(proto_kafka);
     kafka_conversations_register();
     kafka_tap_register();
-    kafka_handles_register(&kafka_capture);
+    kafka_report_set_history(&kafka_capture);
     kafka_tables_register();
     kafka_export_register(proto_kafka);
     kafka_statistics_register(proto_kafka);

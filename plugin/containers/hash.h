@@ -40,22 +40,4 @@ static inline unsigned kafka_direct_hash(const void *key)
     return kafka_hash((const void *)&key, sizeof key);
 }
 
-/* Returns an empty set for kafka_intern(). Destroying it with g_hash_table_destroy() frees its strings. */
-static inline GHashTable *kafka_string_set_new(void)
-{
-    return g_hash_table_new_full(kafka_str_hash, g_str_equal, g_free, NULL);
-}
-
-/* Returns the set's copy of `text`, adding it if needed, or NULL if `text` is NULL. */
-static inline const char *kafka_intern(GHashTable *set, const char *text)
-{
-    char *copy = text != NULL ? g_hash_table_lookup(set, text) : NULL;
-
-    if (text != NULL && copy == NULL) {
-        copy = g_strdup(text);
-        g_hash_table_add(set, copy);
-    }
-    return copy;
-}
-
 #endif

@@ -12,6 +12,7 @@
 #include "history/coverage.h"
 #include "host/process.h"
 #include "report/help.h"
+#include "report/names.h"
 #include "report/progress.h"
 #include "wire/platform.h"
 
@@ -110,7 +111,7 @@ static void on_remove(void *report)
 /* tshark frees the capture state after every -M packets, and for each file of a ring buffer. */
 static void on_cleanup(void)
 {
-    const struct kafka_history *history = kafka_handles_history();
+    const struct kafka_history *history = kafka_report_history();
 
     /* tshark discards an empty session when a live capture starts. Frames are counted only for tables. */
     if (history == NULL ||
@@ -126,6 +127,7 @@ static void on_cleanup(void)
         exit_on_error(report, STATUS_FAILED);
         kafka_report_restart(report);
     }
+    kafka_forget_inferences();
     kafka_coverage_count_reset();
     period = (struct kafka_report_period){.first_frame = kafka_report_last_frame(&period) + 1};
     has_reset = true;

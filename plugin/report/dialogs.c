@@ -10,6 +10,7 @@
 
 #include "host/process.h"
 #include "containers/hash.h"
+#include "report/inferences.h"
 #include "report/output/window.h"
 
 /* A menu item, for which several dialogs can be open. */
@@ -146,6 +147,7 @@ static void on_fill(stat_tap_table_ui *ui)
     item->dialog = NULL;
     /* Start now, so that there are warnings even if no message arrives. */
     discard_report(item);
+    kafka_forget_inferences();
     start_report(item);
     if (!item->is_listening) {
         item->is_listening =
@@ -158,6 +160,7 @@ static void on_cleanup(void)
     for (const GSList *node = menu_items; node != NULL; node = node->next) {
         discard_report(node->data);
     }
+    kafka_forget_inferences();
 }
 
 /* The columns depend on the options, so they come from a temporary report. */

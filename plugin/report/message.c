@@ -8,7 +8,6 @@
 
 #include "history/records/log_transactions.h"
 #include "host/registration.h"
-#include "report/handles.h"
 #include "containers/list.h"
 
 /* Key of the packet's last tapped message in its protocol data. */
@@ -72,9 +71,6 @@ void kafka_tap_message(packet_info *pinfo, const struct kafka_tapped *message)
     tapped->pinfo = pinfo;
     tapped->is_later_pass = pinfo->fd->visited;
     count_late_abort(tapped);
-    if (message->connection != NULL) {
-        kafka_handles_observe(&message->connection->broker);
-    }
     struct kafka_tapped *previous = p_get_proto_data(pinfo->pool, pinfo, proto_kafka, LAST_MESSAGE_KEY);
     p_set_proto_data(pinfo->pool, pinfo, proto_kafka, LAST_MESSAGE_KEY, tapped);
     packet_count += previous == NULL;

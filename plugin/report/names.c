@@ -3,46 +3,67 @@
 
 #include "report/names.h"
 
-#include <epan/to_str.h>
-
 #include "wire/schema/errors.h"
 #include "wire/topic_names.h"
+
+static struct kafka_history *const *current_history;
+
+void kafka_report_set_history(struct kafka_history *const *history)
+{
+    current_history = history;
+}
+
+const struct kafka_history *kafka_report_history(void)
+{
+    return *current_history;
+}
+
+const struct kafka_topic *kafka_report_topic(const struct kafka_topic *topic)
+{
+    static const uint8_t zero_id[KAFKA_UUID_SIZE];
+
+    if (topic == NULL || topic->ref.is_id) {
+        return topic != NULL && memcmp(topic->ref.bytes, zero_id, sizeof zero_id) != 0 ? topic : NULL;
+    }
+    /* Replacing invalid UTF-8 lengthens a name. */
+    const struct kafka_topic_ref text = {(const uint8_t *)topic->text, strlen(topic->text), false};
+    return text.length == topic->ref.length ? topic : kafka_topic_intern((*current_history)->model->topics, &text);
+}
+
+const struct kafka_topic *kafka_report_topic_of(const struct kafka_topic_ref *ref)
+{
+    return kafka_report_topic(kafka_topic_intern((*current_history)->model->topics, ref));
+}
+
+const struct kafka_broker *kafka_report_broker(const struct kafka_broker_peer *peer)
+{
+    return kafka_broker_intern((*current_history)->model->brokers, peer);
+}
 
 const char *kafka_name_text(const struct kafka_tapped *message, const uint8_t *bytes, size_t length)
 {
     return kafka_name_to_text(message->pinfo->pool, bytes, length);
 }
 
-const char *kafka_client_address(const struct kafka_tapped *message)
-{
-    return address_to_str(message->pinfo->pool,
-                          message->pdu->kind == KAFKA_PDU_REQUEST ? &message->pinfo->src : &message->pinfo->dst);
-}
-
-const char *kafka_client_key(const struct kafka_tapped *message)
-{
-    const char *id = kafka_identity_name(message, KAFKA_IDENTITY_CLIENT_ID);
-
-    return wmem_strdup_printf(message->pinfo->pool, "%s %s", kafka_client_address(message), id != NULL ? id : "");
-}
-
 const char *kafka_identity_name(const struct kafka_tapped *message, enum kafka_identity_kind kind)
 {
-    return kafka_exchange_name(message->pinfo->pool, message->pdu->exchange, kind);
+    return kafka_exchange_name(message->pdu->exchange, kind);
 }
 
-const char *kafka_exchange_name(wmem_allocator_t *scope, const struct kafka_exchange *exchange,
-                                enum kafka_identity_kind kind)
+const char *kafka_exchange_name(const struct kafka_exchange *exchange, enum kafka_identity_kind kind)
 {
-    const struct kafka_name *name =
-        exchange != NULL && exchange->identity != NULL ? &exchange->identity->names[kind] : NULL;
+    const struct kafka_identity *identity = exchange != NULL ? exchange->identity : NULL;
 
-    return name != NULL && name->length > 0 ? kafka_name_to_text(scope, name->bytes, name->length) : NULL;
+    if (identity == NULL) {
+        return NULL;
+    }
+    return kind == KAFKA_IDENTITY_CLIENT_ID ? identity->client->id
+                                            : kafka_model_intern((*current_history)->model, identity->names[kind]);
 }
 
 struct topic_walk {
-    const uint8_t *bytes;                      /* location of the previous topic's name or ID in the message */
-    const struct kafka_topic_handle *previous; /* resolved */
+    const uint8_t *bytes;               /* location of the previous topic's name or ID in the message */
+    const struct kafka_topic *previous; /* resolved */
     kafka_topic_cb *callback;
     void *context;
 };
@@ -55,8 +76,8 @@ static void on_leaf(void *context, const struct kafka_partition_ref *partition, 
         return;
     }
     walk->bytes = partition->topic.bytes;
-    const struct kafka_topic_handle *topic = kafka_topic_handle(&partition->topic);
-    const struct kafka_topic_handle *resolved = kafka_topic_handle_resolve(topic);
+    const struct kafka_topic *topic = kafka_report_topic_of(&partition->topic);
+    const struct kafka_topic *resolved = kafka_use_topic_name(topic);
     /* Some messages have both the name and the ID. */
     if (topic != NULL && resolved != walk->previous) {
         walk->previous = resolved;

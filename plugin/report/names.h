@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Names, cells and columns that several tables share. Returned strings are valid for the current packet. */
+/*
+ * Names, cells and columns that several tables share. Unless noted, the results belong to the capture state, which a
+ * table may use until it is finished.
+ */
 #ifndef KAFKA_REPORT_NAMES_H
 #define KAFKA_REPORT_NAMES_H
 
+#include "report/inferences.h"
 #include "report/message.h"
 #include "report/row.h"
 
@@ -16,23 +20,34 @@
     "A broker forwarded the client's request to the controller in an Envelope", .text = KAFKA_SHOW_IF_NOTABLE}
 /* clang-format on */
 
-/* Returns an untrusted name as valid UTF-8. Beyond KAFKA_TOPIC_NAME_MAX bytes, it ends with an ellipsis. */
+/* Call once at registration. `history` points to the variable that holds the current capture state. */
+void kafka_report_set_history(struct kafka_history *const *history);
+
+/* Returns the state of the open capture, even if no message was tapped. NULL before the first one is opened. */
+const struct kafka_history *kafka_report_history(void);
+
+/* These return the topic for a cell or key: NULL if there is none or its ID is zero, and one for names that read alike.
+ */
+const struct kafka_topic *kafka_report_topic(const struct kafka_topic *topic);
+const struct kafka_topic *kafka_report_topic_of(const struct kafka_topic_ref *ref);
+
+/* Returns the broker side of a connection. A cell resolves its ID when it is written. */
+const struct kafka_broker *kafka_report_broker(const struct kafka_broker_peer *peer);
+
+/* Like kafka_name_to_text(). The result is valid for the current packet. */
 const char *kafka_name_text(const struct kafka_tapped *message, const uint8_t *bytes, size_t length);
 
-/* Returns the client's address, without the port. */
-const char *kafka_client_address(const struct kafka_tapped *message);
+/* Returns a client's address, without the port. It is empty if the transport is not IP. */
+static inline const char *kafka_client_address(const struct kafka_client *client)
+{
+    return client->address != NULL ? client->address : "";
+}
 
-/* Returns a string that identifies a client by its address and client ID. */
-const char *kafka_client_key(const struct kafka_tapped *message);
-
-/* Returns the client ID, user, group or other name of the request's sender, or NULL if unknown. */
+/* These return the client ID, user, group or other name in the request, or NULL if unknown. `exchange` may be NULL. */
 const char *kafka_identity_name(const struct kafka_tapped *message, enum kafka_identity_kind kind);
+const char *kafka_exchange_name(const struct kafka_exchange *exchange, enum kafka_identity_kind kind);
 
-/* Like kafka_identity_name(), but allocated in `scope`. `exchange` may be NULL. */
-const char *kafka_exchange_name(wmem_allocator_t *scope, const struct kafka_exchange *exchange,
-                                enum kafka_identity_kind kind);
-
-typedef void kafka_topic_cb(void *context, const struct kafka_topic_handle *topic);
+typedef void kafka_topic_cb(void *context, const struct kafka_topic *topic);
 
 /* Invokes the callback for each topic in the message, skipping consecutive mentions of the same topic. */
 void kafka_each_topic(const struct kafka_tapped *message, kafka_topic_cb *callback, void *context);

@@ -24,12 +24,12 @@ struct kafka_cell kafka_cell_json(const char *json)
     return with_type(kafka_cell_string(json), KAFKA_CELL_JSON);
 }
 
-struct kafka_cell kafka_cell_topic(const struct kafka_topic_handle *topic)
+struct kafka_cell kafka_cell_topic(const struct kafka_topic *topic)
 {
     return kafka_cell_if(topic != NULL, (struct kafka_cell){KAFKA_CELL_TOPIC, .topic = topic});
 }
 
-struct kafka_cell kafka_cell_broker(const struct kafka_broker_handle *broker)
+struct kafka_cell kafka_cell_broker(const struct kafka_broker *broker)
 {
     return kafka_cell_if(broker != NULL, (struct kafka_cell){KAFKA_CELL_BROKER, .broker = broker});
 }
@@ -68,7 +68,7 @@ static void clear_element(void *element)
     g_free(((struct kafka_element *)element)->text);
 }
 
-void kafka_elements_add(struct kafka_elements *list, const struct kafka_topic_handle *topic, const char *format, ...)
+void kafka_elements_add(struct kafka_elements *list, const struct kafka_topic *topic, const char *format, ...)
 {
     va_list arguments;
 

@@ -8,7 +8,8 @@
 
 #include "compat.h"
 
-#include "report/handles.h"
+#include "model/brokers.h"
+#include "model/topics.h"
 
 /* In CSV and JSON, the types marked with a suffix get a second column, whose name ends with that suffix. */
 enum kafka_cell_type {
@@ -49,7 +50,7 @@ struct kafka_column {
 
 /* A list element, which reads as the topic's name (if any) followed by `text`. */
 struct kafka_element {
-    const struct kafka_topic_handle *topic;
+    const struct kafka_topic *topic;
     char *text;
 };
 
@@ -60,8 +61,8 @@ struct kafka_cell {
         int64_t integer; /* also Booleans, and times in microseconds */
         const char *data;
         const struct kafka_element *elements;
-        const struct kafka_topic_handle *topic;
-        const struct kafka_broker_handle *broker;
+        const struct kafka_topic *topic;
+        const struct kafka_broker *broker;
     };
 };
 
@@ -95,8 +96,8 @@ static inline struct kafka_cell kafka_cell_bytes(const uint8_t *bytes, size_t le
 /* The following constructors return null for NULL. Strings may be untrusted; JSON must be valid and on one line. */
 struct kafka_cell kafka_cell_string(const char *text);
 struct kafka_cell kafka_cell_json(const char *json);
-struct kafka_cell kafka_cell_topic(const struct kafka_topic_handle *topic);
-struct kafka_cell kafka_cell_broker(const struct kafka_broker_handle *broker);
+struct kafka_cell kafka_cell_topic(const struct kafka_topic *topic);
+struct kafka_cell kafka_cell_broker(const struct kafka_broker *broker);
 
 /* Constructors for KAFKA_CELL_SECONDS. They round to microseconds and return null if unset or out of range. */
 struct kafka_cell kafka_cell_seconds(const nstime_t *duration);
@@ -115,7 +116,7 @@ struct kafka_elements {
  * Appends an element that consists of the name of `topic` (may be NULL) and the formatted text. Elements with a topic
  * are output only once if they are equal after resolution.
  */
-void kafka_elements_add(struct kafka_elements *list, const struct kafka_topic_handle *topic, const char *format, ...)
+void kafka_elements_add(struct kafka_elements *list, const struct kafka_topic *topic, const char *format, ...)
     G_GNUC_PRINTF(3, 4);
 void kafka_elements_clear(struct kafka_elements *list);
 

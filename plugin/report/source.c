@@ -3,17 +3,16 @@
 
 #include "report/source.h"
 
-#include <epan/to_str.h>
+#include "report/names.h"
 
 void kafka_connection_cells(struct kafka_cell *cells, wmem_allocator_t *scope,
                             const struct kafka_connection *connection)
 {
     const struct kafka_endpoint *client = &connection->client_endpoint;
-    const address ip = ADDRESS_INIT(client->length == 4 ? AT_IPv4 : AT_IPv6, client->length, client->address);
 
-    cells[0] = kafka_cell_string(client->length > 0 ? address_to_str(scope, &ip) : NULL);
+    cells[0] = kafka_cell_string(kafka_format_address(scope, client));
     cells[1] = kafka_cell_if(client->length > 0, kafka_cell_integer(client->port));
-    cells[2] = kafka_cell_broker(kafka_broker_handle(&connection->broker));
+    cells[2] = kafka_cell_broker(kafka_report_broker(&connection->broker));
 }
 
 void kafka_source_begin(struct kafka_cell *cells, const struct kafka_tapped *message)

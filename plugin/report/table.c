@@ -3,6 +3,7 @@
 
 #include "report/table.h"
 #include "history/fetch/internal_topics.h"
+#include "report/inferences.h"
 #include "report/output/cell.h"
 
 enum { PERIOD_FIRST_FRAME, PERIOD_LAST_FRAME, PERIOD_START, PERIOD_END, PERIOD_COLUMN_COUNT };
@@ -51,7 +52,6 @@ void kafka_report_start(struct kafka_report *report, const struct kafka_format *
 {
     const struct kafka_table *table = report->table;
 
-    kafka_handles_ref();
     report->scope = wmem_allocator_new(WMEM_ALLOCATOR_BLOCK);
     report->state = g_malloc0(table->state_size);
     report->rows = g_ptr_array_new();
@@ -210,7 +210,7 @@ static void finish_period(struct kafka_report *report)
     if (report->has_topic_from_path) {
         kafka_warn(&report->warnings, KAFKA_NOTE_PREFIX "the topic and partition are inferred from the directory name");
     }
-    kafka_handles_report_inferences(&report->warnings, table->is_streaming);
+    kafka_warn_about_inferences(&report->warnings, table->is_streaming);
 }
 
 void kafka_report_finish(struct kafka_report *report, const struct kafka_report_period *period)
@@ -252,7 +252,6 @@ static void stop(struct kafka_report *report)
     g_ptr_array_unref(report->rows);
     g_free(report->state);
     wmem_destroy_allocator(report->scope);
-    kafka_handles_unref();
 }
 
 void kafka_report_restart(struct kafka_report *report)

@@ -4,18 +4,12 @@
 #include <wsutil/str_util.h>
 
 #include "containers/hash.h"
+#include "report/names.h"
 #include "wire/record/record_set.h"
 
 void kafka_topic_selection_init(struct kafka_topic_selection *selection, const char *text)
 {
-    uint8_t id[KAFKA_UUID_SIZE];
-
-    *selection = (struct kafka_topic_selection){.skipped = g_hash_table_new(kafka_direct_hash, g_direct_equal)};
-    if (text != NULL) {
-        selection->name = kafka_topic_handle(&(struct kafka_topic_ref){(const uint8_t *)text, strlen(text), false});
-        selection->id =
-            kafka_uuid_parse(text, id) ? kafka_topic_handle(&(struct kafka_topic_ref){id, sizeof id, true}) : NULL;
-    }
+    *selection = (struct kafka_topic_selection){text, .skipped = g_hash_table_new(kafka_direct_hash, g_direct_equal)};
 }
 
 void kafka_topic_selection_clear(struct kafka_topic_selection *selection)
@@ -23,30 +17,36 @@ void kafka_topic_selection_clear(struct kafka_topic_selection *selection)
     g_hash_table_destroy(selection->skipped);
 }
 
-static bool matches(const struct kafka_topic_selection *selection, const struct kafka_topic_handle *topic)
+static bool matches(const struct kafka_topic_selection *selection, const struct kafka_topic *topic)
 {
-    return topic != NULL && (kafka_topic_handle_resolve(topic) == selection->name || topic == selection->id ||
-                             topic == kafka_topic_handle_resolve(selection->id));
+    return topic != NULL && (kafka_use_topic_name(topic) == selection->name || topic == selection->id ||
+                             topic == kafka_use_topic_name(selection->id));
 }
 
-static bool includes(struct kafka_topic_selection *selection, const struct kafka_topic_handle *topic)
+static bool includes(struct kafka_topic_selection *selection, const struct kafka_topic *topic)
 {
-    bool is_match = matches(selection, topic);
+    const char *text = selection->text;
+    uint8_t id[KAFKA_UUID_SIZE];
 
-    selection->has_seen_id =
-        selection->has_seen_id || (is_match && kafka_topic_handle_resolve(topic) != selection->name);
+    if (selection->name == NULL) {
+        selection->name = kafka_report_topic_of(&(struct kafka_topic_ref){(const uint8_t *)text, strlen(text), false});
+        selection->id =
+            kafka_uuid_parse(text, id) ? kafka_report_topic_of(&(struct kafka_topic_ref){id, sizeof id, true}) : NULL;
+    }
+    bool is_match = matches(selection, topic);
+    selection->has_seen_id = selection->has_seen_id || (is_match && kafka_use_topic_name(topic) != selection->name);
     return is_match;
 }
 
-static void skip(const struct kafka_topic_selection *selection, const struct kafka_topic_handle *topic, size_t count)
+static void skip(const struct kafka_topic_selection *selection, const struct kafka_topic *topic, size_t count)
 {
     count += GPOINTER_TO_SIZE(g_hash_table_lookup(selection->skipped, topic));
     g_hash_table_insert(selection->skipped, (void *)topic, GSIZE_TO_POINTER(count));
 }
 
-bool kafka_topic_selection_includes_row(struct kafka_topic_selection *selection, const struct kafka_topic_handle *topic)
+bool kafka_topic_selection_includes_row(struct kafka_topic_selection *selection, const struct kafka_topic *topic)
 {
-    if (selection->name == NULL || includes(selection, topic)) {
+    if (selection->text == NULL || includes(selection, topic)) {
         return true;
     }
     skip(selection, topic, 1);
@@ -55,10 +55,10 @@ bool kafka_topic_selection_includes_row(struct kafka_topic_selection *selection,
 
 bool kafka_topic_selection_includes(struct kafka_topic_selection *selection, const struct kafka_record_set *set)
 {
-    if (selection->name == NULL) {
+    if (selection->text == NULL) {
         return true;
     }
-    const struct kafka_topic_handle *topic = kafka_topic_handle(&set->ref.topic);
+    const struct kafka_topic *topic = kafka_report_topic(set->partition->topic);
     if (includes(selection, topic)) {
         return true;
     }
@@ -89,7 +89,7 @@ void kafka_topic_selection_warn(const struct kafka_topic_selection *selection, s
                        "topic= skipped %zu %s without a topic; omit it, or keep a log file in its TOPIC-PARTITION "
                        "directory",
                        GPOINTER_TO_SIZE(count), plurality(GPOINTER_TO_SIZE(count), singular, plural));
-        } else if (topic != NULL && kafka_topic_handle_resolve(topic)->is_id && !selection->has_seen_id) {
+        } else if (topic != NULL && kafka_use_topic_name(topic)->ref.is_id && !selection->has_seen_id) {
             unnamed += GPOINTER_TO_SIZE(count);
         }
     }

@@ -4,17 +4,17 @@
 #define KAFKA_REPORT_TOPIC_SELECTION_H
 
 #include "history/records/sets.h"
-#include "report/handles.h"
 #include "report/warnings.h"
 
 struct kafka_topic_selection {
-    const struct kafka_topic_handle *name; /* NULL selects all topics */
-    const struct kafka_topic_handle *id;   /* NULL unless the text could be an ID */
+    const char *text;               /* NULL selects all topics */
+    const struct kafka_topic *name; /* interned on first use */
+    const struct kafka_topic *id;   /* NULL unless the text could be an ID */
     bool has_seen_id;
-    GHashTable *skipped; /* topic handle (NULL if there is none) → number of batches or rows */
+    GHashTable *skipped; /* topic (NULL if there is none) → number of batches or rows */
 };
 
-/* `text` is a name, an ID in Kafka's or hexadecimal form, or NULL. Free with kafka_topic_selection_clear(). */
+/* `text` is a name, an ID in Kafka's or hexadecimal form, or NULL; it is borrowed. */
 void kafka_topic_selection_init(struct kafka_topic_selection *selection, const char *text);
 void kafka_topic_selection_clear(struct kafka_topic_selection *selection);
 
@@ -22,8 +22,7 @@ void kafka_topic_selection_clear(struct kafka_topic_selection *selection);
 bool kafka_topic_selection_includes(struct kafka_topic_selection *selection, const struct kafka_record_set *set);
 
 /* Returns whether a row of totals is known to belong to the topic. If not, counts the row. */
-bool kafka_topic_selection_includes_row(struct kafka_topic_selection *selection,
-                                        const struct kafka_topic_handle *topic);
+bool kafka_topic_selection_includes_row(struct kafka_topic_selection *selection, const struct kafka_topic *topic);
 
 /* Warns about skipped batches or rows that belong to the topic, or may. Call after the last packet. */
 void kafka_topic_selection_warn(const struct kafka_topic_selection *selection, struct kafka_warnings *warnings,

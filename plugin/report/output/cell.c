@@ -4,6 +4,7 @@
 #include "report/output/cell.h"
 
 #include "containers/hash.h"
+#include "report/names.h"
 #include "wire/text/escape.h"
 #include "wire/text/builder.h"
 #include "wire/text/kind.h"
@@ -23,13 +24,13 @@ const struct kafka_companion *kafka_companion_of(enum kafka_cell_type type)
 struct kafka_cell kafka_cell_split(const struct kafka_cell *cell, struct kafka_cell *companion)
 {
     if (cell->type == KAFKA_CELL_TOPIC) {
-        const struct kafka_topic_handle *topic = kafka_topic_handle_resolve(cell->topic);
+        const struct kafka_topic *topic = kafka_use_topic_name(cell->topic);
         *companion = kafka_cell_string(
-            topic->is_id || kafka_topic_handle_inferred_frame(cell->topic) != 0 ? cell->topic->text : NULL);
-        return kafka_cell_string(topic->is_id ? NULL : topic->text);
+            topic->ref.is_id || kafka_topic_inferred_frame(cell->topic) != 0 ? cell->topic->text : NULL);
+        return kafka_cell_string(topic->ref.is_id ? NULL : topic->text);
     }
     if (cell->type == KAFKA_CELL_BROKER) {
-        const struct kafka_broker_handle *broker = kafka_broker_handle_resolve(cell->broker);
+        const struct kafka_broker *broker = kafka_broker_resolve(kafka_report_history()->model->brokers, cell->broker);
         *companion = kafka_cell_string(broker->address);
         return kafka_cell_nonnegative(broker->id);
     }
@@ -44,7 +45,7 @@ static GPtrArray *resolve_elements(const struct kafka_cell *cell)
     GHashTable *seen = g_hash_table_new(kafka_str_hash, g_str_equal);
 
     for (uint32_t i = 0; i < cell->length; i++) {
-        const struct kafka_topic_handle *topic = kafka_topic_handle_resolve(cell->elements[i].topic);
+        const struct kafka_topic *topic = kafka_use_topic_name(cell->elements[i].topic);
         char *string = g_strconcat(topic != NULL ? topic->text : "", cell->elements[i].text, NULL);
         if (topic != NULL && g_hash_table_contains(seen, string)) {
             g_free(string);

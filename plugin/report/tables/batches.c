@@ -151,7 +151,7 @@ static void on_entry(void *context, struct kafka_entries *entries)
             message->stored != NULL, kafka_cell_integer(kafka_add64(message->position, (int64_t)entry->offset))),
         [KAFKA_BATCHES_API] = kafka_cell_api(message),
         [KAFKA_BATCHES_CLIENT_ID] = kafka_cell_client_id(message),
-        [KAFKA_BATCHES_TOPIC] = kafka_cell_topic(kafka_topic_handle(&entries->set->ref.topic)),
+        [KAFKA_BATCHES_TOPIC] = kafka_cell_topic(kafka_report_topic(entries->set->partition->topic)),
         [KAFKA_BATCHES_PARTITION] = kafka_cell_nonnegative(entries->set->ref.partition),
         [KAFKA_BATCHES_BYTES] = kafka_cell_if(size > 0, kafka_cell_integer((int64_t)size)),
         [KAFKA_BATCHES_FOLLOWER] = kafka_cell_follower(message, entries->set),

@@ -3,8 +3,6 @@
 
 #include "report/tables/tables.h"
 
-#include <epan/to_str.h>
-
 #include "history/auto_create.h"
 #include "containers/hash.h"
 #include "history/forwarded.h"
@@ -49,13 +47,13 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
 struct change {
     struct kafka_cell *row;
     struct kafka_elements resources;
-    const char *committer; /* client key if this is an OffsetCommit, otherwise NULL */
+    const struct kafka_client *committer; /* if this is an OffsetCommit, otherwise NULL */
 };
 
 struct changes {
     GPtrArray *all;        /* struct change */
     GHashTable *pending;   /* struct kafka_exchange → struct change */
-    GHashTable *consumers; /* set of the keys of clients that fetch */
+    GHashTable *consumers; /* set of the struct kafka_client that fetch */
     uint64_t undecided;    /* see is_undecided() */
 };
 
@@ -126,13 +124,10 @@ static bool is_undecided(const struct kafka_tapped *request, int16_t api_key)
 static void set_original_sender(struct kafka_cell *row, const struct kafka_tapped *message,
                                 const struct kafka_forwarded *forwarded)
 {
-    const struct kafka_endpoint *client = &forwarded->client;
-    const address ip = ADDRESS_INIT(client->length == 4 ? AT_IPv4 : AT_IPv6, client->length, client->address);
-
     row[COLUMN_API] = kafka_cell_string(kafka_api_text(forwarded->api_key));
     row[COLUMN_USER] = kafka_cell_name(message, forwarded->principal);
     row[COLUMN_CLIENT_ID] = kafka_cell_name(message, forwarded->identity->names[KAFKA_IDENTITY_CLIENT_ID]);
-    row[COLUMN_ADDRESS] = kafka_cell_string(client->length > 0 ? address_to_str(message->pinfo->pool, &ip) : NULL);
+    row[COLUMN_ADDRESS] = kafka_cell_string(kafka_format_address(message->pinfo->pool, &forwarded->client));
 }
 
 /* Stores a change without a result, and takes ownership of `resources`. */
@@ -148,7 +143,7 @@ static struct change *add_change(struct kafka_report *report, const struct kafka
         [COLUMN_API] = kafka_cell_api(message),
         [COLUMN_USER] = kafka_cell_string(kafka_identity_name(message, KAFKA_IDENTITY_USER)),
         [COLUMN_CLIENT_ID] = kafka_cell_client_id(message),
-        [COLUMN_ADDRESS] = kafka_cell_string(kafka_client_address(message)),
+        [COLUMN_ADDRESS] = kafka_cell_string(kafka_client_address(message->decoded->sender->client)),
         [COLUMN_FORWARDED] = kafka_cell_boolean(forwarded != NULL),
         [COLUMN_ASSUMED] = kafka_cell_boolean(kafka_tapped_is_assumed(message)),
     };
@@ -158,7 +153,7 @@ static struct change *add_change(struct kafka_report *report, const struct kafka
     }
     *change = (struct change){.row = kafka_row_copy(report->scope, row, COLUMN_COUNT), .resources = resources};
     if (kafka_tapped_api_key(message) == KAFKA_API_OFFSET_COMMIT) {
-        change->committer = wmem_strdup(report->scope, kafka_client_key(message));
+        change->committer = message->decoded->sender->client;
     }
     g_ptr_array_add(changes->all, change);
     return change;
@@ -174,7 +169,7 @@ static void on_request(struct kafka_report *report, const struct kafka_tapped *m
     struct kafka_body body;
 
     if (api_key == KAFKA_API_FETCH) {
-        g_hash_table_add(changes->consumers, g_strdup(kafka_client_key(message)));
+        g_hash_table_add(changes->consumers, message->decoded->sender->client);
     }
     if (!is_change(message, api_key)) {
         return;
@@ -233,7 +228,7 @@ static void on_response(struct kafka_report *report, const struct kafka_tapped *
     for (uint32_t i = 0; i < kafka_list_count(created); i++) {
         const struct kafka_created_topic *topic = wmem_array_index(created, i);
         change = add_change(report, message, (struct kafka_elements){0});
-        kafka_elements_add(&change->resources, kafka_topic_handle(&topic->topic->ref), "%s", "");
+        kafka_elements_add(&change->resources, kafka_report_topic(topic->topic), "%s", "");
         change->row[COLUMN_RESULT] = kafka_cell_string("succeeded");
     }
 }
@@ -291,7 +286,7 @@ static void init(struct kafka_report *report)
 
     changes->all = g_ptr_array_new_with_free_func(clear_change);
     changes->pending = g_hash_table_new(kafka_direct_hash, g_direct_equal);
-    changes->consumers = kafka_string_set_new();
+    changes->consumers = g_hash_table_new(kafka_direct_hash, g_direct_equal);
 }
 
 static void clear(struct kafka_report *report)

@@ -5,7 +5,6 @@
 
 #include "history/authentications.h"
 #include "containers/hash.h"
-#include "history/fetch/racks.h"
 #include "wire/partitions.h"
 #include "wire/schema/removed.h"
 
@@ -58,15 +57,13 @@ struct versions {
     int16_t max_version;
 };
 
-/* Requests from one address with one client ID. */
+/* The requests of one client. Strings belong to the capture state, and are NULL if unknown. */
 struct client {
-    char *address;
-    char *client_id;
-    char *software;
-    char *version;
-    char *mechanism;
-    char *user;
-    char *rack;
+    const struct kafka_client *identity;
+    const char *software;
+    const char *version;
+    const char *mechanism;
+    const char *user;
     GHashTable *connections; /* set of struct kafka_connection */
     GArray *apis;            /* struct versions, by API key */
     uint64_t requests;
@@ -77,114 +74,76 @@ struct client {
 };
 
 struct clients {
-    GHashTable *clients; /* client key → struct client */
-    GHashTable *racks;   /* broker ID → rack */
-    /* Schema fields of ApiVersions responses. */
-    const struct kafka_field *api_key;
-    const struct kafka_field *min_version;
-    const struct kafka_field *max_version;
+    GHashTable *clients; /* struct kafka_client → struct client */
 };
 
 static void free_client(void *data)
 {
     struct client *client = data;
 
-    g_free(client->address);
-    g_free(client->client_id);
-    g_free(client->software);
-    g_free(client->version);
-    g_free(client->mechanism);
-    g_free(client->user);
-    g_free(client->rack);
     g_hash_table_destroy(client->connections);
     g_array_free(client->apis, TRUE);
     g_free(client);
 }
 
-static struct client *get_client(GHashTable *clients, const struct kafka_tapped *message)
+static struct client *get_client(GHashTable *clients, struct kafka_client *identity)
 {
-    const char *key = kafka_client_key(message);
-    struct client *client = g_hash_table_lookup(clients, key);
+    struct client *client = g_hash_table_lookup(clients, identity);
 
     if (client == NULL) {
         client = g_new0(struct client, 1);
-        client->address = g_strdup(kafka_client_address(message));
-        client->client_id = g_strdup(kafka_identity_name(message, KAFKA_IDENTITY_CLIENT_ID));
+        client->identity = identity;
         client->connections = g_hash_table_new(kafka_direct_hash, g_direct_equal);
         client->apis = g_array_new(FALSE, TRUE, sizeof(struct versions));
         g_array_set_size(client->apis, (unsigned)kafka_api_count);
-        g_hash_table_insert(clients, g_strdup(key), client);
+        g_hash_table_insert(clients, identity, client);
     }
     return client;
 }
 
-/* Replaces `text` with a copy of `value`, unless that is NULL. */
-static void update(char **text, const char *value)
+/* Replaces `text`, unless `value` is NULL. */
+static void update(const char **text, const char *value)
 {
-    if (value != NULL && g_strcmp0(*text, value) != 0) {
-        g_free(*text);
-        *text = g_strdup(value);
+    if (value != NULL) {
+        *text = value;
     }
 }
 
+/* State for reading an ApiVersions request or response. */
 struct client_walk {
-    const struct kafka_tapped *message;
-    const struct kafka_cursor *bytes;
-    struct clients *clients;
-    struct client *client;     /* NULL for an assumed response */
+    const struct kafka_decoded *message;
+    struct client *client;
     struct versions *versions; /* of the most recent API key, or NULL */
 };
 
-static char **attribute_for(const struct client_walk *walk, enum kafka_meaning meaning)
+static const char *intern_value(const struct kafka_decoded *message, const struct kafka_span *value)
 {
-    switch (meaning) {
-    case KAFKA_MEANING_SOFTWARE_NAME:
-        return &walk->client->software;
-    case KAFKA_MEANING_SOFTWARE_VERSION:
-        return &walk->client->version;
-    default:
-        return NULL;
-    }
+    const struct kafka_cursor *bytes = &message->info.body.cursor;
+
+    return value->offset + value->length <= bytes->captured
+               ? kafka_model_intern(message->history->model,
+                                    (struct kafka_name){bytes->data + value->offset, value->length})
+               : NULL;
 }
 
-static void on_request_leaf(void *context, const struct kafka_partition_ref *partition _U_,
-                            const struct kafka_leaf *leaf)
-{
-    const struct client_walk *walk = context;
-    char **text = attribute_for(walk, leaf->field->meaning);
-
-    if (text != NULL && leaf->value.length > 0 && leaf->value.offset + leaf->value.length <= walk->bytes->captured) {
-        update(text, kafka_name_text(walk->message, walk->bytes->data + leaf->value.offset, leaf->value.length));
-    }
-}
-
-/* Collects supported versions. */
-static void on_response_leaf(void *context, const struct kafka_partition_ref *partition _U_,
-                             const struct kafka_leaf *leaf)
+static void on_leaf(void *context, const struct kafka_partition_ref *partition _U_, const struct kafka_leaf *leaf)
 {
     struct client_walk *walk = context;
-    const struct clients *clients = walk->clients;
+    struct client *client = walk->client;
+    uint16_t path = leaf->field->path;
 
-    if (leaf->field == clients->api_key) {
-        bool is_known = walk->client != NULL && kafka_api_find((int)leaf->integer) != NULL;
-        walk->versions = is_known ? &g_array_index(walk->client->apis, struct versions, leaf->integer) : NULL;
-    } else if (leaf->field == clients->min_version && walk->versions != NULL) {
+    if (path == KAFKA_PATH_ApiVersionsRequest_ClientSoftwareName) {
+        update(&client->software, intern_value(walk->message, &leaf->value));
+    } else if (path == KAFKA_PATH_ApiVersionsRequest_ClientSoftwareVersion) {
+        update(&client->version, intern_value(walk->message, &leaf->value));
+    } else if (path == KAFKA_PATH_ApiVersionsResponse_ApiKeys_ApiKey) {
+        bool is_known = kafka_api_find((int)leaf->integer) != NULL;
+        walk->versions = is_known ? &g_array_index(client->apis, struct versions, leaf->integer) : NULL;
+    } else if (path == KAFKA_PATH_ApiVersionsResponse_ApiKeys_MinVersion && walk->versions != NULL) {
         walk->versions->min_version = (int16_t)leaf->integer;
-    } else if (leaf->field == clients->max_version && walk->versions != NULL) {
+    } else if (path == KAFKA_PATH_ApiVersionsResponse_ApiKeys_MaxVersion && walk->versions != NULL) {
         walk->versions->max_version = (int16_t)leaf->integer;
         walk->versions->has_range = true;
-    }
-}
-
-static void on_rack(void *context, int32_t broker, struct kafka_name rack)
-{
-    const struct client_walk *walk = context;
-    const char *text = kafka_name_text(walk->message, rack.bytes, rack.length);
-
-    if (walk->message->pdu->kind == KAFKA_PDU_REQUEST) {
-        update(&walk->client->rack, text);
-    } else {
-        g_hash_table_insert(walk->clients->racks, GINT_TO_POINTER(broker), g_strdup(text));
     }
 }
 
@@ -203,11 +162,6 @@ static void count_request(struct client *client, const struct kafka_tapped *mess
     client->peak_rate = MAX(client->peak_rate, client->requests_in_second);
 }
 
-static bool describes_brokers(int16_t api_key)
-{
-    return api_key == KAFKA_API_API_VERSIONS || api_key == KAFKA_API_METADATA || api_key == KAFKA_API_DESCRIBE_CLUSTER;
-}
-
 static void on_message(struct kafka_report *report, const struct kafka_tapped *message)
 {
     struct clients *clients = report->state;
@@ -215,11 +169,10 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
     bool is_request = message->pdu->kind == KAFKA_PDU_REQUEST;
     struct kafka_body body;
 
-    if (is_request ? exchange == NULL : !describes_brokers(kafka_tapped_api_key(message))) {
+    if (exchange == NULL || (!is_request && exchange->api_key != KAFKA_API_API_VERSIONS)) {
         return;
     }
-    struct client *client = exchange != NULL ? get_client(clients->clients, message) : NULL;
-    struct client_walk walk = {.message = message, .bytes = &body.cursor, .clients = clients, .client = client};
+    struct client *client = get_client(clients->clients, message->decoded->sender->client);
     if (is_request) {
         const struct kafka_authentication *authentication =
             kafka_authentications_find(message->connection->authentications, message->pdu->authentication);
@@ -228,20 +181,20 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
         update(&client->mechanism, authentication != NULL ? authentication->mechanism : NULL);
         update(&client->user, kafka_identity_name(message, KAFKA_IDENTITY_USER));
     }
-    /* Software and rack do not change between requests. */
-    if ((!is_request || exchange->is_first_of_version) && kafka_tapped_body(message, &body)) {
-        (void)kafka_walk_partitions(&body, is_request ? on_request_leaf : on_response_leaf, &walk);
-        kafka_each_rack(&body, on_rack, &walk);
+    /* The software does not change between requests. */
+    if (exchange->api_key == KAFKA_API_API_VERSIONS && (!is_request || exchange->is_first_of_version) &&
+        kafka_tapped_body(message, &body)) {
+        (void)kafka_walk_partitions(&body, on_leaf, &(struct client_walk){message->decoded, client, NULL});
     }
 }
 
 static int compare_clients(const void *a, const void *b)
 {
-    const struct client *left = a;
-    const struct client *right = b;
-    int order = strcmp(left->address, right->address);
+    const struct kafka_client *left = ((const struct client *)a)->identity;
+    const struct kafka_client *right = ((const struct client *)b)->identity;
+    int order = g_strcmp0(left->address, right->address);
 
-    return order != 0 ? order : g_strcmp0(left->client_id, right->client_id);
+    return order != 0 ? order : g_strcmp0(left->id, right->id);
 }
 
 static void append_range(GString *text, int first, int last)
@@ -280,14 +233,15 @@ static void list_removed_versions(const GArray *apis, struct kafka_elements *lis
     }
 }
 
-static void list_broker_racks(const struct clients *clients, const struct client *client, struct kafka_elements *list)
+static void list_broker_racks(const struct client *client, struct kafka_elements *list)
 {
+    struct kafka_brokers *brokers = kafka_report_history()->model->brokers;
     GList *racks = g_hash_table_get_keys(client->connections);
 
     for (GList *item = racks; item != NULL; item = item->next) {
         const struct kafka_connection *connection = item->data;
-        int32_t id = kafka_broker_handle_resolve(kafka_broker_handle(&connection->broker))->id;
-        item->data = id >= 0 ? g_hash_table_lookup(clients->racks, GINT_TO_POINTER(id)) : NULL;
+        item->data =
+            (void *)kafka_brokers_rack(brokers, kafka_brokers_find(brokers, &connection->broker, UINT32_MAX, true));
     }
     racks = g_list_sort(g_list_remove_all(racks, NULL), (GCompareFunc)strcmp);
     for (const GList *item = racks; item != NULL; item = item->next) {
@@ -306,17 +260,17 @@ static void add_row(void *data, void *context)
     struct kafka_elements removed = {0};
     struct kafka_elements apis = {0};
 
-    list_broker_racks(report->state, client, &racks);
+    list_broker_racks(client, &racks);
     list_removed_versions(client->apis, &removed);
     list_apis(client->apis, &apis);
     const struct kafka_cell row[COLUMN_COUNT] = {
-        [COLUMN_ADDRESS] = kafka_cell_string(client->address),
-        [COLUMN_CLIENT_ID] = kafka_cell_string(client->client_id),
+        [COLUMN_ADDRESS] = kafka_cell_string(kafka_client_address(client->identity)),
+        [COLUMN_CLIENT_ID] = kafka_cell_string(client->identity->id),
         [COLUMN_SOFTWARE] = kafka_cell_string(client->software),
         [COLUMN_VERSION] = kafka_cell_string(client->version),
         [COLUMN_MECHANISM] = kafka_cell_string(client->mechanism),
         [COLUMN_USER] = kafka_cell_string(client->user),
-        [COLUMN_RACK] = kafka_cell_string(client->rack),
+        [COLUMN_RACK] = kafka_cell_string(client->identity->rack),
         [COLUMN_BROKER_RACK] = kafka_cell_strings(&racks),
         [COLUMN_CONNECTIONS] = kafka_cell_integer(g_hash_table_size(client->connections)),
         [COLUMN_REQUESTS] = kafka_cell_integer((int64_t)client->requests),
@@ -341,13 +295,8 @@ static void finish(struct kafka_report *report)
 static void init(struct kafka_report *report)
 {
     struct clients *clients = report->state;
-    const struct kafka_message *versions = kafka_apis[KAFKA_API_API_VERSIONS].response;
 
-    clients->clients = g_hash_table_new_full(kafka_str_hash, g_str_equal, g_free, free_client);
-    clients->racks = g_hash_table_new_full(kafka_direct_hash, g_direct_equal, NULL, g_free);
-    clients->api_key = kafka_field_at(versions, "ApiKeys.ApiKey");
-    clients->min_version = kafka_field_at(versions, "ApiKeys.MinVersion");
-    clients->max_version = kafka_field_at(versions, "ApiKeys.MaxVersion");
+    clients->clients = g_hash_table_new_full(kafka_direct_hash, g_direct_equal, NULL, free_client);
 }
 
 static void clear(struct kafka_report *report)
@@ -355,7 +304,6 @@ static void clear(struct kafka_report *report)
     struct clients *clients = report->state;
 
     g_hash_table_destroy(clients->clients);
-    g_hash_table_destroy(clients->racks);
 }
 
 const struct kafka_table kafka_clients_table = {

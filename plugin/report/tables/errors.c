@@ -3,8 +3,6 @@
 
 #include "report/tables/tables.h"
 
-#include <epan/to_str.h>
-
 #include "history/coverage.h"
 #include "net/tls.h"
 #include "host/takeover.h"
@@ -74,7 +72,7 @@ struct response {
 
 static void list_subject(const struct kafka_cell *row, struct kafka_elements *subject)
 {
-    const struct kafka_topic_handle *topic = row[COLUMN_TOPIC].topic;
+    const struct kafka_topic *topic = row[COLUMN_TOPIC].topic;
 
     if (row[COLUMN_PARTITION].type != KAFKA_CELL_NULL) {
         kafka_elements_add(subject, topic, "%s %" PRId64, topic != NULL ? "" : "?", row[COLUMN_PARTITION].integer);
@@ -101,17 +99,17 @@ static void add_row(void *context, const struct kafka_response_error *error)
         [COLUMN_API] = kafka_cell_string(kafka_api_text(error->api_key)),
         [COLUMN_ERROR] = kafka_cell_error(error->code),
         [COLUMN_FIELD] = kafka_cell_string(error->field->name),
-        [COLUMN_TOPIC] = kafka_cell_topic(kafka_topic_handle(&error->ref.topic)),
+        [COLUMN_TOPIC] = kafka_cell_topic(kafka_report_topic_of(&error->ref.topic)),
         [COLUMN_PARTITION] = kafka_cell_nonnegative(error->ref.partition),
         [COLUMN_GROUP] = kafka_cell_name(message, error->group),
         [COLUMN_MEMBER] = kafka_cell_name(message, error->member.length > 0 ? error->member : error->instance),
         [COLUMN_TRANSACTIONAL_ID] = kafka_cell_name(message, error->transactional_id),
         [COLUMN_RESOURCE] = kafka_cell_name(message, error->resource),
         [COLUMN_CLIENT_ID] = kafka_cell_name(message, error->client_id),
-        [COLUMN_BROKER] = kafka_cell_broker(kafka_broker_handle(&message->connection->broker)),
+        [COLUMN_BROKER] = kafka_cell_broker(kafka_report_broker(&message->connection->broker)),
         [COLUMN_FORWARDED] = kafka_cell_boolean(error->is_forwarded),
         [COLUMN_ASSUMED] = kafka_cell_boolean(kafka_tapped_is_assumed(message)),
-        [COLUMN_CLIENT_ADDRESS] = kafka_cell_string(kafka_client_address(message)),
+        [COLUMN_CLIENT_ADDRESS] = kafka_cell_string(kafka_client_address(message->decoded->sender->client)),
     };
 
     list_subject(row, &subject);
@@ -146,7 +144,6 @@ static void on_tls_failure(struct kafka_report *report, const packet_info *pinfo
 {
     const struct kafka_coverage_settings settings = {.is_kafka_port = kafka_is_configured_port};
     const struct kafka_broker_peer broker = {.endpoint = kafka_tcp_peer(failure->client)->sender};
-    const struct kafka_endpoint *sender = &failure->client->sender;
     struct unlisted *unlisted = report->state;
     struct kafka_elements subject = {0};
 
@@ -155,15 +152,14 @@ static void on_tls_failure(struct kafka_report *report, const packet_info *pinfo
         unlisted->port = MAX(unlisted->port, broker.endpoint.port);
         return;
     }
-    const address ip = ADDRESS_INIT(sender->length == 4 ? AT_IPv4 : AT_IPv6, sender->length, sender->address);
-    const char *client = sender->length != 0 ? address_to_str(pinfo->pool, &ip) : NULL;
+    const char *client = kafka_format_address(pinfo->pool, &failure->client->sender);
     describe_failure(failure, client != NULL ? client : "?", &subject);
     const struct kafka_cell row[COLUMN_COUNT] = {
         [COLUMN_FRAME] = kafka_cell_integer(pinfo->num),
         [COLUMN_TIME] = kafka_cell_seconds(&pinfo->rel_ts),
         [COLUMN_ERROR] = kafka_cell_string(kafka_tls_failure_name(pinfo->pool, failure)),
         [COLUMN_SUBJECT] = kafka_cell_strings(&subject),
-        [COLUMN_BROKER] = kafka_cell_broker(kafka_broker_handle(&broker)),
+        [COLUMN_BROKER] = kafka_cell_broker(kafka_report_broker(&broker)),
         [COLUMN_FORWARDED] = kafka_cell_boolean(false),
         [COLUMN_ASSUMED] = kafka_cell_boolean(failure->is_inferred),
         [COLUMN_CLIENT_ADDRESS] = kafka_cell_string(client),

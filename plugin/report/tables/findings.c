@@ -146,7 +146,7 @@ static struct kafka_cell *make_row(wmem_allocator_t *scope, const struct kafka_f
         [COLUMN_KIND] = kafka_cell_string(type->name),
         [COLUMN_CONFIDENCE] = kafka_cell_string(finding->is_likely ? "likely" : "certain"),
         [COLUMN_SUMMARY] = kafka_cell_string(finding->summary),
-        [COLUMN_TOPIC] = kafka_cell_topic(kafka_topic_handle(&finding->topic_ref)),
+        [COLUMN_TOPIC] = kafka_cell_topic(kafka_report_topic_of(&finding->topic_ref)),
         [COLUMN_PARTITION] = kafka_cell_nonnegative(finding->partition),
         [COLUMN_GROUP] = kafka_cell_string(finding->group),
         [COLUMN_CLIENT_ID] = kafka_cell_string(finding->client_id),
@@ -274,7 +274,7 @@ static void list_gaps(const struct kafka_report *report, const struct kafka_hist
 static void describe_absence(const struct kafka_report *report, GString *line)
 {
     const struct findings *state = report->state;
-    const struct kafka_history *history = kafka_handles_history();
+    const struct kafka_history *history = kafka_report_history();
     const struct kafka_examined *examined =
         history != NULL && history->findings != NULL ? kafka_findings_examined(history->findings) : NULL;
     const char *period =
@@ -378,7 +378,7 @@ static void add_largest_rows(struct kafka_report *report, GArray *array)
 static void finish(struct kafka_report *report)
 {
     struct findings *state = report->state;
-    const struct kafka_history *history = kafka_handles_history();
+    const struct kafka_history *history = kafka_report_history();
 
     if (history == NULL || history->findings == NULL) {
         report_absence(report);

@@ -159,7 +159,7 @@ static const struct kafka_cell *assignment_cell(const struct source *source, wme
     }
     for (uint32_t i = 0; i < kafka_list_count(assignment); i++) {
         const struct kafka_assigned *assigned = wmem_array_index(assignment, i);
-        const struct kafka_topic_handle *topic = kafka_topic_handle(&assigned->ref.topic);
+        const struct kafka_topic *topic = kafka_report_topic_of(&assigned->ref.topic);
         kafka_elements_add(&partitions, topic, "%s%c%d", topic != NULL ? "" : "?", assigned->is_task ? '_' : ' ',
                            assigned->ref.partition);
     }

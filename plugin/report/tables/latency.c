@@ -65,9 +65,9 @@ enum { PROCESSING, QUEUED, THROTTLED, WAITING, NETWORK, TRANSFER, UNKNOWN, COMPO
 /* All members are interned. At most one of the last three is set. */
 struct key {
     const char *api;
-    const struct kafka_broker_handle *broker;
+    const struct kafka_broker *broker;
     const char *client_id;
-    const struct kafka_topic_handle *topic;
+    const struct kafka_topic *topic;
 };
 
 /* The response times of one row, in nanoseconds. */
@@ -78,8 +78,7 @@ struct series {
 };
 
 struct latency {
-    GHashTable *series;     /* struct key → struct series */
-    GHashTable *client_ids; /* set of interned strings */
+    GHashTable *series; /* struct key → struct series */
     const struct kafka_tapped *message;
 };
 
@@ -132,7 +131,7 @@ static void add_response(struct latency *latency, struct key key)
     add_samples(latency->series, &key, &processing, 1, components);
 }
 
-static void on_topic(void *latency, const struct kafka_topic_handle *topic)
+static void on_topic(void *latency, const struct kafka_topic *topic)
 {
     add_response(latency, (struct key){.topic = topic});
 }
@@ -146,10 +145,9 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
     }
     latency->message = message;
     if (report->options[OPTION_BY].number == BY_BROKER) {
-        add_response(latency, (struct key){.broker = kafka_broker_handle(&message->connection->broker)});
+        add_response(latency, (struct key){.broker = kafka_report_broker(&message->connection->broker)});
     } else if (report->options[OPTION_BY].number == BY_CLIENT) {
-        const char *id = kafka_identity_name(message, KAFKA_IDENTITY_CLIENT_ID);
-        add_response(latency, (struct key){.client_id = kafka_intern(latency->client_ids, id)});
+        add_response(latency, (struct key){.client_id = kafka_identity_name(message, KAFKA_IDENTITY_CLIENT_ID)});
     } else {
         kafka_each_topic(message, on_topic, latency);
     }
@@ -218,8 +216,8 @@ static void merge_resolved(void *key _U_, void *value, void *merged)
     const struct series *series = value;
     struct key resolved = series->key;
 
-    resolved.broker = kafka_broker_handle_resolve(resolved.broker);
-    resolved.topic = kafka_topic_handle_resolve(resolved.topic);
+    resolved.broker = kafka_broker_resolve(kafka_report_history()->model->brokers, resolved.broker);
+    resolved.topic = kafka_use_topic_name(resolved.topic);
     add_samples(merged, &resolved, series->processing->data, series->processing->len, series->totals);
 }
 
@@ -238,7 +236,6 @@ static void init(struct kafka_report *report)
     struct latency *latency = report->state;
 
     latency->series = g_hash_table_new_full(hash_key, keys_equal, NULL, free_series);
-    latency->client_ids = kafka_string_set_new();
 }
 
 static void clear(struct kafka_report *report)
@@ -246,7 +243,6 @@ static void clear(struct kafka_report *report)
     struct latency *latency = report->state;
 
     g_hash_table_destroy(latency->series);
-    g_hash_table_destroy(latency->client_ids);
 }
 
 const struct kafka_table kafka_latency_table = {

@@ -102,12 +102,6 @@ struct messages {
     GHashTable *pending; /* struct kafka_exchange that awaits its response → its struct kafka_connection */
 };
 
-static struct kafka_cell identity_cell(wmem_allocator_t *scope, const struct kafka_exchange *exchange,
-                                       enum kafka_identity_kind kind)
-{
-    return kafka_cell_string(kafka_exchange_name(scope, exchange, kind));
-}
-
 static void set_request(struct kafka_cell *row, wmem_allocator_t *scope, const struct kafka_exchange *exchange)
 {
     bool is_fetch = exchange->api_key == KAFKA_API_FETCH;
@@ -120,9 +114,9 @@ static void set_request(struct kafka_cell *row, wmem_allocator_t *scope, const s
     row[COLUMN_API] = kafka_cell_string(kafka_api_text(exchange->api_key));
     row[COLUMN_API_KEY] = kafka_cell_integer(exchange->api_key);
     row[COLUMN_API_VERSION] = kafka_cell_integer(exchange->api_version);
-    row[COLUMN_CLIENT_ID] = identity_cell(scope, exchange, KAFKA_IDENTITY_CLIENT_ID);
-    row[COLUMN_GROUP_ID] = identity_cell(scope, exchange, KAFKA_IDENTITY_GROUP_ID);
-    row[COLUMN_TRANSACTIONAL_ID] = identity_cell(scope, exchange, KAFKA_IDENTITY_TRANSACTIONAL_ID);
+    row[COLUMN_CLIENT_ID] = kafka_cell_string(kafka_exchange_name(exchange, KAFKA_IDENTITY_CLIENT_ID));
+    row[COLUMN_GROUP_ID] = kafka_cell_string(kafka_exchange_name(exchange, KAFKA_IDENTITY_GROUP_ID));
+    row[COLUMN_TRANSACTIONAL_ID] = kafka_cell_string(kafka_exchange_name(exchange, KAFKA_IDENTITY_TRANSACTIONAL_ID));
     row[COLUMN_FOLLOWER] = kafka_cell_if(!is_fetch, kafka_cell_boolean(exchange->api_key == KAFKA_API_FETCH_SNAPSHOT));
     if (exchange->state != NULL && (is_fetch || exchange->api_key == KAFKA_API_SHARE_FETCH)) {
         row[COLUMN_FOLLOWER] = kafka_cell_boolean(exchange->state->fetch.replica >= 0);

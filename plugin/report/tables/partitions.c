@@ -92,7 +92,7 @@ static void add_row(struct walk *walk, const struct kafka_partition_ref *ref)
         row[COLUMN_ASSUMED] = kafka_cell_boolean(kafka_tapped_is_assumed(message));
         kafka_source_begin(&row[COLUMN_SOURCE], message);
     }
-    row[COLUMN_TOPIC] = kafka_cell_topic(kafka_topic_handle(&ref->topic));
+    row[COLUMN_TOPIC] = kafka_cell_topic(kafka_report_topic_of(&ref->topic));
     row[COLUMN_PARTITION] = kafka_cell_nonnegative(ref->partition);
     kafka_report_add_row(walk->report, row);
     kafka_source_next(&row[COLUMN_SOURCE]);

@@ -356,7 +356,7 @@ static void add_set(struct kafka_report *report, const struct kafka_record_set *
     row[COLUMN_FOLLOWER] = kafka_cell_follower(message, set);
     row[COLUMN_API] = kafka_cell_api(message);
     row[COLUMN_CLIENT_ID] = kafka_cell_client_id(message);
-    row[COLUMN_TOPIC] = kafka_cell_topic(kafka_topic_handle(&set->ref.topic));
+    row[COLUMN_TOPIC] = kafka_cell_topic(kafka_report_topic(set->partition->topic));
     row[COLUMN_PARTITION] = kafka_cell_nonnegative(set->ref.partition);
     row[COLUMN_ERROR] = kafka_cell_error(set->error);
     row[COLUMN_ASSUMED] = kafka_cell_boolean(kafka_tapped_is_assumed(message));

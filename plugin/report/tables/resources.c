@@ -64,7 +64,7 @@ static void drop_last(struct kafka_elements *list)
 /* A topic's element is replaced by its partitions, and a partition's element by one with the offset. */
 static void on_topic_leaf(struct walk *walk, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)
 {
-    const struct kafka_topic_handle *topic = kafka_topic_handle(&ref->topic);
+    const struct kafka_topic *topic = kafka_report_topic_of(&ref->topic);
     enum kafka_meaning meaning = leaf->field->meaning;
 
     if (topic == NULL) {
@@ -172,14 +172,14 @@ void kafka_resources_set_previous(struct kafka_elements *list, wmem_array_t *off
 
     for (uint32_t i = 0; i < kafka_list_count(offsets); i++) {
         struct kafka_group_offset *offset = wmem_array_index(offsets, i);
-        const void *topic = kafka_topic_handle_resolve(kafka_topic_handle(&offset->partition->topic->ref));
+        const void *topic = kafka_use_topic_name(kafka_report_topic(offset->partition->topic));
         g_hash_table_insert(
             by_text, g_strdup_printf("%p %d: ?" ARROW "%" PRId64, topic, offset->partition->index, offset->offset),
             offset);
     }
     for (unsigned i = 0; list->array != NULL && i < list->array->len; i++) {
         struct kafka_element *element = &g_array_index(list->array, struct kafka_element, i);
-        char *key = g_strdup_printf("%p%s", (const void *)kafka_topic_handle_resolve(element->topic), element->text);
+        char *key = g_strdup_printf("%p%s", (const void *)kafka_use_topic_name(element->topic), element->text);
         const struct kafka_group_offset *offset = g_hash_table_lookup(by_text, key);
         if (offset != NULL && offset->previous >= 0) {
             g_free(element->text);

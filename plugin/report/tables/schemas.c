@@ -202,10 +202,11 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
         if (set->is_replication && report->options[OPTION_FOLLOWERS].number == 0) {
             continue;
         }
-        row[COLUMN_TOPIC] = kafka_cell_topic(kafka_topic_handle(&set->ref.topic));
+        row[COLUMN_TOPIC] = kafka_cell_topic(kafka_report_topic(set->partition->topic));
         row[COLUMN_API] = kafka_cell_api(message);
         row[COLUMN_CLIENT_ID] = kafka_cell_client_id(message);
-        row[COLUMN_CLIENT_ADDRESS] = kafka_cell_string(message->stored == NULL ? kafka_client_address(message) : NULL);
+        row[COLUMN_CLIENT_ADDRESS] =
+            kafka_cell_string(message->stored == NULL ? kafka_client_address(message->decoded->sender->client) : NULL);
         row[COLUMN_RECORDS] = kafka_cell_integer(1);
         row[COLUMN_PARTITION] = kafka_cell_nonnegative(set->ref.partition);
         row[COLUMN_FRAME] = kafka_cell_integer(message->pinfo->num);
@@ -223,8 +224,8 @@ static gboolean revise_group(void *key _U_, void *value, void *report)
     if (problem != KAFKA_PAYLOAD_OK) {
         row[COLUMN_PROBLEM] = kafka_cell_string(problem_names[problem]);
     }
-    if (kafka_topic_handle_inferred_frame(row[COLUMN_TOPIC].topic) == 0) {
-        row[COLUMN_TOPIC] = kafka_cell_topic(kafka_topic_handle_resolve(row[COLUMN_TOPIC].topic));
+    if (kafka_topic_inferred_frame(row[COLUMN_TOPIC].topic) == 0) {
+        row[COLUMN_TOPIC] = kafka_cell_topic(kafka_use_topic_name(row[COLUMN_TOPIC].topic));
     }
     group->baseline = NULL;
     group->shape = KAFKA_SHAPE_NONE;

@@ -43,8 +43,8 @@ struct response {
     nstime_t time; /* since the start of the capture */
     const char *api;
     struct kafka_elements topics;
-    char *client;
-    const struct kafka_broker_handle *broker;
+    const char *client;
+    const struct kafka_broker *broker;
     char *reason;
 };
 
@@ -58,11 +58,10 @@ static void clear_response(void *data)
     struct response *response = data;
 
     kafka_elements_clear(&response->topics);
-    g_free(response->client);
     g_free(response->reason);
 }
 
-static void on_topic(void *context, const struct kafka_topic_handle *topic)
+static void on_topic(void *context, const struct kafka_topic *topic)
 {
     kafka_elements_add(context, topic, "%s", "");
 }
@@ -103,8 +102,8 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
         .time = pinfo->rel_ts,
         .api = kafka_api_text(exchange->api_key),
         .topics = topics,
-        .client = g_strdup(kafka_identity_name(message, KAFKA_IDENTITY_CLIENT_ID)),
-        .broker = kafka_broker_handle(&message->connection->broker),
+        .client = kafka_identity_name(message, KAFKA_IDENTITY_CLIENT_ID),
+        .broker = kafka_report_broker(&message->connection->broker),
         .reason = g_strdup(kafka_times_reason(pinfo->pool, &times, &elapsed, pinfo->num)),
     };
     g_array_insert_val(slow->responses, rank, response);

@@ -25,7 +25,7 @@ static void on_message(struct kafka_report *report _U_, const struct kafka_tappe
 
 static void add_row(void *id, void *report)
 {
-    const struct kafka_topic_name *topic = kafka_topic_ids_find(kafka_handles_history()->model->topic_ids, id);
+    const struct kafka_topic_name *topic = kafka_topic_ids_find(kafka_report_history()->model->topic_ids, id);
     char text[KAFKA_UUID_TEXT_SIZE];
 
     kafka_uuid_to_text(id, text);
@@ -40,7 +40,7 @@ static void add_row(void *id, void *report)
 
 static void finish(struct kafka_report *report)
 {
-    const struct kafka_history *history = kafka_handles_history();
+    const struct kafka_history *history = kafka_report_history();
     GSList *ids = history != NULL ? kafka_topic_ids_list(history->model->topic_ids) : NULL;
 
     g_slist_foreach(ids, add_row, report);

@@ -6,12 +6,11 @@
 
 #include "containers/hash.h"
 #include "history/group/offsets.h"
+#include "model/groups.h"
+#include "model/partitions.h"
 #include "report/topic_selection.h"
 #include "report/totals.h"
 #include "wire/schema/errors.h"
-
-/* A client ID that more groups share identifies none of them. This also bounds the work for each row. */
-#define MAX_GROUPS 100
 
 enum {
     COLUMN_TOPIC,
@@ -118,25 +117,24 @@ static const struct kafka_option options[] = {
 
 /* The key of all maps; each uses some of the members. Strings are interned, and there is no padding. */
 struct key {
-    const struct kafka_topic_handle *topic;
+    const struct kafka_topic *topic;
     intptr_t partition;
     const char *api;
-    const char *address;
-    const char *client_id;
-    const char *group;                         /* in a row: the share group, or the group of a commit */
-    const struct kafka_connection *connection; /* in a row: stands in for the client if the request is missing */
+    const struct kafka_client *client;   /* NULL in a log file */
+    const char *group;                   /* in a row: the share group, or the group of a commit */
+    struct kafka_connection *connection; /* in a row: stands in for the client if the request is missing */
 };
 
 /* A value and the number of the message that it came from, which is 0 if there is no value. */
 struct sample {
     int64_t value;
-    uint64_t clock;
+    uint32_t clock;
 };
 
 struct row {
     struct key key;
     enum kafka_set_origin origin;
-    const struct kafka_topic_handle *topic_id; /* the ID that key.topic was resolved from, or NULL */
+    const struct kafka_topic *topic_id; /* the ID that key.topic was resolved from, or NULL */
     struct kafka_totals totals;
     struct sample fetch_lag;
     int64_t out_of_range; /* fetch offset that was just rejected, or -1 */
@@ -146,14 +144,13 @@ struct row {
 };
 
 struct topics {
-    const struct kafka_history *history;
-    uint64_t clock;
-    GHashTable *strings;
-    GHashTable *rows;    /* set of struct row */
-    GHashTable *offsets; /* partition and group → GArray of struct sample; high watermarks have no group */
-    GHashTable *groups;  /* address and client ID → set of group IDs */
-    GHashTable *fetched; /* set of the partitions and groups of Fetch rows; filled at the end */
-    GHashTable *ids;     /* topic name → the ID that its high watermarks came from, or NULL if several did */
+    uint32_t clock;
+    /* The high watermarks that pass the filter, which may select a cluster. Their "frames" are values of `clock`. */
+    struct kafka_model *watermarks;
+    GHashTable *watermark_topics; /* set of its struct kafka_topic */
+    GHashTable *rows;             /* set of struct row */
+    GHashTable *commits;          /* partition and group → the last struct sample */
+    GHashTable *fetched;          /* set of the partitions and groups of Fetch rows; filled at the end */
     struct kafka_topic_selection selection;
     uint64_t without_group; /* consumers' rows that group= skipped because their group is unknown */
 };
@@ -168,64 +165,43 @@ static gboolean keys_equal(const void *a, const void *b)
     return memcmp(a, b, sizeof(struct key)) == 0;
 }
 
-static const char *intern_name(const struct topics *topics, const void *bytes, size_t length)
-{
-    char *name = length > 0 ? kafka_name_to_text(NULL, bytes, length) : NULL;
-    const char *interned = kafka_intern(topics->strings, name);
-
-    wmem_free(NULL, name);
-    return interned;
-}
-
-static const char *intern_identity(const struct topics *topics, const struct kafka_identity *identity,
-                                   enum kafka_identity_kind kind)
-{
-    return identity != NULL ? intern_name(topics, identity->names[kind].bytes, identity->names[kind].length) : NULL;
-}
-
 static struct sample latest(struct sample one, struct sample other)
 {
     return one.clock > other.clock ? one : other;
 }
 
-static GArray *ensure_samples(const struct topics *topics, struct key key)
+static void set_commit(const struct topics *topics, const struct key *key, struct sample commit)
 {
-    GArray *samples = g_hash_table_lookup(topics->offsets, &key);
+    struct sample *known = g_hash_table_lookup(topics->commits, key);
 
-    if (samples == NULL) {
-        samples = g_array_new(FALSE, FALSE, sizeof(struct sample));
-        g_hash_table_insert(topics->offsets, g_memdup2(&key, sizeof key), samples);
-    }
-    return samples;
-}
-
-/* Keeps a group's last offset, but every high watermark: a name that links the two may become known only later. */
-static void set_offset(const struct topics *topics, struct key key, struct sample sample)
-{
-    GArray *samples = ensure_samples(topics, key);
-
-    if (key.group != NULL) {
-        g_array_set_size(samples, 0);
-    }
-    if (samples->len == 0 || g_array_index(samples, struct sample, samples->len - 1).value != sample.value) {
-        g_array_append_val(samples, sample);
+    if (known != NULL) {
+        *known = latest(*known, commit);
+    } else {
+        g_hash_table_insert(topics->commits, g_memdup2(key, sizeof *key), g_memdup2(&commit, sizeof commit));
     }
 }
 
-/* Returns the last of the sorted samples up to `clock`, or the first one if all are later. */
-static struct sample sample_at(const GArray *samples, uint64_t clock)
+/* Returns the partition of a key in topics->watermarks. The key must have a topic. */
+static struct kafka_partition *watermark_partition(const struct topics *topics, const struct key *key)
 {
-    unsigned low = 0;
+    return kafka_partition_intern(topics->watermarks->topics,
+                                  &(struct kafka_partition_ref){key->topic->ref, (int32_t)key->partition});
+}
 
-    for (unsigned high = samples->len; high - low > 1;) {
-        unsigned middle = low + (high - low) / 2;
-        if (g_array_index(samples, struct sample, middle).clock <= clock) {
-            low = middle;
-        } else {
-            high = middle;
-        }
+static void add_watermark(struct kafka_report *report, const struct key *key, int64_t offset)
+{
+    struct topics *topics = report->state;
+
+    if (topics->watermarks == NULL) {
+        topics->watermarks = wmem_new0(report->scope, struct kafka_model);
+        topics->watermarks->scope = report->scope;
+        topics->watermarks->topics = kafka_topics_new(report->scope, kafka_report_history()->model->topic_ids);
     }
-    return g_array_index(samples, struct sample, low);
+    struct kafka_partition *partition = watermark_partition(topics, key);
+    if (partition->log == NULL) {
+        g_hash_table_add(topics->watermark_topics, (void *)partition->topic);
+    }
+    kafka_partition_set_watermark(topics->watermarks, partition, offset, topics->clock);
 }
 
 static struct row *ensure_row(const struct topics *topics, const struct key *key, enum kafka_set_origin origin)
@@ -246,7 +222,7 @@ static void free_row(void *row)
     g_free(row);
 }
 
-static void add_fetch(struct row *row, const struct kafka_record_set *set, uint32_t port, uint64_t clock)
+static void add_fetch(struct row *row, const struct kafka_record_set *set, uint32_t port, uint32_t clock)
 {
     if (set->high_watermark >= 0 && set->error == 0) {
         row->fetch_lag = (struct sample){set->fetch_lag, clock};
@@ -267,11 +243,10 @@ static void add_set(struct kafka_report *report, const struct kafka_tapped *mess
 {
     struct topics *topics = report->state;
 
-    key.topic = kafka_topic_handle(&set->ref.topic);
+    key.topic = kafka_report_topic(set->partition->topic);
     key.partition = set->ref.partition;
-    if (set->high_watermark >= 0 && set->error == 0) {
-        set_offset(topics, (struct key){key.topic, .partition = key.partition},
-                   (struct sample){set->high_watermark, topics->clock});
+    if (set->high_watermark >= 0 && set->error == 0 && key.topic != NULL) {
+        add_watermark(report, &key, set->high_watermark);
     }
     if (set->origin == KAFKA_SET_SNAPSHOT || (set->is_replication && report->options[OPTION_FOLLOWERS].number == 0)) {
         return;
@@ -283,21 +258,6 @@ static void add_set(struct kafka_report *report, const struct kafka_tapped *mess
     }
 }
 
-/* Fetch requests carry no group, so a client's groups come from its other requests. */
-static void add_group(const struct topics *topics, const struct key *key)
-{
-    const struct key client = {.address = key->address, .client_id = key->client_id};
-    GHashTable *groups = g_hash_table_lookup(topics->groups, &client);
-
-    if (groups == NULL) {
-        groups = g_hash_table_new(kafka_direct_hash, g_direct_equal);
-        g_hash_table_insert(topics->groups, g_memdup2(&client, sizeof client), groups);
-    }
-    if (g_hash_table_size(groups) <= MAX_GROUPS) {
-        g_hash_table_add(groups, (void *)key->group);
-    }
-}
-
 static void add_commits(const struct topics *topics, const struct kafka_tapped *response)
 {
     const struct kafka_exchange *exchange = response->pdu->exchange;
@@ -306,13 +266,12 @@ static void add_commits(const struct topics *topics, const struct kafka_tapped *
 
     for (uint32_t i = 0; i < kafka_list_count(commits); i++) {
         const struct kafka_group_offset *commit = wmem_array_index(commits, i);
-        struct key key = {kafka_topic_handle(&commit->partition->topic->ref), commit->partition->index,
-                          .group = kafka_intern(topics->strings, commit->group->id)};
-        set_offset(topics, key, (struct sample){commit->offset, topics->clock});
-        if (exchange->api_key != KAFKA_API_OFFSET_FETCH && key.group != NULL) {
+        struct key key = {kafka_report_topic(commit->partition->topic), commit->partition->index,
+                          .group = commit->group->id};
+        set_commit(topics, &key, (struct sample){commit->offset, topics->clock});
+        if (exchange->api_key != KAFKA_API_OFFSET_FETCH) {
             key.api = kafka_api_text(api_key);
-            key.address = kafka_intern(topics->strings, kafka_client_address(response));
-            key.client_id = intern_identity(topics, exchange->identity, KAFKA_IDENTITY_CLIENT_ID);
+            key.client = response->decoded->sender->client;
             (void)ensure_row(topics, &key, KAFKA_SET_FETCH);
         }
     }
@@ -322,23 +281,18 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
 {
     struct topics *topics = report->state;
     const struct kafka_exchange *exchange = message->pdu->exchange;
-    const struct kafka_identity *identity = exchange != NULL ? exchange->identity : NULL;
     wmem_array_t *sets = kafka_scan_sets(message);
-    struct key key = {.group = intern_identity(topics, identity, KAFKA_IDENTITY_GROUP_ID)};
+    struct key key = {0};
 
-    topics->history = message->history;
     topics->clock++;
     if (message->pdu->kind == KAFKA_PDU_RESPONSE && exchange != NULL && exchange->state != NULL) {
         add_commits(topics, message);
     }
-    if (message->connection != NULL && (sets != NULL || key.group != NULL)) {
+    if (message->connection != NULL && sets != NULL) {
         key.api = kafka_api_text(kafka_tapped_api_key(message));
-        key.address = kafka_intern(topics->strings, kafka_client_address(message));
-        key.client_id = intern_identity(topics, identity, KAFKA_IDENTITY_CLIENT_ID);
+        key.client = exchange != NULL ? message->decoded->sender->client : NULL;
+        key.group = kafka_identity_name(message, KAFKA_IDENTITY_GROUP_ID);
         key.connection = exchange == NULL ? message->connection : NULL;
-    }
-    if (key.group != NULL) {
-        add_group(topics, &key);
     }
     for (uint32_t i = 0; i < kafka_list_count(sets); i++) {
         add_set(report, message, wmem_array_index(sets, i), key);
@@ -374,10 +328,11 @@ static void settle_row(void *data, void *context)
     const struct kafka_report *report = context;
     const struct topics *topics = report->state;
     struct row *row = data;
-    const struct kafka_connection *connection = row->key.connection;
+    const struct kafka_history *history = kafka_report_history();
+    struct kafka_connection *connection = row->key.connection;
     struct key key = row->key;
 
-    kafka_totals_settle(&row->totals, topics->history);
+    kafka_totals_settle(&row->totals, history);
     if (connection == NULL) {
         return;
     }
@@ -385,11 +340,11 @@ static void settle_row(void *data, void *context)
         g_hash_table_remove(topics->rows, row);
         return;
     }
+    const struct kafka_identity *sender =
+        connection->identity != NULL ? connection->identity : kafka_connection_sender(connection, history->model, NULL);
     key.connection = NULL;
-    key.client_id = intern_identity(topics, connection->identity, KAFKA_IDENTITY_CLIENT_ID);
-    key.group = row->origin == KAFKA_SET_SHARE_FETCH
-                    ? intern_identity(topics, connection->identity, KAFKA_IDENTITY_GROUP_ID)
-                    : NULL;
+    key.client = sender->client;
+    key.group = row->origin == KAFKA_SET_SHARE_FETCH && sender->group != NULL ? sender->group->id : NULL;
     move_row(topics, row, &key);
 }
 
@@ -399,41 +354,25 @@ static void resolve_row(void *data, void *topics)
     struct row *row = data;
     struct key key = row->key;
 
-    key.topic = kafka_topic_handle_resolve(key.topic);
+    key.topic = kafka_use_topic_name(key.topic);
     if (key.topic != row->key.topic) {
         move_row(topics, row, &key);
     }
 }
 
-static void resolve_offset(void *data, void *context)
+static void resolve_commit(void *data, void *context)
 {
     const struct topics *topics = context;
-    const struct key *key = data;
-    struct key resolved = *key;
+    struct key resolved = *(const struct key *)data;
 
-    resolved.topic = kafka_topic_handle_resolve(key->topic);
-    if (resolved.topic != key->topic) {
-        const GArray *samples = ensure_samples(topics, *key);
-        g_array_append_vals(ensure_samples(topics, resolved), samples->data, samples->len);
-        if (key->group == NULL) {
-            void *id;
-            bool is_only = !g_hash_table_lookup_extended(topics->ids, resolved.topic, NULL, &id) || id == key->topic;
-            g_hash_table_insert(topics->ids, (void *)resolved.topic, is_only ? (void *)key->topic : NULL);
-        }
-    }
+    resolved.topic = kafka_use_topic_name(resolved.topic);
+    set_commit(topics, &resolved, *(struct sample *)g_hash_table_lookup(topics->commits, data));
 }
 
-static int compare_samples(const void *a, const void *b)
+/* A name finds the high watermarks of its IDs only once these have looked it up. */
+static void link_topic(void *topic, void *context _U_)
 {
-    const struct sample *one = a;
-    const struct sample *other = b;
-
-    return (one->clock > other->clock) - (one->clock < other->clock);
-}
-
-static void sort_samples(void *key _U_, void *samples, void *context _U_)
-{
-    g_array_sort(samples, compare_samples);
+    (void)kafka_topic_named(topic);
 }
 
 /* Invokes a callback that may modify the set. */
@@ -455,39 +394,43 @@ static int compare_rows(const void *a, const void *b)
     order = order != 0 ? order : (one->partition > other->partition) - (one->partition < other->partition);
     order = order != 0 ? order : (int)((const struct row *)a)->origin - (int)((const struct row *)b)->origin;
     order = order != 0 ? order : g_strcmp0(one->api, other->api);
-    order = order != 0 ? order : g_strcmp0(one->client_id, other->client_id);
-    order = order != 0 ? order : g_strcmp0(one->address, other->address);
+    if (one->client != NULL && other->client != NULL) {
+        order = order != 0 ? order : g_strcmp0(one->client->id, other->client->id);
+        order = order != 0 ? order : g_strcmp0(one->client->address, other->client->address);
+    }
     return order != 0 ? order : g_strcmp0(one->group, other->group);
 }
 
-/* Returns the set of all groups of a fetching client, or NULL. */
-static GHashTable *client_groups(const struct topics *topics, const struct row *row)
+/* Returns the struct kafka_group * of a fetching client, or NULL. Only its other requests name them. */
+static wmem_array_t *client_groups(const struct row *row)
 {
-    const struct key client = {.address = row->key.address, .client_id = row->key.client_id};
-
-    return row->origin == KAFKA_SET_FETCH ? g_hash_table_lookup(topics->groups, &client) : NULL;
+    return row->origin == KAFKA_SET_FETCH ? row->key.client->groups : NULL;
 }
 
 /* Returns the client's groups that have an offset for the partition, or else all. The caller frees the sorted list. */
 static GList *find_groups(const struct topics *topics, const struct row *row)
 {
-    GHashTable *groups = client_groups(topics, row);
+    wmem_array_t *groups = client_groups(row);
+    GList *all = NULL;
     GList *found = NULL;
-    GHashTableIter iterator;
-    void *group;
 
     if (row->key.group != NULL) {
         return g_list_append(NULL, (void *)row->key.group);
     }
-    if (groups == NULL || g_hash_table_size(groups) > MAX_GROUPS) {
+    if (kafka_list_count(groups) > KAFKA_MAX_CLIENT_GROUPS) {
         return NULL;
     }
-    for (g_hash_table_iter_init(&iterator, groups); g_hash_table_iter_next(&iterator, &group, NULL);) {
-        if (g_hash_table_contains(topics->offsets, &(struct key){row->key.topic, row->key.partition, .group = group})) {
-            found = g_list_prepend(found, group);
+    for (uint32_t i = 0; i < kafka_list_count(groups); i++) {
+        const char *id = (*(const struct kafka_group **)wmem_array_index(groups, i))->id;
+        all = g_list_prepend(all, (void *)id);
+        if (g_hash_table_contains(topics->commits, &(struct key){row->key.topic, row->key.partition, .group = id})) {
+            found = g_list_prepend(found, (void *)id);
         }
     }
-    return g_list_sort(found != NULL ? found : g_hash_table_get_keys(groups), (GCompareFunc)strcmp);
+    if (found != NULL) {
+        g_list_free(all);
+    }
+    return g_list_sort(found != NULL ? found : all, (GCompareFunc)strcmp);
 }
 
 /* A row of commits stands in for a consumer whose Fetches, if any, were not captured or cannot be matched. */
@@ -505,7 +448,7 @@ static void mark_fetched(void *data, void *context)
     for (; groups != NULL; groups = g_list_delete_link(groups, groups)) {
         const struct key key = {row->key.topic, row->key.partition, .group = groups->data};
         void *stored;
-        if (g_hash_table_lookup_extended(topics->offsets, &key, &stored, NULL)) {
+        if (g_hash_table_lookup_extended(topics->commits, &key, &stored, NULL)) {
             g_hash_table_add(topics->fetched, stored);
         }
     }
@@ -527,7 +470,8 @@ static bool is_selected(const struct kafka_report *report, const struct row *row
     struct topics *topics = report->state;
     const char *group = report->options[OPTION_GROUP].text;
     bool is_consumer = row->origin == KAFKA_SET_FETCH || row->origin == KAFKA_SET_SHARE_FETCH;
-    bool is_match = group == NULL || g_list_find(groups, intern_name(topics, group, strlen(group))) != NULL;
+    bool is_match = group == NULL || g_list_find(groups, kafka_model_intern(kafka_report_history()->model,
+                                                                            kafka_name_of(group))) != NULL;
     bool may_match = is_match || (is_consumer && groups == NULL);
 
     if (!may_match || (is_commit(row) && is_covered(topics, row->key)) ||
@@ -542,33 +486,39 @@ static bool is_selected(const struct kafka_report *report, const struct row *row
 static int64_t find_lag(const struct topics *topics, const struct row *row, const GList *groups, bool at_end)
 {
     struct key key = {row->key.topic, .partition = row->key.partition};
-    const GArray *watermarks = g_hash_table_lookup(topics->offsets, &key);
-    struct sample commit = {0};
+    const struct sample *commit = NULL;
     unsigned matches = 0;
-    void *id;
 
-    /* The name belongs to topics in several clusters, or to one that was recreated. */
-    if (g_hash_table_lookup_extended(topics->ids, key.topic, NULL, &id) && id == NULL) {
-        return -1;
-    }
     for (; groups != NULL; groups = groups->next) {
         key.group = groups->data;
-        const GArray *commits = g_hash_table_lookup(topics->offsets, &key);
-        if (commits != NULL) {
-            commit = sample_at(commits, UINT64_MAX);
+        const struct sample *found = g_hash_table_lookup(topics->commits, &key);
+        if (found != NULL) {
+            commit = found;
             matches++;
         }
     }
-    return watermarks != NULL && matches == 1
-               ? sample_at(watermarks, at_end ? UINT64_MAX : commit.clock).value - commit.value
-               : -1;
+    if (matches != 1 || key.topic == NULL || topics->watermarks == NULL) {
+        return -1;
+    }
+    const struct kafka_partition *partition = watermark_partition(topics, &key);
+    /* With several IDs, the name belongs to topics in several clusters, or to one that was recreated. */
+    if (kafka_list_count(kafka_topic_ids_of(partition->topic)) > 1 ||
+        kafka_partition_watermark(partition, UINT32_MAX).frame == 0) {
+        return -1;
+    }
+    /* A commit that precedes all high watermarks is compared with the first one. */
+    uint32_t first;
+    KAFKA_LOWER_BOUND(first, topics->clock, kafka_partition_watermark(partition, first).frame == 0);
+    const struct kafka_log_offset lag =
+        kafka_partition_lag(partition, commit->value, at_end ? UINT32_MAX : MAX(commit->clock, first));
+    return lag.frame != 0 ? lag.offset : -1;
 }
 
 /* Consumers of different groups may share a host and a client ID, and each of them receives every record. */
-static int64_t find_refetched(const struct topics *topics, const struct row *row, const GList *groups)
+static int64_t find_refetched(const struct row *row, const GList *groups)
 {
-    GHashTable *all = client_groups(topics, row);
-    bool has_one_group = all != NULL && g_hash_table_size(all) == 1;
+    wmem_array_t *all = client_groups(row);
+    bool has_one_group = kafka_list_count(all) == 1;
     bool is_ambiguous = row->is_concurrent || (groups != NULL ? groups->next != NULL : all != NULL) ||
                         (!has_one_group && row->ports[1] != 0);
 
@@ -591,6 +541,7 @@ static void add_row(void *data, void *context)
     struct kafka_report *report = context;
     const struct row *row = data;
     const struct kafka_totals *totals = &row->totals;
+    const struct kafka_client *client = row->key.client;
     bool is_produce = row->origin == KAFKA_SET_PRODUCE;
     bool is_fetch = row->origin == KAFKA_SET_FETCH;
     bool is_share = row->origin == KAFKA_SET_SHARE_FETCH;
@@ -613,12 +564,12 @@ static void add_row(void *data, void *context)
         all_records += totals->records[i];
     }
     struct kafka_cell cells[COLUMN_COUNT] = {
-        [COLUMN_TOPIC] = kafka_cell_topic(kafka_topic_handle_resolve(row->topic_id) == row->key.topic ? row->topic_id
-                                                                                                      : row->key.topic),
+        [COLUMN_TOPIC] =
+            kafka_cell_topic(kafka_use_topic_name(row->topic_id) == row->key.topic ? row->topic_id : row->key.topic),
         [COLUMN_PARTITION] = kafka_cell_nonnegative(row->key.partition),
         [COLUMN_API] = kafka_cell_string(row->key.api),
-        [COLUMN_ADDRESS] = kafka_cell_string(row->key.address),
-        [COLUMN_CLIENT_ID] = kafka_cell_string(row->key.client_id),
+        [COLUMN_ADDRESS] = kafka_cell_string(client != NULL ? kafka_client_address(client) : NULL),
+        [COLUMN_CLIENT_ID] = kafka_cell_string(client != NULL ? client->id : NULL),
         [COLUMN_GROUP] = kafka_cell_if(groups != NULL, kafka_cell_strings(&group_names)),
         [COLUMN_RECORDS] = count_if(totals->records[KAFKA_STATUS_UNKNOWN] == 0, kafka_totals_records(totals)),
         [COLUMN_LAG] = count_if(is_fetch, find_lag(report->state, row, groups, false)),
@@ -632,7 +583,7 @@ static void add_row(void *data, void *context)
         [COLUMN_FAILED] = count_if(is_produce, totals->records[KAFKA_STATUS_FAILED]),
         [COLUMN_UNACKNOWLEDGED] = count_if(is_produce, totals->records[KAFKA_STATUS_UNACKNOWLEDGED]),
         [COLUMN_ASSUMED] = count_if(is_fetch, totals->inferred),
-        [COLUMN_REFETCHED] = count_if(is_fetch || is_share, find_refetched(report->state, row, groups)),
+        [COLUMN_REFETCHED] = count_if(is_fetch || is_share, find_refetched(row, groups)),
         [COLUMN_SKIPPED] = count_if(is_fetch && (row->skipped == 0 || !row->is_concurrent), row->skipped),
         [COLUMN_BATCHES] = kafka_cell_integer(totals->batches),
         [COLUMN_PER_BATCH] = count_if(totals->batches > 0, all_records / MAX(totals->batches, 1)),
@@ -662,8 +613,8 @@ static void finish(struct kafka_report *report)
 
     for_each(topics->rows, settle_row, report);
     for_each(topics->rows, resolve_row, topics);
-    for_each(topics->offsets, resolve_offset, topics);
-    g_hash_table_foreach(topics->offsets, sort_samples, NULL);
+    for_each(topics->commits, resolve_commit, topics);
+    for_each(topics->watermark_topics, link_topic, NULL);
     for_each(topics->rows, mark_fetched, topics);
     kafka_report_add_sorted(report, topics->rows, compare_rows, add_row);
     kafka_tap_warn_about_aborts(&report->warnings);
@@ -680,12 +631,10 @@ static void init(struct kafka_report *report)
 {
     struct topics *topics = report->state;
 
-    topics->strings = kafka_string_set_new();
     topics->rows = g_hash_table_new_full(hash_key, keys_equal, free_row, NULL);
-    topics->offsets = g_hash_table_new_full(hash_key, keys_equal, g_free, (GDestroyNotify)g_array_unref);
-    topics->groups = g_hash_table_new_full(hash_key, keys_equal, g_free, (GDestroyNotify)g_hash_table_destroy);
+    topics->commits = g_hash_table_new_full(hash_key, keys_equal, g_free, g_free);
     topics->fetched = g_hash_table_new(hash_key, keys_equal);
-    topics->ids = g_hash_table_new(kafka_direct_hash, g_direct_equal);
+    topics->watermark_topics = g_hash_table_new(kafka_direct_hash, g_direct_equal);
     kafka_topic_selection_init(&topics->selection, report->options[OPTION_TOPIC].text);
 }
 
@@ -694,12 +643,10 @@ static void clear(struct kafka_report *report)
     struct topics *topics = report->state;
 
     g_hash_table_destroy(topics->rows);
-    g_hash_table_destroy(topics->offsets);
-    g_hash_table_destroy(topics->groups);
+    g_hash_table_destroy(topics->commits);
     g_hash_table_destroy(topics->fetched);
-    g_hash_table_destroy(topics->ids);
+    g_hash_table_destroy(topics->watermark_topics);
     kafka_topic_selection_clear(&topics->selection);
-    g_hash_table_destroy(topics->strings);
 }
 
 const struct kafka_table kafka_topics_table = {

@@ -106,7 +106,7 @@ static struct row *ensure_row(const struct transactions *transactions, const voi
 
 static void add_partition(struct row *row, const struct kafka_partition_ref *ref)
 {
-    const struct kafka_topic_handle *topic = kafka_topic_handle(&ref->topic);
+    const struct kafka_topic *topic = kafka_report_topic_of(&ref->topic);
 
     if (topic != NULL) {
         kafka_elements_add(&row->partitions, topic, " %d", ref->partition);
@@ -201,7 +201,7 @@ static void set_captured(struct kafka_cell *cells, struct row *row, const nstime
 
     for (uint32_t i = 0; i < kafka_list_count(transaction->offsets); i++) {
         const struct kafka_group_offset *offset = wmem_array_index(transaction->offsets, i);
-        kafka_elements_add(&row->offsets, kafka_topic_handle(&offset->partition->topic->ref), " %d at %" PRId64,
+        kafka_elements_add(&row->offsets, kafka_report_topic(offset->partition->topic), " %d at %" PRId64,
                            offset->partition->index, offset->offset);
     }
     cells[COLUMN_TRANSACTIONAL_ID] = kafka_cell_string(transaction->history->id);

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "report/inferences.h"
+
+#include "containers/hash.h"
+
+#define MAX_LISTED_NAMES 20
+
+static GHashTable *first_names; /* topic ID → the first inferred name that was used for it; NULL while empty */
+static GQueue ids;              /* its keys, in order of first use */
+
+const struct kafka_topic *kafka_use_topic_name(const struct kafka_topic *topic)
+{
+    const struct kafka_topic *name = kafka_topic_named(topic);
+
+    if (kafka_topic_inferred_frame(topic) == 0) {
+        return name;
+    }
+    if (first_names == NULL) {
+        first_names = g_hash_table_new(kafka_direct_hash, g_direct_equal);
+    }
+    if (!g_hash_table_contains(first_names, topic)) {
+        g_hash_table_insert(first_names, (void *)topic, (void *)name);
+        g_queue_push_tail(&ids, (void *)topic);
+    }
+    return name;
+}
+
+void kafka_warn_about_inferences(struct kafka_warnings *warnings, bool is_streaming)
+{
+    GString *names = g_string_new(NULL);
+    const struct kafka_topic *first_withdrawn = NULL;
+    unsigned inferred = 0;
+    unsigned withdrawn = 0;
+
+    for (const GList *item = ids.head; item != NULL; item = item->next) {
+        const struct kafka_topic *name = kafka_topic_named(item->data);
+        uint32_t frame = kafka_topic_inferred_frame(item->data);
+        if (frame != 0 && inferred++ < MAX_LISTED_NAMES) {
+            g_string_append_printf(names, "%s%s (frame %u)", names->len > 0 ? ", " : "", name->text, frame);
+        }
+        if (is_streaming && name != g_hash_table_lookup(first_names, item->data) && withdrawn++ == 0) {
+            first_withdrawn = item->data;
+        }
+    }
+    if (first_withdrawn != NULL) {
+        const struct kafka_topic *name = g_hash_table_lookup(first_names, first_withdrawn);
+        kafka_warn(warnings,
+                   "%u topic name%s inferred and later withdrawn (first: %s for topic ID %s), so earlier rows may be "
+                   "wrong; use -2",
+                   withdrawn, withdrawn == 1 ? " was" : "s were", name->text, first_withdrawn->text);
+    }
+    if (inferred > MAX_LISTED_NAMES) {
+        g_string_append_printf(names, " and %u more; see -z kafka,topic_ids", inferred - MAX_LISTED_NAMES);
+    }
+    if (names->len > 0) {
+        kafka_warn(warnings, KAFKA_NOTE_PREFIX "topic names inferred from the traffic: %s", names->str);
+    }
+    g_string_free(names, TRUE);
+}
+
+void kafka_forget_inferences(void)
+{
+    g_clear_pointer(&first_names, g_hash_table_destroy);
+    g_queue_clear(&ids);
+}
