@@ -2,8 +2,9 @@
 """Scripts the exchanges of clients with a cluster, with exact times. Broker n is at 10.0.1.n, in rack rn."""
 
 import base64
+import contextlib
 import hashlib
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Self
 
@@ -52,6 +53,8 @@ def structs(*elements: bytes) -> bytes:
 class Traffic(Capture):
     """A capture in which time passes only in wait()."""
 
+    batches = 0
+
     def add(self, data: bytes) -> int:
         self.frames.append((self.time_ns, data))
         return len(self.frames)
@@ -64,8 +67,9 @@ class Traffic(Capture):
         return Connection(self, 20000 + len(self.frames), 9092, address, f"10.0.1.{broker}")
 
     def batch(self, count: int = 1, offset: int = 0, key: bytes | None = None, **fields) -> Batch:
-        """Returns a batch whose values are unlike those in earlier frames."""
-        records = [Record(i, key, b"v%d.%d" % (len(self.frames), i)) for i in range(count)]
+        """Returns a batch whose values are unlike those of any other."""
+        self.batches += 1
+        records = [Record(i, key, b"v%d.%d" % (self.batches, i)) for i in range(count)]
         return Batch(records, base_offset=offset, **fields)
 
 
@@ -86,6 +90,16 @@ class Client:
 
     def __post_init__(self) -> None:
         self.tcp = self.traffic.connection(self.broker, self.address).open()
+        self._held: list[bytes] | None = None
+
+    @contextlib.contextmanager
+    def late_responses(self) -> Iterator[None]:
+        """Holds the responses back until the end of the block."""
+        self._held = []
+        yield
+        for message in self._held:
+            self.tcp.response(message)
+        self._held = None
 
     def on(self, topic: Topic) -> Self:
         """Changes the topic of the following requests."""
@@ -98,7 +112,8 @@ class Client:
         self.tcp.request(request(key, version, number, body + b"\0", self.name, b"\0"))
         self.traffic.wait(delay)
         if answer is not None:
-            self.tcp.response(response(number, answer + b"\0", b"\0"))
+            send = self.tcp.response if self._held is None else self._held.append
+            send(response(number, answer + b"\0", b"\0"))
 
     def _version(self, key: int) -> int:
         return ID_VERSIONS[key] - (key not in self.by_id)

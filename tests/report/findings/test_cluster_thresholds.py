@@ -71,12 +71,15 @@ def test_a_broker_stops_abruptly(t: Traffic, served=2000, idle=0, quiet=0, durat
     refuse(t, quiet, 0, duration)
 
 
-@expect("broker-down", likely(), absent(delay=1000), absent(closer=CLIENT), absent(leader=1))
-def test_the_leader_closes_its_connection(t: Traffic, closer=SERVER, leader=2, delay=999):
+@expect("broker-down", likely(), absent(delay=1000), absent(closer=CLIENT), absent(leader=1), absent(is_stale=True))
+def test_the_leader_closes_its_connection(t: Traffic, closer=SERVER, leader=2, delay=999, is_stale=False):
     client = Client(t, broker=2)
     client.heartbeat()
+    with (other := Client(t)).late_responses():
+        other.metadata([1, 2], [[leader]])
+        if not is_stale:
+            client.tcp.flags(closer, FIN | ACK)
     client.tcp.flags(closer, FIN | ACK)
-    Client(t).metadata([1, 2], [[leader]])
     refuse(t, delay, 0, 5000)
 
 
@@ -192,16 +195,22 @@ def test_tls_failures(t: Traffic, failures=3, closer=SERVER, has_alert=False, po
     likely(negotiations=2),
     absent(negotiations=3),
     absent(negotiations=0),
+    absent(is_answered=False),
+    # A reset after a long silence may come from a firewall.
+    likely(close=RST),
+    absent(close=RST, idle=300_000),
 )
-def test_missing_sasl(t: Traffic, pauses=(0, 0, 500), negotiations=1):
+def test_missing_sasl(t: Traffic, pauses=(0, 0, 500), negotiations=1, is_answered=True, close=FIN, idle=0):
     for pause in pauses:
         t.wait(pause)
         connection = t.connection().open()
         for number in range(negotiations):
             connection.request(messages.api_versions_request(number))
-            connection.response(messages.api_versions_response(number))
+            if is_answered:
+                connection.response(messages.api_versions_response(number))
+        t.wait(idle)
         connection.request(messages.metadata_request(9, ["orders"]))
-        connection.flags(SERVER, FIN | ACK)
+        connection.flags(SERVER, close | ACK)
 
 
 @expect(
@@ -281,6 +290,17 @@ def test_classes_of_errors(scratch: Path) -> None:
     assert once == {23, 26, 29, 30, 31, 47, 50, 53, 76, 81, 90, 112}
     assert steady - repeated == {1, 3, 5, 6, 15, 16, 22, 25, 45, 72, 100}
     assert not steady & {19, 20, 27, 51}
+
+
+@expect("follower-stalled", certain(interval=2000), absent(interval=500))
+def test_a_slow_follower_is_not_stalled(t: Traffic, interval: int):
+    follower, producer = Client(t, "follower", address="10.0.1.2"), Client(t)
+    with producer.late_responses():
+        producer.produce(t.batch(), 0, acks=-1)
+        for _ in range(2000 // interval):
+            follower.fetch(0, watermark=0, replica=2)
+            t.wait(interval)
+        follower.fetch(1, watermark=1, replica=2)
 
 
 @expect(

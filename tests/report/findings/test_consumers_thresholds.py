@@ -116,6 +116,20 @@ def test_restart_loop(t: Traffic, starts=3, moves_on=False, close=FIN, content="
         Client(t).commit(6)
 
 
+@expect("restart-loop", likely(is_concurrent=False), absent(is_concurrent=True))
+def test_connections_that_were_already_open(t: Traffic, is_concurrent: bool):
+    def connect() -> Client:
+        consumer = Client(t)
+        consumer.heartbeat()
+        return consumer
+
+    consumers, batch = (connect() for _ in range(3)), t.batch(1, 5)
+    for consumer in list(consumers) if is_concurrent else consumers:
+        consumer.resume(5)
+        consumer.fetch(5, batch)
+        consumer.tcp.close()
+
+
 @expect(
     "poll-interval",
     likely().having(count=2),
@@ -123,22 +137,24 @@ def test_restart_loop(t: Traffic, starts=3, moves_on=False, close=FIN, content="
     absent(busy=1999),
     absent(has_records=False, busy=10000),
     absent(error=UNKNOWN_MEMBER),
+    absent(by_admin=True, reason="consumer poll timeout has expired."),
     certain(leaves=1, busy=0, reason="consumer poll timeout has expired."),
     absent(reason="the consumer is being closed"),
     # After a commit, only the rebalance timeout shows that the consumer was stuck.
     likely(commits=2, busy=10000),
     absent(commits=2, busy=9999),
     absent(commits=3, busy=10000),
+    likely(commits=3, busy=10000, step=0),
 )
-def test_leaves(t: Traffic, leaves=2, busy=2000, has_records=True, commits=0, **options):
+def test_leaves(t: Traffic, leaves=2, busy=2000, has_records=True, commits=0, step=2, by_admin=False, **options):
     consumer = Client(t)
     consumer.join()
     for offset in range(0, 10 * leaves, 10):
         consumer.fetch(offset, t.batch(10, offset) if has_records else b"", offset + 10 * has_records)
         t.wait(busy)
         for i in range(commits):
-            consumer.commit(offset + 2 * i + 2)
-        consumer.leave(**options)
+            consumer.commit(offset + 1 + i * step)
+        (Client(t, "admin", member=consumer.member) if by_admin else consumer).leave(**options)
         consumer.join()
 
 

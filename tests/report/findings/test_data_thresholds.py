@@ -3,12 +3,14 @@
 
 from dataclasses import replace
 
-from tests.common.messages import compact, int32
+from tests.common.messages import PRODUCE, compact, int32
+from tests.common.pcap_writer import ACK, CLIENT, FIN, SERVER
 from tests.common.records import TRANSACTIONAL, Batch, Record
-from tests.common.traffic import HEARTBEAT, Client, Traffic
+from tests.common.traffic import HEARTBEAT, Client, Topic, Traffic
 from tests.report.findings.sides import absent, certain, expect, likely
 
 OUT_OF_RANGE, TIMED_OUT, NOT_ENOUGH_REPLICAS, AFTER_APPEND = 1, 7, 19, 20
+FRAMED = [b"\0\0\0\0\7\2%d" % i for i in range(5)]
 
 
 @expect(
@@ -32,10 +34,49 @@ def test_offsets_assigned_again(t: Traffic, offset=4, first=1, is_same_connectio
         old.produce(t.batch(), 5)
 
 
-@expect("acked-records-lost", certain().having(offset=4, count=1), absent(end=5), absent(follower=3))
-def test_follower_truncates(t: Traffic, end=4, follower=1):
-    Client(t).produce(t.batch(5), 0)
-    Client(t, broker=2, address=f"10.0.1.{follower}").fetch(5, replica=follower, diverging_end=end)
+@expect(
+    "acked-records-lost",
+    certain().having(offset=4, count=1),
+    absent(is_same_batch=True),  # it has passed through a proxy
+    absent(is_concurrent=True),
+    absent(incarnation=1),
+    certain(has_stale_client=True).having(offset=4, count=2),
+)
+def test_one_offset_assigned_twice(
+    t: Traffic, is_same_batch=False, is_concurrent=False, incarnation=0, has_stale_client=False
+):
+    old = Client(t, by_id={PRODUCE})
+    new = Client(t, broker=2, by_id={PRODUCE}, topic=Topic("orders", incarnation))
+    for client in old, new:
+        client.metadata(has_id=True)
+    old.produce(t.batch(4), 0)
+    batch = t.batch()
+    if not is_concurrent:
+        old.produce(batch, 4)
+    with new.late_responses():
+        new.produce(batch if is_same_batch else t.batch(), 4)
+        if is_concurrent:
+            old.produce(batch, 4)
+    if has_stale_client:
+        new.produce(t.batch(5), 5)
+        Client(t, "stale", by_id={PRODUCE}).produce(t.batch(), 5)
+
+
+@expect(
+    "acked-records-lost",
+    certain().having(offset=4, count=1),
+    absent(end=5),
+    absent(follower=3),
+    absent(is_concurrent=True),
+)
+def test_follower_truncates(t: Traffic, end=4, follower=1, is_concurrent=False):
+    producer, replica = Client(t), Client(t, broker=2, address=f"10.0.1.{follower}")
+    if not is_concurrent:
+        producer.produce(t.batch(5), 0)
+    with replica.late_responses():
+        replica.fetch(5, replica=follower, diverging_end=end)
+        if is_concurrent:
+            producer.produce(t.batch(5), 0)
 
 
 @expect(
@@ -128,31 +169,75 @@ def test_retry_after_success(t: Traffic, later=7, pause=500, is_abandoned=True):
     Client(t).produce(batch, 11)
 
 
-@expect("retry-duplicates", certain().having(offset=11, count=1), absent(age=1))
-def test_fetched_copy(t: Traffic, age=0):
-    """An older record with the same content is no copy."""
+@expect("retry-duplicates", certain(closes_first=True).having(count=1), absent(closes_first=False))
+def test_retry_after_a_late_response(t: Traffic, closes_first: bool):
+    old, batch = Client(t), t.batch()
+    with old.late_responses():
+        old.produce(batch, 10)
+        if closes_first:
+            old.tcp.flags(CLIENT, FIN | ACK)
+    old.tcp.close()
+    Client(t).produce(batch, 11)
+
+
+@expect("retry-duplicates", likely(answer="none"), absent(answer="not captured"))
+def test_retry_on_the_same_connection(t: Traffic, answer: str):
     producer, batch = Client(t), t.batch()
+    producer.produce(t.batch(), 9)
+    producer.produce(batch, None)
+    if answer == "not captured":
+        producer.tcp.skip(SERVER, 60)
+        producer.tcp.flags(CLIENT, ACK)
+    t.wait(500)
+    producer.produce(batch, 11)
+
+
+@expect("retry-duplicates", certain().having(count=1), absent(reconnects=False), absent(is_retransmitted=False))
+def test_retry_after_a_retransmitted_response(t: Traffic, reconnects=True, is_retransmitted=True):
+    producer, batch = Client(t), t.batch()
+    producer.produce(batch, 10)
+    t.wait(500)
+    if is_retransmitted:
+        t.add(t.frames[-1][1])
+    producer.tcp.flags(CLIENT, ACK)
+    (Client(t) if reconnects else producer).produce(batch, 11)
+
+
+@expect(
+    "retry-duplicates",
+    certain().having(offset=11, count=1),
+    likely(age=1),  # an older record with the same content is no copy
+    absent(offset=11),  # the reader would have seen both copies
+)
+def test_fetched_copy(t: Traffic, offset=10, age=0):
+    producer, batch = Client(t), t.batch()
+    producer.produce(t.batch(), 9)
     producer.produce(batch, error=TIMED_OUT)
     producer.produce(batch, 11)
-    Client(t, "reader").fetch(10, replace(batch, base_offset=10, base_timestamp=batch.base_timestamp - age))
+    Client(t, "reader").fetch(offset, replace(batch, base_offset=offset, base_timestamp=batch.base_timestamp - age))
 
 
-def framed(count: int, offset: int) -> Batch:
-    return Batch([Record(i, None, b"\0\0\0\0\7\2%03d" % i) for i in range(count)], base_offset=offset)
+def batch_of(values: list[bytes]) -> Batch:
+    return Batch([Record(i, None, value) for i, value in enumerate(values)])
 
 
-@expect("poison-pill", likely().having(offset=0, count=32), absent(count=33))
-def test_unframed_records_come_first(t: Traffic, count=32):
-    """More of them are the topic's earlier format."""
-    consumer = Client(t)
-    consumer.fetch(0, t.batch(count))
-    consumer.fetch(count, framed(200, count))
+@expect(
+    "poison-pill",
+    likely(unframed=32).having(offset=0, count=32),
+    absent(unframed=33),
+    likely(total=256).having(offset=0, count=2),
+    absent(total=257),
+)
+def test_unframed_records_come_first(t: Traffic, unframed=2, total=40):
+    """Only with the last record are half of the distinct values framed."""
+    values = [b"text", *[b"more text"] * (unframed - 1), *[FRAMED[0]] * (total - unframed - 1), FRAMED[1]]
+    Client(t).fetch(0, batch_of(values))
 
 
 @expect("poison-pill", likely().having(offset=5, count=1), absent(aborted=[(7, 5)]), absent(fetch_offset=6))
 def test_only_delivered_records_are_poison(t: Traffic, aborted=(), fetch_offset=5):
     consumer = Client(t)
-    consumer.fetch(0, framed(5, 0))
+    consumer.fetch(0, batch_of(FRAMED))
     records = [Record(0, None, b"text"), Record(1, None, None)]
     batch = Batch(records, base_offset=5, attributes=TRANSACTIONAL, producer_id=7, producer_epoch=0, base_sequence=0)
     consumer.fetch(fetch_offset, batch, 8, stable=8, aborted=aborted)

@@ -2,12 +2,13 @@
 """Both sides of the thresholds and exemptions of the findings about waste. Times are in milliseconds."""
 
 from tests.common.messages import compact, int16, int32, int64
+from tests.common.pcap_writer import ACK, CLIENT, FIN
 from tests.common.records import Batch, Record
 from tests.common.traffic import Client, Traffic, structs
 from tests.report.findings.sides import absent, certain, expect, likely
 
 NOT_LEADER = 6
-TXN_OFFSET_COMMIT = 28
+ADD_OFFSETS_TO_TXN, END_TXN, TXN_OFFSET_COMMIT = 25, 26, 28
 
 
 @expect(
@@ -28,13 +29,14 @@ TXN_OFFSET_COMMIT = 28
     absent(delay=33.6),
     absent(transactional_id="tx"),
     absent(records=2),
+    absent(batches=2),
     absent(partition=(0, 1)),
     absent(error=NOT_LEADER),
 )
-def test_unbatched(t: Traffic, count=200, delay=12, idle=0, records=1, transactional_id=None, **options):
+def test_unbatched(t: Traffic, count=200, delay=12, idle=0, records=1, batches=1, transactional_id=None, **options):
     producer = Client(t, transactional_id=transactional_id)
     for i in range(count):
-        producer.produce(t.batch(records), i * records, delay=delay, **options)
+        producer.produce(bytes(t.batch(records)) * batches, i * records * batches, delay=delay, **options)
         t.wait(idle)
 
 
@@ -59,11 +61,12 @@ def test_unbatched_without_responses(t: Traffic, interval=2, partitions=1):
     certain(interval=101),
     absent(interval=102),
     # Each window has 30 commits, of which two thirds must be wasteful.
-    certain(count=120, interval=66.7, double=range(50, 70)),
-    absent(count=120, interval=66.7, double=range(49, 60)),
+    certain(count=120, interval=66.67, double=range(50, 70)),
+    absent(count=120, interval=66.67, double=range(49, 60)),
+    absent(count=120, interval=66.66, double=range(50, 70)),  # 31 commits
     # Another partition
-    certain(other_step=0),
-    absent(other_step=1),
+    likely(lag=None, idle=5, other_step=0),
+    absent(lag=None, idle=5, other_step=1),
 )
 def test_commit_per_record(t: Traffic, count=100, interval=50, idle=20, lag=3, double=(), other_step=None):
     consumer, offset = Client(t), 0
@@ -79,10 +82,13 @@ def test_commit_per_record(t: Traffic, count=100, interval=50, idle=20, lag=3, d
 def test_transactional_commits(t: Traffic):
     consumer = Client(t)
     consumer.fetch(0, watermark=1000)
+    producer = compact("tx") + int64(1) + int16(0)
     for offset in range(120):
+        consumer.exchange(ADD_OFFSETS_TO_TXN, 3, producer + compact("group"), bytes(6))
         body = compact("tx") + compact("group") + int64(1) + int16(0) + int32(1) + compact("member") + compact(None)
         body += structs(compact("orders") + structs(int32(0) + int64(offset) + int32(-1) + compact("")))
         consumer.exchange(TXN_OFFSET_COMMIT, 3, body, int32(0) + structs(compact("orders") + structs(bytes(6))), 50)
+        consumer.exchange(END_TXN, 3, producer + b"\1", bytes(6))
 
 
 @expect(
@@ -93,20 +99,21 @@ def test_transactional_commits(t: Traffic):
     absent(count=101, interval=99.99),
     certain(interval=202),
     absent(interval=203),
-    certain(pause=1000),
-    absent(pause=1001),
+    certain(pauses={40: 1000}),
+    absent(pauses={40: 1001}),
+    absent(pauses=dict.fromkeys(range(40, 44), 1000)),  # a whole window is too slow
     # Each request is on a new connection, after this many others.
     certain(earlier=8),
     absent(earlier=7),
 )
-def test_metadata_storm(t: Traffic, count=100, interval=110, pause=None, earlier=None):
+def test_metadata_storm(t: Traffic, count=100, interval=110, pauses=None, earlier=None):
     for i in range(count):
         if i == 0 or earlier is not None:
             client = Client(t)
             for _ in range(earlier or 8):
                 client.heartbeat()
         client.metadata()
-        t.wait(pause if pause and i == 40 else interval)
+        t.wait((pauses or {}).get(i, interval))
 
 
 @expect(
@@ -145,6 +152,17 @@ def test_producer_per_message(
         producer.produce(t.batch(records, **fields), **{"offset": count + i} | options)
     t.wait(lifetime)
     producer.tcp.close()
+
+
+@expect("producer-per-message", certain(gives_up=False), absent(gives_up=True))
+def test_closing_before_the_response(t: Traffic, gives_up: bool):
+    for i in range(10):
+        producer = Client(t)
+        with producer.late_responses():
+            producer.produce(t.batch(), i, delay=500)
+            if gives_up:
+                producer.tcp.flags(CLIENT, FIN | ACK)
+        producer.tcp.close()
 
 
 @expect(
