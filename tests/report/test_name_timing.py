@@ -64,17 +64,9 @@ KNOWN_FAILURES: set[str] = {
     "latency mixed middle 2",
     "latency mixed end 1",
     "latency mixed end 2",
-    "partitions ids middle 1",
-    "partitions ids middle 2",
-    "partitions mixed middle 1",
-    "partitions mixed middle 2",
-    "partitions mixed end 2",
     "schemas ids middle 1",
     "slow mixed middle 2",
     "slow mixed end 2",
-    "commit_lag ids middle",
-    "commit_lag mixed middle",
-    "commit_lag mixed end",
     "recreated early",
 }
 
