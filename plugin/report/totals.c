@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "report/totals.h"
 
+#include "report/names.h"
+
 struct pending {
     const struct kafka_exchange *exchange;
     const struct kafka_partition *partition;
@@ -156,11 +158,12 @@ void kafka_totals_add(struct kafka_totals *totals, struct kafka_scan *scan, cons
     }
 }
 
-void kafka_totals_settle(struct kafka_totals *totals, const struct kafka_history *history)
+void kafka_totals_settle(struct kafka_totals *totals)
 {
     for (unsigned i = 0; totals->pending != NULL && i < totals->pending->len; i++) {
         const struct pending *pending = &g_array_index(totals->pending, struct pending, i);
-        const struct kafka_produce_outcome outcome = kafka_outcome_find(history, pending->exchange, pending->partition);
+        const struct kafka_produce_outcome outcome =
+            kafka_outcome_find(kafka_report_history(), pending->exchange, pending->partition);
         totals->records[outcome.status] += pending->records;
         add_offsets(totals, outcome.base_offset, kafka_add64(outcome.base_offset, pending->records - 1));
         add_error(totals, outcome.error);

@@ -36,9 +36,8 @@ void kafka_totals_clear(struct kafka_totals *totals);
 void kafka_totals_add(struct kafka_totals *totals, struct kafka_scan *scan, const struct kafka_tapped *message,
                       const struct kafka_record_set *set, bool decompress);
 
-/* Counts the produced records by their outcome. Call before the capture state is freed and before reading the totals.
- */
-void kafka_totals_settle(struct kafka_totals *totals, const struct kafka_history *history);
+/* Counts the produced records by their outcome. Call after the last packet, before reading the totals. */
+void kafka_totals_settle(struct kafka_totals *totals);
 
 /* Adds the settled totals of `source`, which may only be cleared afterwards. */
 void kafka_totals_merge(struct kafka_totals *totals, struct kafka_totals *source);

@@ -138,13 +138,11 @@ static void query_partition(const struct query *query, const struct kafka_partit
         return;
     }
     const struct kafka_partition *partition = kafka_partition_intern(history->model->topics, partition_ref);
-const struct kafka_ack *ack = kafka_acks_find(exchange->acks, partition);
-    REQUIRE(ack == NULL || ((ack->error == 0 || ack->base_offset == -1) &&
-                            ack->partition == partition));
+    const struct kafka_ack *ack = kafka_acks_find(exchange->acks, partition);
+    REQUIRE(ack == NULL || ((ack->error == 0 || ack->base_offset == -1) && ack->partition == partition));
     REQUIRE(kafka_sent_offsets(exchange->sent, partition) >= 0);
     if (exchange->state != NULL && exchange->state->fetch.session != NULL) {
-        uint32_t since = kafka_session_find_added_frame(history->sessions, exchange->state->fetch.session,
-                                                        partition);
+        uint32_t since = kafka_session_find_added_frame(history->sessions, exchange->state->fetch.session, partition);
         REQUIRE(since <= exchange->request_frame);
     }
 }
@@ -178,7 +176,10 @@ static void query_session(const struct kafka_history *history, const struct kafk
         for (uint32_t topic = 0; topic < list->topic_count; topic++) {
             REQUIRE(list->topics[topic].end > at && list->topics[topic].end <= list->count);
             for (; at < list->topics[topic].end; at++) {
-                REQUIRE(kafka_session_find_added_frame(history->sessions, use, kafka_partition_get(history->model->topics, list->topics[topic].topic, list->partitions[at])) != 0);
+                REQUIRE(kafka_session_find_added_frame(history->sessions, use,
+                                                       kafka_partition_get(history->model->topics,
+                                                                           list->topics[topic].topic,
+                                                                           list->partitions[at])) != 0);
             }
         }
         REQUIRE(at == list->count);
@@ -235,12 +236,14 @@ static void query_state(const struct query *query, const struct kafka_exchange_s
     }
     for (uint32_t i = 0; i < kafka_list_count(state->commits); i++) {
         const struct kafka_group_offset *commit = wmem_array_index(state->commits, i);
-const struct kafka_log_offset lag = kafka_partition_lag(commit->partition, commit->offset, query->exchange->request_frame);
-REQUIRE(lag.offset >= 0 && lag.frame <= query->exchange->request_frame);
-if (commit->group != NULL) {
-const struct kafka_member *owner = kafka_group_progress(query->history->model, commit->group, commit->partition).owner;
-REQUIRE(owner == NULL || owner->group == commit->group);
-}
+        const struct kafka_log_offset lag =
+            kafka_partition_lag(commit->partition, commit->offset, query->exchange->request_frame);
+        REQUIRE(lag.offset >= 0 && lag.frame <= query->exchange->request_frame);
+        if (commit->group != NULL) {
+            const struct kafka_member *owner =
+                kafka_group_progress(query->history->model, commit->group, commit->partition).owner;
+            REQUIRE(owner == NULL || owner->group == commit->group);
+        }
     }
     for (size_t i = 0; state->secrets != NULL && i < state->secrets->count; i++) {
         touch_bytes(state->secrets->all[i].bytes, state->secrets->all[i].length);
@@ -259,8 +262,8 @@ REQUIRE(owner == NULL || owner->group == commit->group);
 static void query_members(const struct query *query, const struct kafka_identity *identity)
 {
     if (identity->group == NULL) {
-return;
-}
+        return;
+    }
 
     const struct kafka_member_ref ref = {
         .group = identity->group,
@@ -313,7 +316,7 @@ static void query_exchange(const struct query *query)
     }
     if (!query->message->to_broker) {
         query_times(query);
-        if (identity != NULL &identity->group.length > 0) {
+        if (identity != NULL & identity->group.length > 0) {
             query_members(query, identity);
         }
     }
@@ -357,9 +360,9 @@ static void query_message(struct kafka_history *history, const struct kafka_rece
                             : kafka_find_response_body(&message->bytes, api, exchange->api_version, &body))) {
         (void)kafka_walk_partitions(&body, on_leaf, &query);
         struct kafka_decoded *decoded = kafka_decoded_new(history->scope, history, &message->arrival.last);
-decoded->is_later_pass = is_later_pass;
-kafka_decoded_set_pdu(decoded, message->connection, message->pdu, &message->bytes, NULL);
-check_sets(kafka_record_sets(decoded), query.topic);
+        decoded->is_later_pass = is_later_pass;
+        kafka_decoded_set_pdu(decoded, message->connection, message->pdu, &message->bytes, NULL);
+        check_sets(kafka_record_sets(decoded), query.topic);
     }
 }
 
@@ -474,8 +477,8 @@ static void track_and_detect(const struct capture *capture, const struct kafka_r
     };
 
     const struct kafka_decoded *decoded = kafka_track(capture->history, packet.pool, message);
-kafka_registry_track(decoded);
-kafka_findings_track(capture->findings, &packet, decoded);
+    kafka_registry_track(decoded);
+    kafka_findings_track(capture->findings, &packet, decoded);
     wmem_destroy_allocator(packet.pool);
 }
 

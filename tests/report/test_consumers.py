@@ -22,6 +22,7 @@ from tests.common.messages import (
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import sample_batch
 from tests.common.tables import pick, table, table_with_warnings
+from tests.common.traffic import Client, Traffic
 from tests.common.tshark import Tshark
 
 OFFSET_COMMIT, END_TXN, TXN_OFFSET_COMMIT = 8, 26, 28
@@ -135,3 +136,14 @@ def test_recreated_topic_is_not_refetched(scratch: Path, second_id: bytes, refet
         fetch_by_id(consumer, topic_id, 0)
     (row,) = table(consumer.capture.write(scratch / "recreated.pcap"), "topics", SAME_NAME)
     assert pick(row, "records", "refetched") == (20, refetched)
+
+
+def test_the_filter_selects_the_cluster_for_the_lag(scratch: Path) -> None:
+    """Without topic IDs, nothing else separates the high watermarks of two topics with one name."""
+    traffic = Traffic()
+    consumer = Client(traffic)
+    consumer.fetch(0, traffic.batch(5), 20)
+    Client(traffic, broker=2, address="10.0.0.7").fetch(0, traffic.batch(5), 900)
+    consumer.commit(5)
+    (row,) = table(traffic.write(scratch / "clusters.pcap"), "topics,ip.addr == 10.0.0.1")
+    assert pick(row, "lag", "end_lag") == (15, 15)

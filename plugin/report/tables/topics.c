@@ -328,11 +328,11 @@ static void settle_row(void *data, void *context)
     const struct kafka_report *report = context;
     const struct topics *topics = report->state;
     struct row *row = data;
-    const struct kafka_history *history = kafka_report_history();
+    struct kafka_model *model = kafka_report_history()->model;
     struct kafka_connection *connection = row->key.connection;
     struct key key = row->key;
 
-    kafka_totals_settle(&row->totals, history);
+    kafka_totals_settle(&row->totals);
     if (connection == NULL) {
         return;
     }
@@ -341,7 +341,7 @@ static void settle_row(void *data, void *context)
         return;
     }
     const struct kafka_identity *sender =
-        connection->identity != NULL ? connection->identity : kafka_connection_sender(connection, history->model, NULL);
+        connection->identity != NULL ? connection->identity : kafka_connection_sender(connection, model, NULL);
     key.connection = NULL;
     key.client = sender->client;
     key.group = row->origin == KAFKA_SET_SHARE_FETCH && sender->group != NULL ? sender->group->id : NULL;

@@ -75,7 +75,6 @@ struct row {
 };
 
 struct transactions {
-    const struct kafka_history *history;
     GPtrArray *rows;   /* struct row, in order of first appearance */
     GHashTable *index; /* transaction → struct row */
     nstime_t start;    /* of the capture */
@@ -162,7 +161,6 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
     const struct kafka_exchange *exchange = message->pdu->kind == KAFKA_PDU_REQUEST ? message->pdu->exchange : NULL;
     wmem_array_t *refs = exchange != NULL && exchange->state != NULL ? exchange->state->transactions.all : NULL;
 
-    transactions->history = message->history;
     nstime_delta(&transactions->start, &message->pinfo->abs_ts, &message->pinfo->rel_ts);
     if (message->stored != NULL) {
         on_chunk(report, message);
@@ -244,7 +242,7 @@ static void finish(struct kafka_report *report)
     for (unsigned i = 0; i < transactions->rows->len; i++) {
         struct row *row = g_ptr_array_index(transactions->rows, i);
         struct kafka_cell cells[COLUMN_COUNT] = {[COLUMN_PARTITIONS] = kafka_cell_strings(&row->partitions)};
-        kafka_totals_settle(&row->totals, transactions->history);
+        kafka_totals_settle(&row->totals);
         cells[COLUMN_RECORDS] =
             kafka_cell_integer(kafka_totals_records(&row->totals) + row->totals.records[KAFKA_STATUS_ABORTED]);
         if (row->logged != NULL) {
