@@ -3,10 +3,10 @@
 #ifndef KAFKA_FINDINGS_FINDING_H
 #define KAFKA_FINDINGS_FINDING_H
 
+#include "findings/key.h"
 #include "findings/kinds.h"
 #include "history/history.h"
 #include "history/message_info.h"
-#include "model/topics.h"
 
 #define KAFKA_EVIDENCE_FRAMES 8
 
@@ -49,6 +49,7 @@ struct kafka_finding {
     int64_t count;        /* the main number of the summary, such as the records lost */
     const char *settings; /* initially those of the kind */
     struct kafka_evidence evidence;
+    struct kafka_key subject;
     struct kafka_topic_ref topic_ref; /* `topic` as a name or ID; set by kafka_findings_report() */
     wmem_array_t *symptoms;           /* const struct kafka_finding * folded into this one, or NULL; set by fold.h */
 };

@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "findings/findings.h"
 
-#include "containers/hash.h"
-#include "history/fetch/internal_topics.h"
 #include "findings/detector.h"
 #include "findings/fold.h"
-#include "net/connections.h"
-#include "model/topic_ids.h"
-#include "containers/list.h"
+#include "history/fetch/internal_topics.h"
 
 #define ADDRESS(name) &kafka_##name##_detector,
 static const struct kafka_detector *const detectors[] = {KAFKA_FINDING_LIST(KAFKA_SKIP, ADDRESS)};
@@ -22,7 +18,7 @@ struct kafka_findings {
     struct kafka_history *history;
     struct instance all[G_N_ELEMENTS(detectors) + 1];
     struct instance for_logs[G_N_ELEMENTS(detectors) + 1];
-    struct kafka_lru *inferred; /* topic name and client ID (NULL for any) → struct kafka_topic_ref of the ID */
+    struct kafka_lru *inferred; /* topic and client ID (NULL for any) → the topic ID that it used */
     struct kafka_examined examined;
     struct kafka_reader reader;
     size_t frame_bytes; /* of the current frame's record sets */
@@ -32,12 +28,21 @@ struct kafka_findings {
 struct dispatch {
     struct kafka_findings *findings;
     struct instance *detectors;
-    struct kafka_observation seen;
+    const struct kafka_decoded *message;
     struct kafka_entries entries;
     uint32_t max_items;
 };
 
-static const struct kafka_exchange_state no_state;
+static void dispatch_event(void *context, const struct kafka_event *event)
+{
+    const struct kafka_findings *findings = context;
+
+    for (const struct instance *each = findings->all; each->hooks != NULL; each++) {
+        if (each->hooks->on_event != NULL) {
+            each->hooks->on_event(each->state, event);
+        }
+    }
+}
 
 struct kafka_findings *kafka_findings_new(struct kafka_history *history, const struct kafka_detector *only)
 {
@@ -49,24 +54,24 @@ struct kafka_findings *kafka_findings_new(struct kafka_history *history, const s
         if (only != NULL && only != detectors[i]) {
             continue;
         }
-        const struct instance instance = {.hooks = detectors[i], .state = detectors[i]->create(history)};
+        const struct instance instance = {.hooks = detectors[i],
+                                          .state = detectors[i]->create != NULL ? detectors[i]->create(history) : NULL};
         *next++ = instance;
         if (instance.hooks->reads_logs) {
             *next_for_logs++ = instance;
         }
     }
     findings->history = history;
-    findings->inferred = kafka_lru_new(history, sizeof(struct kafka_topic_ref), KAFKA_LRU_LIMIT);
+    findings->inferred = kafka_lru_new(history, sizeof(struct kafka_topic *), KAFKA_LRU_LIMIT);
+    kafka_events_subscribe(history->model, dispatch_event, findings);
     return findings;
 }
 
-static void dispatch_error(void *context, const struct kafka_response_error *error)
+static void dispatch_error(const struct dispatch *dispatch, const struct kafka_response_error *error)
 {
-    const struct dispatch *dispatch = context;
-
     for (const struct instance *each = dispatch->detectors; each->hooks != NULL; each++) {
         if (each->hooks->on_error != NULL) {
-            each->hooks->on_error(each->state, &dispatch->seen, error);
+            each->hooks->on_error(each->state, dispatch->message, error);
         }
     }
 }
@@ -77,98 +82,91 @@ static void dispatch_record(void *context, const struct kafka_data_record *recor
 
     for (const struct instance *each = dispatch->detectors; each->hooks != NULL; each++) {
         if (each->wants_records && each->hooks->on_record != NULL) {
-            each->hooks->on_record(each->state, &dispatch->seen, &dispatch->entries, record);
+            each->hooks->on_record(each->state, dispatch->message, &dispatch->entries, record);
         }
     }
 }
 
-static void dispatch_entry(struct dispatch *dispatch, const struct kafka_topic *topic)
+static void dispatch_entry(struct dispatch *dispatch)
 {
     struct kafka_entries *entries = &dispatch->entries;
     bool wants_records = false;
 
     for (struct instance *each = dispatch->detectors; each->hooks != NULL; each++) {
         each->wants_records =
-            each->hooks->on_entry != NULL && each->hooks->on_entry(each->state, &dispatch->seen, entries, topic);
+            each->hooks->on_entry != NULL && each->hooks->on_entry(each->state, dispatch->message, entries);
         wants_records = wants_records || each->wants_records;
     }
     if (wants_records) {
         kafka_entries_read(
-            entries, kafka_internal_topic_find(dispatch->seen.history->model->topic_ids, &entries->set->ref.topic),
+            entries, kafka_internal_topic_find(dispatch->message->history->model->topic_ids, &entries->set->ref.topic),
             dispatch_record, dispatch);
     }
     for (const struct instance *each = dispatch->detectors; each->hooks != NULL; each++) {
         if (each->hooks->on_entry_end != NULL) {
-            each->hooks->on_entry_end(each->state, &dispatch->seen, entries, topic);
+            each->hooks->on_entry_end(each->state, dispatch->message, entries);
         }
     }
     if (dispatch->findings->examined.entries[entries->result]++ == 0) {
-        dispatch->findings->examined.first_frames[entries->result] = dispatch->seen.info.at.frame;
+        dispatch->findings->examined.first_frames[entries->result] = dispatch->message->info.at.frame;
     }
 }
 
-static void dispatch_set(struct dispatch *dispatch, const struct kafka_record_set *set, const struct kafka_topic *topic,
-                         bool is_corrupt)
+static void dispatch_set(struct dispatch *dispatch, const struct kafka_record_set *set, bool is_corrupt)
 {
     struct kafka_entries *entries = &dispatch->entries;
 
     for (const struct instance *each = dispatch->detectors; each->hooks != NULL; each++) {
         if (each->hooks->on_set != NULL) {
-            each->hooks->on_set(each->state, &dispatch->seen, set, topic);
+            each->hooks->on_set(each->state, dispatch->message, set);
         }
     }
     kafka_entries_init(entries, set, &dispatch->findings->reader);
     if (is_corrupt) {
         kafka_entries_set_unreadable(entries);
-        dispatch_entry(dispatch, topic);
+        dispatch_entry(dispatch);
         return;
     }
     while (kafka_entries_next(entries)) {
-        dispatch_entry(dispatch, topic);
+        dispatch_entry(dispatch);
     }
 }
 
-/* Detectors keep only the name of a topic, so this remembers for which clients it was inferred. */
-static void track_inference(const struct dispatch *dispatch, const struct kafka_topic_ref *id,
-                            const struct kafka_topic *name)
+/* Detectors keep state under an inferred name, so this remembers for which clients a name may stand for an ID. */
+static void track_inference(const struct dispatch *dispatch, const struct kafka_topic *topic)
 {
-    const struct kafka_history *history = dispatch->seen.history;
-    const struct kafka_key keys[] = {{.refs = {name}}, {.refs = {name, dispatch->seen.sender->client_id}}};
+    const struct kafka_key keys[] = {{.topic = topic}, {.topic = topic, .name = dispatch->message->sender->client->id}};
 
-    if (!kafka_topic_ids_is_inferred(history->model->topic_ids, id)) {
+    if (!kafka_topic_named(topic)->ref.is_id && kafka_topic_inferred_frame(topic) == 0) {
         return;
     }
     for (size_t i = 0; i < G_N_ELEMENTS(keys); i++) {
-        struct kafka_topic_ref *stored = kafka_lru_get(dispatch->findings->inferred, &keys[i]);
-        *stored = kafka_topic_intern(history->model->topics, id)->ref;
+        *(const struct kafka_topic **)kafka_lru_get(dispatch->findings->inferred, &keys[i]) = topic;
     }
 }
 
-static void dispatch_sets(struct dispatch *dispatch, bool is_corrupt)
+static void dispatch_sets(struct dispatch *dispatch, wmem_array_t *sets, bool is_corrupt)
 {
     struct kafka_findings *findings = dispatch->findings;
-    wmem_array_t *sets = dispatch->seen.sets;
-    struct kafka_topic_cache cache = {0};
+    const struct kafka_topic *previous = NULL;
 
-    for (unsigned i = 0; sets != NULL && i < wmem_array_get_count(sets); i++) {
+    for (uint32_t i = 0; i < kafka_list_count(sets); i++) {
         const struct kafka_record_set *set = wmem_array_index(sets, i);
-        const struct kafka_topic *previous = cache.topic;
-        const struct kafka_topic *topic =
-            kafka_topic_intern_cached(findings->history->model->topics, &cache, &set->ref.topic);
-        if (topic != previous) {
-            track_inference(dispatch, &set->ref.topic, topic);
+        const struct kafka_topic *topic = set->partition->topic;
+        if (topic != NULL && topic != previous) {
+            track_inference(dispatch, topic);
+            previous = topic;
         }
         findings->frame_bytes += kafka_captured_remaining(&set->records);
         findings->reader.max_records = kafka_reader_max_records(dispatch->max_items, findings->frame_bytes);
         if (topic != NULL || set->origin == KAFKA_SET_LOG) {
-            dispatch_set(dispatch, set, topic, is_corrupt);
+            dispatch_set(dispatch, set, is_corrupt);
         }
     }
     kafka_buffer_free(&findings->reader.buffer);
 }
 
-static void begin(struct dispatch *dispatch, struct kafka_findings *findings,
-                  const struct kafka_findings_packet *packet)
+static void count_message(struct kafka_findings *findings, const struct kafka_findings_packet *packet)
 {
     if (findings->examined.last.frame != packet->at.frame) {
         findings->reader = (struct kafka_reader){.options = packet->options, .cache = findings->history->read_cache};
@@ -178,78 +176,58 @@ static void begin(struct dispatch *dispatch, struct kafka_findings *findings,
         findings->examined.first = packet->at;
     }
     findings->examined.last = packet->at;
-    dispatch->findings = findings;
-    dispatch->max_items = packet->max_items;
-    dispatch->detectors = findings->all;
-    dispatch->seen = (struct kafka_observation){.history = findings->history,
-                                                .pool = packet->pool,
-                                                .state = &no_state,
-                                                .info = {.at = packet->at, .api_key = -1}};
 }
 
 void kafka_findings_track(struct kafka_findings *findings, const struct kafka_findings_packet *packet,
                           const struct kafka_decoded *message)
 {
-    const struct kafka_connection *connection = message->connection;
-    const struct kafka_pdu *pdu = message->pdu;
-    const struct kafka_exchange *exchange = pdu->exchange;
-    struct dispatch dispatch;
-    struct kafka_observation *seen = &dispatch.seen;
-
-    if (pdu->kind != KAFKA_PDU_REQUEST && pdu->kind != KAFKA_PDU_RESPONSE) {
+    if (message->pdu->kind != KAFKA_PDU_REQUEST && message->pdu->kind != KAFKA_PDU_RESPONSE) {
         return;
     }
-    begin(&dispatch, findings, packet);
-    if (message->info.body.message == NULL) {
+    count_message(findings, packet);
+    if (message->exchange == NULL || message->info.body.message == NULL) {
         return;
     }
-    seen->decoded = message;
-    seen->info = message->info;
-    seen->connection = connection;
-    seen->exchange = exchange;
-    seen->pdu = pdu;
-    seen->state = exchange->state != NULL ? exchange->state : &no_state;
-    seen->sender = kafka_sender_get(seen->history, connection, exchange);
-    seen->sets = kafka_record_sets(message);
-    seen->errors = *kafka_response_errors(message);
-    for (uint32_t i = 0; i < kafka_list_count(seen->errors.list); i++) {
-        dispatch_error(&dispatch, wmem_array_index(seen->errors.list, i));
+    struct dispatch dispatch = {findings, findings->all, message, .max_items = packet->max_items};
+    wmem_array_t *errors = kafka_response_errors(message)->list;
+    for (uint32_t i = 0; i < kafka_list_count(errors); i++) {
+        dispatch_error(&dispatch, wmem_array_index(errors, i));
     }
     for (const struct instance *each = dispatch.detectors; each->hooks != NULL; each++) {
         if (each->hooks->on_message != NULL) {
-            each->hooks->on_message(each->state, seen);
+            each->hooks->on_message(each->state, message);
         }
     }
-    dispatch_sets(&dispatch, false);
+    dispatch_sets(&dispatch, kafka_record_sets(message), false);
 }
 
 void kafka_findings_track_log(struct kafka_findings *findings, const struct kafka_findings_packet *packet,
                               wmem_array_t *sets, bool is_corrupt)
 {
-    struct dispatch dispatch;
+    struct dispatch dispatch = {findings, findings->for_logs,
+                                kafka_decoded_new(packet->pool, findings->history, &packet->at),
+                                .max_items = packet->max_items};
 
-    begin(&dispatch, findings, packet);
-    dispatch.detectors = findings->for_logs;
-    dispatch.seen.sender = kafka_sender_get(findings->history, NULL, NULL);
-    dispatch.seen.sets = sets;
-    dispatch_sets(&dispatch, is_corrupt);
+    count_message(findings, packet);
+    dispatch_sets(&dispatch, sets, is_corrupt);
 }
 
 /* Sets finding->topic_ref, and marks a name that was inferred and never confirmed. */
 static void resolve_topic(const struct kafka_findings *findings, const struct kafka_finding_report *report,
                           struct kafka_finding *finding)
 {
-    const struct kafka_topic_ids *ids = report->history->model->topic_ids;
-    const struct kafka_topic *topic = wmem_map_lookup(report->topics, finding->topic);
+    const struct kafka_topic *topic = kafka_key_topic(&finding->subject);
 
     if (topic == NULL) {
         return;
     }
-    const struct kafka_topic_ref *id =
-        kafka_lru_find(findings->inferred, &(struct kafka_key){.refs = {topic, finding->client_id}});
-    bool is_withdrawn = id != NULL && kafka_topic_intern_name(report->history->model->topics, id) != topic;
-    finding->topic_ref = id != NULL && !is_withdrawn ? *id : topic->ref;
-    if (is_withdrawn || kafka_topic_ids_is_inferred(ids, &finding->topic_ref)) {
+    const void *found =
+        kafka_lru_find(findings->inferred, &(struct kafka_key){.topic = topic, .name = finding->client_id});
+    const struct kafka_topic *used = found != NULL ? *(const struct kafka_topic *const *)found : topic;
+    bool is_withdrawn = kafka_topic_named(used) != kafka_topic_named(topic);
+    bool is_inferred = !is_withdrawn && kafka_topic_inferred_frame(used) != 0;
+    finding->topic_ref = is_inferred ? used->ref : kafka_topic_named(topic)->ref;
+    if (is_withdrawn || is_inferred) {
         finding->summary = wmem_strdup_printf(report->scope, "%s; the topic name%s %s", finding->summary,
                                               strstr(finding->summary, finding->topic) != NULL
                                                   ? ""
@@ -269,14 +247,8 @@ static void collect(const struct kafka_findings *findings, bool reports_last, st
 
 wmem_array_t *kafka_findings_report(const struct kafka_findings *findings, wmem_allocator_t *scope)
 {
-    const struct kafka_tcp_connections *tcp = findings->history->tcp;
-    struct kafka_finding_report report = {
-        .scope = scope,
-        .history = findings->history,
-        .end = tcp->newest != NULL ? tcp->last_time : findings->examined.last.time,
-        .findings = wmem_array_new(scope, sizeof(struct kafka_finding *)),
-        .topics = wmem_map_new(scope, kafka_direct_hash, g_direct_equal),
-    };
+    struct kafka_finding_report report = {scope, findings->history,
+                                          wmem_array_new(scope, sizeof(struct kafka_finding *))};
 
     collect(findings, false, &report);
     collect(findings, true, &report);

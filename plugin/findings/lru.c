@@ -2,32 +2,46 @@
 #include "findings/lru.h"
 
 #include <stddef.h>
-#include <string.h>
 
 #include "containers/hash.h"
 
+#define UNBOUNDED UINT32_MAX
+
 struct entry {
-    GList link; /* `data` points to `value` */
+    GList link; /* `data` points to the entry */
     struct kafka_key key;
     int64_t value[];
 };
 
 struct kafka_lru {
-    struct kafka_history *history;
+    wmem_allocator_t *scope;
     wmem_map_t *entries;
     GQueue order; /* least recently used first */
     size_t value_size;
     uint32_t limit;
-    bool is_window;
+    uint64_t *evictions;           /* or NULL */
     kafka_lru_destructor *destroy; /* or NULL */
 };
 
+/* A key uses few of its members, so only those that are set are hashed. */
 static unsigned hash_key(const void *data)
 {
     const struct kafka_key *key = data;
+    uint64_t words[] = {(uintptr_t)key->topic,      (uintptr_t)key->partition,
+                        (uintptr_t)key->client,     (uintptr_t)key->group,
+                        (uintptr_t)key->connection, (uintptr_t)key->address,
+                        (uintptr_t)key->user,       (uintptr_t)key->name,
+                        (uintptr_t)key->object,     (uint64_t)key->number,
+                        (uint16_t)key->api_key,     (uint16_t)key->error,
+                        key->endpoint.port,         key->endpoint.length > 0 ? kafka_endpoint_hash(&key->endpoint) : 0};
+    size_t count = 0;
 
-    return KAFKA_HASH_WORDS((uintptr_t)key->refs[0], (uintptr_t)key->refs[1], (uintptr_t)key->refs[2], key->numbers[0],
-                            key->numbers[1]);
+    for (size_t i = 0; i < G_N_ELEMENTS(words); i++) {
+        if (words[i] != 0) {
+            words[count++] = words[i];
+        }
+    }
+    return kafka_hash(words, count * sizeof *words);
 }
 
 static gboolean keys_equal(const void *one, const void *other)
@@ -35,33 +49,40 @@ static gboolean keys_equal(const void *one, const void *other)
     const struct kafka_key *a = one;
     const struct kafka_key *b = other;
 
-    return a->refs[0] == b->refs[0] && a->refs[1] == b->refs[1] && a->refs[2] == b->refs[2] &&
-           a->numbers[0] == b->numbers[0] && a->numbers[1] == b->numbers[1];
+    return a->topic == b->topic && a->partition == b->partition && a->client == b->client && a->group == b->group &&
+           a->connection == b->connection && a->address == b->address && a->user == b->user && a->name == b->name &&
+           a->object == b->object && a->number == b->number && a->api_key == b->api_key && a->error == b->error &&
+           kafka_endpoints_equal(&a->endpoint, &b->endpoint);
 }
 
-static const struct entry *entry_of(const void *value)
+static struct entry *entry_of(const void *value)
 {
-    const void *entry = (const char *)value - offsetof(struct entry, value);
+    void *entry = (char *)value - offsetof(struct entry, value);
 
     return entry;
 }
 
-struct kafka_lru *kafka_lru_new(struct kafka_history *history, size_t value_size, uint32_t limit)
+struct kafka_lru *kafka_lru_new_totals(wmem_allocator_t *scope, size_t value_size)
 {
-    struct kafka_lru *map = wmem_new(history->scope, struct kafka_lru);
+    const struct kafka_lru map = {scope, wmem_map_new(scope, hash_key, keys_equal), .value_size = value_size,
+                                  .limit = UNBOUNDED};
 
-    *map = (struct kafka_lru){.history = history,
-                              .entries = wmem_map_new(history->scope, hash_key, keys_equal),
-                              .value_size = value_size,
-                              .limit = limit};
-    return map;
+    return wmem_memdup(scope, &map, sizeof map);
 }
 
 struct kafka_lru *kafka_lru_new_window(struct kafka_history *history, size_t value_size, uint32_t limit)
 {
-    struct kafka_lru *map = kafka_lru_new(history, value_size, limit);
+    struct kafka_lru *map = kafka_lru_new_totals(history->scope, value_size);
 
-    map->is_window = true;
+    map->limit = limit;
+    return map;
+}
+
+struct kafka_lru *kafka_lru_new(struct kafka_history *history, size_t value_size, uint32_t limit)
+{
+    struct kafka_lru *map = kafka_lru_new_window(history, value_size, limit);
+
+    map->evictions = &history->findings_dropped;
     return map;
 }
 
@@ -70,55 +91,107 @@ void kafka_lru_set_destructor(struct kafka_lru *map, kafka_lru_destructor *destr
     map->destroy = destroy;
 }
 
+static struct kafka_key resolve(struct kafka_key key)
+{
+    key.topic = kafka_topic_resolve(key.topic);
+    key.partition = kafka_partition_resolve(key.partition);
+    return key;
+}
+
+/* Looks under the resolved key, and then under the form that the topic may have had before it was linked. */
+static struct entry *find_entry(const struct kafka_lru *map, const struct kafka_key *key,
+                                const struct kafka_key *resolved)
+{
+    struct entry *entry = map->order.tail != NULL ? map->order.tail->data : NULL;
+
+    if (entry == NULL || keys_equal(resolved, &entry->key)) {
+        return entry;
+    }
+    entry = wmem_map_lookup(map->entries, resolved);
+    if (entry != NULL) {
+        return entry;
+    }
+    struct kafka_key unlinked = *key;
+    if (kafka_key_topic(key) == kafka_key_topic(resolved)) {
+        unlinked.topic = kafka_topic_other(key->topic);
+        unlinked.partition = kafka_partition_other(key->partition);
+    }
+    return kafka_key_topic(&unlinked) != NULL ? wmem_map_lookup(map->entries, &unlinked) : NULL;
+}
+
 void *kafka_lru_find(const struct kafka_lru *map, const struct kafka_key *key)
 {
-    struct entry *entry = wmem_map_lookup(map->entries, key);
+    const struct kafka_key resolved = resolve(*key);
+    struct entry *entry = find_entry(map, key, &resolved);
 
     return entry != NULL ? entry->value : NULL;
 }
 
+static struct entry *insert(struct kafka_lru *map, const struct kafka_key *key)
+{
+    if (map->order.length == map->limit) {
+        kafka_lru_remove(map, kafka_lru_next(map, NULL));
+        if (map->evictions != NULL) {
+            (*map->evictions)++;
+        }
+    }
+    struct entry *entry = wmem_alloc0(map->scope, sizeof *entry + map->value_size);
+    entry->key = *key;
+    entry->link.data = entry;
+    wmem_map_insert(map->entries, &entry->key, entry);
+    g_queue_push_tail_link(&map->order, &entry->link);
+    return entry;
+}
+
 void *kafka_lru_get(struct kafka_lru *map, const struct kafka_key *key)
 {
-    if (map->order.tail != NULL && keys_equal(key, kafka_lru_key(map->order.tail->data))) {
-        return map->order.tail->data;
+    const struct kafka_key resolved = resolve(*key);
+    const struct kafka_topic *topic = kafka_key_topic(&resolved);
+    struct entry *entry = find_entry(map, key, &resolved);
+
+    if (entry == NULL) {
+        return insert(map, &resolved)->value;
     }
-    struct entry *entry = wmem_map_lookup(map->entries, key);
-    if (entry != NULL) {
-        g_queue_unlink(&map->order, &entry->link);
-    } else {
-        entry = wmem_alloc0(map->history->scope, sizeof *entry + map->value_size);
-        entry->key = *key;
-        entry->link.data = entry->value;
+    /* The value moves from the name to its ID, so that a recreated topic does not inherit it. */
+    if (topic != kafka_key_topic(&entry->key) && topic->ref.is_id) {
+        wmem_map_remove(map->entries, &entry->key);
+        entry->key = resolved;
         wmem_map_insert(map->entries, &entry->key, entry);
     }
-    g_queue_push_tail_link(&map->order, &entry->link);
-    if (map->order.length > map->limit) {
-        kafka_lru_remove(map, kafka_lru_key(map->order.head->data));
-        if (!map->is_window) {
-            map->history->findings_dropped++;
-        }
+    if (map->limit != UNBOUNDED) {
+        g_queue_unlink(&map->order, &entry->link);
+        g_queue_push_tail_link(&map->order, &entry->link);
     }
     return entry->value;
 }
 
-void kafka_lru_remove(struct kafka_lru *map, const struct kafka_key *key)
+bool kafka_lru_add(struct kafka_lru *map, const struct kafka_key *key)
 {
-    struct entry *entry = wmem_map_remove(map->entries, key);
+    bool is_new = kafka_lru_find(map, key) == NULL;
 
-    if (entry != NULL) {
-        g_queue_unlink(&map->order, &entry->link);
-        if (map->destroy != NULL) {
-            map->destroy(map->history->scope, entry->value);
-        }
-        wmem_free(map->history->scope, entry);
+    (void)kafka_lru_get(map, key);
+    return is_new;
+}
+
+void kafka_lru_remove(struct kafka_lru *map, void *value)
+{
+    if (value == NULL) {
+        return;
     }
+    struct entry *entry = entry_of(value);
+    wmem_map_remove(map->entries, &entry->key);
+    g_queue_unlink(&map->order, &entry->link);
+    if (map->destroy != NULL) {
+        map->destroy(map->scope, value);
+    }
+    wmem_free(map->scope, entry);
 }
 
 void *kafka_lru_next(const struct kafka_lru *map, const void *value)
 {
     const GList *link = value != NULL ? entry_of(value)->link.next : map->order.head;
 
-    return link != NULL ? link->data : NULL;
+    return link != NULL ? ((struct entry *)link->data)->value : NULL;
 }
 
 const struct kafka_key *kafka_lru_key(const void *value)

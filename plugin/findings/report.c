@@ -1,64 +1,81 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "findings/report.h"
 
-#include <inttypes.h>
-
-#include "model/topic_ids.h"
-
 struct kafka_finding *kafka_finding_add(struct kafka_finding_report *report, enum kafka_finding_kind kind,
-                                        const struct kafka_evidence *evidence, const char *format, ...)
+                                        const struct kafka_key *subject, const struct kafka_evidence *evidence,
+                                        const char *format, ...)
 {
     struct kafka_finding *finding = wmem_new(report->scope, struct kafka_finding);
+    const struct kafka_key key = subject != NULL ? *subject : (struct kafka_key){0};
     va_list arguments;
 
     va_start(arguments, format);
     *finding = (struct kafka_finding){
         .kind = kind,
+        .error = key.error,
         .summary = wmem_strdup_vprintf(report->scope, format, arguments),
-        .partition = -1,
+        .topic = kafka_key_topic(&key) != NULL ? kafka_describe_topic(report, kafka_key_topic(&key)) : NULL,
+        .partition = key.partition != NULL ? key.partition->index : -1,
         .broker = -1,
+        .group = key.group != NULL ? key.group->id : NULL,
+        .client_id = key.client != NULL ? key.client->id : NULL,
         .offset = -1,
         .count = -1,
         .settings = kafka_finding_types[kind].settings,
         .evidence = *evidence,
+        .subject = key,
     };
     va_end(arguments);
     wmem_array_append(report->findings, (const void *)&finding, 1);
     return finding;
 }
 
-static bool is_unnamed(const struct kafka_finding_report *report, const struct kafka_topic *topic)
+int32_t kafka_finding_broker_id(const struct kafka_finding_report *report, const struct kafka_broker_peer *peer)
 {
-    return topic != NULL && topic->ref.is_id &&
-           kafka_topic_ids_find(report->history->model->topic_ids, topic->ref.bytes) == NULL;
+    return peer != NULL ? kafka_brokers_find(report->history->model->brokers, peer, UINT32_MAX, true) : -1;
+}
+
+const char *kafka_describe_broker(const struct kafka_finding_report *report, const struct kafka_broker_peer *peer)
+{
+    int32_t id = kafka_finding_broker_id(report, peer);
+
+    if (id >= 0) {
+        return wmem_strdup_printf(report->scope, "broker %d", id);
+    }
+    if (peer == NULL || peer->endpoint.length == 0) {
+        return "a broker";
+    }
+    return wmem_strdup_printf(report->scope, "broker %s", kafka_format_endpoint(report->scope, &peer->endpoint));
+}
+
+const char *kafka_describe_client(const struct kafka_finding_report *report, const struct kafka_client *client)
+{
+    const char *name = client->id != NULL ? client->id : "a client";
+
+    return client->address != NULL ? wmem_strdup_printf(report->scope, "%s at %s", name, client->address) : name;
 }
 
 const char *kafka_describe_topic(const struct kafka_finding_report *report, const struct kafka_topic *topic)
 {
-    const char *text = topic != NULL
-                           ? kafka_topic_ids_text(report->history->model->topic_ids, report->scope, &topic->ref)
-                           : "an unknown topic";
+    const struct kafka_topic *named = kafka_topic_named(topic);
 
-    if (is_unnamed(report, topic)) {
-        text = wmem_strdup_printf(report->scope, "topic ID %s", text);
+    if (named == NULL) {
+        return "an unknown topic";
     }
-    if (report->topics != NULL) {
-        wmem_map_insert(report->topics, text, (void *)topic);
-    }
-    return text;
+    return named->ref.is_id ? wmem_strdup_printf(report->scope, "topic ID %s", named->text) : named->text;
 }
 
-const char *kafka_describe_partition(const struct kafka_finding_report *report, const struct kafka_topic *topic,
-                                     int64_t partition)
+const char *kafka_describe_partition(const struct kafka_finding_report *report, const struct kafka_partition *partition)
 {
-    const char *text = kafka_describe_topic(report, topic);
+    const struct kafka_topic *named = kafka_topic_named(partition->topic);
+    const char *text = kafka_describe_topic(report, named);
 
-    if (partition < 0) {
+    if (partition->index < 0) {
         return text;
     }
-    return topic == NULL || is_unnamed(report, topic)
-               ? wmem_strdup_printf(report->scope, "partition %" PRId64 " of %s", partition, text)
-               : wmem_strdup_printf(report->scope, "%s-%" PRId64, text, partition);
+    return named == NULL || named->ref.is_id
+               ? wmem_strdup_printf(report->scope, "partition %d of %s", partition->index, text)
+               : wmem_strdup_printf(report->scope, "%s-%d", text, partition->index);
 }
 
 const char *kafka_describe_duration(const struct kafka_finding_report *report, int64_t duration)
@@ -69,4 +86,26 @@ const char *kafka_describe_duration(const struct kafka_finding_report *report, i
     return milliseconds < 1000
                ? wmem_strdup_printf(report->scope, "%" PRId64 " ms", milliseconds)
                : wmem_strdup_printf(report->scope, "%" PRId64 ".%" PRId64 " s", tenths / 10, tenths % 10);
+}
+
+static bool have_different_names(const struct kafka_topic *one, const struct kafka_topic *other)
+{
+    return one != NULL && other != NULL && one != other && kafka_topic_named(one) != kafka_topic_named(other);
+}
+
+void kafka_sole_topic_add(struct kafka_sole_topic *sole, const struct kafka_topic *topic)
+{
+    if (topic != NULL) {
+        const struct kafka_topic **same_form = topic->ref.is_id ? &sole->id : &sole->name;
+        sole->has_several |= have_different_names(*same_form, topic);
+        *same_form = topic;
+    }
+}
+
+const struct kafka_topic *kafka_sole_topic_get(const struct kafka_sole_topic *sole)
+{
+    if (sole->has_several || have_different_names(sole->id, sole->name)) {
+        return NULL;
+    }
+    return sole->id != NULL ? sole->id : sole->name;
 }

@@ -1,29 +1,42 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The list that detectors add findings to, and helpers for their summaries. */
+/* The list that detectors add findings to, and helpers for their summaries. The report owns all returned text. */
 #ifndef KAFKA_FINDINGS_REPORT_H
 #define KAFKA_FINDINGS_REPORT_H
 
+#include <inttypes.h>
+
 #include "findings/finding.h"
+#include "model/brokers.h"
 
 struct kafka_finding_report {
     wmem_allocator_t *scope; /* owns the findings; also for temporary data */
     const struct kafka_history *history;
-    nstime_t end;           /* time of the latest packet */
     wmem_array_t *findings; /* struct kafka_finding * */
-    wmem_map_t *topics;     /* pointer from kafka_describe_topic() → struct kafka_topic; may be NULL */
 };
 
-/* Adds a certain finding with a summary and no subject, and returns it for the caller to complete. */
+/*
+ * Adds a certain finding, and returns it for the caller to complete. Its topic, partition, group, client ID and error
+ * are those of `subject`, which may be NULL.
+ */
 struct kafka_finding *kafka_finding_add(struct kafka_finding_report *report, enum kafka_finding_kind kind,
-                                        const struct kafka_evidence *evidence, const char *format, ...)
-    G_GNUC_PRINTF(4, 5);
+                                        const struct kafka_key *subject, const struct kafka_evidence *evidence,
+                                        const char *format, ...) G_GNUC_PRINTF(5, 6);
+
+/* Returns the ID now known for a connection's broker, or -1. `peer` may be NULL. */
+int32_t kafka_finding_broker_id(const struct kafka_finding_report *report, const struct kafka_broker_peer *peer);
+
+/* Describes a connection's broker as "broker 3", "broker 10.0.0.1:9092" or, for NULL, "a broker". */
+const char *kafka_describe_broker(const struct kafka_finding_report *report, const struct kafka_broker_peer *peer);
+
+/* Describes a client as "billing at 10.0.0.5", or by the part that is known, or as "a client". */
+const char *kafka_describe_client(const struct kafka_finding_report *report, const struct kafka_client *client);
 
 /* Returns the name now known for a topic, or else "topic ID X", or "an unknown topic" for NULL. */
 const char *kafka_describe_topic(const struct kafka_finding_report *report, const struct kafka_topic *topic);
 
-/* Returns "orders-0" or "partition 0 of topic ID X", or only the topic if `partition` is negative. */
-const char *kafka_describe_partition(const struct kafka_finding_report *report, const struct kafka_topic *topic,
-                                     int64_t partition);
+/* Returns "orders-0" or "partition 0 of topic ID X", or only the topic if the index is negative. */
+const char *kafka_describe_partition(const struct kafka_finding_report *report,
+                                     const struct kafka_partition *partition);
 
 /* Formats nanoseconds as "250 ms" or "12.3 s". */
 const char *kafka_describe_duration(const struct kafka_finding_report *report, int64_t duration);
@@ -33,5 +46,18 @@ static inline const char *kafka_plural(int64_t count)
 {
     return count == 1 ? "" : "s";
 }
+
+/* Tracks whether a series of messages concerns a single topic. Must be zero-initialized. */
+struct kafka_sole_topic {
+    const struct kafka_topic *name;
+    const struct kafka_topic *id;
+    bool has_several;
+};
+
+/* Ignores NULL. */
+void kafka_sole_topic_add(struct kafka_sole_topic *sole, const struct kafka_topic *topic);
+
+/* Returns the topic, or NULL if there is none or, given the names known so far, several. */
+const struct kafka_topic *kafka_sole_topic_get(const struct kafka_sole_topic *sole);
 
 #endif

@@ -42,8 +42,6 @@ struct kafka_history {
     /* The layers above keep their state here, so that it has the same lifetime. */
     wmem_array_t *payload_rules;               /* private to payload/rules.c */
     wmem_map_t *payload_baselines;             /* private to payload/baseline.c */
-    wmem_map_t *subjects;                      /* private to findings/subjects.c */
-    wmem_map_t *senders;                       /* private to findings/subjects.c */
     struct kafka_findings *findings;           /* NULL unless the detectors run */
     uint64_t findings_dropped;                 /* items that a detector forgot or ignored because of a bound */
     struct kafka_unchecked findings_unchecked; /* keys and values that the detectors could not check */

@@ -256,18 +256,3 @@ gboolean kafka_producer_partitions_equal(const void *a, const void *b)
 
     return one->producer_id == other->producer_id && one->partition == other->partition;
 }
-
-unsigned kafka_topic_partition_hash(const void *key)
-{
-    const struct kafka_topic_partition *at = key;
-
-    return KAFKA_HASH_WORDS((uintptr_t)at->topic, at->partition);
-}
-
-gboolean kafka_topic_partitions_equal(const void *a, const void *b)
-{
-    const struct kafka_topic_partition *one = a;
-    const struct kafka_topic_partition *other = b;
-
-    return one->topic == other->topic && one->partition == other->partition;
-}

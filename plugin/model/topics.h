@@ -102,37 +102,4 @@ struct kafka_producer_partition {
 unsigned kafka_producer_partition_hash(const void *key);
 gboolean kafka_producer_partitions_equal(const void *a, const void *b);
 
-/* TRANSITIONAL: everything below is being replaced by the functions above. */
-static inline const struct kafka_topic *kafka_topic_intern_name(struct kafka_topics *topics,
-                                                                const struct kafka_topic_ref *ref)
-{
-    return kafka_topic_named(kafka_topic_intern(topics, ref));
-}
-
-#define kafka_topic_find kafka_topic_intern
-
-struct kafka_topic_cache {
-    const struct kafka_topic *topic;
-};
-
-static inline const struct kafka_topic *kafka_topic_intern_cached(struct kafka_topics *topics,
-                                                                  struct kafka_topic_cache *cache,
-                                                                  const struct kafka_topic_ref *ref)
-{
-    return cache->topic = kafka_topic_intern_name(topics, ref);
-}
-
-struct kafka_topic_partition {
-    const struct kafka_topic *topic;
-    int32_t partition;
-};
-
-static inline struct kafka_topic_partition kafka_named_partition(const struct kafka_partition *partition)
-{
-    return (struct kafka_topic_partition){kafka_topic_named(partition->topic), partition->index};
-}
-
-unsigned kafka_topic_partition_hash(const void *key);
-gboolean kafka_topic_partitions_equal(const void *a, const void *b);
-
 #endif

@@ -28,8 +28,11 @@ struct kafka_payload_baseline *kafka_baseline_get(const struct kafka_payload_inp
     if (history->payload_baselines == NULL) {
         history->payload_baselines = wmem_map_new(history->scope, kafka_direct_hash, g_direct_equal);
     }
-    const struct kafka_topic *topic = kafka_topic_intern_name(history->model->topics, &input->topic);
+    const struct kafka_topic *topic = kafka_topic_resolve(kafka_topic_intern(history->model->topics, &input->topic));
     struct kafka_payload_baseline *parts = wmem_map_lookup(history->payload_baselines, topic);
+    if (parts == NULL && kafka_topic_other(topic) != NULL) {
+        parts = wmem_map_lookup(history->payload_baselines, kafka_topic_other(topic));
+    }
     if (parts == NULL) {
         parts = wmem_alloc0(history->scope, (KAFKA_PART_VALUE + 1) * sizeof *parts);
         wmem_map_insert(history->payload_baselines, topic, parts);

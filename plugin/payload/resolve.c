@@ -188,7 +188,8 @@ static void apply_framing(const struct kafka_payload_input *input, struct kafka_
 /* The records of Kafka's own topics begin with a two-byte version. */
 static bool is_internal(const struct kafka_payload_input *input)
 {
-    const struct kafka_topic *topic = kafka_topic_intern_name(input->history->model->topics, &input->topic);
+    const struct kafka_topic *topic =
+        kafka_topic_named(kafka_topic_intern(input->history->model->topics, &input->topic));
 
     return topic != NULL && kafka_record_topic_find((const char *)topic->ref.bytes, topic->ref.length) != NULL;
 }

@@ -52,7 +52,8 @@ const struct kafka_payload_rule *kafka_payload_rules_find(const struct kafka_pay
     if (entries == NULL) {
         return NULL;
     }
-    const struct kafka_topic *topic = kafka_topic_intern_name(input->history->model->topics, &input->topic);
+    const struct kafka_topic *topic =
+        kafka_topic_named(kafka_topic_intern(input->history->model->topics, &input->topic));
     for (unsigned i = 0; i < wmem_array_get_count(entries); i++) {
         struct entry *entry = wmem_array_index(entries, i);
         if (matches_part(&entry->rule, input) && matches_topic(entry, input, topic)) {

@@ -23,51 +23,17 @@ from tests.common.tables import TABLES, parse_rows, pick, run_table, table, z_op
 from tests.common.traffic import ID_VERSIONS, Client, Topic, Traffic, structs
 from tests.common.tshark import Tshark, scratch_dir
 
-# The cases that give a wrong result.
+# The cases that give an incomplete result. A Produce response is timed when it is seen, so its wait is not attributed
+# to a follower that fetches by ID until the name is known.
 KNOWN_FAILURES: set[str] = {
-    "diverged mixed end",
-    "epoch_ended ids middle",
-    "epoch_ended ids end",
-    "epoch_ended mixed middle",
-    "epoch_ended mixed end",
-    "expired_commit mixed end",
-    "out_of_range mixed middle",
-    "corrupt mixed middle",
-    "corrupt mixed end",
-    "unframed ids middle",
-    "replicas ids middle",
-    "replicas mixed middle",
-    "replicas mixed end",
-    "storage_error ids middle",
-    "storage_error mixed middle",
-    "storage_error mixed end",
-    "restarts ids middle",
-    "restarts mixed middle",
-    "restarts mixed end",
-    "lag ids middle",
-    "lag mixed middle",
-    "lag mixed end",
     "stalled_follower mixed middle",
     "stalled_follower mixed end",
-    "throttled mixed middle",
-    "throttled mixed end",
-    "commits ids middle",
-    "commits mixed middle",
-    "commits mixed end",
-    "cross_rack ids middle",
-    "cross_rack ids end",
-    "cross_rack mixed middle",
-    "cross_rack mixed end",
-    "denied ids middle",
-    "denied mixed middle",
     "latency mixed middle 1",
     "latency mixed middle 2",
     "latency mixed end 1",
     "latency mixed end 2",
-    "schemas ids middle 1",
     "slow mixed middle 2",
     "slow mixed end 2",
-    "recreated early",
 }
 
 KINDS_WITHOUT_TOPIC = {

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* authentication-failing: brokers reject a client's SASL logins, or its TLS handshakes fail. */
-#include <inttypes.h>
-
 #include "containers/hash.h"
 #include "findings/detector.h"
 #include "findings/cluster/tally.h"
@@ -18,7 +16,7 @@ struct logins {
     struct kafka_tally failures;
     const char *mechanism;
     int16_t code;
-    const struct kafka_sender *accepted; /* of the latest success, or NULL */
+    const struct kafka_client *accepted; /* of the latest success, or NULL */
     uint32_t accepted_frame;
 };
 
@@ -27,45 +25,49 @@ static void *create(struct kafka_history *history)
     return kafka_lru_new(history, sizeof(struct logins), KAFKA_LRU_LIMIT);
 }
 
-static void on_error(void *state, const struct kafka_observation *seen, const struct kafka_response_error *error)
+static void on_error(void *state, const struct kafka_decoded *message, const struct kafka_response_error *error)
 {
     const struct kafka_authentication *attempt =
-        kafka_authentications_find(seen->connection->authentications, seen->pdu->authentication);
+        kafka_authentications_find(message->connection->authentications, message->pdu->authentication);
 
     if (attempt == NULL) {
         return;
     }
-    const struct kafka_key key = {.refs = {kafka_subject_intern(seen->history, attempt->user), seen->sender->address}};
+    const struct kafka_key key = {.user = kafka_model_intern(message->history->model, attempt->user),
+                                  .address = message->sender->client->address};
+    const struct kafka_occurrence response = kafka_occurrence_in(message, NULL);
     struct logins *logins = kafka_lru_get(state, &key);
     kafka_evidence_add_frame(&logins->failures.evidence, attempt->user_frame);
-    kafka_tally_add(&logins->failures, seen, -1);
+    kafka_tally_add(&logins->failures, &response);
     logins->mechanism = attempt->mechanism;
     logins->code = error->code;
 }
 
 /* A login may take several round trips, so only a response to another API proves that it succeeded. */
-static void on_message(void *state, const struct kafka_observation *seen)
+static void on_message(void *state, const struct kafka_decoded *message)
 {
-    const struct kafka_sender *sender = seen->sender;
+    const char *user = message->sender->user;
+    const struct kafka_client *client = message->sender->client;
 
-    if (seen->info.is_request || seen->connection->authentications == NULL || kafka_is_sasl_api(seen->info.api_key)) {
+    if (message->info.is_request || message->connection->authentications == NULL ||
+        kafka_is_sasl_api(message->info.api_key)) {
         return;
     }
     /* A failed mechanism negotiation has no user. */
     const struct kafka_key keys[] = {
-        {.refs = {sender->user}}, {.refs = {sender->user, sender->address}}, {.refs = {NULL, sender->address}}};
+        {.user = user}, {.user = user, .address = client->address}, {.address = client->address}};
     for (size_t i = 0; i < G_N_ELEMENTS(keys); i++) {
         struct logins *logins = kafka_lru_get(state, &keys[i]);
-        logins->accepted = sender;
-        logins->accepted_frame = seen->info.at.frame;
+        logins->accepted = client;
+        logins->accepted_frame = message->info.at.frame;
     }
 }
 
 static void report_sasl(const struct kafka_lru *all, const struct logins *logins, struct kafka_finding_report *report)
 {
     const struct kafka_tally *failures = &logins->failures;
-    const char *user = kafka_lru_key(logins)->refs[0];
-    const struct logins *anywhere = user != NULL ? kafka_lru_find(all, &(struct kafka_key){.refs = {user}}) : NULL;
+    const char *user = kafka_lru_key(logins)->user;
+    const struct logins *anywhere = user != NULL ? kafka_lru_find(all, &(struct kafka_key){.user = user}) : NULL;
     const struct kafka_error *error = kafka_error_find(logins->code);
     wmem_strbuf_t *text = wmem_strbuf_new(report->scope, error != NULL ? error->name : "an unknown error");
 
@@ -79,10 +81,10 @@ static void report_sasl(const struct kafka_lru *all, const struct logins *logins
         wmem_strbuf_append_printf(text, "; that user was accepted from %s",
                                   kafka_describe_client(report, anywhere->accepted));
     }
-    struct kafka_finding *finding = kafka_finding_add(report, KAFKA_FINDING_AUTHENTICATION_FAILING, &failures->evidence,
-                                                      "%" PRId64 " SASL login%s from %s failed with %s",
-                                                      failures->count, kafka_plural(failures->count),
-                                                      kafka_tally_clients(report, failures), wmem_strbuf_get_str(text));
+    struct kafka_finding *finding = kafka_finding_add(
+        report, KAFKA_FINDING_AUTHENTICATION_FAILING, NULL, &failures->evidence,
+        "%" PRId64 " SASL login%s from %s failed with %s", failures->count, kafka_plural(failures->count),
+        kafka_tally_clients(report, failures), wmem_strbuf_get_str(text));
     kafka_tally_describe(report, failures, finding);
     finding->error = logins->code;
 }
@@ -112,7 +114,7 @@ static void report_handshakes(void *key, void *value, void *context)
 
     if (is_certain || failed->count >= MIN_FAILURES) {
         struct kafka_finding *finding = kafka_finding_add(
-            context, KAFKA_FINDING_AUTHENTICATION_FAILING, &failed->evidence, "%" PRId64 " TLS handshake%s %s",
+            context, KAFKA_FINDING_AUTHENTICATION_FAILING, NULL, &failed->evidence, "%" PRId64 " TLS handshake%s %s",
             failed->count, kafka_plural(failed->count), (const char *)key);
         finding->count = failed->count;
         finding->is_likely = !is_certain;
@@ -131,7 +133,7 @@ static void report_tls(struct kafka_finding_report *report)
         }
         const char *text = wmem_strdup_printf(
             report->scope, "from %s to port %u failed with %s, ended by the %s",
-            kafka_describe_address(report, &failure->client->sender), kafka_tcp_peer(failure->client)->sender.port,
+            kafka_format_address(report->scope, &failure->client->sender), kafka_tcp_peer(failure->client)->sender.port,
             kafka_tls_failure_name(report->scope, failure), failure->by_client ? "client" : "broker");
         struct handshakes *failed = wmem_map_lookup(by_text, text);
         if (failed == NULL) {

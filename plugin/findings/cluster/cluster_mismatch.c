@@ -3,8 +3,7 @@
  * cluster-mismatch: two clusters claim the same listener. Two cluster IDs alone prove nothing, because a client such as
  * MirrorMaker uses several clusters on purpose.
  */
-#include "findings/detector.h"
-#include "findings/cluster/metadata.h"
+#include "findings/cluster/listeners.h"
 #include "history/close.h"
 
 /* Longer ago, the address may have been reassigned since. */
@@ -20,7 +19,7 @@ struct claim {
 struct mismatch {
     struct claim claims[2];
     struct kafka_advertised listener;
-    const struct kafka_sender *sender;
+    const struct kafka_client *client;
     struct kafka_evidence evidence;
 };
 
@@ -47,22 +46,23 @@ static bool is_current(const struct claim *claim, const struct kafka_frame_time 
     return age >= 0 && age <= MAX_AGE && (closed.frame == 0 || closed.by_client);
 }
 
-static void add_claim(const struct clusters *clusters, const struct kafka_observation *seen, const char *cluster_id,
+static void add_claim(const struct clusters *clusters, const struct kafka_decoded *message, const char *cluster_id,
                       const struct kafka_advertised *listener)
 {
-    const struct claim claim = {cluster_id, seen->connection, seen->info.at};
-    struct kafka_key key = kafka_endpoint_key(&listener->endpoint);
-
-    key.refs[1] = listener->endpoint.length == 0 ? listener->host : NULL;
-    key.refs[2] = seen->sender->address;
+    const struct claim claim = {cluster_id, message->connection, message->info.at};
+    const struct kafka_key key = {.address = message->sender->client->address,
+                                  .name = listener->endpoint.length == 0 ? listener->host : NULL,
+                                  .endpoint = listener->endpoint};
     struct claim *known = kafka_lru_get(clusters->claims, &key);
+
     if (known->cluster_id != NULL && known->cluster_id != cluster_id && is_current(known, &claim.at)) {
         bool is_first = g_strcmp0(cluster_id, known->cluster_id) < 0;
-        const struct kafka_key pair = {
-            .refs = {is_first ? cluster_id : known->cluster_id, is_first ? known->cluster_id : cluster_id}};
+        const struct kafka_key pair = {.name = is_first ? cluster_id : known->cluster_id,
+                                       .object = is_first ? known->cluster_id : cluster_id};
         struct mismatch *mismatch = kafka_lru_get(clusters->mismatches, &pair);
-        if (mismatch->sender == NULL) {
-            *mismatch = (struct mismatch){.claims = {*known, claim}, .listener = *listener, .sender = seen->sender};
+        if (mismatch->client == NULL) {
+            *mismatch =
+                (struct mismatch){.claims = {*known, claim}, .listener = *listener, .client = message->sender->client};
         }
         kafka_evidence_add(&mismatch->evidence, &known->at);
         kafka_evidence_add(&mismatch->evidence, &claim.at);
@@ -70,18 +70,23 @@ static void add_claim(const struct clusters *clusters, const struct kafka_observ
     *known = claim;
 }
 
-static void on_message(void *state, const struct kafka_observation *seen)
+static void on_message(void *state, const struct kafka_decoded *message)
 {
-    const struct kafka_metadata metadata = kafka_metadata_read(seen);
-
-    if (metadata.cluster_id == NULL || seen->connection->broker.endpoint.length == 0) {
+    if (message->info.api_key != KAFKA_API_METADATA || !kafka_response_errors(message)->is_complete) {
         return;
     }
-    for (uint32_t i = 0; i < metadata.count; i++) {
-        add_claim(state, seen, metadata.cluster_id, &metadata.brokers[i]);
+    const char *cluster_id = kafka_model_intern(message->history->model, kafka_contents(message)->cluster_id);
+    if (cluster_id == NULL || message->connection->broker.endpoint.length == 0) {
+        return;
     }
-    add_claim(state, seen, metadata.cluster_id,
-              &(struct kafka_advertised){.id = -1, .endpoint = seen->connection->broker.endpoint});
+    for (uint32_t i = 0; i < kafka_advertised_count(message); i++) {
+        const struct kafka_advertised broker = kafka_advertised_at(message, i);
+        if (broker.host != NULL) {
+            add_claim(state, message, cluster_id, &broker);
+        }
+    }
+    add_claim(state, message, cluster_id,
+              &(struct kafka_advertised){.id = -1, .endpoint = message->connection->broker.endpoint});
 }
 
 static void report_findings(const void *state, struct kafka_finding_report *report)
@@ -93,12 +98,11 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
         const struct claim *claims = mismatch->claims;
         const struct kafka_advertised *listener = &mismatch->listener;
         struct kafka_finding *finding = kafka_finding_add(
-            report, KAFKA_FINDING_CLUSTER_MISMATCH, &mismatch->evidence,
-            "%s belongs to cluster %s according to %s, but to cluster %s according to %s",
-            listener->endpoint.length != 0 ? kafka_describe_endpoint(report, &listener->endpoint) : listener->host,
-            claims[0].cluster_id, kafka_describe_endpoint(report, &claims[0].connection->broker.endpoint),
-            claims[1].cluster_id, kafka_describe_endpoint(report, &claims[1].connection->broker.endpoint));
-        finding->client_id = mismatch->sender->client_id;
+            report, KAFKA_FINDING_CLUSTER_MISMATCH, &(struct kafka_key){.client = mismatch->client},
+            &mismatch->evidence, "%s belongs to cluster %s according to %s, but to cluster %s according to %s",
+            listener->endpoint.length != 0 ? kafka_format_endpoint(report->scope, &listener->endpoint) : listener->host,
+            claims[0].cluster_id, kafka_format_endpoint(report->scope, &claims[0].connection->broker.endpoint),
+            claims[1].cluster_id, kafka_format_endpoint(report->scope, &claims[1].connection->broker.endpoint));
         finding->broker = listener->id;
     }
 }

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* follower-stalled: writes with acks=all wait for a follower that has stopped fetching (fetch/followers.h). */
-#include <inttypes.h>
-
 #include "findings/detector.h"
 #include "findings/cluster/tally.h"
 
@@ -17,29 +15,30 @@ static void *create(struct kafka_history *history)
     return kafka_lru_new(history, sizeof(struct waits), KAFKA_LRU_LIMIT);
 }
 
-static void on_message(void *state, const struct kafka_observation *seen)
+static void on_message(void *state, const struct kafka_decoded *message)
 {
-    if (seen->info.is_request || !seen->exchange->awaits_followers) {
+    if (message->info.is_request || !message->exchange->awaits_followers) {
         return;
     }
-    const struct kafka_times times = kafka_times_get(seen->exchange);
+    const struct kafka_times times = kafka_times_get(message->exchange);
     if (times.replication.kind != KAFKA_CAUSE_STALLED_FOLLOWER || times.waiting < MIN_WAIT) {
         return;
     }
-    struct waits *waits = kafka_lru_get(state, &(struct kafka_key){.numbers = {times.replication.follower}});
+    const struct kafka_occurrence response = kafka_occurrence_in(message, NULL);
+    struct waits *waits = kafka_lru_get(state, &(struct kafka_key){.number = times.replication.follower});
     kafka_evidence_add_frame(&waits->tally.evidence, times.replication.frame);
     kafka_evidence_add(&waits->tally.evidence,
-                       &(struct kafka_frame_time){seen->exchange->request_frame, seen->exchange->request_time});
-    kafka_tally_add(&waits->tally, seen, -1);
+                       &(struct kafka_frame_time){message->exchange->request_frame, message->exchange->request_time});
+    kafka_tally_add(&waits->tally, &response);
     waits->longest = MAX(waits->longest, times.waiting);
 }
 
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
     for (const struct waits *waits = kafka_lru_next(state, NULL); waits != NULL; waits = kafka_lru_next(state, waits)) {
-        int32_t follower = (int32_t)kafka_lru_key(waits)->numbers[0];
+        int32_t follower = (int32_t)kafka_lru_key(waits)->number;
         struct kafka_finding *finding = kafka_finding_add(
-            report, KAFKA_FINDING_FOLLOWER_STALLED, &waits->tally.evidence,
+            report, KAFKA_FINDING_FOLLOWER_STALLED, NULL, &waits->tally.evidence,
             "%" PRId64 " Produce request%s with acks=all waited up to %s for broker %d, which had stopped fetching",
             waits->tally.count, kafka_plural(waits->tally.count), kafka_describe_duration(report, waits->longest),
             follower);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "findings/cluster/listeners.h"
 
+#include "containers/hash.h"
+
 #define MAX_LISTENERS 4096
 
 /* In a controlled shutdown, a broker stops within this time after it has handed over its partitions. */
@@ -13,16 +15,14 @@ void *kafka_listeners_new(struct kafka_history *history)
 
 static struct kafka_listener *get_listener(struct kafka_lru *listeners, const struct kafka_endpoint *endpoint)
 {
-    const struct kafka_key key = kafka_endpoint_key(endpoint);
-
-    return kafka_lru_get(listeners, &key);
+    return kafka_lru_get(listeners, &(struct kafka_key){.endpoint = *endpoint});
 }
 
-void kafka_listeners_on_error(void *state, const struct kafka_observation *seen,
+void kafka_listeners_on_error(void *state, const struct kafka_decoded *message,
                               const struct kafka_response_error *error)
 {
     if (error->code == KAFKA_ERROR_NOT_LEADER_OR_FOLLOWER || error->code == KAFKA_ERROR_FENCED_LEADER_EPOCH) {
-        get_listener(state, &seen->connection->broker.endpoint)->handover = seen->info.at;
+        get_listener(state, &message->connection->broker.endpoint)->handover = message->info.at;
     }
 }
 
@@ -51,90 +51,137 @@ static void end_silence(struct kafka_silence *silences, const struct kafka_frame
     *silences = (struct kafka_silence){.start = *now};
 }
 
-static void track_response(struct kafka_listener *listener, const struct kafka_observation *seen)
+static void track_response(struct kafka_listener *listener, const struct kafka_decoded *message)
 {
-    const struct kafka_frame_time *now = &seen->info.at;
-    const char *client_id = seen->sender->client_id;
+    const struct kafka_frame_time *now = &message->info.at;
+    const char *client_id = message->sender->client->id;
 
-    if (seen->info.api_key == KAFKA_API_FETCH && (client_id == NULL || !g_str_has_prefix(client_id, "raft-client-"))) {
+    if (message->info.api_key == KAFKA_API_FETCH &&
+        (client_id == NULL || !g_str_has_prefix(client_id, "raft-client-"))) {
         listener->first_fetch = listener->first_fetch.frame != 0 ? listener->first_fetch : *now;
         listener->last_fetch = *now;
     }
-    listener->peer = &seen->connection->broker;
+    listener->peer = &message->connection->broker;
     end_silence(listener->silences, now);
     listener->silences->leader = listener->advertised;
-    listener->silences->tcp = seen->connection->tcp;
+    listener->silences->tcp = message->connection->tcp;
     listener->silences->is_abrupt = time_since(&listener->last_fetch, now) < KAFKA_MIN_SILENCE &&
                                     time_since(&listener->first_fetch, now) >= KAFKA_MIN_SILENCE &&
                                     time_since(&listener->handover, now) > MAX_SHUTDOWN;
 }
 
 /* Clients request different topics. Only listed partitions can be distinguished, so `led` is a lower bound. */
-static void add_led(struct kafka_advertised *leader, const struct kafka_topic_partition *led)
+static void add_led(struct kafka_advertised *leader, const struct kafka_partition *led)
 {
     if (leader->led >= G_N_ELEMENTS(leader->first_led)) {
         return;
     }
     for (uint32_t i = 0; i < leader->led; i++) {
-        if (leader->first_led[i].topic == led->topic && leader->first_led[i].partition == led->partition) {
+        if (kafka_partitions_equal(leader->first_led[i], led)) {
             return;
         }
     }
-    leader->first_led[leader->led++] = *led;
+    leader->first_led[leader->led++] = led;
 }
 
-static void track_advertised(struct kafka_listener *listener, const struct kafka_observation *seen,
+static void track_advertised(struct kafka_listener *listener, const struct kafka_decoded *message,
                              const struct kafka_advertised *broker)
 {
     if (listener->advertised.host == NULL) {
-        listener->advertised_frame = seen->info.at.frame;
+        listener->advertised_frame = message->info.at.frame;
     } else if (listener->advertised.id != broker->id) {
         listener->is_shared = true;
     }
     if (broker->led > 0 || listener->advertised.led == 0) {
         listener->advertised = *broker;
-        listener->recipient = seen->sender;
+        listener->recipient = message->sender->client;
     }
-    listener->last_advertised_frame = seen->info.at.frame;
-    listener->source = &seen->connection->broker.endpoint;
-    listener->silences->listed = seen->info.at;
+    listener->last_advertised_frame = message->info.at.frame;
+    listener->source = &message->connection->broker.endpoint;
+    listener->silences->listed = message->info.at;
     if (broker->led > 0) {
         struct kafka_advertised *leader = &listener->silences->leader;
         if (listener->silences->led.frame == 0 || broker->led > leader->led) {
             *leader = *broker;
         }
         for (size_t i = 0; i < MIN(broker->led, G_N_ELEMENTS(broker->first_led)); i++) {
-            add_led(leader, &broker->first_led[i]);
+            add_led(leader, broker->first_led[i]);
         }
-        listener->silences->led = seen->info.at;
+        listener->silences->led = message->info.at;
     }
 }
 
 /* Returns an entry of which only `peer` is used: it leads from a broker that has a host name to its address. */
 static struct kafka_listener *get_alias(struct kafka_lru *listeners, int32_t id, uint16_t port)
 {
-    return kafka_lru_get(listeners, &(struct kafka_key){.numbers = {id, port}});
+    static const char alias[] = "alias";
+
+    return kafka_lru_get(listeners, &(struct kafka_key){.name = alias, .number = id, .endpoint.port = port});
 }
 
-void kafka_listeners_on_message(void *state, const struct kafka_observation *seen)
+uint32_t kafka_advertised_count(const struct kafka_decoded *message)
 {
-    if (seen->info.is_request || seen->connection->broker.endpoint.length == 0) {
+    bool is_metadata = message->info.api_key == KAFKA_API_METADATA && kafka_response_errors(message)->is_complete;
+
+    return is_metadata ? kafka_list_count(kafka_contents(message)->brokers) : 0;
+}
+
+struct kafka_advertised kafka_advertised_at(const struct kafka_decoded *message, uint32_t index)
+{
+    const struct kafka_advertised_broker *listed = wmem_array_index(kafka_contents(message)->brokers, index);
+    const char *host = listed->id >= 0 ? kafka_model_intern(message->history->model, listed->host) : NULL;
+    struct kafka_advertised broker = {listed->id, host, .endpoint.port = (uint16_t)listed->port};
+    struct kafka_endpoint at[2];
+
+    if (host != NULL && kafka_parse_endpoints(host, broker.endpoint.port, at) > 0) {
+        broker.endpoint = at[0];
+    }
+    return broker;
+}
+
+static void track_metadata(struct kafka_lru *listeners, const struct kafka_decoded *message)
+{
+    struct kafka_advertised *brokers =
+        wmem_alloc_array(message->pool, struct kafka_advertised, kafka_advertised_count(message));
+    wmem_map_t *by_id = wmem_map_new(message->pool, kafka_direct_hash, g_direct_equal);
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < kafka_advertised_count(message); i++) {
+        brokers[count] = kafka_advertised_at(message, i);
+        if (brokers[count].host != NULL) {
+            wmem_map_insert(by_id, GINT_TO_POINTER(brokers[count].id), &brokers[count]);
+            count++;
+        }
+    }
+    KAFKA_FOR_EACH_ITEM (item, message) {
+        struct kafka_advertised *leader = wmem_map_lookup(by_id, GINT_TO_POINTER(item->leader));
+        if (leader != NULL && leader->led++ < G_N_ELEMENTS(leader->first_led)) {
+            leader->first_led[leader->led - 1] = item->partition;
+        }
+    }
+    for (const struct kafka_advertised *broker = brokers; broker < brokers + count; broker++) {
+        struct kafka_listener *listener = get_listener(listeners, &broker->endpoint);
+        track_advertised(listener, message, broker);
+        listener->is_only_broker = count == 1;
+        const struct kafka_broker_peer *peer =
+            broker->endpoint.length == 0 ? get_alias(listeners, broker->id, broker->endpoint.port)->peer : NULL;
+        if (peer != NULL) {
+            track_advertised(get_listener(listeners, &peer->endpoint), message, broker);
+        }
+    }
+}
+
+void kafka_listeners_on_message(void *state, const struct kafka_decoded *message)
+{
+    if (message->info.is_request || message->connection->broker.endpoint.length == 0) {
         return;
     }
-    track_response(get_listener(state, &seen->connection->broker.endpoint), seen);
-    const struct kafka_broker_peer *peer = &seen->connection->broker;
+    track_response(get_listener(state, &message->connection->broker.endpoint), message);
+    const struct kafka_broker_peer *peer = &message->connection->broker;
     if (peer->frame != 0) {
         get_alias(state, peer->id, peer->endpoint.port)->peer = peer;
     }
-    const struct kafka_metadata metadata = kafka_metadata_read(seen);
-    for (uint32_t i = 0; i < metadata.count; i++) {
-        const struct kafka_advertised *broker = &metadata.brokers[i];
-        struct kafka_listener *listener = get_listener(state, &broker->endpoint);
-        track_advertised(listener, seen, broker);
-        listener->is_only_broker = metadata.count == 1;
-        peer = broker->endpoint.length == 0 ? get_alias(state, broker->id, broker->endpoint.port)->peer : NULL;
-        if (peer != NULL) {
-            track_advertised(get_listener(state, &peer->endpoint), seen, broker);
-        }
+    if (kafka_advertised_count(message) > 0) {
+        track_metadata(state, message);
     }
 }

@@ -3,10 +3,25 @@
 #ifndef KAFKA_FINDINGS_CLUSTER_LISTENERS_H
 #define KAFKA_FINDINGS_CLUSTER_LISTENERS_H
 
-#include "findings/cluster/metadata.h"
+#include "findings/detector.h"
 
 #define KAFKA_MIN_SILENCE (2000 * KAFKA_MILLISECOND)
 #define KAFKA_SILENCES    16
+
+/* A broker in a Metadata response. */
+struct kafka_advertised {
+    int32_t id;
+    const char *host;               /* interned; NULL if the entry is invalid */
+    struct kafka_endpoint endpoint; /* only the port, if `host` is a name */
+    uint32_t led;                   /* number of partitions in the response that the broker leads */
+    const struct kafka_partition *first_led[3];
+};
+
+/* Returns the number of brokers in a complete Metadata response, and 0 for any other message. */
+uint32_t kafka_advertised_count(const struct kafka_decoded *message);
+
+/* Returns one of those brokers, without its partitions. */
+struct kafka_advertised kafka_advertised_at(const struct kafka_decoded *message, uint32_t index);
 
 /* The time between two responses. An event that was not captured has frame 0. */
 struct kafka_silence {
@@ -23,7 +38,7 @@ struct kafka_silence {
 struct kafka_listener {
     const struct kafka_broker_peer *peer; /* of the latest response, or NULL */
     struct kafka_advertised advertised;   /* preferably as a leader; `host` is NULL if it never was */
-    const struct kafka_sender *recipient; /* of `advertised` */
+    const struct kafka_client *recipient; /* of `advertised` */
     uint32_t advertised_frame;            /* the first one */
     uint32_t last_advertised_frame;
     const struct kafka_endpoint *source; /* sender of that frame */
@@ -35,10 +50,10 @@ struct kafka_listener {
     struct kafka_silence silences[KAFKA_SILENCES]; /* [0] is ongoing; the others are the longest that have ended */
 };
 
-/* Detector hooks. The state is a struct kafka_lru of struct kafka_listener, by kafka_endpoint_key(). */
+/* Detector hooks. The state is a struct kafka_lru of struct kafka_listener, by endpoint. */
 void *kafka_listeners_new(struct kafka_history *history);
-void kafka_listeners_on_error(void *state, const struct kafka_observation *seen,
+void kafka_listeners_on_error(void *state, const struct kafka_decoded *message,
                               const struct kafka_response_error *error);
-void kafka_listeners_on_message(void *state, const struct kafka_observation *seen);
+void kafka_listeners_on_message(void *state, const struct kafka_decoded *message);
 
 #endif

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* not-enough-replicas: writes to a topic fail because its ISR is smaller than min.insync.replicas. */
-#include <inttypes.h>
-
 #include "findings/detector.h"
 #include "findings/cluster/tally.h"
 
@@ -14,41 +12,69 @@ struct failures {
     int16_t code; /* the latest one */
 };
 
+struct input {
+    struct kafka_occurrence response;
+    int16_t code;
+    bool is_transactional;
+};
+
+struct state {
+    struct kafka_backlog *backlog;
+    struct kafka_lru *topics; /* struct failures */
+};
+
+static void process(void *context, const void *data)
+{
+    const struct state *state = context;
+    const struct input *input = data;
+    struct failures *failures =
+        kafka_lru_get(state->topics, &(struct kafka_key){.topic = input->response.partition->topic});
+
+    kafka_tally_add(&failures->tally, &input->response);
+    failures->is_certain |= !input->is_transactional || input->code != KAFKA_ERROR_NOT_ENOUGH_REPLICAS;
+    failures->code = input->code;
+}
+
 static void *create(struct kafka_history *history)
 {
-    return kafka_lru_new(history, sizeof(struct failures), KAFKA_LRU_LIMIT);
+    struct state *state = wmem_new0(history->scope, struct state);
+
+    state->backlog = kafka_backlog_new(history->scope, sizeof(struct input), process, state);
+    state->topics = kafka_lru_new(history, sizeof(struct failures), KAFKA_LRU_LIMIT);
+    return state;
 }
 
-static void on_error(void *state, const struct kafka_observation *seen, const struct kafka_response_error *error)
+static void on_error(void *context, const struct kafka_decoded *message, const struct kafka_response_error *error)
 {
-    if (error->api_key != KAFKA_API_PRODUCE || (error->code != KAFKA_ERROR_NOT_ENOUGH_REPLICAS &&
-                                                error->code != KAFKA_ERROR_NOT_ENOUGH_REPLICAS_AFTER_APPEND)) {
-        return;
+    const struct state *state = context;
+
+    if (error->api_key == KAFKA_API_PRODUCE && (error->code == KAFKA_ERROR_NOT_ENOUGH_REPLICAS ||
+                                                error->code == KAFKA_ERROR_NOT_ENOUGH_REPLICAS_AFTER_APPEND)) {
+        const struct kafka_partition *partition = kafka_partition_intern(message->history->model->topics, &error->ref);
+        kafka_backlog_add(state->backlog, &(struct input){kafka_occurrence_in(message, partition), error->code,
+                                                          message->sender->transactional_id != NULL});
     }
-    const struct kafka_key key = {.refs = {kafka_topic_intern_name(seen->history->model->topics, &error->ref.topic)}};
-    struct failures *failures = kafka_lru_get(state, &key);
-    kafka_tally_add(&failures->tally, seen, error->ref.partition);
-    failures->is_certain |= seen->sender->transactional_id == NULL || error->code != KAFKA_ERROR_NOT_ENOUGH_REPLICAS;
-    failures->code = error->code;
 }
 
-static void report_findings(const void *state, struct kafka_finding_report *report)
+static void report_findings(const void *context, struct kafka_finding_report *report)
 {
-    for (const struct failures *failures = kafka_lru_next(state, NULL); failures != NULL;
-         failures = kafka_lru_next(state, failures)) {
+    const struct state *state = context;
+
+    kafka_backlog_flush(state->backlog);
+    for (const struct failures *failures = NULL; (failures = kafka_lru_next(state->topics, failures)) != NULL;) {
         const struct kafka_tally *tally = &failures->tally;
         if (!failures->is_certain && kafka_evidence_duration(&tally->evidence) < MIN_TRANSACTIONAL_DURATION) {
             continue;
         }
-        const char *topic = kafka_describe_topic(report, kafka_lru_key(failures)->refs[0]);
-        struct kafka_finding *finding = kafka_finding_add(
-            report, KAFKA_FINDING_NOT_ENOUGH_REPLICAS, &tally->evidence,
-            "%" PRId64 " Produce request%s from %s failed because %s had too few in-sync replicas", tally->count,
-            kafka_plural(tally->count), kafka_tally_clients(report, tally),
-            tally->partition >= 0 ? kafka_describe_partition(report, kafka_lru_key(failures)->refs[0], tally->partition)
-                                  : wmem_strdup_printf(report->scope, "several partitions of %s", topic));
+        const struct kafka_key *key = kafka_lru_key(failures);
+        const char *where = kafka_describe_partition(
+            report, kafka_partition_get(report->history->model->topics, key->topic, tally->partition));
+        struct kafka_finding *finding =
+            kafka_finding_add(report, KAFKA_FINDING_NOT_ENOUGH_REPLICAS, key, &tally->evidence,
+                              "%" PRId64 " Produce request%s from %s failed because %s%s had too few in-sync replicas",
+                              tally->count, kafka_plural(tally->count), kafka_tally_clients(report, tally),
+                              tally->partition < 0 ? "several partitions of " : "", where);
         kafka_tally_describe(report, tally, finding);
-        finding->topic = topic;
         finding->error = failures->code;
         finding->is_likely = !failures->is_certain;
     }

@@ -3,9 +3,6 @@
  * broker-down and advertised-unreachable: TCP cannot reach a listener that clients need. Refused connections alone
  * prove no outage, because a controlled shutdown moves the leadership first.
  */
-#include <inttypes.h>
-
-#include "containers/hash.h"
 #include "findings/detector.h"
 #include "findings/cluster/listeners.h"
 #include "history/close.h"
@@ -39,15 +36,13 @@ struct outage {
 struct scan {
     const struct kafka_lru *listeners;
     struct kafka_finding_report *report;
-    wmem_map_t *outages; /* endpoint and silence, as text → struct outage */
-    bool has_traffic;    /* some connection to a Kafka port was accepted or carried data */
+    struct kafka_lru *outages; /* by endpoint and silence */
+    bool has_traffic;          /* some connection to a Kafka port was accepted or carried data */
 };
 
 static const struct kafka_listener *find_listener(const struct scan *scan, const struct kafka_endpoint *endpoint)
 {
-    const struct kafka_key key = kafka_endpoint_key(endpoint);
-
-    return kafka_lru_find(scan->listeners, &key);
+    return kafka_lru_find(scan->listeners, &(struct kafka_key){.endpoint = *endpoint});
 }
 
 static const struct kafka_listener *find_named(const struct scan *scan, uint16_t port)
@@ -77,13 +72,9 @@ static struct outage *get_outage(const struct scan *scan, const struct kafka_end
         if (frame <= silence->start.frame || (i > 0 && frame >= silence->end.frame)) {
             continue;
         }
-        const char *key =
-            wmem_strdup_printf(scan->report->scope, "%s %u", kafka_describe_endpoint(scan->report, server), i);
-        struct outage *outage = wmem_map_lookup(scan->outages, key);
-        if (outage == NULL) {
-            outage = wmem_new(scan->report->scope, struct outage);
+        struct outage *outage = kafka_lru_get(scan->outages, &(struct kafka_key){.number = i, .endpoint = *server});
+        if (outage->listener == NULL) {
             *outage = (struct outage){.listener = listener, .silence = silence, .endpoint = server};
-            wmem_map_insert(scan->outages, key, outage);
         }
         return outage;
     }
@@ -158,27 +149,23 @@ static const char *describe_end(const struct outage *outage)
 }
 
 /* A Metadata response covers only the topics that were requested, so the broker may lead more. */
-static void name_partitions(const struct kafka_finding_report *report, const struct kafka_advertised *broker,
-                            const char *verb, struct kafka_finding *finding)
+static const char *describe_led(const struct kafka_finding_report *report, const struct kafka_advertised *broker,
+                                const char *verb)
 {
     uint32_t named = MIN(broker->led, G_N_ELEMENTS(broker->first_led));
+    wmem_strbuf_t *text = wmem_strbuf_new(report->scope, "");
 
-    if (named == 0) {
-        return;
+    if (named > 0) {
+        wmem_strbuf_append_printf(text, "; it %s at least", verb);
     }
-    wmem_strbuf_t *text = wmem_strbuf_new(report->scope, finding->summary);
-    wmem_strbuf_append_printf(text, "; it %s at least", verb);
     for (uint32_t i = 0; i < named; i++) {
-        wmem_strbuf_append_printf(
-            text, "%s %s", i > 0 ? "," : "",
-            kafka_describe_partition(report, broker->first_led[i].topic, broker->first_led[i].partition));
+        wmem_strbuf_append_printf(text, "%s %s", i > 0 ? "," : "",
+                                  kafka_describe_partition(report, broker->first_led[i]));
     }
     if (broker->led > named) {
         wmem_strbuf_append_printf(text, " and %u more", broker->led - named);
     }
-    finding->summary = wmem_strbuf_get_str(text);
-    finding->topic = kafka_describe_topic(report, broker->first_led->topic);
-    finding->partition = broker->first_led->partition;
+    return wmem_strbuf_get_str(text);
 }
 
 static void report_down(const struct scan *scan, const struct outage *outage)
@@ -207,19 +194,19 @@ static void report_down(const struct scan *scan, const struct outage *outage)
     kafka_evidence_merge(&evidence, &outage->evidence);
     int32_t id = outage->listener->peer != NULL ? kafka_finding_broker_id(report, outage->listener->peer)
                                                 : outage->listener->advertised.id;
+    const struct kafka_advertised *leader =
+        outage->listener->is_shared ? &unknown_listener.advertised : &silence->leader;
     struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_BROKER_DOWN, &evidence, "%s at %s was unreachable for at least %s (%s) and %s",
+        report, KAFKA_FINDING_BROKER_DOWN, &(struct kafka_key){.partition = leader->first_led[0]}, &evidence,
+        "%s at %s was unreachable for at least %s (%s) and %s%s",
         id >= 0 ? wmem_strdup_printf(report->scope, "Broker %d", id) : "The broker",
-        kafka_describe_endpoint(report, outage->endpoint), kafka_describe_duration(report, duration),
-        describe_failures(report, outage), describe_end(outage));
+        kafka_format_endpoint(report->scope, outage->endpoint), kafka_describe_duration(report, duration),
+        describe_failures(report, outage), describe_end(outage),
+        describe_led(report, leader, is_leader ? "was still the leader of" : "had been the leader of"));
     finding->broker = id;
     finding->count = outage->attempts;
     finding->is_likely = !is_leader || outage->attempts == 0;
-    finding->address = kafka_describe_address(report, outage->endpoint);
-    if (!outage->listener->is_shared) {
-        name_partitions(report, &silence->leader, is_leader ? "was still the leader of" : "had been the leader of",
-                        finding);
-    }
+    finding->address = kafka_format_address(report->scope, outage->endpoint);
 }
 
 static void report_unreachable(struct kafka_finding_report *report, const struct outage *outage)
@@ -242,23 +229,21 @@ static void report_unreachable(struct kafka_finding_report *report, const struct
     kafka_evidence_add_frame(&evidence, listener->advertised_frame);
     kafka_evidence_add(&evidence, &outage->evidence.first);
     kafka_evidence_merge(&evidence, &outage->evidence);
+    const struct kafka_advertised *leader = listener->is_shared ? &unknown_listener.advertised : broker;
+    const struct kafka_key subject = {.partition = leader->first_led[0], .client = listener->recipient};
     struct kafka_finding *finding =
-        kafka_finding_add(report, KAFKA_FINDING_ADVERTISED_UNREACHABLE, &evidence,
-                          "%s is advertised to %s %s %s, which never responded (%s in %s)%s",
+        kafka_finding_add(report, KAFKA_FINDING_ADVERTISED_UNREACHABLE, &subject, &evidence,
+                          "%s is advertised to %s %s %s, which never responded (%s in %s)%s%s",
                           listener->is_shared ? "A broker" : wmem_strdup_printf(report->scope, "Broker %d", broker->id),
                           kafka_describe_client(report, listener->recipient),
                           is_named ? "by a host name that appears to resolve to" : "as",
-                          kafka_describe_endpoint(report, outage->endpoint), describe_failures(report, outage),
+                          kafka_format_endpoint(report->scope, outage->endpoint), describe_failures(report, outage),
                           kafka_describe_duration(report, kafka_evidence_duration(&evidence)),
-                          is_alive ? "" : "; the broker itself may be down");
-    finding->client_id = listener->recipient->client_id;
+                          is_alive ? "" : "; the broker itself may be down", describe_led(report, leader, "leads"));
     finding->count = outage->attempts;
     finding->is_likely = is_named || !is_alive;
-    finding->address = kafka_describe_address(report, outage->endpoint);
-    finding->broker = listener->is_shared ? -1 : broker->id;
-    if (!listener->is_shared) {
-        name_partitions(report, broker, "leads", finding);
-    }
+    finding->address = kafka_format_address(report->scope, outage->endpoint);
+    finding->broker = leader->id;
 }
 
 /* Returns whether later Metadata responses omit the listener, which shows that the cluster has lost the broker too. */
@@ -269,12 +254,8 @@ static bool is_withdrawn(const struct scan *scan, const struct kafka_listener *l
     return source != NULL && !listener->is_shared && source->last_advertised_frame > listener->last_advertised_frame;
 }
 
-static void report_outage(void *key, void *value, void *context)
+static void report_outage(const struct scan *scan, const struct outage *outage)
 {
-    const struct scan *scan = context;
-    const struct outage *outage = value;
-
-    (void)key;
     if ((outage->attempts < MIN_ATTEMPTS && outage->stuck == 0) ||
         kafka_evidence_duration(&outage->evidence) < KAFKA_MIN_SILENCE) {
         return;
@@ -289,7 +270,7 @@ static void report_outage(void *key, void *value, void *context)
 
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
-    struct scan scan = {state, report, wmem_map_new(report->scope, kafka_str_hash, g_str_equal), false};
+    struct scan scan = {state, report, kafka_lru_new_totals(report->scope, sizeof(struct outage)), false};
 
     for (const struct kafka_tcp *tcp = report->history->tcp->newest; tcp != NULL; tcp = tcp->previous) {
         scan.has_traffic |=
@@ -302,7 +283,9 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
             scan_retransmissions(&scan, tcp->client);
         }
     }
-    wmem_map_foreach(scan.outages, report_outage, &scan);
+    for (const struct outage *each = NULL; (each = kafka_lru_next(scan.outages, each)) != NULL;) {
+        report_outage(&scan, each);
+    }
 }
 
 const struct kafka_detector kafka_outage_detector = {

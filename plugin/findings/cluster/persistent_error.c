@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* persistent-error: an error that needs action and has no more specific kind. */
-#include <inttypes.h>
-
 #include "findings/detector.h"
 #include "findings/cluster/tally.h"
 #include "history/authentications.h"
@@ -67,10 +65,17 @@ struct series {
     bool is_persistent;
 };
 
-static void *create(struct kafka_history *history)
-{
-    return kafka_lru_new(history, sizeof(struct series), KAFKA_LRU_LIMIT);
-}
+struct input {
+    struct kafka_occurrence response;
+    const struct threshold *threshold;
+    const char *group;
+    int16_t code;
+};
+
+struct state {
+    struct kafka_backlog *backlog;
+    struct kafka_lru *series;
+};
 
 static bool is_essential_api(int16_t key)
 {
@@ -80,13 +85,13 @@ static bool is_essential_api(int16_t key)
            key == KAFKA_API_ADD_PARTITIONS_TO_TXN || key == KAFKA_API_END_TXN;
 }
 
-static bool has_own_kind(const struct kafka_observation *seen, const struct kafka_error *error)
+static bool has_own_kind(const struct kafka_decoded *message, const struct kafka_error *error)
 {
-    return kafka_is_sasl_api(seen->info.api_key) ||
-           (seen->info.api_key == KAFKA_API_PRODUCE &&
+    return kafka_is_sasl_api(message->info.api_key) ||
+           (message->info.api_key == KAFKA_API_PRODUCE &&
             (error->code == KAFKA_ERROR_NOT_ENOUGH_REPLICAS ||
              error->code == KAFKA_ERROR_NOT_ENOUGH_REPLICAS_AFTER_APPEND ||
-             kafka_times_get(seen->exchange).replication.kind == KAFKA_CAUSE_STALLED_FOLLOWER));
+             kafka_times_get(message->exchange).replication.kind == KAFKA_CAUSE_STALLED_FOLLOWER));
 }
 
 /* Returns NULL for an error that needs no action. */
@@ -101,50 +106,71 @@ static const struct threshold *find_threshold(const struct kafka_error *error, i
     return is_essential_api(api_key) && is_fatal(error->code) ? &once : &repeated;
 }
 
-static void on_error(void *state, const struct kafka_observation *seen, const struct kafka_response_error *error)
+static void process(void *context, const void *data)
 {
-    const struct kafka_error *type = kafka_error_find(error->code);
-    const struct threshold *threshold = type != NULL ? find_threshold(type, error->api_key) : NULL;
-
-    if (threshold == NULL || has_own_kind(seen, type)) {
-        return;
-    }
-    const struct kafka_key key = {{kafka_topic_intern_name(seen->history->model->topics, &error->ref.topic),
-                                   kafka_subject_intern(seen->history, error->group)},
-                                  {error->code, seen->info.api_key}};
-    struct series *series = kafka_lru_get(state, &key);
+    const struct state *state = context;
+    const struct input *input = data;
+    const struct kafka_occurrence *response = &input->response;
+    const struct threshold *threshold = input->threshold;
+    const struct kafka_key key = {.topic = response->partition->topic,
+                                  .name = input->group,
+                                  .api_key = response->exchange->api_key,
+                                  .error = input->code};
+    struct series *series = kafka_lru_get(state->series, &key);
     struct kafka_tally *tally = &series->tally;
-    if (!series->is_persistent && kafka_time_between(&tally->evidence.last.time, &seen->info.at.time) >
+
+    if (!series->is_persistent && kafka_time_between(&tally->evidence.last.time, &response->at.time) >
                                       threshold->max_pause_ms * KAFKA_MILLISECOND) {
         *tally = (struct kafka_tally){0};
     }
-    kafka_tally_add(tally, seen, error->ref.partition);
+    kafka_tally_add(tally, response);
     series->is_persistent |= tally->count >= threshold->count &&
                              kafka_evidence_duration(&tally->evidence) >= threshold->duration_ms * KAFKA_MILLISECOND;
 }
 
-static void report_findings(const void *state, struct kafka_finding_report *report)
+static void *create(struct kafka_history *history)
 {
-    for (const struct series *series = kafka_lru_next(state, NULL); series != NULL;
-         series = kafka_lru_next(state, series)) {
+    struct state *state = wmem_new0(history->scope, struct state);
+
+    state->backlog = kafka_backlog_new(history->scope, sizeof(struct input), process, state);
+    state->series = kafka_lru_new(history, sizeof(struct series), KAFKA_LRU_LIMIT);
+    return state;
+}
+
+static void on_error(void *context, const struct kafka_decoded *message, const struct kafka_response_error *error)
+{
+    const struct state *state = context;
+    const struct kafka_model *model = message->history->model;
+    const struct kafka_error *type = kafka_error_find(error->code);
+    const struct threshold *threshold = type != NULL ? find_threshold(type, error->api_key) : NULL;
+
+    if (threshold != NULL && !has_own_kind(message, type)) {
+        kafka_backlog_add(
+            state->backlog,
+            &(struct input){kafka_occurrence_in(message, kafka_partition_intern(model->topics, &error->ref)), threshold,
+                            kafka_model_intern(model, error->group), error->code});
+    }
+}
+
+static void report_findings(const void *context, struct kafka_finding_report *report)
+{
+    const struct state *state = context;
+
+    kafka_backlog_flush(state->backlog);
+    for (const struct series *series = NULL; (series = kafka_lru_next(state->series, series)) != NULL;) {
         if (!series->is_persistent) {
             continue;
         }
         const struct kafka_tally *tally = &series->tally;
         const struct kafka_key *key = kafka_lru_key(series);
-        const struct kafka_error *error = kafka_error_find(key->numbers[0]);
-        const char *topic = key->refs[0] != NULL ? kafka_describe_topic(report, key->refs[0]) : NULL;
-        const char *subject = topic != NULL ? topic : key->refs[1];
-        struct kafka_finding *finding =
-            kafka_finding_add(report, KAFKA_FINDING_PERSISTENT_ERROR, &tally->evidence,
-                              "%" PRId64 " %s request%s from %s failed with %s%s%s", tally->count,
-                              kafka_api_find((int16_t)key->numbers[1])->name, kafka_plural(tally->count),
-                              kafka_tally_clients(report, tally), error->name, subject != NULL ? " for " : "",
-                              subject != NULL ? subject : "");
+        const char *subject = key->topic != NULL ? kafka_describe_topic(report, key->topic) : key->name;
+        struct kafka_finding *finding = kafka_finding_add(
+            report, KAFKA_FINDING_PERSISTENT_ERROR, key, &tally->evidence,
+            "%" PRId64 " %s request%s from %s failed with %s%s%s", tally->count, kafka_api_find(key->api_key)->name,
+            kafka_plural(tally->count), kafka_tally_clients(report, tally), kafka_error_find(key->error)->name,
+            subject != NULL ? " for " : "", subject != NULL ? subject : "");
         kafka_tally_describe(report, tally, finding);
-        finding->topic = topic;
-        finding->group = key->refs[1];
-        finding->error = error->code;
+        finding->group = key->name;
     }
 }
 

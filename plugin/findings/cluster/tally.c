@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "findings/cluster/tally.h"
 
-#include <string.h>
-
-void kafka_tally_add(struct kafka_tally *tally, const struct kafka_observation *seen, int32_t partition)
+void kafka_tally_add(struct kafka_tally *tally, const struct kafka_occurrence *response)
 {
-    const struct kafka_broker_peer *broker = &seen->connection->broker;
+    const struct kafka_broker_peer *broker = &response->connection->broker;
+    int32_t partition = response->partition != NULL ? response->partition->index : -1;
 
     if (tally->count == 0) {
-        tally->sender = seen->sender;
+        tally->client = response->client;
         tally->broker = broker;
         tally->partition = partition;
     }
@@ -16,18 +15,17 @@ void kafka_tally_add(struct kafka_tally *tally, const struct kafka_observation *
         tally->broker = NULL;
     }
     tally->partition = tally->partition == partition ? partition : -1;
-    tally->has_other_clients |=
-        tally->sender->client_id != seen->sender->client_id || tally->sender->address != seen->sender->address;
-    if (tally->exchange != seen->exchange) {
+    tally->has_other_clients |= tally->client != response->client;
+    if (tally->exchange != response->exchange) {
         tally->count++;
     }
-    tally->exchange = seen->exchange;
-    kafka_evidence_add(&tally->evidence, &seen->info.at);
+    tally->exchange = response->exchange;
+    kafka_evidence_add(&tally->evidence, &response->at);
 }
 
 const char *kafka_tally_clients(const struct kafka_finding_report *report, const struct kafka_tally *tally)
 {
-    return wmem_strdup_printf(report->scope, "%s%s", kafka_describe_client(report, tally->sender),
+    return wmem_strdup_printf(report->scope, "%s%s", kafka_describe_client(report, tally->client),
                               tally->has_other_clients ? " and other clients" : "");
 }
 
@@ -36,6 +34,6 @@ void kafka_tally_describe(const struct kafka_finding_report *report, const struc
 {
     finding->count = tally->count;
     finding->partition = tally->partition;
-    finding->client_id = tally->sender->client_id;
+    finding->client_id = tally->client->id;
     finding->broker = kafka_finding_broker_id(report, tally->broker);
 }

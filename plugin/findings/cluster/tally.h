@@ -10,14 +10,14 @@ struct kafka_tally {
     struct kafka_evidence evidence;
     int64_t count;
     const struct kafka_exchange *exchange;  /* the latest one */
-    const struct kafka_sender *sender;      /* the first one */
+    const struct kafka_client *client;      /* the first one */
     const struct kafka_broker_peer *broker; /* NULL if there are several */
     int32_t partition;                      /* -1 if there are none or several */
     bool has_other_clients;
 };
 
-/* Adds a response, which counts once however many partitions it is added for. `partition` may be -1. */
-void kafka_tally_add(struct kafka_tally *tally, const struct kafka_observation *seen, int32_t partition);
+/* Adds a response, which counts once however many partitions it is added for.  */
+void kafka_tally_add(struct kafka_tally *tally, const struct kafka_occurrence *response);
 
 /* Describes the senders, e.g. "billing at 10.0.0.5 and other clients". */
 const char *kafka_tally_clients(const struct kafka_finding_report *report, const struct kafka_tally *tally);

@@ -1,33 +1,30 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Finds groups whose committed offsets fall ever further behind. Fetch offsets would hide that: clients fetch ahead. */
-#include <inttypes.h>
-
-#include "model/partitions.h"
-#include "history/group/offsets.h"
-#include "findings/detector.h"
 #include "findings/consumers/trend.h"
-#include "containers/list.h"
-#include "model/topic_ids.h"
+#include "findings/detector.h"
+#include "history/group/offsets.h"
+#include "model/partitions.h"
 
 #define MAX_GROUPS 8192
 #define MAX_OFFSET (INT64_C(1) << 59)
 
-/* TRANSITIONAL */
-struct kafka_commit_lag {
-    int64_t lag;
-    bool is_inferred;
-    uint32_t frame;
-    struct kafka_topic_partition topic_partition;
-    int64_t offset;
+struct state {
+    struct kafka_backlog *backlog;
+    struct kafka_lru *groups;
+    struct kafka_lru *partitions; /* by group and partition */
 };
 
-struct detector {
-    struct kafka_lru *groups;     /* group → struct group */
-    struct kafka_lru *partitions; /* group, topic, partition → struct partition */
+/* An offset in a commit request. */
+struct commit {
+    const struct kafka_group_offset *request;
+    int64_t lag;
+    uint32_t frame; /* of the request */
+    uint32_t watermark_frame;
+    const struct kafka_client *client;
 };
 
 struct partition {
-    struct kafka_commit_lag latest;
+    struct commit latest;
     int64_t assumed; /* offsets presumably written since the high watermark was reported */
 };
 
@@ -35,43 +32,30 @@ struct group {
     struct kafka_trend trend;
     int64_t lag; /* sum over the partitions */
     uint32_t partitions;
-    struct kafka_commit_lag worst; /* the partition that is furthest behind */
-    const char *client_id;         /* which committed it */
+    struct commit worst; /* of the partition that is furthest behind */
 };
-
-static void *create(struct kafka_history *history)
-{
-    struct detector *detector = wmem_new(history->scope, struct detector);
-
-    detector->groups = kafka_lru_new(history, sizeof(struct group), MAX_GROUPS);
-    detector->partitions = kafka_lru_new(history, sizeof(struct partition), KAFKA_LRU_LIMIT);
-    return detector;
-}
 
 static void add(int64_t *total, int64_t change)
 {
     *total = CLAMP(*total + change, -MAX_OFFSET, MAX_OFFSET);
 }
 
-static void track_partition(const struct detector *detector, const struct kafka_sender *sender, struct group *group,
-                            struct kafka_commit_lag commit, struct kafka_lag_sample *sample)
+static void track_partition(const struct state *state, struct group *group, struct commit commit,
+                            struct kafka_lag_sample *sample)
 {
-    const struct kafka_topic_partition *at = &commit.topic_partition;
-    struct partition *partition =
-        kafka_lru_get(detector->partitions, &(struct kafka_key){{sender->group, at->topic}, {at->partition}});
-    const struct kafka_commit_lag *previous = &partition->latest;
+    const struct kafka_key key = {.partition = commit.request->partition, .group = commit.request->group};
+    struct partition *partition = kafka_lru_get(state->partitions, &key);
+    const struct commit *previous = &partition->latest;
     int64_t assumed = 0;
 
-    commit.lag = MIN(commit.lag, MAX_OFFSET);
     /* Neither the backlog of a new partition nor a rewind is growth. */
-    if (previous->frame == 0) {
+    if (previous->request == NULL) {
         group->partitions++;
-    } else if (commit.offset >= previous->offset) {
+    } else if (commit.request->offset >= previous->request->offset) {
         add(&sample->growth, commit.lag - previous->lag);
-        add(&sample->consumed, MIN(commit.offset - previous->offset, MAX_OFFSET));
-        /* A slow consumer rarely fetches. Until it does, working through its buffer does not show that it catches up.
-         */
-        if (commit.frame == previous->frame && commit.lag > 0) {
+        add(&sample->consumed, MIN(commit.request->offset - previous->request->offset, MAX_OFFSET));
+        /* A slow consumer rarely fetches. Until it does, working through its buffer is no sign of catching up. */
+        if (commit.watermark_frame == previous->watermark_frame && commit.lag > 0) {
             assumed = CLAMP(partition->assumed + previous->lag - commit.lag, 0, MAX_OFFSET);
         }
     }
@@ -79,34 +63,53 @@ static void track_partition(const struct detector *detector, const struct kafka_
     add(&sample->assumed, assumed - partition->assumed);
     add(&group->lag, commit.lag - previous->lag);
     *partition = (struct partition){commit, assumed};
-    if (commit.lag >= group->worst.lag || kafka_topic_partitions_equal(at, &group->worst.topic_partition)) {
+    if (commit.lag >= group->worst.lag || kafka_partitions_equal(key.partition, group->worst.request->partition)) {
         group->worst = commit;
-        group->client_id = sender->client_id;
     }
 }
 
-static void on_message(void *state, const struct kafka_observation *seen)
+static void process(void *context, const void *input)
 {
-    const struct detector *detector = state;
-
-    if (!seen->info.is_request || seen->state->commits == NULL || seen->sender->group == NULL) {
-        return;
-    }
-    struct group *group = kafka_lru_get(detector->groups, &(struct kafka_key){.refs = {seen->sender->group}});
+    const struct state *state = context;
+    const struct kafka_occurrence *request = input;
+    wmem_array_t *offsets = request->exchange->state->commits;
+    const struct kafka_group_offset *all = wmem_array_get_raw(offsets);
+    struct group *group = kafka_lru_get(state->groups, &(struct kafka_key){.group = all->group});
     struct kafka_lag_sample sample = group->trend.latest;
-    for (uint32_t i = 0; i < kafka_list_count(seen->state->commits); i++) {
-        const struct kafka_group_offset *commit = wmem_array_index(seen->state->commits, i);
-        const struct kafka_log_offset lag = kafka_partition_lag(commit->partition, commit->offset, seen->info.at.frame);
+
+    for (const struct kafka_group_offset *each = all; each < all + kafka_list_count(offsets); each++) {
+        const struct kafka_log_offset lag = kafka_partition_lag(each->partition, each->offset, request->at.frame);
         if (lag.frame != 0) {
-            track_partition(detector, seen->sender, group,
-                            (struct kafka_commit_lag){lag.offset, lag.is_inferred, lag.frame,
-                                                      kafka_named_partition(commit->partition), commit->offset},
-                            &sample);
-            sample.at = seen->info.at;
+            track_partition(
+                state, group,
+                (struct commit){each, MIN(lag.offset, MAX_OFFSET), request->at.frame, lag.frame, request->client},
+                &sample);
+            sample.at = request->at;
         }
     }
-    if (sample.at.frame == seen->info.at.frame) {
+    if (sample.at.frame == request->at.frame) {
         kafka_trend_add(&group->trend, &sample);
+    }
+}
+
+static void *create(struct kafka_history *history)
+{
+    struct state *state = wmem_new0(history->scope, struct state);
+
+    state->backlog = kafka_backlog_new(history->scope, sizeof(struct kafka_occurrence), process, state);
+    state->groups = kafka_lru_new(history, sizeof(struct group), MAX_GROUPS);
+    state->partitions = kafka_lru_new(history, sizeof(struct partition), KAFKA_LRU_LIMIT);
+    return state;
+}
+
+/* A request shows how far the group has come, even if the coordinator rejects it or the response is missing. */
+static void on_message(void *context, const struct kafka_decoded *message)
+{
+    const struct state *state = context;
+
+    if (message->info.is_request && kafka_exchange_state(message)->commits != NULL && message->sender->group != NULL) {
+        const struct kafka_occurrence request = kafka_occurrence_in(message, NULL);
+        kafka_backlog_add(state->backlog, &request);
     }
 }
 
@@ -114,36 +117,41 @@ static void add_finding(struct kafka_finding_report *report, const struct group 
                         const struct kafka_lag_sample *start)
 {
     const struct kafka_lag_sample *end = &group->trend.latest;
-    const struct kafka_topic_partition *worst = &group->worst.topic_partition;
-    const char *name = kafka_lru_key(group)->refs[0];
-    const char *topic = kafka_describe_topic(report, worst->topic);
+    const struct kafka_group_offset *worst = group->worst.request;
+    const struct kafka_log_offset lag = kafka_partition_lag(worst->partition, worst->offset, group->worst.frame);
+    const struct kafka_key subject = {
+        .topic = worst->partition->topic, .client = group->worst.client, .group = worst->group};
     const char *several = wmem_strdup_printf(report->scope, "%u partitions including ", group->partitions);
     struct kafka_evidence evidence = {0};
 
+    /* An inferred name may have been withdrawn since. */
+    if (lag.frame == 0) {
+        return;
+    }
     kafka_evidence_add(&evidence, &start->at);
     kafka_evidence_add(&evidence, &end->at);
-    kafka_evidence_add_frame(&evidence, group->worst.frame);
+    kafka_evidence_add_frame(&evidence, group->worst.watermark_frame);
     struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_LAG_GROWING, &evidence,
+        report, KAFKA_FINDING_LAG_GROWING, &subject, &evidence,
         "The lag of group %s on %s%s grew by %" PRId64 " offsets in %s, reaching %s%" PRId64
         ", while its commits advanced by %" PRId64,
-        name, group->partitions > 1 ? several : "", kafka_describe_partition(report, worst->topic, worst->partition),
+        worst->group->id, group->partitions > 1 ? several : "", kafka_describe_partition(report, worst->partition),
         end->growth - end->assumed - start->growth, kafka_describe_duration(report, kafka_evidence_duration(&evidence)),
         end->assumed > 0 ? "at least " : "", group->lag, end->consumed - start->consumed);
-    finding->is_likely = group->worst.is_inferred;
-    finding->group = name;
-    finding->client_id = group->client_id;
-    finding->topic = topic;
-    finding->partition = group->worst.lag > group->lag - group->lag / 4 ? worst->partition : -1;
-    finding->offset = finding->partition >= 0 ? group->worst.offset : -1;
+    finding->is_likely = lag.is_inferred;
+    if (group->worst.lag > group->lag - group->lag / 4) {
+        finding->partition = worst->partition->index;
+        finding->offset = worst->offset;
+    }
     finding->count = group->lag;
 }
 
-static void report_findings(const void *state, struct kafka_finding_report *report)
+static void report_findings(const void *context, struct kafka_finding_report *report)
 {
-    const struct detector *detector = state;
+    const struct state *state = context;
 
-    for (const struct group *group = NULL; (group = kafka_lru_next(detector->groups, group)) != NULL;) {
+    kafka_backlog_flush(state->backlog);
+    for (const struct group *group = NULL; (group = kafka_lru_next(state->groups, group)) != NULL;) {
         const struct kafka_lag_sample *start = kafka_trend_find_rise(&group->trend);
         if (start != NULL) {
             add_finding(report, group, start);

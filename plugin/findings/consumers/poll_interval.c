@@ -3,13 +3,9 @@
  * Finds members that drop out of their group while their process lives on. Clients with a poll timer leave by
  * themselves (KIP-62). Others are evicted, because they send no heartbeats or do not rejoin while they process records.
  */
-#include <inttypes.h>
 #include <string.h>
 
 #include "findings/detector.h"
-#include "history/group/offsets.h"
-#include "history/group/rebalances.h"
-#include "containers/list.h"
 
 #define MIN_DROPOUTS 2 /* unless the client states the reason */
 #define MIN_BUSY_MS  2000
@@ -21,7 +17,7 @@
 struct detector {
     struct kafka_lru *groups;    /* group → struct group */
     struct kafka_lru *consumers; /* group, connection → struct consumer */
-    struct kafka_lru *members;   /* group, member ID → struct member */
+    struct kafka_topics *topics;
 };
 
 struct group {
@@ -30,10 +26,9 @@ struct group {
     uint32_t pending;     /* further such leaves by the same consumers, with no join yet */
     uint32_t evictions;
     const struct kafka_member_event *join;              /* the latest one, for its timeouts */
-    const struct kafka_sender *clients[MAX_LISTED + 1]; /* the first to drop out */
+    const struct kafka_client *clients[MAX_LISTED + 1]; /* the first to drop out */
     unsigned client_count;
-    const struct kafka_topic *topic;
-    bool has_several_topics;
+    struct kafka_sole_topic topic;
     struct kafka_evidence evidence;
 };
 
@@ -41,13 +36,9 @@ struct consumer {
     const struct kafka_member_event *join;
     const struct kafka_member_event *leave;          /* without a reason, since `join` */
     struct kafka_frame_time commits[RECENT_COMMITS]; /* that advanced an offset, latest first */
+    const struct kafka_exchange *commit;             /* the latest of those */
     bool has_dropped_out;                            /* ever, on this connection */
     bool is_pending;                                 /* `leave` counts in group.pending */
-};
-
-struct member {
-    struct kafka_frame_time notified; /* of a rebalance that it has not joined yet */
-    bool is_gone;
 };
 
 static void *create(struct kafka_history *history)
@@ -56,13 +47,19 @@ static void *create(struct kafka_history *history)
 
     detector->groups = kafka_lru_new(history, sizeof(struct group), KAFKA_LRU_LIMIT);
     detector->consumers = kafka_lru_new_window(history, sizeof(struct consumer), KAFKA_LRU_LIMIT);
-    detector->members = kafka_lru_new_window(history, sizeof(struct member), KAFKA_LRU_LIMIT);
+    detector->topics = history->model->topics;
     return detector;
 }
 
-static void *get(struct kafka_lru *map, const struct kafka_observation *seen, const void *within_group)
+static struct group *get_group(const struct detector *detector, const struct kafka_group *group)
 {
-    return kafka_lru_get(map, &(struct kafka_key){.refs = {seen->sender->group, within_group}});
+    return kafka_lru_get(detector->groups, &(struct kafka_key){.group = group});
+}
+
+static struct consumer *get_consumer(const struct detector *detector, const struct kafka_group *group,
+                                     const struct kafka_connection *connection)
+{
+    return kafka_lru_get(detector->consumers, &(struct kafka_key){.group = group, .connection = connection});
 }
 
 /* An event that was not captured counts as long ago. */
@@ -71,19 +68,18 @@ static bool has_elapsed(const struct kafka_frame_time *from, const struct kafka_
     return from->frame == 0 || kafka_time_between(&from->time, &to->time) / KAFKA_MILLISECOND >= milliseconds;
 }
 
-static void add_dropout(struct group *group, uint32_t *counter, const struct kafka_observation *seen,
+static void add_dropout(struct group *group, uint32_t *counter, const struct kafka_client *client,
                         const struct kafka_frame_time *at)
 {
     (*counter)++;
     kafka_evidence_add(&group->evidence, at);
     for (unsigned i = 0; i < group->client_count; i++) {
-        if (group->clients[i]->client_id == seen->sender->client_id &&
-            group->clients[i]->address == seen->sender->address) {
+        if (group->clients[i] == client) {
             return;
         }
     }
     if (group->client_count < G_N_ELEMENTS(group->clients)) {
-        group->clients[group->client_count++] = seen->sender;
+        group->clients[group->client_count++] = client;
     }
 }
 
@@ -103,104 +99,88 @@ static bool was_stuck(const struct consumer *consumer, int64_t timeout)
     return delivery->frame > MAX(joined.frame, consumer->commits[0].frame) && has_elapsed(delivery, left, MIN_BUSY_MS);
 }
 
-static void track_event(const struct detector *detector, const struct kafka_observation *seen,
-                        const struct kafka_member_event *event)
+/* A request to join shows that the process lives on, however the coordinator answers it. */
+static void on_message(void *state, const struct kafka_decoded *message)
 {
-    struct group *group = get(detector->groups, seen, NULL);
-    struct consumer *consumer = get(detector->consumers, seen, seen->connection);
+    const struct kafka_member_event *join = kafka_exchange_state(message)->member_event;
 
-    if (!event->is_leave) {
-        if (consumer->leave != NULL && !consumer->leave->is_rejected && was_stuck(consumer, event->rebalance_timeout)) {
-            add_dropout(group, &group->unexplained, seen, &consumer->leave->at);
-            consumer->has_dropped_out = true;
-        }
-        if (consumer->is_pending && group->pending > 0) {
-            group->pending--;
-        }
-        *consumer = (struct consumer){.join = event, .has_dropped_out = consumer->has_dropped_out};
-        group->join = event;
-    } else if (event->reason == NULL) {
-        consumer->leave = event;
+    if (!message->info.is_request || message->sender->group == NULL || join == NULL || join->is_leave) {
+        return;
+    }
+    struct group *group = get_group(state, message->sender->group);
+    struct consumer *consumer = get_consumer(state, message->sender->group, message->connection);
+    if (consumer->leave != NULL && !consumer->leave->is_rejected && was_stuck(consumer, join->rebalance_timeout)) {
+        add_dropout(group, &group->unexplained, message->sender->client, &consumer->leave->at);
+        consumer->has_dropped_out = true;
+    }
+    if (consumer->is_pending && group->pending > 0) {
+        group->pending--;
+    }
+    *consumer = (struct consumer){.join = join, .has_dropped_out = consumer->has_dropped_out};
+    group->join = join;
+}
+
+static void track_leave(struct group *group, struct consumer *consumer, const struct kafka_event *event)
+{
+    const struct kafka_member_event *leave = event->request;
+
+    if (leave->reason == NULL) {
+        consumer->leave = leave;
         if (consumer->has_dropped_out && !consumer->is_pending &&
             was_stuck(consumer, consumer->join->rebalance_timeout)) {
             consumer->is_pending = true;
-            add_dropout(group, &group->pending, seen, &event->at);
+            add_dropout(group, &group->pending, event->sender->client, &leave->at);
         }
-    } else if (strstr(event->reason, "poll timeout") != NULL) {
-        add_dropout(group, &group->stated, seen, &event->at);
-    }
-    if (event->is_leave) {
-        ((struct member *)get(detector->members, seen, seen->sender->member))->is_gone = true;
+    } else if (strstr(leave->reason, "poll timeout") != NULL) {
+        add_dropout(group, &group->stated, event->sender->client, &leave->at);
     }
 }
 
-static void track_commit(struct consumer *consumer, const struct kafka_observation *seen)
+static void track_commit(struct consumer *consumer, const struct kafka_event *event)
 {
-    for (uint32_t i = 0; consumer->leave == NULL && i < kafka_list_count(seen->state->offsets); i++) {
-        const struct kafka_group_offset *offset = wmem_array_index(seen->state->offsets, i);
-        if (offset->offset > offset->previous) {
-            memmove(consumer->commits + 1, consumer->commits, sizeof consumer->commits - sizeof consumer->commits[0]);
-            consumer->commits[0] = seen->info.at;
-            return;
-        }
+    if (consumer->leave == NULL && consumer->commit != event->exchange &&
+        event->offset.value > event->offset.previous) {
+        memmove(consumer->commits + 1, consumer->commits, sizeof consumer->commits - sizeof consumer->commits[0]);
+        consumer->commits[0] = event->at;
+        consumer->commit = event->exchange;
     }
 }
 
 static void track_assignment(struct group *group, struct kafka_topics *topics, wmem_array_t *assignment)
 {
-    struct kafka_topic_cache cache = {0};
-
     for (uint32_t i = 0; i < kafka_list_count(assignment); i++) {
         const struct kafka_assigned *assigned = wmem_array_index(assignment, i);
-        const struct kafka_topic *topic =
-            assigned->is_task ? NULL : kafka_topic_intern_cached(topics, &cache, &assigned->ref.topic);
-        if (group->topic != NULL && group->topic != topic) {
-            group->has_several_topics |= kafka_topic_intern_name(topics, &group->topic->ref) != topic;
+        if (!assigned->is_task) {
+            kafka_sole_topic_add(&group->topic, kafka_topic_intern(topics, &assigned->ref.topic));
         }
-        group->topic = topic;
     }
 }
 
-static void on_message(void *state, const struct kafka_observation *seen)
+static void track_eviction(struct group *group, const struct kafka_event *event)
 {
-    const struct detector *detector = state;
-    const struct kafka_member_event *event = seen->state->member_event;
+    const struct kafka_exchange_state *request = event->exchange->state;
+    const struct kafka_frame_time *notified = &event->member->notified;
+    /* The rebalance began up to a heartbeat interval before the member learned of it. */
+    int64_t late = MAX(group->join != NULL ? group->join->rebalance_timeout / 2 : 0, MIN_BUSY_MS);
 
-    if (seen->sender->group == NULL) {
-        return;
-    }
-    if (seen->info.is_request) {
-        if (event != NULL && !event->is_removal) {
-            track_event(detector, seen, event);
-        }
-    } else if (seen->info.api_key == KAFKA_API_OFFSET_COMMIT) {
-        track_commit(get(detector->consumers, seen, seen->connection), seen);
-    } else if (seen->state->member_change != NULL) {
-        track_assignment(get(detector->groups, seen, NULL), seen->history->model->topics,
-                         seen->state->member_change->membership.assignment);
-        kafka_lru_remove(detector->members, &(struct kafka_key){.refs = {seen->sender->group, seen->sender->member}});
+    if ((request != NULL && request->session_timeout != NULL) ||
+        (notified->frame != 0 && has_elapsed(notified, &event->at, late))) {
+        add_dropout(group, &group->evictions, event->sender->client, &event->at);
     }
 }
 
-static void on_error(void *state, const struct kafka_observation *seen, const struct kafka_response_error *error)
+static void on_event(void *state, const struct kafka_event *event)
 {
     const struct detector *detector = state;
 
-    if (seen->sender->group == NULL || seen->sender->member == NULL) {
-        return;
-    }
-    struct member *member = get(detector->members, seen, seen->sender->member);
-    if (error->code == KAFKA_ERROR_REBALANCE_IN_PROGRESS && member->notified.frame == 0) {
-        member->notified = seen->info.at;
-    } else if (error->code == KAFKA_ERROR_UNKNOWN_MEMBER_ID && !member->is_gone) {
-        struct group *group = get(detector->groups, seen, NULL);
-        /* The rebalance began up to a heartbeat interval before the member learned of it. */
-        int64_t late = MAX(group->join != NULL ? group->join->rebalance_timeout / 2 : 0, MIN_BUSY_MS);
-        member->is_gone = true;
-        if (seen->state->session_timeout != NULL ||
-            (member->notified.frame != 0 && has_elapsed(&member->notified, &seen->info.at, late))) {
-            add_dropout(group, &group->evictions, seen, &seen->info.at);
-        }
+    if (event->kind == KAFKA_EVENT_MEMBER_LEFT && !event->request->is_removal) {
+        track_leave(get_group(detector, event->group), get_consumer(detector, event->group, event->connection), event);
+    } else if (event->kind == KAFKA_EVENT_OFFSET_COMMITTED && event->exchange->api_key == KAFKA_API_OFFSET_COMMIT) {
+        track_commit(get_consumer(detector, event->group, event->connection), event);
+    } else if (event->kind == KAFKA_EVENT_ASSIGNMENT_CHANGED) {
+        track_assignment(get_group(detector, event->group), detector->topics, event->member->assignment);
+    } else if (event->kind == KAFKA_EVENT_MEMBER_EVICTED && event->error == KAFKA_ERROR_UNKNOWN_MEMBER_ID) {
+        track_eviction(get_group(detector, event->group), event);
     }
 }
 
@@ -255,19 +235,17 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
     const struct detector *detector = state;
 
     for (const struct group *group = NULL; (group = kafka_lru_next(detector->groups, group)) != NULL;) {
-        const char *name = kafka_lru_key(group)->refs[0];
+        const struct kafka_key subject = {.topic = kafka_sole_topic_get(&group->topic),
+                                          .client = group->clients[0],
+                                          .group = kafka_lru_key(group)->group};
         int64_t count = (int64_t)group->stated + group->unexplained + group->evictions;
         if (group->stated == 0 && count < MIN_DROPOUTS) {
             continue;
         }
         struct kafka_finding *finding =
-            kafka_finding_add(report, KAFKA_FINDING_POLL_INTERVAL, &group->evidence, "In group %s, %s %s", name,
-                              list_clients(report, group), describe(report, group));
+            kafka_finding_add(report, KAFKA_FINDING_POLL_INTERVAL, &subject, &group->evidence, "In group %s, %s %s",
+                              subject.group->id, list_clients(report, group), describe(report, group));
         finding->is_likely = group->stated == 0;
-        finding->group = name;
-        finding->client_id = group->clients[0]->client_id;
-        finding->topic =
-            group->topic != NULL && !group->has_several_topics ? kafka_describe_topic(report, group->topic) : NULL;
         finding->count = count + group->pending;
         if (group->evictions > 0) {
             finding->settings = wmem_strdup_printf(report->scope, "%s, session.timeout.ms", finding->settings);
@@ -277,7 +255,7 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
 
 const struct kafka_detector kafka_poll_interval_detector = {
     .create = create,
-    .on_error = on_error,
+    .on_event = on_event,
     .on_message = on_message,
     .report = report_findings,
 };

@@ -1,12 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Finds groups that keep resuming at one committed offset, receive its record, and do not get past it. */
-#include <inttypes.h>
-#include <string.h>
-
-#include "containers/hash.h"
 #include "findings/detector.h"
-#include "history/group/offsets.h"
-#include "containers/list.h"
 #include "net/connections.h"
 
 /* A rolling restart can cause a few repeats, after which the group moves on. */
@@ -14,14 +8,23 @@
 #define MIN_RECONNECTS_IF_ENDED 4
 #define MAX_LISTED              4
 
-struct detector {
-    struct kafka_lru *partitions; /* group, topic, partition → struct partition */
-    struct kafka_lru *starts;     /* address, client ID, topic, partition, offset → struct start */
+struct state {
+    struct kafka_backlog *backlog;
+    struct kafka_lru *partitions; /* by group and partition */
+    struct kafka_lru *starts;     /* by partition, client and offset */
+    bool has_starts;
+};
+
+struct input {
+    struct kafka_occurrence response;
+    enum { COMMIT, START, DELIVERY } kind;
+    const struct kafka_group *group; /* NULL for a delivery */
+    int64_t offset;
 };
 
 /* An OffsetFetch response whose offset has not been delivered yet. */
 struct start {
-    const char *group;
+    const struct kafka_group *group;
     const struct kafka_connection *connection;
     struct kafka_frame_time at;
 };
@@ -33,7 +36,7 @@ struct loop {
     uint32_t reconnects;
     bool has_ended;
     const struct kafka_connection *connection; /* of the latest start */
-    const struct kafka_sender *sender;
+    const struct kafka_client *client;
     struct kafka_evidence evidence;
 };
 
@@ -41,15 +44,6 @@ struct partition {
     struct loop current;
     struct loop worst; /* among those that have ended */
 };
-
-static void *create(struct kafka_history *history)
-{
-    struct detector *detector = wmem_new(history->scope, struct detector);
-
-    detector->partitions = kafka_lru_new(history, sizeof(struct partition), KAFKA_LRU_LIMIT);
-    detector->starts = kafka_lru_new_window(history, sizeof(struct start), KAFKA_LRU_LIMIT);
-    return detector;
-}
 
 static bool is_loop(const struct loop *loop)
 {
@@ -68,26 +62,6 @@ static void move_to(struct partition *partition, int64_t offset)
     partition->current = (struct loop){.offset = offset};
 }
 
-static void on_message(void *state, const struct kafka_observation *seen)
-{
-    const struct detector *detector = state;
-
-    for (uint32_t i = 0; !seen->info.is_request && i < kafka_list_count(seen->state->offsets); i++) {
-        const struct kafka_group_offset *offset = wmem_array_index(seen->state->offsets, i);
-        const struct kafka_topic_partition named = kafka_named_partition(offset->partition);
-        const struct kafka_topic_partition *at = &named;
-        const char *group = kafka_subject_intern(seen->history, offset->group->name);
-        move_to(kafka_lru_find(detector->partitions, &(struct kafka_key){{group, at->topic}, {at->partition}}),
-                offset->offset);
-        if (seen->info.api_key == KAFKA_API_OFFSET_FETCH && group != NULL) {
-            const struct kafka_key key = {{seen->sender->address, seen->sender->client_id, at->topic},
-                                          {at->partition, offset->offset}};
-            *(struct start *)kafka_lru_get(detector->starts, &key) =
-                (struct start){group, seen->connection, seen->info.at};
-        }
-    }
-}
-
 /* Markers and aborted records never reach the application, so many clients do not commit past them. */
 static bool is_delivered(const struct kafka_entries *entries)
 {
@@ -98,42 +72,92 @@ static bool is_delivered(const struct kafka_entries *entries)
             kafka_record_status(entries->set, kafka_batch_last_offset(batch)).status == KAFKA_STATUS_DELIVERED);
 }
 
-static bool has_reconnected(const struct loop *loop, const struct start *start)
+static bool precedes(const struct kafka_frame_time *event, const struct kafka_frame_time *now)
+{
+    return event->frame != 0 && event->frame <= now->frame;
+}
+
+static bool has_reconnected(const struct loop *loop, const struct start *start, const struct kafka_frame_time *now)
 {
     const struct kafka_tcp *tcp = loop->connection != NULL ? loop->connection->tcp : NULL;
 
     return tcp != NULL && start->connection->first_frame > loop->evidence.last.frame &&
-           (tcp->client->fin.frame != 0 || tcp->client->rst.frame != 0);
+           (precedes(&tcp->client->fin, now) || precedes(&tcp->client->rst, now));
 }
 
-static void on_entry_end(void *state, const struct kafka_observation *seen, const struct kafka_entries *entries,
-                         const struct kafka_topic *topic)
+static void add_attempt(const struct state *state, const struct start *start, const struct input *delivery)
 {
-    const struct detector *detector = state;
-    const struct kafka_record_set *set = entries->set;
-
-    if (set->origin != KAFKA_SET_FETCH || set->is_replication) {
-        return;
-    }
-    const struct kafka_key key = {{seen->sender->address, seen->sender->client_id, topic},
-                                  {set->ref.partition, set->fetch_offset}};
-    const struct start *start = kafka_lru_find(detector->starts, &key);
-    if (start == NULL || !is_delivered(entries)) {
-        return;
-    }
+    const struct kafka_occurrence *response = &delivery->response;
     struct partition *partition =
-        kafka_lru_get(detector->partitions, &(struct kafka_key){{start->group, topic}, {set->ref.partition}});
+        kafka_lru_get(state->partitions, &(struct kafka_key){.partition = response->partition, .group = start->group});
     struct loop *loop = &partition->current;
-    move_to(partition, set->fetch_offset);
+
+    move_to(partition, delivery->offset);
     loop->attempts++;
-    if (has_reconnected(loop, start)) {
+    if (has_reconnected(loop, start, &response->at)) {
         loop->reconnects++;
     }
     loop->connection = start->connection;
-    loop->sender = seen->sender;
+    loop->client = response->client;
     kafka_evidence_add(&loop->evidence, &start->at);
-    kafka_evidence_add(&loop->evidence, &seen->info.at);
-    kafka_lru_remove(detector->starts, &key);
+    kafka_evidence_add(&loop->evidence, &response->at);
+}
+
+static void process(void *context, const void *data)
+{
+    const struct state *state = context;
+    const struct input *input = data;
+    const struct kafka_occurrence *response = &input->response;
+    const struct kafka_key key = {
+        .partition = response->partition, .client = response->client, .number = input->offset};
+
+    if (input->kind == DELIVERY) {
+        struct start *start = kafka_lru_find(state->starts, &key);
+        if (start != NULL) {
+            add_attempt(state, start, input);
+            kafka_lru_remove(state->starts, start);
+        }
+        return;
+    }
+    move_to(kafka_lru_find(state->partitions, &(struct kafka_key){.partition = key.partition, .group = input->group}),
+            input->offset);
+    if (input->kind == START) {
+        *(struct start *)kafka_lru_get(state->starts, &key) =
+            (struct start){input->group, response->connection, response->at};
+    }
+}
+
+static void *create(struct kafka_history *history)
+{
+    struct state *state = wmem_new0(history->scope, struct state);
+
+    state->backlog = kafka_backlog_new(history->scope, sizeof(struct input), process, state);
+    state->partitions = kafka_lru_new(history, sizeof(struct partition), KAFKA_LRU_LIMIT);
+    state->starts = kafka_lru_new_window(history, sizeof(struct start), KAFKA_LRU_LIMIT);
+    return state;
+}
+
+static void on_event(void *context, const struct kafka_event *event)
+{
+    struct state *state = context;
+    bool is_start = event->kind == KAFKA_EVENT_OFFSET_FETCHED;
+
+    if (is_start || event->kind == KAFKA_EVENT_OFFSET_COMMITTED) {
+        state->has_starts |= is_start;
+        kafka_backlog_add(state->backlog, &(struct input){kafka_occurrence_of(event), is_start ? START : COMMIT,
+                                                          event->group, event->offset.value});
+    }
+}
+
+static void on_entry_end(void *context, const struct kafka_decoded *message, const struct kafka_entries *entries)
+{
+    const struct state *state = context;
+    const struct kafka_record_set *set = entries->set;
+
+    if (state->has_starts && set->origin == KAFKA_SET_FETCH && !set->is_replication && is_delivered(entries)) {
+        kafka_backlog_add(state->backlog, &(struct input){kafka_occurrence_in(message, set->partition), DELIVERY, NULL,
+                                                          set->fetch_offset});
+    }
 }
 
 /* The partitions of a group with the most attempts. The others are merely fetched again along with them. */
@@ -141,7 +165,7 @@ struct suspects {
     const struct kafka_key *key; /* of the first */
     const struct loop *loop;
     uint32_t count;
-    bool has_several_topics;
+    struct kafka_sole_topic topic;
     wmem_strbuf_t *text;
 };
 
@@ -158,68 +182,58 @@ static void add_suspect(const struct kafka_finding_report *report, struct suspec
     } else if (rank(loop) < rank(suspects->loop)) {
         return;
     }
-    suspects->has_several_topics |= key->refs[1] != suspects->key->refs[1];
+    kafka_sole_topic_add(&suspects->topic, key->partition->topic);
     if (++suspects->count <= MAX_LISTED) {
         wmem_strbuf_append_printf(suspects->text, "%soffset %" PRId64 " of %s", suspects->count > 1 ? ", " : "",
-                                  loop->offset, kafka_describe_partition(report, key->refs[1], key->numbers[0]));
+                                  loop->offset, kafka_describe_partition(report, key->partition));
     }
 }
 
 static void add_finding(struct kafka_finding_report *report, const struct suspects *suspects)
 {
     const struct loop *loop = suspects->loop;
-    const char *group = suspects->key->refs[0];
+    const struct kafka_key subject = {
+        .topic = kafka_sole_topic_get(&suspects->topic), .client = loop->client, .group = suspects->key->group};
 
     if (suspects->count > MAX_LISTED) {
         wmem_strbuf_append_printf(suspects->text, " and %u more", suspects->count - MAX_LISTED);
     }
     struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_RESTART_LOOP, &loop->evidence,
+        report, KAFKA_FINDING_RESTART_LOOP, &subject, &loop->evidence,
         "Group %s resumed %u times in %s at %s and received the same records each time %s; the last attempt was by %s",
-        group, loop->attempts, kafka_describe_duration(report, kafka_evidence_duration(&loop->evidence)),
+        subject.group->id, loop->attempts, kafka_describe_duration(report, kafka_evidence_duration(&loop->evidence)),
         wmem_strbuf_get_str(suspects->text),
         loop->has_ended ? "before its committed offset moved" : "without committing them",
-        kafka_describe_client(report, loop->sender));
+        kafka_describe_client(report, loop->client));
     finding->is_likely = true;
-    finding->group = group;
-    finding->client_id = loop->sender->client_id;
     finding->count = loop->attempts;
-    finding->topic = suspects->has_several_topics ? NULL : kafka_describe_topic(report, suspects->key->refs[1]);
     if (suspects->count == 1) {
-        finding->partition = (int32_t)suspects->key->numbers[0];
+        finding->partition = suspects->key->partition->index;
         finding->offset = loop->offset;
     }
 }
 
-static void report_findings(const void *state, struct kafka_finding_report *report)
+static void report_findings(const void *context, struct kafka_finding_report *report)
 {
-    const struct detector *detector = state;
-    wmem_map_t *groups = wmem_map_new(report->scope, kafka_direct_hash, g_direct_equal);
-    wmem_queue_t *found = wmem_queue_new(report->scope);
+    const struct state *state = context;
+    struct kafka_lru *groups = kafka_lru_new_totals(report->scope, sizeof(struct suspects));
 
-    for (const struct partition *partition = NULL;
-         (partition = kafka_lru_next(detector->partitions, partition)) != NULL;) {
-        const struct loop *loop = is_loop(&partition->current) ? &partition->current : &partition->worst;
-        const struct kafka_key *key = kafka_lru_key(partition);
-        if (!is_loop(loop)) {
-            continue;
+    kafka_backlog_flush(state->backlog);
+    for (const struct partition *each = NULL; (each = kafka_lru_next(state->partitions, each)) != NULL;) {
+        const struct loop *loop = is_loop(&each->current) ? &each->current : &each->worst;
+        const struct kafka_key *key = kafka_lru_key(each);
+        if (is_loop(loop)) {
+            add_suspect(report, kafka_lru_get(groups, &(struct kafka_key){.group = key->group}), key, loop);
         }
-        struct suspects *suspects = wmem_map_lookup(groups, key->refs[0]);
-        if (suspects == NULL) {
-            suspects = wmem_new0(report->scope, struct suspects);
-            wmem_map_insert(groups, key->refs[0], suspects);
-            wmem_queue_push(found, suspects);
-        }
-        add_suspect(report, suspects, key, loop);
     }
-    while (wmem_queue_count(found) > 0) {
-        add_finding(report, wmem_queue_pop(found));
+    for (const struct suspects *each = NULL; (each = kafka_lru_next(groups, each)) != NULL;) {
+        add_finding(report, each);
     }
 }
 
 const struct kafka_detector kafka_restart_loop_detector = {
     .create = create,
-    .on_message = on_message,
+    .on_event = on_event,
     .on_entry_end = on_entry_end,
     .report = report_findings,
 };

@@ -3,9 +3,7 @@
  * acked-records-lost, from the consumer's side: the leader epoch of records that it received ends before them
  * (KIP-320), or their offsets return with a later epoch (KIP-101).
  */
-#include "containers/hash.h"
 #include "findings/detector.h"
-#include "findings/data/place.h"
 
 /* A consumer in one partition. */
 struct reader {
@@ -14,8 +12,7 @@ struct reader {
     struct kafka_frame_time at;
     const struct kafka_connection *connection;
     const struct kafka_exchange *validation; /* an OffsetForLeaderEpoch request for `epoch` */
-    const struct kafka_sender *sender;
-    int64_t lost; /* offsets, in all truncations */
+    int64_t lost;                            /* offsets, in all truncations */
     int64_t first_lost;
     int64_t lost_end; /* of the latest truncation */
     int32_t lost_epoch;
@@ -24,132 +21,139 @@ struct reader {
     struct kafka_evidence evidence;
 };
 
-struct state {
-    struct kafka_lru *readers;
-    const struct kafka_field *requested_epoch;
-    const struct kafka_field *end_offset;
-    const struct kafka_observation *seen; /* during a walk */
+struct input {
+    struct kafka_occurrence message;
+    enum { BATCH, EPOCH_REQUEST, EPOCH_RESPONSE } kind;
+    int32_t epoch;
+    int64_t first; /* of a batch */
+    int64_t end;   /* of a batch, or of the epoch in a response */
 };
 
-static void *create(struct kafka_history *history)
-{
-    struct state *state = wmem_new0(history->scope, struct state);
-    const struct kafka_api *api = &kafka_apis[KAFKA_API_OFFSET_FOR_LEADER_EPOCH];
+struct state {
+    struct kafka_backlog *backlog;
+    struct kafka_lru *readers; /* by partition and client */
+};
 
-    state->readers = kafka_lru_new(history, sizeof(struct reader), KAFKA_LRU_LIMIT);
-    state->requested_epoch = kafka_field_at(api->request, "Topics.Partitions.LeaderEpoch");
-    state->end_offset = kafka_field_at(api->response, "Topics.Partitions.EndOffset");
-    return state;
-}
-
-static void truncate_reader(struct reader *reader, const struct kafka_observation *seen, int64_t offset)
+static void truncate_reader(struct reader *reader, const struct input *input, int64_t offset)
 {
     reader->first_lost = reader->lost == 0 ? offset : MIN(reader->first_lost, offset);
     reader->lost = kafka_add64(reader->lost, reader->end - offset);
     reader->lost_end = reader->end;
     reader->lost_epoch = reader->epoch;
     reader->end = offset;
-    reader->sender = seen->sender;
     kafka_evidence_add(&reader->evidence, &reader->at);
-    kafka_evidence_add(&reader->evidence, &seen->info.at);
+    kafka_evidence_add(&reader->evidence, &input->message.at);
 }
 
-static void on_leaf(void *context, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)
+static void track_batch(struct reader *reader, const struct input *batch)
+{
+    if (reader->lost > 0 && batch->epoch <= reader->lost_epoch && batch->first >= reader->lost_end &&
+        !reader->is_confirmed) {
+        reader->is_ambiguous = true;
+    }
+    /* Offset 0 is more likely a topic that was created again. */
+    if (batch->epoch > reader->epoch && batch->first < reader->end && batch->first > 0 &&
+        reader->connection != batch->message.connection) {
+        truncate_reader(reader, batch, batch->first);
+    }
+    reader->end = batch->end;
+    reader->epoch = batch->epoch;
+    reader->at = batch->message.at;
+    reader->connection = batch->message.connection;
+    reader->validation = NULL;
+}
+
+static void process(void *context, const void *data)
 {
     const struct state *state = context;
-    const struct kafka_observation *seen = state->seen;
-    const struct kafka_key key =
-        kafka_place_key(seen->sender, kafka_topic_find(seen->history->model->topics, &ref->topic), ref->partition);
-    struct reader *reader = kafka_lru_find(state->readers, &key);
+    const struct input *input = data;
+    const struct kafka_key key = {.partition = input->message.partition, .client = input->message.client};
 
+    if (input->kind == BATCH) {
+        track_batch(kafka_lru_get(state->readers, &key), input);
+        return;
+    }
+    struct reader *reader = kafka_lru_find(state->readers, &key);
     if (reader == NULL) {
         return;
     }
-    if (leaf->field == state->requested_epoch && leaf->integer == reader->epoch) {
-        reader->validation = seen->exchange;
-    } else if (leaf->field == state->end_offset && reader->validation == seen->exchange && leaf->integer >= 0 &&
-               leaf->integer < reader->end) {
-        truncate_reader(reader, seen, leaf->integer);
+    if (input->kind == EPOCH_REQUEST && input->epoch == reader->epoch) {
+        reader->validation = input->message.exchange;
+    } else if (input->kind == EPOCH_RESPONSE && reader->validation == input->message.exchange && input->end >= 0 &&
+               input->end < reader->end) {
+        truncate_reader(reader, input, input->end);
         reader->is_confirmed = true;
     }
 }
 
-static void on_message(void *context, const struct kafka_observation *seen)
+static void *create(struct kafka_history *history)
 {
-    struct state *state = context;
+    struct state *state = wmem_new0(history->scope, struct state);
 
-    if (seen->info.api_key == KAFKA_API_OFFSET_FOR_LEADER_EPOCH) {
-        state->seen = seen;
-        (void)kafka_walk_partitions(&seen->info.body, on_leaf, state);
+    state->backlog = kafka_backlog_new(history->scope, sizeof(struct input), process, state);
+    state->readers = kafka_lru_new(history, sizeof(struct reader), KAFKA_LRU_LIMIT);
+    return state;
+}
+
+static void on_message(void *context, const struct kafka_decoded *message)
+{
+    const struct state *state = context;
+
+    if (message->info.api_key != KAFKA_API_OFFSET_FOR_LEADER_EPOCH) {
+        return;
+    }
+    KAFKA_FOR_EACH_ITEM (item, message) {
+        kafka_backlog_add(state->backlog, &(struct input){kafka_occurrence_in(message, item->partition),
+                                                          message->info.is_request ? EPOCH_REQUEST : EPOCH_RESPONSE,
+                                                          item->leader_epoch, .end = item->offset});
     }
 }
 
-static void on_entry_end(void *context, const struct kafka_observation *seen, const struct kafka_entries *entries,
-                         const struct kafka_topic *topic)
+static void on_entry_end(void *context, const struct kafka_decoded *message, const struct kafka_entries *entries)
 {
     const struct state *state = context;
     const struct kafka_record_set *set = entries->set;
     const struct kafka_batch *batch = &entries->entry.batch;
 
-    if (set->origin != KAFKA_SET_FETCH || set->is_replication || entries->result == KAFKA_READ_CORRUPT ||
-        entries->entry.kind != KAFKA_ENTRY_BATCH || !kafka_batch_has_header(batch) || batch->leader_epoch < 0 ||
-        batch->base_offset < 0) {
-        return;
+    if (set->origin == KAFKA_SET_FETCH && !set->is_replication && entries->result != KAFKA_READ_CORRUPT &&
+        entries->entry.kind == KAFKA_ENTRY_BATCH && kafka_batch_has_header(batch) && batch->leader_epoch >= 0 &&
+        batch->base_offset >= 0) {
+        kafka_backlog_add(state->backlog,
+                          &(struct input){kafka_occurrence_in(message, set->partition), BATCH, batch->leader_epoch,
+                                          batch->base_offset, kafka_add64(kafka_batch_last_offset(batch), 1)});
     }
-    const struct kafka_key key =
-        kafka_place_locate(state->readers, kafka_place_key(seen->sender, topic, set->ref.partition), seen, set);
-    struct reader *reader = kafka_lru_get(state->readers, &key);
-    if (reader->lost > 0 && batch->leader_epoch <= reader->lost_epoch && batch->base_offset >= reader->lost_end &&
-        !reader->is_confirmed) {
-        reader->is_ambiguous = true;
-    }
-    /* Offset 0 is more likely a topic that was created again. */
-    if (batch->leader_epoch > reader->epoch && batch->base_offset < reader->end && batch->base_offset > 0 &&
-        reader->connection != seen->connection) {
-        truncate_reader(reader, seen, batch->base_offset);
-    }
-    reader->end = kafka_add64(kafka_batch_last_offset(batch), 1);
-    reader->epoch = batch->leader_epoch;
-    reader->at = seen->info.at;
-    reader->connection = seen->connection;
-    reader->validation = NULL;
-}
-
-static char *name_truncation(const struct kafka_finding_report *report, const char *topic, int64_t partition,
-                             int64_t offset)
-{
-    return wmem_strdup_printf(report->scope, "%s %" PRId64 " %" PRId64, topic, partition, offset);
 }
 
 /* A truncation is reported once, however many producers and consumers saw it. */
 static void report_losses(const void *context, struct kafka_finding_report *report)
 {
     const struct state *state = context;
-    GHashTable *reported = g_hash_table_new(kafka_str_hash, g_str_equal);
+    struct kafka_lru *reported = kafka_lru_new_totals(report->scope, 0);
 
+    kafka_backlog_flush(state->backlog);
     for (uint32_t i = 0; i < wmem_array_get_count(report->findings); i++) {
-        const struct kafka_finding *other = *(struct kafka_finding **)wmem_array_index(report->findings, i);
+        const struct kafka_finding *other = kafka_finding_at(report->findings, i);
         if (other->kind == KAFKA_FINDING_ACKED_RECORDS_LOST) {
-            g_hash_table_add(reported, name_truncation(report, other->topic, other->partition, other->offset));
+            (void)kafka_lru_get(reported,
+                                &(struct kafka_key){.partition = other->subject.partition, .number = other->offset});
         }
     }
     for (const struct reader *reader = NULL; (reader = kafka_lru_next(state->readers, reader)) != NULL;) {
         const struct kafka_key *key = kafka_lru_key(reader);
         if (reader->lost == 0 || reader->is_ambiguous ||
-            !g_hash_table_add(reported, name_truncation(report, kafka_describe_topic(report, key->refs[0]),
-                                                        key->numbers[0], reader->first_lost))) {
+            !kafka_lru_add(reported, &(struct kafka_key){.partition = key->partition, .number = reader->first_lost})) {
             continue;
         }
         struct kafka_finding *finding =
-            kafka_finding_add(report, KAFKA_FINDING_ACKED_RECORDS_LOST, &reader->evidence,
+            kafka_finding_add(report, KAFKA_FINDING_ACKED_RECORDS_LOST, key, &reader->evidence,
                               "%s was truncated to offset %" PRId64 " in a leader change, losing %" PRId64
                               " offset%s that %s had already read",
-                              kafka_place_name(report, key), reader->first_lost, reader->lost,
-                              kafka_plural(reader->lost), kafka_describe_client(report, reader->sender));
-        kafka_place_describe(report, finding, key, reader->first_lost, reader->lost);
+                              kafka_describe_partition(report, key->partition), reader->first_lost, reader->lost,
+                              kafka_plural(reader->lost), kafka_describe_client(report, key->client));
+        finding->offset = reader->first_lost;
+        finding->count = reader->lost;
         finding->is_likely = !reader->is_confirmed;
     }
-    g_hash_table_destroy(reported);
 }
 
 const struct kafka_detector kafka_lost_reads_detector = {.create = create,

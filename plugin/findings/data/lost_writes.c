@@ -6,8 +6,6 @@
 #include <string.h>
 
 #include "findings/detector.h"
-#include "findings/data/place.h"
-#include "findings/data/writes.h"
 
 /* Per partition. Recent acknowledgments remain separate runs, so that the evidence starts at the first lost one. */
 #define MAX_RUNS    4096
@@ -19,7 +17,7 @@ struct run {
     int64_t first;
     int64_t end;
     const struct kafka_connection *connection;
-    const struct kafka_sender *sender;
+    const struct kafka_client *client;
     struct kafka_frame_time at; /* of the latest response */
     uint32_t crc;               /* of the latest batch */
     bool awaits_followers;
@@ -44,12 +42,20 @@ struct loss {
     struct kafka_evidence evidence;
 };
 
+/* An acknowledged write, or a Fetch response that tells a follower to truncate its log to `first`. */
+struct input {
+    struct kafka_occurrence response;
+    int64_t first;
+    int64_t end;
+    uint32_t crc;
+    bool is_divergence;
+};
+
 struct state {
-    struct kafka_writes writes;
-    struct kafka_lru *logs;   /* by topic and partition */
-    struct kafka_lru *losses; /* by topic, partition and frame */
-    const struct kafka_field *diverging_end;
-    const struct kafka_observation *seen; /* during a walk */
+    struct kafka_backlog *backlog;
+    struct kafka_history *history;
+    struct kafka_lru *logs;   /* by partition */
+    struct kafka_lru *losses; /* by partition and frame */
 };
 
 static void free_runs(wmem_allocator_t *scope, void *value)
@@ -59,33 +65,11 @@ static void free_runs(wmem_allocator_t *scope, void *value)
     wmem_free(scope, log->runs);
 }
 
-static void *create(struct kafka_history *history)
-{
-    struct state *state = wmem_new0(history->scope, struct state);
-
-    kafka_writes_init(&state->writes, history);
-    state->logs = kafka_lru_new(history, sizeof(struct log), KAFKA_LRU_LIMIT);
-    kafka_lru_set_destructor(state->logs, free_runs);
-    state->losses = kafka_lru_new(history, sizeof(struct loss), KAFKA_LRU_LIMIT);
-    state->diverging_end =
-        kafka_field_at(kafka_apis[KAFKA_API_FETCH].response, "Responses.Partitions.DivergingEpoch.EndOffset");
-    return state;
-}
-
-/* A log stays under its topic ID if the name was learned later, which is typical of a leader change. */
-static struct log *find_log(const struct state *state, const struct kafka_topic *topic,
-                            const struct kafka_topic *wire_topic, int32_t partition)
-{
-    struct log *log = kafka_lru_find(state->logs, &(struct kafka_key){{wire_topic}, {partition}});
-
-    return log != NULL ? log : kafka_lru_find(state->logs, &(struct kafka_key){{topic}, {partition}});
-}
-
 static struct kafka_key loss_key(const struct log *log)
 {
     struct kafka_key key = *kafka_lru_key(log);
 
-    key.numbers[1] = log->loss_frame;
+    key.number = log->loss_frame;
     return key;
 }
 
@@ -105,21 +89,21 @@ static void add_lost(struct loss *loss, const struct run *run, int64_t first)
     loss->lost.first = MIN(loss->lost.first, first);
     loss->lost.end = MAX(loss->lost.end, run->end);
     loss->lost.awaits_followers |= run->awaits_followers;
-    loss->has_several_clients |= run->sender->client_id != loss->lost.sender->client_id;
+    loss->has_several_clients |= run->client->id != loss->lost.client->id;
     loss->count = kafka_add64(loss->count, run->end - first);
     kafka_evidence_add(&loss->evidence, &run->at);
 }
 
 /* Moves what the broker of `leader` acknowledged from `offset` onward to a new loss. */
-static void truncate_log(struct state *state, const struct kafka_observation *seen, struct log *log,
+static void truncate_log(struct state *state, const struct kafka_occurrence *response, struct log *log,
                          const struct kafka_connection *leader, int64_t offset)
 {
-    log->loss_frame = seen->info.at.frame;
+    log->loss_frame = response->at.frame;
     const struct kafka_key key = loss_key(log);
     struct loss *loss = kafka_lru_get(state->losses, &key);
     uint32_t kept = 0;
 
-    kafka_evidence_add(&loss->evidence, &seen->info.at);
+    kafka_evidence_add(&loss->evidence, &response->at);
     loss->witness = leader;
     loss->is_lower_bound = offset <= log->runs[0].first;
     log->end = 0;
@@ -141,7 +125,7 @@ static void truncate_log(struct state *state, const struct kafka_observation *se
  * Truncates the log if the client received one of these offsets before, on another connection. Different clients may
  * be using different clusters, and the same batch at the same offset has passed through a proxy.
  */
-static void check_overlap(struct state *state, const struct kafka_observation *seen, struct log *log,
+static void check_overlap(struct state *state, const struct kafka_occurrence *response, struct log *log,
                           const struct run *run)
 {
     for (uint32_t i = log->count; i-- > 0;) {
@@ -152,10 +136,9 @@ static void check_overlap(struct state *state, const struct kafka_observation *s
                 log->end = 0;
                 return;
             }
-        } else if (old->first < run->end && run->first < old->end && old->sender->address == run->sender->address &&
-                   old->sender->client_id == run->sender->client_id) {
-            if ((old->end != run->end || old->crc != run->crc) && old->at.frame < seen->exchange->request_frame) {
-                truncate_log(state, seen, log, old->connection, run->first);
+        } else if (old->first < run->end && run->first < old->end && old->client == run->client) {
+            if ((old->end != run->end || old->crc != run->crc) && old->at.frame < response->exchange->request_frame) {
+                truncate_log(state, response, log, old->connection, run->first);
             }
             return;
         }
@@ -163,7 +146,7 @@ static void check_overlap(struct state *state, const struct kafka_observation *s
 }
 
 /* Returns whether the run continues the truncated log. */
-static bool continues_loss(struct state *state, const struct kafka_observation *seen, struct log *log,
+static bool continues_loss(struct state *state, const struct kafka_occurrence *response, struct log *log,
                            const struct run *run)
 {
     const struct kafka_key key = loss_key(log);
@@ -174,9 +157,9 @@ static bool continues_loss(struct state *state, const struct kafka_observation *
         return false;
     }
     /* A client does not return to a deposed leader, but other clients may have stale metadata. */
-    if (seen->exchange->request_frame > log->loss_frame && run->connection == loss->witness) {
+    if (response->exchange->request_frame > log->loss_frame && run->connection == loss->witness) {
         log->is_ambiguous = true;
-        kafka_lru_remove(state->losses, &key);
+        kafka_lru_remove(state->losses, loss);
     } else {
         add_lost(loss, run, run->first);
     }
@@ -213,22 +196,20 @@ static void append(wmem_allocator_t *scope, struct log *log, struct run run)
     log->end = MAX(log->end, run.end);
 }
 
-static void on_write(void *context, const struct kafka_observation *seen, const struct kafka_write *write)
+static void track_write(struct state *state, const struct input *write)
 {
-    struct state *state = context;
-    const struct kafka_topic *id = write->wire_topic->ref.is_id ? write->wire_topic : NULL;
-    struct log *log = find_log(state, write->topic, write->wire_topic, write->partition);
+    const struct kafka_occurrence *response = &write->response;
+    const struct kafka_topic *id = response->wire->topic->ref.is_id ? response->wire->topic : NULL;
+    struct log *log = kafka_lru_get(state->logs, &(struct kafka_key){.partition = response->partition});
     const struct run run = {write->first,
                             write->end,
-                            seen->connection,
-                            seen->sender,
-                            seen->info.at,
+                            response->connection,
+                            response->client,
+                            response->at,
                             write->crc,
-                            seen->exchange->awaits_followers};
+                            response->exchange->awaits_followers};
 
-    log = kafka_lru_get(state->logs,
-                        log != NULL ? kafka_lru_key(log) : &(struct kafka_key){{write->topic}, {write->partition}});
-    if (log->is_ambiguous || continues_loss(state, seen, log, &run)) {
+    if (log->is_ambiguous || continues_loss(state, response, log, &run)) {
         return;
     }
     bool is_new_topic = id != NULL && log->id != NULL ? id != log->id : run.first == 0;
@@ -236,83 +217,108 @@ static void on_write(void *context, const struct kafka_observation *seen, const 
         log->count = 0;
         log->end = 0;
     } else if (run.first < log->end) {
-        check_overlap(state, seen, log, &run);
+        check_overlap(state, response, log, &run);
     }
     log->id = id != NULL ? id : log->id;
-    append(seen->history->scope, log, run);
+    append(state->history->scope, log, run);
 }
 
 /* Returns whether the Fetch request came from the broker at the other end of `leader`. */
-static bool is_follower(const struct kafka_observation *seen, const struct kafka_connection *leader)
+static bool is_follower(const struct state *state, const struct kafka_occurrence *response,
+                        const struct kafka_connection *leader)
 {
-    int32_t id = kafka_brokers_find(seen->history->model->brokers, &leader->broker, seen->info.at.frame, true);
+    int32_t id = kafka_brokers_find(state->history->model->brokers, &leader->broker, response->at.frame, true);
     const struct kafka_endpoint *address = &leader->broker.endpoint;
 
-    return id >= 0 ? id == seen->state->fetch.replica
-                   : kafka_addresses_equal(address, &seen->connection->client_endpoint) &&
-                         !kafka_addresses_equal(address, &seen->connection->broker.endpoint);
+    return id >= 0 ? response->exchange->state != NULL && id == response->exchange->state->fetch.replica
+                   : kafka_addresses_equal(address, &response->connection->client_endpoint) &&
+                         !kafka_addresses_equal(address, &response->connection->broker.endpoint);
 }
 
-static void on_fetch_leaf(void *context, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)
+static void track_divergence(struct state *state, const struct kafka_occurrence *response, int64_t offset)
 {
-    struct state *state = context;
-    const struct kafka_observation *seen = state->seen;
+    struct log *log = kafka_lru_find(state->logs, &(struct kafka_key){.partition = response->partition});
 
-    if (leaf->field != state->diverging_end || leaf->integer < 0) {
-        return;
-    }
-    struct kafka_topics *topics = seen->history->model->topics;
-    struct log *log = find_log(state, kafka_topic_intern_name(topics, &ref->topic),
-                               kafka_topic_find(topics, &ref->topic), ref->partition);
     for (uint32_t i = 0; log != NULL && !log->is_ambiguous && i < log->count; i++) {
         const struct run *run = &log->runs[i];
-        if (run->end > leaf->integer && run->at.frame < seen->exchange->request_frame &&
-            is_follower(seen, run->connection)) {
-            truncate_log(state, seen, log, run->connection, leaf->integer);
+        if (run->end > offset && run->at.frame < response->exchange->request_frame &&
+            is_follower(state, response, run->connection)) {
+            truncate_log(state, response, log, run->connection, offset);
             return;
         }
     }
 }
 
-static void on_message(void *context, const struct kafka_observation *seen)
+static void process(void *state, const void *data)
 {
-    struct state *state = context;
+    const struct input *input = data;
 
-    kafka_writes_complete(&state->writes, seen, on_write, state);
-    if (seen->info.api_key == KAFKA_API_FETCH && !seen->info.is_request && seen->connection->is_replication) {
-        state->seen = seen;
-        (void)kafka_walk_partitions(&seen->info.body, on_fetch_leaf, state);
+    if (input->is_divergence) {
+        track_divergence(state, &input->response, input->first);
+    } else {
+        track_write(state, input);
     }
 }
 
-static void on_set(void *context, const struct kafka_observation *seen, const struct kafka_record_set *set,
-                   const struct kafka_topic *topic)
+static void *create(struct kafka_history *history)
 {
-    struct state *state = context;
+    struct state *state = wmem_new0(history->scope, struct state);
 
-    kafka_writes_add(&state->writes, seen, set, topic);
+    state->backlog = kafka_backlog_new(history->scope, sizeof(struct input), process, state);
+    state->history = history;
+    state->logs = kafka_lru_new(history, sizeof(struct log), KAFKA_LRU_LIMIT);
+    kafka_lru_set_destructor(state->logs, free_runs);
+    state->losses = kafka_lru_new(history, sizeof(struct loss), KAFKA_LRU_LIMIT);
+    return state;
+}
+
+static void on_event(void *context, const struct kafka_event *event)
+{
+    const struct state *state = context;
+
+    if (event->kind == KAFKA_EVENT_WRITE_ACKNOWLEDGED) {
+        kafka_backlog_add(state->backlog, &(struct input){kafka_occurrence_of(event), event->write.first,
+                                                          event->write.end, event->write.crc, false});
+    }
+}
+
+static void on_message(void *context, const struct kafka_decoded *message)
+{
+    const struct state *state = context;
+
+    if (message->info.api_key != KAFKA_API_FETCH || message->info.is_request || !message->connection->is_replication) {
+        return;
+    }
+    KAFKA_FOR_EACH_ITEM (item, message) {
+        if (item->diverging_offset >= 0) {
+            kafka_backlog_add(state->backlog, &(struct input){kafka_occurrence_in(message, item->partition),
+                                                              item->diverging_offset, .is_divergence = true});
+        }
+    }
 }
 
 static void report_losses(const void *context, struct kafka_finding_report *report)
 {
     const struct state *state = context;
 
+    kafka_backlog_flush(state->backlog);
     for (const struct loss *loss = NULL; (loss = kafka_lru_next(state->losses, loss)) != NULL;) {
         const struct kafka_key *key = kafka_lru_key(loss);
         const struct run *lost = &loss->lost;
         struct kafka_finding *finding = kafka_finding_add(
-            report, KAFKA_FINDING_ACKED_RECORDS_LOST, &loss->evidence,
+            report, KAFKA_FINDING_ACKED_RECORDS_LOST, key, &loss->evidence,
             "%s%" PRId64 " record%s acknowledged by %s (%s, offsets %" PRId64 " to %" PRId64
             ", acks=%s) %s lost when the log was truncated",
             loss->is_lower_bound ? "At least " : "", loss->count, kafka_plural(loss->count),
-            kafka_describe_broker(report, &lost->connection->broker), kafka_place_name(report, key), lost->first,
-            lost->end - 1, lost->awaits_followers ? "all" : "1", loss->count == 1 ? "was" : "were");
-        kafka_place_describe(report, finding, key, lost->first, loss->count);
-        finding->client_id = loss->has_several_clients ? NULL : lost->sender->client_id;
+            kafka_describe_broker(report, &lost->connection->broker), kafka_describe_partition(report, key->partition),
+            lost->first, lost->end - 1, lost->awaits_followers ? "all" : "1", loss->count == 1 ? "was" : "were");
+        finding->offset = lost->first;
+        finding->count = loss->count;
+        finding->client_id = loss->has_several_clients ? NULL : lost->client->id;
         finding->broker = kafka_finding_broker_id(report, &lost->connection->broker);
         finding->is_likely = loss->is_lower_bound;
     }
 }
 
 const struct kafka_detector kafka_lost_writes_detector = {
-    .create = create, .on_message = on_message, .on_set = on_set, .report = report_losses};
+    .create = create, .on_event = on_event, .on_message = on_message, .report = report_losses};

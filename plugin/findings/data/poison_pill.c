@@ -4,8 +4,6 @@
  * collects the baseline (payload/baseline.h) by which later passes classify them.
  */
 #include "findings/detector.h"
-#include "findings/data/place.h"
-#include "containers/list.h"
 #include "payload/baseline.h"
 #include "payload/resolve.h"
 
@@ -27,9 +25,7 @@ struct sample {
 struct pills {
     int64_t count;
     /* The first one. */
-    const struct kafka_sender *sender;
-    const struct kafka_exchange *exchange;
-    const struct kafka_topic *wire_topic;
+    struct kafka_occurrence record;
     int64_t offset; /* if produced, relative to the acknowledged one */
     enum kafka_payload_part part;
     enum kafka_payload_problem problem;
@@ -41,9 +37,7 @@ struct pills {
 /* A key or value that is a poison pill, or may turn out to be one. */
 struct suspect {
     struct pills pill;
-    struct kafka_key partition;
     int64_t identity; /* negative if produced, otherwise the offset */
-    struct kafka_frame_time at;
     const struct kafka_payload_baseline *baseline;
     enum kafka_payload_shape shape;
 };
@@ -56,48 +50,69 @@ struct partition {
 };
 
 struct state {
+    struct kafka_backlog *backlog; /* of the suspects that are poison pills */
     struct kafka_lru *samples;
     struct kafka_lru *partitions;
-    struct kafka_lru *counted; /* bool per offset, because clients fetch a poison pill again */
-    struct kafka_lru *fitting; /* bool per pills.format that some record fits */
+    struct kafka_lru *counted; /* set of offsets, because clients fetch a poison pill again */
+    struct kafka_lru *fitting; /* set of each pills.format that some record fits */
     struct sample *sample;     /* of the current entry */
     struct kafka_account account;
     unsigned leading_count;
 };
 
+static void count_pill(void *context, const void *input)
+{
+    const struct state *state = context;
+    const struct suspect *suspect = input;
+    struct kafka_key key = {.partition = suspect->pill.record.partition};
+    struct partition *partition = kafka_lru_get(state->partitions, &key);
+    struct pills *pills = suspect->identity < 0 ? &partition->produced : &partition->read;
+
+    if (pills->count == 0) {
+        *pills = suspect->pill;
+    }
+    key.number = suspect->identity;
+    if (kafka_lru_add(state->counted, &key)) {
+        pills->count++;
+    }
+    if (suspect->pill.problem == KAFKA_PAYLOAD_MISMATCH && partition->mismatch.problem == KAFKA_PAYLOAD_OK) {
+        partition->mismatch = suspect->pill;
+    }
+    kafka_evidence_add(&partition->evidence, &suspect->pill.record.at);
+}
+
 static void *create(struct kafka_history *history)
 {
     struct state *state = wmem_new0(history->scope, struct state);
 
+    state->backlog = kafka_backlog_new(history->scope, sizeof(struct suspect), count_pill, state);
     state->samples = kafka_lru_new_window(history, sizeof(struct sample), KAFKA_LRU_LIMIT);
     state->partitions = kafka_lru_new(history, sizeof(struct partition), KAFKA_LRU_LIMIT);
-    state->counted = kafka_lru_new(history, sizeof(bool), KAFKA_LRU_LIMIT);
-    state->fitting = kafka_lru_new(history, sizeof(bool), KAFKA_LRU_LIMIT);
+    state->counted = kafka_lru_new(history, 0, KAFKA_LRU_LIMIT);
+    state->fitting = kafka_lru_new(history, 0, KAFKA_LRU_LIMIT);
     return state;
 }
 
-static void on_set(void *context, const struct kafka_observation *seen, const struct kafka_record_set *set,
-                   const struct kafka_topic *topic _U_)
+static void on_set(void *context, const struct kafka_decoded *message, const struct kafka_record_set *set)
 {
     struct state *state = context;
 
-    if (state->account.frame != seen->info.at.frame) {
-        state->account = (struct kafka_account){.frame = seen->info.at.frame};
+    if (state->account.frame != message->info.at.frame) {
+        state->account = (struct kafka_account){.frame = message->info.at.frame};
     }
     state->account.captured += kafka_captured_remaining(&set->records);
 }
 
-static bool on_entry(void *context, const struct kafka_observation *seen _U_, const struct kafka_entries *entries _U_,
-                     const struct kafka_topic *topic)
+static bool on_entry(void *context, const struct kafka_decoded *message _U_, const struct kafka_entries *entries)
 {
     struct state *state = context;
 
-    state->sample = kafka_lru_get(state->samples, &(struct kafka_key){.refs = {topic}});
+    state->sample = kafka_lru_get(state->samples, &(struct kafka_key){.topic = entries->set->partition->topic});
     return true;
 }
 
 /* Returns whether the key or value was resolved, and if so sets the suspect's problem, baseline and shape. */
-static bool examine(struct state *state, const struct kafka_observation *seen, const struct kafka_record_set *set,
+static bool examine(struct state *state, const struct kafka_decoded *message, const struct kafka_record_set *set,
                     const struct kafka_data_record *record, struct suspect *suspect)
 {
     enum kafka_payload_part part = suspect->pill.part;
@@ -108,8 +123,8 @@ static bool examine(struct state *state, const struct kafka_observation *seen, c
         return false;
     }
     const struct kafka_payload_input input = {
-        .history = seen->history,
-        .scope = seen->pool,
+        .history = message->history,
+        .scope = message->pool,
         .account = &state->account,
         .topic = set->ref.topic,
         .part = part,
@@ -128,7 +143,7 @@ static bool examine(struct state *state, const struct kafka_observation *seen, c
     state->sample->has_format[part] |= has_format;
     /* Plain JSON has no schema that it could violate. */
     if (has_format || payload.format != KAFKA_PAYLOAD_JSON) {
-        kafka_payload_count_unchecked(&input, &payload, &seen->history->findings_unchecked);
+        kafka_payload_count_unchecked(&input, &payload, &message->history->findings_unchecked);
     }
     /* A schema that is missing here may well be in the registry. */
     if (kafka_payload_is_poison(payload.problem) && payload.problem != KAFKA_PAYLOAD_UNKNOWN_ID) {
@@ -138,32 +153,11 @@ static bool examine(struct state *state, const struct kafka_observation *seen, c
     suspect->pill.is_unconfirmed = payload.is_unconfirmed;
     suspect->pill.format = payload.schema != NULL ? (const void *)payload.schema : &state->sample->has_format[part];
     if (has_format && payload.is_decodable) {
-        (void)kafka_lru_get(state->fitting, &(struct kafka_key){.refs = {suspect->pill.format}});
+        (void)kafka_lru_get(state->fitting, &(struct kafka_key){.object = suspect->pill.format});
     }
     suspect->baseline = payload.baseline;
     suspect->shape = payload.shape;
     return true;
-}
-
-static void count_pill(struct state *state, const struct suspect *suspect)
-{
-    struct kafka_key key = suspect->partition;
-    struct partition *partition = kafka_lru_get(state->partitions, &key);
-    struct pills *pills = suspect->identity < 0 ? &partition->produced : &partition->read;
-
-    if (pills->count == 0) {
-        *pills = suspect->pill;
-    }
-    key.numbers[1] = suspect->identity;
-    bool *is_counted = kafka_lru_get(state->counted, &key);
-    if (!*is_counted) {
-        *is_counted = true;
-        pills->count++;
-    }
-    if (suspect->pill.problem == KAFKA_PAYLOAD_MISMATCH && partition->mismatch.problem == KAFKA_PAYLOAD_OK) {
-        partition->mismatch = suspect->pill;
-    }
-    kafka_evidence_add(&partition->evidence, &suspect->at);
 }
 
 static void classify_leading(struct state *state)
@@ -173,21 +167,20 @@ static void classify_leading(struct state *state)
         if (suspect->pill.problem == KAFKA_PAYLOAD_OK &&
             kafka_baseline_classify(suspect->baseline, suspect->shape) == KAFKA_PAYLOAD_UNFRAMED) {
             suspect->pill.problem = KAFKA_PAYLOAD_UNFRAMED;
-            count_pill(state, suspect);
+            kafka_backlog_add(state->backlog, suspect);
         }
     }
 }
 
-static void check_part(struct state *state, const struct kafka_observation *seen, const struct kafka_entries *entries,
+static void check_part(struct state *state, const struct kafka_decoded *message, const struct kafka_entries *entries,
                        const struct kafka_data_record *record, enum kafka_payload_part part)
 {
     const struct kafka_record_set *set = entries->set;
     struct sample *sample = state->sample;
-    struct suspect suspect = {.pill = {.sender = seen->sender, .exchange = seen->exchange, .part = part},
-                              .at = seen->info.at};
+    struct suspect suspect = {.pill.part = part};
     bool is_produced = set->origin == KAFKA_SET_PRODUCE;
 
-    if (!examine(state, seen, set, record, &suspect)) {
+    if (!examine(state, message, set, record, &suspect)) {
         return;
     }
     bool is_framed = suspect.shape >= KAFKA_SHAPE_UNKNOWN_ID;
@@ -197,7 +190,7 @@ static void check_part(struct state *state, const struct kafka_observation *seen
     bool is_early = sample->unframed[part] <= LEADING_RECORDS && sample->resolved[part] <= SAMPLE_SIZE;
     if (is_framed && is_early) {
         classify_leading(state);
-        seen->history->findings_dropped += sample->unstored;
+        message->history->findings_dropped += sample->unstored;
         sample->unstored = 0;
     }
     bool is_pill = suspect.pill.problem != KAFKA_PAYLOAD_OK;
@@ -210,29 +203,27 @@ static void check_part(struct state *state, const struct kafka_observation *seen
         (!is_produced && !kafka_status_is_normal(kafka_record_status(set, record->offset).status))) {
         return;
     }
-    const struct kafka_key key = {{kafka_lru_key(sample)->refs[0]}, {set->ref.partition}};
-    suspect.partition = kafka_place_locate(state->partitions, key, seen, set);
-    suspect.pill.wire_topic = kafka_topic_intern(seen->history->model->topics, &set->ref.topic);
+    suspect.pill.record = kafka_occurrence_in(message, set->partition);
     suspect.pill.offset = is_produced ? record->index : record->offset;
     /* A batch that is sent again has the same checksum. */
     uint32_t batch = record->v2 != NULL ? entries->entry.batch.crc : entries->entry.legacy_record.crc;
     suspect.identity = is_produced ? ~((record->index & INT32_MAX) << 32 | batch) : record->offset & INT64_MAX;
     if (is_pill) {
-        count_pill(state, &suspect);
+        kafka_backlog_add(state->backlog, &suspect);
         return;
     }
     if (sample->leading == NULL) {
-        sample->leading = wmem_array_new(seen->history->scope, sizeof suspect);
+        sample->leading = wmem_array_new(message->history->scope, sizeof suspect);
     }
     wmem_array_append_one(sample->leading, suspect);
     state->leading_count++;
 }
 
-static void on_record(void *state, const struct kafka_observation *seen, const struct kafka_entries *entries,
+static void on_record(void *state, const struct kafka_decoded *message, const struct kafka_entries *entries,
                       const struct kafka_data_record *record)
 {
-    check_part(state, seen, entries, record, KAFKA_PART_KEY);
-    check_part(state, seen, entries, record, KAFKA_PART_VALUE);
+    check_part(state, message, entries, record, KAFKA_PART_KEY);
+    check_part(state, message, entries, record, KAFKA_PART_VALUE);
 }
 
 /* A schema file or rule that no record fits may be the wrong one, such as a schema from another registry. */
@@ -247,7 +238,7 @@ static void set_confidence(const struct state *state, const struct kafka_finding
         finding->summary = wmem_strdup_printf(report->scope, "%s; %s", finding->summary, KAFKA_UNCONFIRMED_SCHEMA);
     }
     if (finding->is_likely || (schema != NULL && schema->source.frame != 0) ||
-        kafka_lru_find(state->fitting, &(struct kafka_key){.refs = {mismatch->format}}) != NULL) {
+        kafka_lru_find(state->fitting, &(struct kafka_key){.object = mismatch->format}) != NULL) {
         return;
     }
     finding->is_likely = true;
@@ -265,22 +256,21 @@ static void report_partition(const struct state *state, struct kafka_finding_rep
     int64_t offset = pills->offset;
 
     if (is_produced) {
-        const struct kafka_partition_ref ref = {pills->wire_topic->ref, (int32_t)key->numbers[0]};
-        int64_t base = kafka_outcome_find(report->history, pills->exchange,
-                                          kafka_partition_intern(report->history->model->topics, &ref))
-                           .base_offset;
+        int64_t base = kafka_outcome_find(report->history, pills->record.exchange, pills->record.wire).base_offset;
         offset = base >= 0 ? kafka_add64(base, offset) : -1;
     }
     struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_POISON_PILL, &partition->evidence,
+        report, KAFKA_FINDING_POISON_PILL, key, &partition->evidence,
         "%" PRId64 " record%s of %s cannot be deserialized, starting with a %s%s%s%s that %s", pills->count,
-        kafka_plural(pills->count), kafka_place_name(report, key), pills->part == KAFKA_PART_KEY ? "key" : "value",
+        kafka_plural(pills->count), kafka_describe_partition(report, key->partition),
+        pills->part == KAFKA_PART_KEY ? "key" : "value",
         offset >= 0 ? wmem_strdup_printf(report->scope, " at offset %" PRId64, offset) : "",
-        is_produced ? " from " : "", is_produced ? kafka_describe_client(report, pills->sender) : "",
+        is_produced ? " from " : "", is_produced ? kafka_describe_client(report, pills->record.client) : "",
         pills->problem == KAFKA_PAYLOAD_MISMATCH ? "does not fit its schema or format"
                                                  : "has no schema ID, unlike others in the topic");
-    kafka_place_describe(report, finding, key, MAX(offset, -1), pills->count);
-    finding->client_id = is_produced ? pills->sender->client_id : NULL;
+    finding->offset = MAX(offset, -1);
+    finding->count = pills->count;
+    finding->client_id = is_produced ? pills->record.client->id : NULL;
     set_confidence(state, report, &partition->mismatch, finding);
 }
 
@@ -288,6 +278,7 @@ static void report_pills(const void *context, struct kafka_finding_report *repor
 {
     const struct state *state = context;
 
+    kafka_backlog_flush(state->backlog);
     for (const struct partition *partition = NULL;
          (partition = kafka_lru_next(state->partitions, partition)) != NULL;) {
         report_partition(state, report, partition);

@@ -11,8 +11,7 @@
 
 /* The latest record with some content and partition number. */
 struct recent {
-    const struct kafka_sender *sender;
-    struct kafka_topic_partition at;
+    const struct kafka_client *client;
     struct kafka_attempt attempt;
     int64_t number; /* its key in `retried` */
     int64_t timestamp;
@@ -25,14 +24,6 @@ void kafka_retries_init(struct kafka_retries *retries, struct kafka_history *his
     retries->recent = kafka_lru_new_window(history, sizeof(struct recent), WINDOW);
     retries->retried = kafka_lru_new(history, sizeof(struct kafka_retry), KAFKA_LRU_LIMIT);
     retries->count = 0;
-}
-
-struct kafka_produce_outcome kafka_attempt_outcome(const struct kafka_history *history,
-                                                   const struct kafka_attempt *attempt,
-                                                   const struct kafka_topic_partition *at)
-{
-    return kafka_outcome_find(history, attempt->exchange,
-                              kafka_partition_get(history->model->topics, at->topic, at->partition));
 }
 
 static uint64_t hash_bytes(uint64_t hash, const uint8_t *bytes, size_t size)
@@ -50,11 +41,13 @@ static uint64_t hash_bytes(uint64_t hash, const uint8_t *bytes, size_t size)
     return hash + size;
 }
 
-/* Covers the key, the value and the headers, which are adjacent. */
-static int64_t fingerprint(const struct kafka_data_record *record)
+/* Covers the partition index, and the key, the value and the headers, which are adjacent. */
+static int64_t fingerprint(const struct kafka_data_record *record, int32_t partition)
 {
-    return (int64_t)hash_bytes(record->key.length, record->data + record->key.offset,
-                               record->v2->end - record->key.offset);
+    const int64_t prefix[] = {partition, (int64_t)record->key.length};
+    uint64_t seed = hash_bytes(0, (const uint8_t *)prefix, sizeof prefix);
+
+    return (int64_t)hash_bytes(seed, record->data + record->key.offset, record->v2->end - record->key.offset);
 }
 
 /* Returns whether a successful response may have come too late for the client, or never reached it. */
@@ -80,17 +73,17 @@ static bool may_have_missed(const struct kafka_attempt *attempt, bool has_waited
            client->last.frame < exchange->response_frame;
 }
 
-static bool is_retry(const struct kafka_observation *seen, const struct recent *old, const struct recent *now)
+static bool is_retry(const struct kafka_decoded *message, const struct recent *old, const struct recent *now)
 {
     const struct kafka_exchange *exchange = old->attempt.exchange;
 
-    if (old->is_common || old->at.topic != now->at.topic || old->sender->address != now->sender->address ||
-        old->sender->client_id != now->sender->client_id || !exchange->expects_response) {
+    if (old->is_common || !kafka_partitions_equal(old->attempt.partition, now->attempt.partition) ||
+        old->client != now->client || !exchange->expects_response) {
         return false;
     }
-    enum kafka_record_status status = kafka_attempt_outcome(seen->history, &old->attempt, &old->at).status;
-    bool has_reconnected = old->attempt.connection != seen->connection;
-    bool has_waited = kafka_time_between(&exchange->request_time, &seen->info.at.time) >= MIN_TIMEOUT;
+    enum kafka_record_status status = kafka_outcome_find(message->history, exchange, old->attempt.partition).status;
+    bool has_reconnected = old->attempt.connection != message->connection;
+    bool has_waited = kafka_time_between(&exchange->request_time, &message->info.at.time) >= MIN_TIMEOUT;
     if (status == KAFKA_STATUS_ACKNOWLEDGED) {
         return has_reconnected && may_have_missed(&old->attempt, has_waited);
     }
@@ -105,15 +98,11 @@ static bool is_retry(const struct kafka_observation *seen, const struct recent *
 
 static void add_attempt(struct kafka_retries *retries, struct recent *old, const struct recent *now)
 {
-    struct kafka_retry *retry = kafka_lru_get(retries->retried, &(struct kafka_key){.numbers = {old->number}});
+    struct kafka_retry *retry = kafka_lru_get(retries->retried, &(struct kafka_key){.number = old->number});
 
     if (retry->attempt_count == 0) {
-        *retry = (struct kafka_retry){old->sender,
-                                      old->at,
-                                      .attempt_count = 1,
-                                      .fetched_count = old->fetched >= 0 ? 1 : 0,
-                                      .attempts = {old->attempt},
-                                      .fetched = {old->fetched}};
+        *retry = (struct kafka_retry){old->client, .attempt_count = 1, .fetched_count = old->fetched >= 0 ? 1 : 0,
+                                      .attempts = {old->attempt}, .fetched = {old->fetched}};
     } else if (retry->attempt_count == KAFKA_MAX_ATTEMPTS) {
         retry->attempt_count--;
         retry->is_incomplete = true;
@@ -123,20 +112,19 @@ static void add_attempt(struct kafka_retries *retries, struct recent *old, const
     old->attempt = now->attempt;
 }
 
-static void track_produced(struct kafka_retries *retries, const struct kafka_observation *seen,
+static void track_produced(struct kafka_retries *retries, const struct kafka_decoded *message,
                            const struct kafka_key *key, struct recent now)
 {
     struct recent *old = kafka_lru_get(retries->recent, key);
 
-    if (old->sender != NULL && is_retry(seen, old, &now)) {
+    if (old->client != NULL && is_retry(message, old, &now)) {
         add_attempt(retries, old, &now);
         return;
     }
-    if (old->sender != NULL && old->at.topic == now.at.topic) {
-        const struct kafka_key number = {.numbers = {old->number}};
-        const struct kafka_retry *retry = kafka_lru_find(retries->retried, &number);
+    if (old->client != NULL && kafka_partitions_equal(old->attempt.partition, now.attempt.partition)) {
+        struct kafka_retry *retry = kafka_lru_find(retries->retried, &(struct kafka_key){.number = old->number});
         if (retry != NULL && retry->has_new_timestamp) {
-            kafka_lru_remove(retries->retried, &number);
+            kafka_lru_remove(retries->retried, retry);
         }
         now.is_common = true;
     }
@@ -144,24 +132,23 @@ static void track_produced(struct kafka_retries *retries, const struct kafka_obs
 }
 
 /* An ID without a known name may be any topic that was produced to by name. */
-static bool may_be_same_topic(struct kafka_topics *topics, const struct kafka_topic_ref *one,
-                              const struct kafka_topic_ref *other)
+static bool may_be_same_topic(const struct kafka_partition *one, const struct kafka_partition *other)
 {
-    const struct kafka_topic *a = kafka_topic_intern_name(topics, one);
-    const struct kafka_topic *b = kafka_topic_intern_name(topics, other);
+    const struct kafka_topic *a = kafka_topic_named(one->topic);
+    const struct kafka_topic *b = kafka_topic_named(other->topic);
 
     return a == b || a->ref.is_id != b->ref.is_id;
 }
 
-static void track_fetched(struct kafka_retries *retries, const struct kafka_observation *seen, struct recent *recent,
+static void track_fetched(struct kafka_retries *retries, const struct kafka_decoded *message, struct recent *recent,
                           const struct kafka_record_set *set, const struct kafka_data_record *record)
 {
     /* An earlier timestamp belongs to an older record with the same content. */
     if (recent == NULL || recent->is_common || record->offset < 0 || record->timestamp < recent->timestamp ||
-        !may_be_same_topic(seen->history->model->topics, &recent->at.topic->ref, &set->ref.topic)) {
+        !may_be_same_topic(recent->attempt.partition, set->partition)) {
         return;
     }
-    struct kafka_retry *retry = kafka_lru_find(retries->retried, &(struct kafka_key){.numbers = {recent->number}});
+    struct kafka_retry *retry = kafka_lru_find(retries->retried, &(struct kafka_key){.number = recent->number});
     recent->fetched = record->offset;
     if (retry == NULL || retry->fetched_count == KAFKA_MAX_ATTEMPTS) {
         return;
@@ -172,25 +159,24 @@ static void track_fetched(struct kafka_retries *retries, const struct kafka_obse
         }
     }
     retry->fetched[retry->fetched_count++] = record->offset;
-    retry->fetched_frame = seen->info.at.frame;
+    retry->fetched_frame = message->info.at.frame;
 }
 
-void kafka_retries_track(struct kafka_retries *retries, const struct kafka_observation *seen,
+void kafka_retries_track(struct kafka_retries *retries, const struct kafka_decoded *message,
                          const struct kafka_record_set *set, const struct kafka_data_record *record)
 {
-    const struct kafka_key key = {.numbers = {fingerprint(record), set->ref.partition}};
+    const struct kafka_key key = {.number = fingerprint(record, set->partition->index)};
 
     if (set->origin != KAFKA_SET_PRODUCE) {
-        track_fetched(retries, seen, kafka_lru_find(retries->recent, &key), set, record);
+        track_fetched(retries, message, kafka_lru_find(retries->recent, &key), set, record);
         return;
     }
     const struct recent now = {
-        .sender = seen->sender,
-        .at = {kafka_topic_intern(seen->history->model->topics, &set->ref.topic), set->ref.partition},
-        .attempt = {seen->connection, seen->exchange, record->index},
+        .client = message->sender->client,
+        .attempt = {message->connection, message->exchange, set->partition, record->index},
         .number = retries->count++,
         .timestamp = record->timestamp,
         .fetched = -1,
     };
-    track_produced(retries, seen, &key, now);
+    track_produced(retries, message, &key, now);
 }

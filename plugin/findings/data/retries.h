@@ -14,13 +14,13 @@
 struct kafka_attempt {
     const struct kafka_connection *connection;
     const struct kafka_exchange *exchange;
-    int64_t index; /* in its batch */
+    const struct kafka_partition *partition; /* as in the request */
+    int64_t index;                           /* in its batch */
 };
 
 /* A record that was sent more than once. */
 struct kafka_retry {
-    const struct kafka_sender *sender;
-    struct kafka_topic_partition at; /* as in the request */
+    const struct kafka_client *client;
     bool has_new_timestamp;
     bool is_incomplete; /* there were more than KAFKA_MAX_ATTEMPTS */
     unsigned attempt_count;
@@ -39,12 +39,7 @@ struct kafka_retries {
 void kafka_retries_init(struct kafka_retries *retries, struct kafka_history *history);
 
 /* Tracks a produced or fetched record of a batch (magic 2) without a producer ID. */
-void kafka_retries_track(struct kafka_retries *retries, const struct kafka_observation *seen,
+void kafka_retries_track(struct kafka_retries *retries, const struct kafka_decoded *message,
                          const struct kafka_record_set *set, const struct kafka_data_record *record);
-
-/* Returns the broker's answer to an attempt, as far as the capture has been read. */
-struct kafka_produce_outcome kafka_attempt_outcome(const struct kafka_history *history,
-                                                   const struct kafka_attempt *attempt,
-                                                   const struct kafka_topic_partition *at);
 
 #endif

@@ -3,9 +3,7 @@
 #include <string.h>
 
 #include "findings/detector.h"
-#include "findings/data/place.h"
 #include "findings/data/retries.h"
-#include "findings/data/writes.h"
 #include "wire/schema/errors.h"
 
 /* The acknowledged offsets of a partition. */
@@ -16,8 +14,6 @@ struct log {
 
 /* The duplicates of a client in one partition. */
 struct total {
-    struct kafka_key key;
-    const struct kafka_sender *sender;
     int64_t proven;
     int64_t suspected;
     int64_t offset; /* of the first duplicate */
@@ -28,7 +24,6 @@ struct total {
 
 struct state {
     struct kafka_retries retries;
-    struct kafka_writes writes;
     struct kafka_lru *logs;
 };
 
@@ -37,16 +32,19 @@ static void *create(struct kafka_history *history)
     struct state *state = wmem_new(history->scope, struct state);
 
     kafka_retries_init(&state->retries, history);
-    kafka_writes_init(&state->writes, history);
     state->logs = kafka_lru_new(history, sizeof(struct log), KAFKA_LRU_LIMIT);
     return state;
 }
 
-static void on_write(void *context, const struct kafka_observation *seen _U_, const struct kafka_write *write)
+static void on_event(void *context, const struct kafka_event *event)
 {
     const struct state *state = context;
-    struct log *log = kafka_lru_get(state->logs, &(struct kafka_key){{write->wire_topic}, {write->partition}});
+    const struct kafka_written *write = &event->write;
 
+    if (event->kind != KAFKA_EVENT_WRITE_ACKNOWLEDGED || write->is_legacy || write->producer_id >= 0) {
+        return;
+    }
+    struct log *log = kafka_lru_get(state->logs, &(struct kafka_key){.partition = event->partition});
     if (log->end > 0) {
         /* A late response fills a gap. */
         log->unexplained =
@@ -55,17 +53,7 @@ static void on_write(void *context, const struct kafka_observation *seen _U_, co
     log->end = MAX(log->end, write->end);
 }
 
-static void on_message(void *context, const struct kafka_observation *seen)
-{
-    struct state *state = context;
-
-    if (state->retries.count > 0) {
-        kafka_writes_complete(&state->writes, seen, on_write, state);
-    }
-}
-
-static bool on_entry(void *context, const struct kafka_observation *seen, const struct kafka_entries *entries,
-                     const struct kafka_topic *topic)
+static bool on_entry(void *context, const struct kafka_decoded *message, const struct kafka_entries *entries)
 {
     struct state *state = context;
     const struct kafka_record_set *set = entries->set;
@@ -77,19 +65,15 @@ static bool on_entry(void *context, const struct kafka_observation *seen, const 
         return state->retries.count > 0;
     }
     /* Brokers accept only one batch per partition and request. */
-    if (entries->entry.offset != set->records.offset || !seen->exchange->expects_response) {
-        return false;
-    }
-    kafka_writes_add(&state->writes, seen, set, topic);
-    return true;
+    return entries->entry.offset == set->records.offset && message->exchange->expects_response;
 }
 
-static void on_record(void *context, const struct kafka_observation *seen, const struct kafka_entries *entries,
+static void on_record(void *context, const struct kafka_decoded *message, const struct kafka_entries *entries,
                       const struct kafka_data_record *record)
 {
     struct state *state = context;
 
-    kafka_retries_track(&state->retries, seen, entries->set, record);
+    kafka_retries_track(&state->retries, message, entries->set, record);
 }
 
 /* The distinct offsets of one record, in ascending order. */
@@ -121,7 +105,7 @@ static struct copies find_copies(const struct kafka_history *history, const stru
     }
     for (unsigned i = 0; i < retry->attempt_count; i++) {
         const struct kafka_attempt *attempt = &retry->attempts[i];
-        const struct kafka_produce_outcome outcome = kafka_attempt_outcome(history, attempt, &retry->at);
+        const struct kafka_produce_outcome outcome = kafka_outcome_find(history, attempt->exchange, attempt->partition);
         if (outcome.base_offset >= 0) {
             add_copy(&copies, kafka_add64(outcome.base_offset, attempt->index));
         }
@@ -144,9 +128,10 @@ static void add_retry(struct total *total, const struct kafka_history *history, 
     if (copies.count == 0 || proven + suspected == 0) {
         return;
     }
+    int64_t offset = copies.offsets[proven > 0 ? 1 : 0];
+    total->offset = total->proven + total->suspected == 0 ? offset : MIN(total->offset, offset);
     total->proven += proven;
     total->suspected += suspected;
-    total->offset = MIN(total->offset, copies.offsets[proven > 0 ? 1 : 0]);
     total->has_new_timestamp |= retry->has_new_timestamp;
     total->is_incomplete |= retry->is_incomplete;
     for (unsigned i = 0; i < retry->attempt_count; i++) {
@@ -159,8 +144,8 @@ static void add_retry(struct total *total, const struct kafka_history *history, 
 
 static void report_total(const struct state *state, struct kafka_finding_report *report, const struct total *total)
 {
-    const struct log *log =
-        kafka_lru_find(state->logs, &(struct kafka_key){{total->key.refs[0]}, {total->key.numbers[0]}});
+    const struct kafka_key *key = kafka_lru_key(total);
+    const struct log *log = kafka_lru_find(state->logs, &(struct kafka_key){.partition = key->partition});
     int64_t inferred = log != NULL ? MIN(total->suspected, log->unexplained) : 0;
     int64_t count = total->proven + inferred;
 
@@ -168,39 +153,32 @@ static void report_total(const struct state *state, struct kafka_finding_report 
         return;
     }
     struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_RETRY_DUPLICATES, &total->evidence,
+        report, KAFKA_FINDING_RETRY_DUPLICATES, key, &total->evidence,
         "%s retried without idempotence and wrote %s%" PRId64 " duplicate record%s to %s, starting at offset %" PRId64
         "%s",
-        kafka_describe_client(report, total->sender), total->is_incomplete ? "at least " : "", count,
-        kafka_plural(count), kafka_place_name(report, &total->key), total->offset,
+        kafka_describe_client(report, key->client), total->is_incomplete ? "at least " : "", count, kafka_plural(count),
+        kafka_describe_partition(report, key->partition), total->offset,
         inferred > 0 ? wmem_strdup_printf(report->scope,
                                           " (%" PRId64 " inferred from gaps in the acknowledged offsets)", inferred)
                      : "");
-    kafka_place_describe(report, finding, &total->key, total->offset, count);
+    finding->offset = total->offset;
+    finding->count = count;
     finding->is_likely = inferred > 0 || total->has_new_timestamp;
 }
 
 static void report_duplicates(const void *context, struct kafka_finding_report *report)
 {
     const struct state *state = context;
-    struct kafka_history temporary = {.scope = report->scope};
-    struct kafka_lru *totals = kafka_lru_new_window(&temporary, sizeof(struct total), KAFKA_LRU_LIMIT);
+    struct kafka_lru *totals = kafka_lru_new_totals(report->scope, sizeof(struct total));
 
     for (const struct kafka_retry *retry = NULL; (retry = kafka_lru_next(state->retries.retried, retry)) != NULL;) {
-        const struct kafka_key key = kafka_place_key(retry->sender, retry->at.topic, retry->at.partition);
-        struct total *total = kafka_lru_get(totals, &key);
-        if (total->sender == NULL) {
-            *total = (struct total){key, retry->sender, .offset = INT64_MAX};
-        }
-        add_retry(total, report->history, retry);
+        const struct kafka_key key = {.partition = retry->attempts[0].partition, .client = retry->client};
+        add_retry(kafka_lru_get(totals, &key), report->history, retry);
     }
     for (const struct total *total = NULL; (total = kafka_lru_next(totals, total)) != NULL;) {
         report_total(state, report, total);
     }
 }
 
-const struct kafka_detector kafka_retry_duplicates_detector = {.create = create,
-                                                               .on_message = on_message,
-                                                               .on_entry = on_entry,
-                                                               .on_record = on_record,
-                                                               .report = report_duplicates};
+const struct kafka_detector kafka_retry_duplicates_detector = {
+    .create = create, .on_event = on_event, .on_entry = on_entry, .on_record = on_record, .report = report_duplicates};

@@ -1,14 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A consumer commits after each record although more are waiting. Transactional commits are exempt. */
-#include <inttypes.h>
-
-#include "containers/hash.h"
-#include "model/partitions.h"
-#include "history/group/offsets.h"
 #include "findings/detector.h"
 #include "findings/waste/streak.h"
 #include "history/group/offsets.h"
-#include "containers/list.h"
+#include "model/partitions.h"
 
 /* A smaller lag may be a transaction marker, or a record that has just arrived. */
 #define MIN_LAG 3
@@ -19,18 +14,24 @@
 static const struct kafka_streak_rule rule = {.rate = 10, .requests = 100, .seconds = 2};
 
 struct consumer {
-    const struct kafka_sender *sender;
-    const struct kafka_topic *topic;
-    bool has_several_topics;
+    const struct kafka_client *client;
+    struct kafka_sole_topic topic;
     bool has_lag;
     nstime_t answered;
     struct kafka_streak streak;
 };
 
-static void *create(struct kafka_history *history)
-{
-    return kafka_lru_new(history, sizeof(struct consumer), KAFKA_LRU_LIMIT);
-}
+/* An OffsetCommit response. */
+struct input {
+    struct kafka_occurrence response;
+    const struct kafka_identity *sender;
+    const struct kafka_group_offset *step; /* or NULL */
+};
+
+struct state {
+    struct kafka_backlog *backlog;
+    struct kafka_lru *consumers; /* by group, host and member */
+};
 
 /* Returns the only offset that changed, if it advanced by one. A commit may repeat unchanged partitions. */
 static const struct kafka_group_offset *find_single_step(wmem_array_t *offsets)
@@ -49,72 +50,83 @@ static const struct kafka_group_offset *find_single_step(wmem_array_t *offsets)
     return step;
 }
 
-/* Returns the lag of a committed partition, or a negative number if it is unknown. */
-static int64_t find_lag(const struct kafka_observation *seen, const struct kafka_partition *partition)
+static void process(void *context, const void *data)
 {
-    for (uint32_t i = 0; i < kafka_list_count(seen->state->commits); i++) {
-        const struct kafka_group_offset *commit = wmem_array_index(seen->state->commits, i);
-        if (commit->partition == partition) {
-            const struct kafka_log_offset lag =
-                kafka_partition_lag(partition, commit->offset, seen->exchange->request_frame);
-            return lag.frame != 0 ? lag.offset : -1;
-        }
-    }
-    return -1;
-}
-
-static void on_message(void *state, const struct kafka_observation *seen)
-{
-    const struct kafka_sender *sender = seen->sender;
-
-    if (seen->info.api_key != KAFKA_API_OFFSET_COMMIT || seen->info.is_request || sender->group == NULL) {
-        return;
-    }
-    const struct kafka_key key = {.refs = {sender->group, sender->address, sender->member}};
-    const struct kafka_frame_time sent = {seen->exchange->request_frame, seen->exchange->request_time};
-    const struct kafka_group_offset *step = find_single_step(seen->state->offsets);
-    struct consumer *consumer = kafka_lru_get(state, &key);
+    const struct state *state = context;
+    const struct input *input = data;
+    const struct kafka_identity *sender = input->sender;
+    const struct kafka_group_offset *step = input->step;
+    const struct kafka_frame_time sent = {input->response.exchange->request_frame,
+                                          input->response.exchange->request_time};
+    struct consumer *consumer = kafka_lru_get(
+        state->consumers,
+        &(struct kafka_key){.group = sender->group, .address = sender->client->address, .object = sender->member});
     bool is_wasteful = false;
 
     if (step != NULL) {
-        int64_t lag = find_lag(seen, step->partition);
-        is_wasteful = lag >= 0 ? lag >= MIN_LAG : kafka_time_between(&consumer->answered, &sent.time) <= MAX_IDLE;
-        consumer->has_lag |= lag >= MIN_LAG;
-        consumer->has_several_topics |=
-            consumer->topic != NULL && consumer->topic != kafka_topic_named(step->partition->topic);
-        consumer->topic = kafka_topic_named(step->partition->topic);
+        const struct kafka_log_offset lag = kafka_partition_lag(step->partition, step->offset, sent.frame);
+        is_wasteful =
+            lag.frame != 0 ? lag.offset >= MIN_LAG : kafka_time_between(&consumer->answered, &sent.time) <= MAX_IDLE;
+        consumer->has_lag |= lag.offset >= MIN_LAG;
+        kafka_sole_topic_add(&consumer->topic, step->partition->topic);
     }
-    consumer->sender = sender;
-    consumer->answered = seen->info.at.time;
+    consumer->client = sender->client;
+    consumer->answered = input->response.at.time;
     kafka_streak_add(&consumer->streak, &rule, &sent, is_wasteful);
 }
 
-/* The members of a group run the same code, so only the most recently active offender is reported. */
-static void report_findings(const void *state, struct kafka_finding_report *report)
+static void *create(struct kafka_history *history)
 {
-    wmem_map_t *by_group = wmem_map_new(report->scope, kafka_direct_hash, g_direct_equal);
+    struct state *state = wmem_new0(history->scope, struct state);
 
-    for (const struct consumer *each = NULL; (each = kafka_lru_next(state, each)) != NULL;) {
+    state->backlog = kafka_backlog_new(history->scope, sizeof(struct input), process, state);
+    state->consumers = kafka_lru_new(history, sizeof(struct consumer), KAFKA_LRU_LIMIT);
+    return state;
+}
+
+static void on_message(void *context, const struct kafka_decoded *message)
+{
+    const struct state *state = context;
+
+    if (message->info.api_key == KAFKA_API_OFFSET_COMMIT && !message->info.is_request &&
+        message->sender->group != NULL) {
+        kafka_backlog_add(state->backlog, &(struct input){kafka_occurrence_in(message, NULL), message->sender,
+                                                          find_single_step(kafka_exchange_state(message)->offsets)});
+    }
+}
+
+static void add_finding(struct kafka_finding_report *report, const struct consumer *consumer)
+{
+    const struct kafka_key subject = {.topic = kafka_sole_topic_get(&consumer->topic),
+                                      .client = consumer->client,
+                                      .group = kafka_lru_key(consumer)->group};
+    const struct kafka_run run = kafka_streak_longest(&consumer->streak, &rule);
+    struct kafka_finding *finding =
+        kafka_finding_add(report, KAFKA_FINDING_COMMIT_PER_RECORD, &subject, &run.evidence,
+                          "%s committed for group %s %" PRId64 " times %s, %" PRId64 " times for a single record %s",
+                          kafka_describe_client(report, subject.client), subject.group->id, run.requests,
+                          kafka_describe_pace(report, &run), run.wasteful,
+                          consumer->has_lag ? "while more were waiting" : "right after the previous commit");
+
+    finding->is_likely = !consumer->has_lag;
+    finding->count = run.wasteful;
+}
+
+/* The members of a group run the same code, so only the most recently active offender is reported. */
+static void report_findings(const void *context, struct kafka_finding_report *report)
+{
+    const struct state *state = context;
+    struct kafka_lru *offenders = kafka_lru_new_totals(report->scope, sizeof(struct consumer *));
+
+    kafka_backlog_flush(state->backlog);
+    for (const struct consumer *each = NULL; (each = kafka_lru_next(state->consumers, each)) != NULL;) {
         if (kafka_streak_longest(&each->streak, &rule).requests > 0) {
-            wmem_map_insert(by_group, each->sender->group, (void *)each);
+            *(const struct consumer **)kafka_lru_get(offenders,
+                                                     &(struct kafka_key){.group = kafka_lru_key(each)->group}) = each;
         }
     }
-    for (const struct consumer *each = NULL; (each = kafka_lru_next(state, each)) != NULL;) {
-        if (wmem_map_lookup(by_group, each->sender->group) != each) {
-            continue;
-        }
-        const struct kafka_run run = kafka_streak_longest(&each->streak, &rule);
-        struct kafka_finding *finding = kafka_finding_add(
-            report, KAFKA_FINDING_COMMIT_PER_RECORD, &run.evidence,
-            "%s committed for group %s %" PRId64 " times %s, %" PRId64 " times for a single record %s",
-            kafka_describe_client(report, each->sender), each->sender->group, run.requests,
-            kafka_describe_pace(report, &run), run.wasteful,
-            each->has_lag ? "while more were waiting" : "right after the previous commit");
-        finding->is_likely = !each->has_lag;
-        finding->topic = each->has_several_topics ? NULL : kafka_describe_topic(report, each->topic);
-        finding->group = each->sender->group;
-        finding->client_id = each->sender->client_id;
-        finding->count = run.wasteful;
+    for (const void *each = NULL; (each = kafka_lru_next(offenders, each)) != NULL;) {
+        add_finding(report, *(const struct consumer *const *)each);
     }
 }
 

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* One partition of a topic receives far more records than any other. */
-#include <inttypes.h>
 #include <string.h>
 
-#include "containers/hash.h"
 #include "findings/detector.h"
+#include "model/partitions.h"
 #include "wire/text/kind.h"
 
 #define MIN_RECORDS  500
@@ -28,7 +27,6 @@ struct vote {
 };
 
 struct partition {
-    struct kafka_topic_partition at;
     const char *client_id; /* NULL if there are several */
     const char *address;   /* of the latest producer */
     int64_t records;
@@ -37,28 +35,19 @@ struct partition {
     struct kafka_evidence evidence;
 };
 
-/* A topic's totals, computed for the report because its name may be learned late. */
+/* The totals of a topic in a report. */
 struct topic {
-    wmem_map_t *partitions; /* index → struct partition */
+    uint32_t partitions; /* with records */
     const struct partition *busiest;
     const struct partition *second; /* NULL if only one partition has records */
     int64_t records;
-    bool has_alternative; /* the capture would show records sent to another partition */
 };
 
 struct detector {
     struct kafka_lru *latest; /* topic → partition index of its latest batch */
     struct kafka_lru *partitions;
-    struct kafka_lru *leaders; /* topic and partition → broker ID */
-    struct kafka_lru *paths;   /* set of client address and broker ID with captured traffic */
-    const struct kafka_field *leader_field;
-    struct vote *vote; /* for the current entry */
-};
-
-struct walk {
-    const struct detector *detector;
-    struct kafka_topics *topics;
-    struct kafka_topic_cache topic;
+    struct kafka_lru *paths; /* set of client address and broker ID with captured traffic */
+    struct vote *vote;       /* for the current entry */
 };
 
 static void *create(struct kafka_history *history)
@@ -67,68 +56,49 @@ static void *create(struct kafka_history *history)
 
     detector->latest = kafka_lru_new(history, sizeof(int32_t), KAFKA_LRU_LIMIT);
     detector->partitions = kafka_lru_new(history, sizeof(struct partition), KAFKA_LRU_LIMIT);
-    detector->leaders = kafka_lru_new(history, sizeof(int64_t), KAFKA_LRU_LIMIT);
     detector->paths = kafka_lru_new(history, 0, KAFKA_LRU_LIMIT);
-    detector->leader_field = kafka_field_at(kafka_apis[KAFKA_API_METADATA].response, "Topics.Partitions.LeaderId");
     return detector;
 }
 
-static void on_metadata_leaf(void *context, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)
-{
-    struct walk *walk = context;
-
-    if (leaf->field == walk->detector->leader_field) {
-        const struct kafka_key key = {{kafka_topic_intern_cached(walk->topics, &walk->topic, &ref->topic)},
-                                      {ref->partition}};
-        *(int64_t *)kafka_lru_get(walk->detector->leaders, &key) = leaf->integer;
-    }
-}
-
-static void on_message(void *state, const struct kafka_observation *seen)
+static void on_message(void *state, const struct kafka_decoded *message)
 {
     const struct detector *detector = state;
-    bool is_metadata = seen->info.api_key == KAFKA_API_METADATA && !seen->info.is_request;
+    bool is_metadata = message->info.api_key == KAFKA_API_METADATA && !message->info.is_request;
 
-    if (is_metadata) {
-        (void)kafka_walk_partitions(&seen->info.body, on_metadata_leaf,
-                                    &(struct walk){.detector = detector, .topics = seen->history->model->topics});
-    }
-    if (is_metadata || seen->exchange->is_first_of_version) {
-        int32_t broker =
-            kafka_brokers_find(seen->history->model->brokers, &seen->connection->broker, seen->info.at.frame, true);
-        (void)kafka_lru_get(detector->paths, &(struct kafka_key){{seen->sender->address}, {broker}});
+    if (is_metadata || message->exchange->is_first_of_version) {
+        int32_t broker = kafka_brokers_find(message->history->model->brokers, &message->connection->broker,
+                                            message->info.at.frame, true);
+        (void)kafka_lru_get(detector->paths,
+                            &(struct kafka_key){.address = message->sender->client->address, .number = broker});
     }
 }
 
-static bool on_entry(void *state, const struct kafka_observation *seen, const struct kafka_entries *entries,
-                     const struct kafka_topic *topic)
+static bool on_entry(void *state, const struct kafka_decoded *message, const struct kafka_entries *entries)
 {
     struct detector *detector = state;
     const struct kafka_record_set *set = entries->set;
     int64_t records = set->origin == KAFKA_SET_PRODUCE ? kafka_entry_offset_count(&entries->entry) : 0;
 
     /* Sequence anomalies are mostly retries, which would make a failing partition look busy. */
-    if (records <= 0 || entries->result == KAFKA_READ_CORRUPT || seen->state->anomalies != NULL) {
+    if (records <= 0 || entries->result == KAFKA_READ_CORRUPT || kafka_exchange_state(message)->anomalies != NULL) {
         return false;
     }
-    struct partition *partition =
-        kafka_lru_get(detector->partitions, &(struct kafka_key){{topic}, {set->ref.partition}});
-    bool has_one_client = partition->records == 0 || partition->client_id == seen->sender->client_id;
-    partition->client_id = has_one_client ? seen->sender->client_id : NULL;
-    partition->at = (struct kafka_topic_partition){topic, set->ref.partition};
-    partition->address = seen->sender->address;
-    int32_t *latest = kafka_lru_get(detector->latest, &(struct kafka_key){.refs = {topic}});
-    if (partition->records == 0 || *latest != set->ref.partition) {
+    struct partition *partition = kafka_lru_get(detector->partitions, &(struct kafka_key){.partition = set->partition});
+    bool has_one_client = partition->records == 0 || partition->client_id == message->sender->client->id;
+    partition->client_id = has_one_client ? message->sender->client->id : NULL;
+    partition->address = message->sender->client->address;
+    int32_t *latest = kafka_lru_get(detector->latest, &(struct kafka_key){.topic = set->partition->topic});
+    if (partition->records == 0 || *latest != set->partition->index) {
         partition->turns++;
     }
     partition->records += records;
-    *latest = set->ref.partition;
-    kafka_evidence_add(&partition->evidence, &seen->info.at);
+    *latest = set->partition->index;
+    kafka_evidence_add(&partition->evidence, &message->info.at);
     detector->vote = &partition->vote;
     return partition->vote.sampled < SAMPLE_RECORDS;
 }
 
-static void on_record(void *state, const struct kafka_observation *seen G_GNUC_UNUSED,
+static void on_record(void *state, const struct kafka_decoded *message G_GNUC_UNUSED,
                       const struct kafka_entries *entries G_GNUC_UNUSED, const struct kafka_data_record *record)
 {
     struct vote *vote = ((struct detector *)state)->vote;
@@ -162,11 +132,14 @@ static const char *describe_key(const struct kafka_finding_report *report, const
                               vote->matches, vote->sampled, key);
 }
 
-/* Combines what a partition received under its topic's ID and name. */
+/* The samples of keys cannot wait in a backlog, so a partition may have one part under each form of its topic. */
 static void merge(struct partition *sum, const struct partition *part)
 {
+    if (sum->records == 0) {
+        *sum = *part;
+        return;
+    }
     struct vote vote = sum->vote.matches > part->vote.matches ? sum->vote : part->vote;
-
     if (sum->vote.length == part->vote.length && memcmp(sum->vote.key, part->vote.key, vote.length) == 0) {
         vote.matches = sum->vote.matches + part->vote.matches;
     }
@@ -178,34 +151,36 @@ static void merge(struct partition *sum, const struct partition *part)
     kafka_evidence_merge(&sum->evidence, &part->evidence);
 }
 
-static void add_partition(wmem_allocator_t *scope, struct topic *topic, const struct partition *part)
+static void add_partition(struct topic *topic, const struct partition *partition)
 {
-    struct partition *sum = wmem_map_lookup(topic->partitions, GINT_TO_POINTER(part->at.partition));
-
-    if (sum != NULL) {
-        merge(sum, part);
-    } else {
-        sum = wmem_memdup(scope, part, sizeof *part);
-        wmem_map_insert(topic->partitions, GINT_TO_POINTER(part->at.partition), sum);
-    }
-    topic->records += part->records;
-    if (topic->busiest == NULL || sum->records > topic->busiest->records) {
+    topic->partitions++;
+    topic->records += partition->records;
+    if (topic->busiest == NULL || partition->records > topic->busiest->records) {
         topic->second = topic->busiest;
-        topic->busiest = sum;
-    } else if (sum != topic->busiest && (topic->second == NULL || sum->records > topic->second->records)) {
-        topic->second = sum;
+        topic->busiest = partition;
+    } else if (topic->second == NULL || partition->records > topic->second->records) {
+        topic->second = partition;
     }
 }
 
 /* A partition without records is only known to be idle if the capture covers the producer's path to its leader. */
-static void find_alternatives(const struct detector *detector, wmem_map_t *topics)
+static bool has_idle_partition(const struct detector *detector, struct kafka_topics *topics,
+                               const struct partition *hot)
 {
-    for (const int64_t *leader = NULL; (leader = kafka_lru_next(detector->leaders, leader)) != NULL;) {
-        const struct kafka_key *key = kafka_lru_key(leader);
-        struct topic *topic = wmem_map_lookup(topics, key->refs[0]);
-        if (topic != NULL && *leader >= 0 && key->numbers[0] != topic->busiest->at.partition) {
-            const struct kafka_key path = {{topic->busiest->address}, {*leader}};
-            topic->has_alternative |= kafka_lru_find(detector->paths, &path) != NULL;
+    const struct kafka_partition *busy = kafka_lru_key(hot)->partition;
+
+    /* Metadata lists all partitions of a topic, and they are numbered from 0. */
+    for (int32_t index = 0;; index++) {
+        int32_t leader = kafka_partition_leadership(kafka_partition_get(topics, busy->topic, index))->leader;
+        if (index == busy->index) {
+            continue;
+        }
+        if (leader == KAFKA_LEADER_UNKNOWN) {
+            return false;
+        }
+        if (leader >= 0 &&
+            kafka_lru_find(detector->paths, &(struct kafka_key){.address = hot->address, .number = leader}) != NULL) {
+            return true;
         }
     }
 }
@@ -222,7 +197,7 @@ static bool is_skewed(const struct topic *topic)
     int64_t duration = kafka_evidence_duration(&hot->evidence);
 
     if (hot->records < MIN_RECORDS || duration < MIN_DURATION ||
-        (second != NULL ? hot->records / MIN_RATIO < second->records : !topic->has_alternative)) {
+        (second != NULL && hot->records / MIN_RATIO < second->records)) {
         return false;
     }
     if (has_dominant_key(hot)) {
@@ -232,25 +207,22 @@ static bool is_skewed(const struct topic *topic)
     return second != NULL && hot->turns >= MIN_TURNS && kafka_evidence_duration(&second->evidence) >= duration / 2;
 }
 
-static void report_topic(struct kafka_finding_report *report, const struct kafka_topic *named,
-                         const struct topic *topic)
+static void report_topic(struct kafka_finding_report *report, const struct topic *topic)
 {
     const struct partition *hot = topic->busiest;
-    const char *name = kafka_describe_topic(report, named);
+    const struct kafka_key *key = kafka_lru_key(hot);
     const char *share =
         topic->second != NULL
             ? wmem_strdup_printf(report->scope, "%" PRId64 " of %" PRId64 " records sent to %u partitions",
-                                 hot->records, topic->records, wmem_map_size(topic->partitions))
+                                 hot->records, topic->records, topic->partitions)
             : wmem_strdup_printf(report->scope, "All %" PRId64 " records sent to a topic with several partitions",
                                  hot->records);
     struct kafka_finding *finding =
-        kafka_finding_add(report, KAFKA_FINDING_HOT_PARTITION, &hot->evidence, "%s went to %s%s", share,
-                          kafka_describe_partition(report, named, hot->at.partition),
+        kafka_finding_add(report, KAFKA_FINDING_HOT_PARTITION, key, &hot->evidence, "%s went to %s%s", share,
+                          kafka_describe_partition(report, key->partition),
                           has_dominant_key(hot) ? describe_key(report, &hot->vote) : "");
 
     finding->is_likely = !has_dominant_key(hot) || hot->turns < MIN_TURNS_WITH_KEY;
-    finding->topic = name;
-    finding->partition = hot->at.partition;
     finding->client_id = hot->client_id;
     finding->count = hot->records;
 }
@@ -258,25 +230,19 @@ static void report_topic(struct kafka_finding_report *report, const struct kafka
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
     const struct detector *detector = state;
-    wmem_map_t *topics = wmem_map_new(report->scope, kafka_direct_hash, g_direct_equal);
+    struct kafka_lru *sums = kafka_lru_new_totals(report->scope, sizeof(struct partition));
+    struct kafka_lru *topics = kafka_lru_new_totals(report->scope, sizeof(struct topic));
 
     for (const struct partition *each = NULL; (each = kafka_lru_next(detector->partitions, each)) != NULL;) {
-        const struct kafka_topic *named = kafka_topic_intern_name(report->history->model->topics, &each->at.topic->ref);
-        struct topic *topic = wmem_map_lookup(topics, named);
-        if (topic == NULL) {
-            topic = wmem_new0(report->scope, struct topic);
-            topic->partitions = wmem_map_new(report->scope, kafka_direct_hash, g_direct_equal);
-            wmem_map_insert(topics, named, topic);
-        }
-        add_partition(report->scope, topic, each);
+        merge(kafka_lru_get(sums, kafka_lru_key(each)), each);
     }
-    find_alternatives(detector, topics);
-    /* Unlike the order of `topics`, this one is reproducible. */
-    for (const struct partition *each = NULL; (each = kafka_lru_next(detector->partitions, each)) != NULL;) {
-        const struct kafka_topic *named = kafka_topic_intern_name(report->history->model->topics, &each->at.topic->ref);
-        const struct topic *topic = wmem_map_remove(topics, named);
-        if (topic != NULL && is_skewed(topic)) {
-            report_topic(report, named, topic);
+    for (const struct partition *each = NULL; (each = kafka_lru_next(sums, each)) != NULL;) {
+        add_partition(kafka_lru_get(topics, &(struct kafka_key){.topic = kafka_lru_key(each)->partition->topic}), each);
+    }
+    for (const struct topic *each = NULL; (each = kafka_lru_next(topics, each)) != NULL;) {
+        if (is_skewed(each) &&
+            (each->second != NULL || has_idle_partition(detector, report->history->model->topics, each->busiest))) {
+            report_topic(report, each);
         }
     }
 }

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A host keeps opening a connection, producing one record and closing it. Its client ID may differ each time. */
-#include <inttypes.h>
-
-#include "containers/hash.h"
 #include "findings/detector.h"
 #include "net/connections.h"
 
@@ -14,7 +11,7 @@
 /* The latest batch produced on a connection. */
 struct use {
     const struct kafka_tcp *tcp;
-    const struct kafka_sender *sender;
+    const struct kafka_client *client;
     const struct kafka_exchange *exchange;
     const struct kafka_topic *topic;
     bool is_exempt; /* there were more records or errors, or the producer had sent records before */
@@ -22,8 +19,7 @@ struct use {
 
 /* The single-use connections from one address to one topic. */
 struct series {
-    struct kafka_sender sender; /* without a client ID if they differ */
-    const char *topic;
+    struct kafka_client client; /* without an ID if they differ */
     int64_t count;
     struct kafka_evidence evidence;
 };
@@ -33,27 +29,26 @@ static void *create(struct kafka_history *history)
     return kafka_lru_new(history, sizeof(struct use), KAFKA_LRU_LIMIT);
 }
 
-static void on_error(void *state, const struct kafka_observation *seen,
+static void on_error(void *state, const struct kafka_decoded *message,
                      const struct kafka_response_error *error G_GNUC_UNUSED)
 {
-    struct use *use = kafka_lru_find(state, &(struct kafka_key){.refs = {seen->connection}});
+    struct use *use = kafka_lru_find(state, &(struct kafka_key){.connection = message->connection});
 
     if (use != NULL) {
         use->is_exempt = true;
     }
 }
 
-static bool on_entry(void *state, const struct kafka_observation *seen, const struct kafka_entries *entries,
-                     const struct kafka_topic *topic)
+static bool on_entry(void *state, const struct kafka_decoded *message, const struct kafka_entries *entries)
 {
     const struct kafka_record_set_entry *entry = &entries->entry;
-    const struct kafka_tcp *tcp = seen->connection->tcp;
+    const struct kafka_tcp *tcp = message->connection->tcp;
 
     if (entries->set->origin == KAFKA_SET_PRODUCE && tcp != NULL && tcp->client->syn.frame != 0) {
-        struct use *use = kafka_lru_get(state, &(struct kafka_key){.refs = {seen->connection}});
+        struct use *use = kafka_lru_get(state, &(struct kafka_key){.connection = message->connection});
         bool is_continued =
             entry->kind == KAFKA_ENTRY_BATCH && entry->batch.producer_id >= 0 && entry->batch.base_sequence > 0;
-        *use = (struct use){tcp, seen->sender, seen->exchange, topic,
+        *use = (struct use){tcp, message->sender->client, message->exchange, entries->set->partition->topic,
                             use->tcp != NULL || is_continued || kafka_entry_offset_count(entry) != 1};
     }
     return false;
@@ -78,10 +73,9 @@ static bool is_single_use(const struct use *use)
            kafka_time_between(&client->syn.time, &closed->time) <= MAX_LIFETIME;
 }
 
-static void report_series(void *key G_GNUC_UNUSED, void *value, void *context)
+static void report_series(struct kafka_finding_report *report, const struct series *series)
 {
-    const struct series *series = value;
-    struct kafka_finding_report *report = context;
+    const struct kafka_key *key = kafka_lru_key(series);
     int64_t duration = kafka_evidence_duration(&series->evidence);
 
     if (series->count < MIN_CONNECTIONS || duration < MIN_DURATION ||
@@ -89,38 +83,36 @@ static void report_series(void *key G_GNUC_UNUSED, void *value, void *context)
         return;
     }
     struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_PRODUCER_PER_MESSAGE, &series->evidence,
+        report, KAFKA_FINDING_PRODUCER_PER_MESSAGE, key, &series->evidence,
         "%" PRId64 " connections in %s from %s each produced one record to %s and closed; reuse one producer",
-        series->count, kafka_describe_duration(report, duration), kafka_describe_client(report, &series->sender),
-        series->topic);
-    finding->topic = series->topic;
-    finding->client_id = series->sender.client_id;
+        series->count, kafka_describe_duration(report, duration), kafka_describe_client(report, &series->client),
+        kafka_describe_topic(report, key->topic));
+    finding->client_id = series->client.id;
     finding->count = series->count;
 }
 
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
-    wmem_map_t *all = wmem_map_new(report->scope, kafka_str_hash, g_str_equal);
+    struct kafka_lru *all = kafka_lru_new_totals(report->scope, sizeof(struct series));
 
     for (const struct use *use = NULL; (use = kafka_lru_next(state, use)) != NULL;) {
-        if (use->sender->address == NULL || !is_single_use(use)) {
+        if (use->client->address == NULL || !is_single_use(use)) {
             continue;
         }
-        const char *topic = kafka_describe_topic(report, use->topic);
-        const char *key = wmem_strdup_printf(report->scope, "%s %s", use->sender->address, topic);
-        struct series *series = wmem_map_lookup(all, key);
-        if (series == NULL) {
-            series = wmem_new(report->scope, struct series);
-            *series = (struct series){.sender = *use->sender, .topic = topic};
-            wmem_map_insert(all, key, series);
-        } else if (series->sender.client_id != use->sender->client_id) {
-            series->sender.client_id = NULL;
+        struct series *series =
+            kafka_lru_get(all, &(struct kafka_key){.topic = use->topic, .address = use->client->address});
+        if (series->count == 0) {
+            series->client = *use->client;
+        } else if (series->client.id != use->client->id) {
+            series->client.id = NULL;
         }
         series->count++;
         kafka_evidence_add(&series->evidence,
                            &(struct kafka_frame_time){use->exchange->request_frame, use->exchange->request_time});
     }
-    wmem_map_foreach(all, report_series, report);
+    for (const struct series *each = NULL; (each = kafka_lru_next(all, each)) != NULL;) {
+        report_series(report, each);
+    }
 }
 
 const struct kafka_detector kafka_producer_per_message_detector = {

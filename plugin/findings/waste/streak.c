@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "findings/waste/streak.h"
 
-#include <inttypes.h>
-
 #define WINDOW    (2000 * KAFKA_MILLISECOND)
 #define MAX_PAUSE (1000 * KAFKA_MILLISECOND)
 

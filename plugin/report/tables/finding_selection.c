@@ -4,7 +4,7 @@
 #include "report/tables/finding_selection.h"
 
 #include "containers/hash.h"
-#include "findings/subjects.h"
+#include "findings/report.h"
 #include "containers/list.h"
 
 /* Frames are ascending arrays of uint32_t. */
@@ -17,7 +17,6 @@ struct kafka_finding_selection {
     wmem_map_t *topics;  /* struct kafka_topic → frames */
     wmem_map_t *names;   /* topic name → struct alias */
     uint32_t frame;      /* the latest one */
-    struct kafka_topic_cache cache;
 };
 
 /* A name can stand for several topics, because messages refer to it by name or by ID. */
@@ -77,8 +76,7 @@ static void on_leaf(void *context, const struct kafka_partition_ref *ref, const 
 {
     struct kafka_finding_selection *selection = context;
 
-    add_subject(selection, selection->topics,
-                kafka_topic_intern_cached(selection->history->model->topics, &selection->cache, &ref->topic));
+    add_subject(selection, selection->topics, kafka_topic_intern(selection->history->model->topics, &ref->topic));
 }
 
 void kafka_finding_selection_add(struct kafka_finding_selection *selection, uint32_t frame,
@@ -92,14 +90,12 @@ void kafka_finding_selection_add(struct kafka_finding_selection *selection, uint
     }
     selection->frame = frame;
     selection->history = message->history;
-    selection->cache = (struct kafka_topic_cache){0};
     if (message->stored != NULL) {
         on_leaf(selection, message->stored, NULL);
     } else if (kafka_tapped_body(message, &body)) {
-        const struct kafka_sender *sender =
-            kafka_sender_get(message->history, message->connection, message->pdu->exchange);
-        add_subject(selection, selection->clients, sender->client_id);
-        add_subject(selection, selection->groups, sender->group);
+        const struct kafka_identity *sender = message->decoded->sender;
+        add_subject(selection, selection->clients, sender->client->id);
+        add_subject(selection, selection->groups, sender->group != NULL ? sender->group->id : NULL);
         (void)kafka_walk_partitions(&body, on_leaf, selection);
     }
 }

@@ -4,20 +4,20 @@
 
 static void fail_produce(struct rig *rig, int16_t code, int64_t time_ms)
 {
-    const struct kafka_observation seen = rig_observe(rig, KAFKA_API_PRODUCE, false, time_ms);
+    const struct kafka_decoded *message = rig_message(rig, KAFKA_API_PRODUCE, false, time_ms);
     const struct kafka_response_error error = {.code = code, .ref = {make_topic_ref("orders"), 2}};
 
-    rig->detector->on_error(rig->state, &seen, &error);
+    rig->detector->on_error(rig->state, message, &error);
 }
 
 static void wait_for_follower(struct rig *rig, enum kafka_cause_kind kind, int64_t ms)
 {
-    const struct kafka_observation seen = rig_observe(rig, KAFKA_API_PRODUCE, false, 0);
+    const struct kafka_decoded *message = rig_message(rig, KAFKA_API_PRODUCE, false, 0);
     const struct kafka_times times = {.waiting = ms * KAFKA_MILLISECOND, .replication = {kind, 1, 0}};
 
     rig->exchange->awaits_followers = true;
     rig->exchange->times = wmem_memdup(rig->history->scope, &times, sizeof times);
-    rig->detector->on_message(rig->state, &seen);
+    rig->detector->on_message(rig->state, message);
 }
 
 static void test_transactional_errors_must_last(void **state)

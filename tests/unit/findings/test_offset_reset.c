@@ -1,29 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "findings/fixture.h"
 
-#include "history/group/offsets.h"
-#include "containers/list.h"
-#include "wire/schema/errors.h"
-
 /* The log has the offsets from 20 to 50. */
 static void fetch(struct rig *rig, int64_t offset)
 {
-    const struct kafka_observation seen = rig_observe(rig, KAFKA_API_FETCH, false, 0);
+    const struct kafka_decoded *message = rig_message(rig, KAFKA_API_FETCH, false, 0);
     const struct kafka_record_set set = {.origin = KAFKA_SET_FETCH,
+                                         .partition = rig->partition,
                                          .fetch_offset = offset,
                                          .log_start_offset = 20,
                                          .error = offset < 20 || offset > 50 ? KAFKA_ERROR_OFFSET_OUT_OF_RANGE : 0};
 
-    rig->detector->on_set(rig->state, &seen, &set, rig_topic(rig, "orders"));
+    rig->detector->on_set(rig->state, message, &set);
 }
 
 static void resume(struct rig *rig, int64_t offset)
 {
-    const struct kafka_observation seen = rig_observe(rig, KAFKA_API_OFFSET_FETCH, false, 0);
-    const struct kafka_group_offset committed = {"billing", {rig_topic(rig, "orders"), 0}, offset, -1};
-
-    kafka_list_add(&rig->exchange->state->offsets, seen.pool, &committed, sizeof committed);
-    rig->detector->on_message(rig->state, &seen);
+    rig_publish(rig, KAFKA_API_OFFSET_FETCH, 0,
+                (struct kafka_event){KAFKA_EVENT_OFFSET_FETCHED, .offset = {offset, -1}});
 }
 
 static void test_reset_without_an_error_counts_once(void **state)
@@ -31,7 +25,7 @@ static void test_reset_without_an_error_counts_once(void **state)
     struct rig rig = make_rig(*state, &kafka_offset_reset_detector);
 
     for (int start = 0; start < 2; start++) {
-        rig.connection = kafka_connection_new(*state);
+        rig_connect(&rig, 9092);
         resume(&rig, 19);
         fetch(&rig, 50);
         assert_int_equal(rig_expect(&rig, 1)->count, 31);
@@ -55,12 +49,12 @@ static void test_rewind_with_a_shared_client_id(void **state)
     struct kafka_connection *healthy = rig.connection;
 
     fetch(&rig, 40);
-    rig.connection = kafka_connection_new(*state);
+    rig_connect(&rig, 9092);
     fetch(&rig, 60);
     rig.connection = healthy;
     fetch(&rig, 45);
     rig_expect(&rig, 0);
-    rig.connection = kafka_connection_new(*state);
+    rig_connect(&rig, 9092);
     fetch(&rig, 20);
     assert_int_equal(rig_expect(&rig, 1)->count, 40);
 }

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Delays the inputs of a detector that relates messages with topic IDs to messages with topic names. By the time an
+ * input is processed, a name that was learned after it is known. Inputs keep their order.
+ */
+#ifndef KAFKA_FINDINGS_BACKLOG_H
+#define KAFKA_FINDINGS_BACKLOG_H
+
+#include "history/decoded.h"
+
+/* An input is processed when this many have followed it, or for a report. */
+#define KAFKA_BACKLOG_SIZE 16384
+
+/* The part of a message or an event that outlives its packet. */
+struct kafka_occurrence {
+    struct kafka_frame_time at;
+    const struct kafka_partition *partition; /* for keys: a name is replaced by the ID that it had then; may be NULL */
+    const struct kafka_partition *wire;      /* the same, in the form that the message uses */
+    const struct kafka_client *client;
+    const struct kafka_connection *connection;
+    const struct kafka_exchange *exchange;
+};
+
+/* `partition` may be NULL. */
+struct kafka_occurrence kafka_occurrence_in(const struct kafka_decoded *message,
+                                            const struct kafka_partition *partition);
+
+/* The event must have a sender. */
+struct kafka_occurrence kafka_occurrence_of(const struct kafka_event *event);
+
+/* Processes an input. The model and the connections may be ahead of it, so the input must carry whatever changes. */
+typedef void kafka_backlog_cb(void *state, const void *input);
+
+struct kafka_backlog;
+
+/* Allocates an empty backlog that lives as long as `scope`. */
+struct kafka_backlog *kafka_backlog_new(wmem_allocator_t *scope, size_t input_size, kafka_backlog_cb *process,
+                                        void *state);
+
+/* Appends a copy of `input`. If the backlog is full, processes the oldest first. */
+void kafka_backlog_add(struct kafka_backlog *backlog, const void *input);
+
+/* Processes all inputs. Call it before reporting. */
+void kafka_backlog_flush(struct kafka_backlog *backlog);
+
+#endif

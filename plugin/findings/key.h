@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What a piece of detector state, or a finding, is about. */
+#ifndef KAFKA_FINDINGS_KEY_H
+#define KAFKA_FINDINGS_KEY_H
+
+#include "model/clients.h"
+#include "model/groups.h"
+
+/* Unused members are zero. Strings are interned. Set at most one of `topic` and `partition`, in either form. */
+struct kafka_key {
+    const struct kafka_topic *topic;
+    const struct kafka_partition *partition;
+    const struct kafka_client *client;
+    const struct kafka_group *group;
+    const struct kafka_connection *connection;
+    const char *address; /* of a client's host */
+    const char *user;
+    const char *name;   /* any other, such as a client ID or a host name */
+    const void *object; /* anything else that is compared by pointer */
+    int64_t number;     /* such as an offset or a broker ID */
+    struct kafka_endpoint endpoint;
+    int16_t api_key;
+    int16_t error;
+};
+
+/* Returns the topic of the key or of its partition, or NULL. */
+static inline const struct kafka_topic *kafka_key_topic(const struct kafka_key *key)
+{
+    return key->partition != NULL ? key->partition->topic : key->topic;
+}
+
+#endif
