@@ -44,16 +44,13 @@ static void dispatch_event(void *context, const struct kafka_event *event)
     }
 }
 
-struct kafka_findings *kafka_findings_new(struct kafka_history *history, const struct kafka_detector *only)
+struct kafka_findings *kafka_findings_new(struct kafka_history *history)
 {
     struct kafka_findings *findings = wmem_new0(history->scope, struct kafka_findings);
     struct instance *next = findings->all;
     struct instance *next_for_logs = findings->for_logs;
 
     for (size_t i = 0; i < G_N_ELEMENTS(detectors); i++) {
-        if (only != NULL && only != detectors[i]) {
-            continue;
-        }
         const struct instance instance = {.hooks = detectors[i],
                                           .state = detectors[i]->create != NULL ? detectors[i]->create(history) : NULL};
         *next++ = instance;

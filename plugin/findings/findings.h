@@ -25,11 +25,10 @@ struct kafka_findings_packet {
     uint32_t max_items; /* for kafka_reader_max_records() */
 };
 
-struct kafka_detector;
 struct kafka_findings;
 
-/* Creates all detectors, or `only` that one if it is not NULL. They live as long as the history. */
-struct kafka_findings *kafka_findings_new(struct kafka_history *history, const struct kafka_detector *only);
+/* Creates all detectors, and subscribes them to the events of the model. They live as long as the history. */
+struct kafka_findings *kafka_findings_new(struct kafka_history *history);
 
 /* Passes a message that kafka_track() has returned to the detectors. */
 void kafka_findings_track(struct kafka_findings *findings, const struct kafka_findings_packet *packet,

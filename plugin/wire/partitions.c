@@ -69,24 +69,3 @@ enum kafka_walk_result kafka_walk_partitions(const struct kafka_body *body, kafk
     visitor.leaf = on_leaf;
     return kafka_walk(&cursor, body->message, body->version, &visitor, &walk);
 }
-
-const struct kafka_field *kafka_field_at(const struct kafka_message *message, const char *path)
-{
-    const struct kafka_struct *layout = message->body;
-    const struct kafka_field *found = NULL;
-
-    while (layout != NULL) {
-        size_t length = strcspn(path, ".");
-        found = NULL;
-        for (size_t i = 0; i < layout->count && found == NULL; i++) {
-            const struct kafka_field *field = &layout->fields[i];
-            found = strlen(field->name) == length && memcmp(field->name, path, length) == 0 ? field : NULL;
-        }
-        if (found == NULL || path[length] == '\0') {
-            return found;
-        }
-        path += length + 1;
-        layout = found->members;
-    }
-    return NULL;
-}

@@ -37,7 +37,4 @@ typedef void kafka_partition_leaf_cb(void *context, const struct kafka_partition
 enum kafka_walk_result kafka_walk_partitions(const struct kafka_body *body, kafka_partition_leaf_cb *leaf,
                                              void *context);
 
-/* Looks up a field by its dotted path, such as "Topics.Partitions.Partition". Returns NULL if there is none. */
-const struct kafka_field *kafka_field_at(const struct kafka_message *message, const char *path);
-
 #endif

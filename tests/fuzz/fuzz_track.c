@@ -561,7 +561,7 @@ static void open_capture(struct capture *capture)
     *capture = (struct capture){.scope = scope, .history = kafka_history_new(scope)};
     capture->history->schemas = kafka_store_new("", &(struct kafka_options){.max_payload_work = 16});
     capture->history->budget = &capture->history->schemas->budget;
-    capture->findings = kafka_findings_new(capture->history, NULL);
+    capture->findings = kafka_findings_new(capture->history);
     for (unsigned i = 0; i < CONNECTIONS; i++) {
         capture->connections[i] = kafka_connection_new(scope);
         capture->connections[i]->broker.endpoint =

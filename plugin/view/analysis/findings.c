@@ -73,7 +73,7 @@ static bool start_if_wanted(packet_info *pinfo)
         is_decided = true;
         is_requested = kafka_wants_findings() || (has_later_pass && are_fields_referenced());
         if (kafka_allows_findings() && (is_requested || (has_later_pass && kafka_output_may_use_analysis()))) {
-            kafka_capture->findings = kafka_findings_new(kafka_capture, NULL);
+            kafka_capture->findings = kafka_findings_new(kafka_capture);
         }
         if (!has_later_pass) {
             warn_if_used("findings are known only after a first pass, so this field is empty; add -2");

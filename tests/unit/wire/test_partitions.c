@@ -48,8 +48,6 @@ static void put_fetch(struct builder *builder)
 }
 
 struct collector {
-    const struct kafka_field *offset;
-    const struct kafka_field *forgotten;
     char text[100];
 };
 
@@ -57,7 +55,8 @@ static void on_leaf(void *context, const struct kafka_partition_ref *partition_r
 {
     struct collector *collector = context;
 
-    if (leaf->field == collector->offset || leaf->field == collector->forgotten) {
+    if (leaf->field->path == KAFKA_PATH_FetchRequest_Topics_Partitions_FetchOffset ||
+        leaf->field->path == KAFKA_PATH_FetchRequest_ForgottenTopicsData_Partitions) {
         size_t used = strlen(collector->text);
         assert_int_equal(partition_ref->topic.length, 1);
         assert_false(partition_ref->topic.is_id);
@@ -70,15 +69,12 @@ static void test_walk_partitions(void **state)
 {
     static struct builder builder;
     const struct kafka_message *fetch = kafka_apis[FETCH].request;
-    struct collector collector = {.offset = kafka_field_at(fetch, "Topics.Partitions.FetchOffset"),
-                                  .forgotten = kafka_field_at(fetch, "ForgottenTopicsData.Partitions")};
+    struct collector collector = {0};
     struct kafka_body body;
 
     (void)state;
     put_fetch(&builder);
     struct kafka_cursor frame = {builder.data, 0, builder.size, builder.size};
-    assert_non_null(collector.offset);
-    assert_non_null(collector.forgotten);
     assert_true(kafka_find_request_body(&frame, &body));
     assert_ptr_equal(body.message, fetch);
     assert_int_equal(body.version, 7);
@@ -121,8 +117,7 @@ static void test_truncated_request(void **state)
     put_fetch(&builder);
     for (size_t captured = 0; captured < builder.size; captured++) {
         struct kafka_cursor frame = {builder.data, 0, builder.size, captured};
-        struct collector collector = {.offset =
-                                          kafka_field_at(kafka_apis[FETCH].request, "Topics.Partitions.FetchOffset")};
+        struct collector collector = {0};
         assert_int_equal(kafka_find_request_body(&frame, &body), captured >= 12);
         if (captured >= 12) {
             assert_int_equal(kafka_walk_partitions(&body, on_leaf, &collector), KAFKA_WALK_TRUNCATED);
@@ -175,19 +170,6 @@ static void test_response_bodies(void **state)
     }
 }
 
-static void test_fields_by_path(void **state)
-{
-    const struct kafka_message *fetch = kafka_apis[FETCH].request;
-
-    (void)state;
-    assert_string_equal(kafka_field_at(fetch, "MaxWaitMs")->name, "MaxWaitMs");
-    assert_string_equal(kafka_field_at(fetch, "Topics")->name, "Topics");
-    assert_null(kafka_field_at(fetch, "Topic"));
-    assert_null(kafka_field_at(fetch, "Topics.Nothing"));
-    assert_null(kafka_field_at(fetch, "MaxWaitMs.Nothing"));
-    assert_null(kafka_field_at(fetch, ""));
-}
-
 static void test_session_epochs(void **state)
 {
     (void)state;
@@ -208,8 +190,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_walk_partitions),        cmocka_unit_test(test_truncated_request),
         cmocka_unit_test(test_unknown_api_or_version), cmocka_unit_test(test_response_bodies),
-        cmocka_unit_test(test_fields_by_path),         cmocka_unit_test(test_session_epochs),
-        cmocka_unit_test(test_zero_id_next_to_name),
+        cmocka_unit_test(test_session_epochs),         cmocka_unit_test(test_zero_id_next_to_name),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
