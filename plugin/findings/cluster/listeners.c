@@ -141,12 +141,12 @@ struct kafka_advertised kafka_advertised_at(const struct kafka_decoded *message,
 
 static void track_metadata(struct kafka_lru *listeners, const struct kafka_decoded *message)
 {
-    struct kafka_advertised *brokers =
-        wmem_alloc_array(message->pool, struct kafka_advertised, kafka_advertised_count(message));
+    uint32_t listed = kafka_advertised_count(message);
+    struct kafka_advertised *brokers = wmem_alloc_array(message->pool, struct kafka_advertised, listed);
     wmem_map_t *by_id = wmem_map_new(message->pool, kafka_direct_hash, g_direct_equal);
     uint32_t count = 0;
 
-    for (uint32_t i = 0; i < kafka_advertised_count(message); i++) {
+    for (uint32_t i = 0; i < listed; i++) {
         brokers[count] = kafka_advertised_at(message, i);
         if (brokers[count].host != NULL) {
             wmem_map_insert(by_id, GINT_TO_POINTER(brokers[count].id), &brokers[count]);
