@@ -152,7 +152,7 @@ static void on_leaf(void *context, const struct kafka_partition_ref *partition_r
     struct query *query = context;
     const struct kafka_history *history = query->history;
 
-    if (leaf->field == history->fetch_fields.high_watermark) {
+    if (leaf->field->path == KAFKA_PATH_FetchResponse_Responses_Partitions_HighWatermark) {
         query->high_watermark = leaf->integer;
     } else if (leaf->field->meaning == KAFKA_MEANING_PRODUCER_ID) {
         const struct kafka_transaction_history *known = kafka_transactions_find(history->transactions, leaf->integer);
@@ -316,7 +316,7 @@ static void query_exchange(const struct query *query)
     }
     if (!query->message->to_broker) {
         query_times(query);
-        if (identity != NULL & identity->group.length > 0) {
+        if (identity != NULL && identity->names[KAFKA_IDENTITY_GROUP_ID].length > 0) {
             query_members(query, identity);
         }
     }

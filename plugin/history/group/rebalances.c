@@ -116,25 +116,20 @@ static void track_start(struct kafka_group *group, const struct kafka_member_eve
     }
 }
 
-/* Returns the nanoseconds since the rebalance that leads to `generation` was triggered, or -1 if that is unknown. */
-static int64_t rebalance_duration(const struct kafka_decoded *message, int64_t generation)
+/* Returns the nanoseconds since a request, or -1 if it is NULL. */
+static int64_t time_since(const struct kafka_member_event *request, const struct kafka_decoded *message)
 {
-    const struct kafka_rebalance *rebalance = &message->sender->group->rebalance;
-
-    return rebalance->trigger != NULL && rebalance->target == generation
-               ? kafka_time_between(&rebalance->trigger->at.time, &message->info.at.time)
-               : -1;
+    return request != NULL ? kafka_time_between(&request->at.time, &message->info.at.time) : -1;
 }
 
 /* A classic member that rejoins because the coordinator told it to is not the cause; an earlier leave may be. */
-static const struct kafka_member_event *find_cause(const struct kafka_group *group, int64_t generation)
+static const struct kafka_member_event *find_cause(const struct kafka_group *group,
+                                                   const struct kafka_member_event *trigger)
 {
-    const struct kafka_member_event *cause = group->rebalance.target == generation ? group->rebalance.trigger : NULL;
-
-    if (cause == NULL || group->notified_frame == 0 || cause->at.frame < group->notified_frame) {
-        return cause;
+    if (trigger == NULL || group->notified_frame == 0 || trigger->at.frame < group->notified_frame) {
+        return trigger;
     }
-    cause = wmem_tree_lookup32_le(group->events, group->notified_frame);
+    const struct kafka_member_event *cause = wmem_tree_lookup32_le(group->events, group->notified_frame);
     return cause != NULL && cause->is_leave && !cause->is_rejected && cause->at.frame > group->stable_frame ? cause
                                                                                                             : NULL;
 }
@@ -143,9 +138,13 @@ static const struct kafka_member_event *find_cause(const struct kafka_group *gro
 static void complete_rebalance(const struct kafka_decoded *message, int64_t generation, bool is_observed)
 {
     struct kafka_group *group = message->sender->group;
+    int64_t target = group->rebalance.target;
+    /* A rebalance may be overtaken by further epochs before it completes. */
+    bool has_trigger = target == generation || (target > group->stable_epoch && target < generation);
+    const struct kafka_member_event *trigger = has_trigger ? group->rebalance.trigger : NULL;
     const struct kafka_event event = {
         KAFKA_EVENT_REBALANCE_COMPLETED,
-        .rebalance = {find_cause(group, generation), rebalance_duration(message, generation), generation}};
+        .rebalance = {find_cause(group, trigger), time_since(trigger, message), generation}};
 
     group->stable_epoch = generation;
     group->stable_frame = message->info.at.frame;
@@ -188,7 +187,8 @@ static bool track_change(const struct kafka_decoded *message, struct kafka_membe
         track_start(group, state->member_event, now.generation);
     }
     /* If the previous assignment is unknown, the response may only repeat it. */
-    bool has_duration = api_key != KAFKA_API_JOIN_GROUP && (is_new || member->assignment != NULL);
+    bool has_duration = api_key != KAFKA_API_JOIN_GROUP && now.generation == group->rebalance.target &&
+                        (is_new || member->assignment != NULL);
     if (!is_classic) {
         carry_assignment(member, &now);
     }
@@ -196,7 +196,8 @@ static bool track_change(const struct kafka_decoded *message, struct kafka_membe
     member->generation = now.generation;
     member->assignment = now.assignment;
     now.member = member->name;
-    const struct kafka_member_change change = {now, has_duration ? rebalance_duration(message, now.generation) : -1};
+    const struct kafka_member_change change = {now,
+                                               time_since(has_duration ? group->rebalance.trigger : NULL, message)};
     state->member_change = wmem_memdup(message->history->scope, &change, sizeof change);
     return is_new;
 }
@@ -309,6 +310,9 @@ void kafka_rebalances_track_answer(const struct kafka_decoded *response)
 
     if (member == NULL) {
         return;
+    }
+    if (response->info.api_key == KAFKA_API_HEARTBEAT) {
+        member->is_pending = false; /* The response never changes the assignment. */
     }
     if (!contents->has_error && contents->item_count > 0) {
         error = contents->items[0].error; /* OffsetCommit repeats the member's error for each partition. */
