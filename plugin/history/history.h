@@ -50,7 +50,4 @@ struct kafka_history {
     struct kafka_budget *budget;               /* the store's; needed to resolve payloads */
 };
 
-/* Allocates an empty history that lives as long as `scope`. */
-struct kafka_history *kafka_history_new(wmem_allocator_t *scope);
-
 #endif

@@ -5,6 +5,9 @@
 
 #include "history/decoded.h"
 
+/* Allocates an empty history that lives as long as `scope`. */
+struct kafka_history *kafka_history_new(wmem_allocator_t *scope);
+
 /* A PDU after request/response matching. */
 struct kafka_received_pdu {
     struct kafka_connection *connection;

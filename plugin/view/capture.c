@@ -8,6 +8,7 @@
 #include "host/schema_sources.h"
 #include "host/payload_rules.h"
 #include "host/tcp_hook.h"
+#include "history/track.h"
 
 struct kafka_history *kafka_capture;
 

@@ -5,6 +5,7 @@
 #include "status_invariants.h"
 #include "wire/codec/decompress.h"
 #include "wire/record/record_set.h"
+#include "history/track.h"
 
 static const struct kafka_decompress_limits limits = {(size_t)1 << 20, 20};
 

@@ -5,6 +5,7 @@
 #include "payload/resolve.h"
 #include "payload/rules.h"
 #include "payload/store/store.h"
+#include "history/track.h"
 
 static void check_event(void *context, const struct kafka_value_event *event)
 {

@@ -9,6 +9,7 @@
 
 #include "wire/partitions.h"
 #include "history/decoded.h"
+#include "history/track.h"
 
 /* cmocka setup function. Stores the capture's wmem_allocator_t in *state. */
 static inline int setup_capture(void **state)
