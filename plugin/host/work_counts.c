@@ -9,6 +9,7 @@
 #include "history/inference.h"
 #include "payload/budget.h"
 #include "wire/record/reader.h"
+#include "wire/walk.h"
 
 struct kafka_work kafka_work;
 
@@ -28,6 +29,7 @@ static void write_work(void)
         fprintf(file, "payload_units %" PRIu64 "\n", kafka_units_spent);
         fprintf(file, "reader_checksums %" PRIu64 "\n", kafka_reader_checksums);
         fprintf(file, "reader_decompressions %" PRIu64 "\n", kafka_reader_decompressions);
+        fprintf(file, "walks %" PRIu64 "\n", kafka_walk_count);
         fclose(file);
     }
 }

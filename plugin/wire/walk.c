@@ -454,6 +454,8 @@ static enum kafka_walk_result result_of(const struct walk *walk, enum step step)
     return step == STEP_STOP ? KAFKA_WALK_TRUNCATED : KAFKA_WALK_COMPLETE;
 }
 
+uint64_t kafka_walk_count;
+
 enum kafka_walk_result kafka_walk(struct kafka_cursor *cursor, const struct kafka_message *message, int16_t version,
                                   const struct kafka_visitor *visitor, void *context)
 {
@@ -467,6 +469,7 @@ enum kafka_walk_result kafka_walk(struct kafka_cursor *cursor, const struct kafk
     enum step step = walk_struct_body(&walk, message->body);
     size_t captured_limit = cursor->limit < cursor->captured ? cursor->limit : cursor->captured;
 
+    kafka_walk_count++;
     if (step == STEP_CONTINUE && cursor->offset < cursor->limit) {
         report(&walk, KAFKA_PROBLEM_TRAILING_BYTES, NULL, -1, cursor->offset, kafka_remaining(cursor), 0);
     } else if (step == STEP_STOP && !walk.is_truncated && cursor->offset < captured_limit) {

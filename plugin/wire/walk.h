@@ -105,6 +105,9 @@ enum kafka_walk_result {
 enum kafka_walk_result kafka_walk(struct kafka_cursor *cursor, const struct kafka_message *message, int16_t version,
                                   const struct kafka_visitor *visitor, void *context);
 
+/* Number of calls of kafka_walk() since Wireshark started. For tests. */
+extern uint64_t kafka_walk_count;
+
 /* Like kafka_walk(), but for the tag section of request header v2 or response header v1, which has no known tags. */
 enum kafka_walk_result kafka_walk_header_tags(struct kafka_cursor *cursor, const struct kafka_visitor *visitor,
                                               void *context);

@@ -27,10 +27,20 @@ def _counts(_thread: int) -> Path:
     return scratch_dir() / "work"
 
 
-def count_work(path: Path, *args: str, **kwargs) -> dict[str, int]:
-    """Reads a capture with the given tshark arguments and returns the counters."""
+def _read_counters(path: Path, *args: str, **kwargs) -> dict[str, int]:
     counts = _counts(threading.get_ident())
     counts.unlink(missing_ok=True)
     tshark = Tshark(extra_env=(("KAFKA_WORK_COUNTS", str(counts)),))
     tshark.read(path, args, **kwargs)
     return {name: int(value) for name, value in (line.split() for line in counts.read_text().splitlines())}
+
+
+def count_work(path: Path, *args: str, **kwargs) -> dict[str, int]:
+    """Reads a capture with the given tshark arguments and returns the counters in NO_WORK."""
+    counters = _read_counters(path, *args, **kwargs)
+    return {name: counters[name] for name in NO_WORK}
+
+
+def count_walks(path: Path, *args: str, **kwargs) -> int:
+    """Returns how many message bodies were walked, which is never zero."""
+    return _read_counters(path, *args, **kwargs)["walks"]

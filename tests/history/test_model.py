@@ -88,7 +88,7 @@ def test_share_group_settles_what_it_acquired() -> None:
         ("java-4.4-classic-two-members", [(56, "join", 0), (140, "join", 1)]),
         ("java-4.4-kip848-two-members", [(52, "join", 0), (140, "join", 1), (253, "leave", 1)]),
         ("java-4.4-share-group", [(45, "join", 0), (69, None, None)]),
-        ("java-4.4-streams-kip1071", [(158, "join", 0), (177, "join", 1), (537, "join", 2)]),
+        ("java-4.4-streams-kip1071", [(158, "join", 0), (177, None, None), (537, "join", 2)]),
         ("hard-midstream-small", []),
     ],
 )

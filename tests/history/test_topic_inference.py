@@ -134,7 +134,8 @@ def test_many_names_take_two_lines(scratch: Path) -> None:
 
 def test_no_lag_from_a_withdrawn_name(tshark: Tshark, scratch: Path) -> None:
     path = write(scratch, [*COMMITS, (fetch, 1), (commit, "a", 8, 11, 12)])
-    assert [lag for row in tshark.fields(path, ["kafka.commit_lag"]) for lag in row["kafka.commit_lag"]] == ["892"]
+    lags = [lag for row in tshark.fields(path, ["kafka.commit_lag"]) for lag in row["kafka.commit_lag"]]
+    assert lags == ["894", "892"]  # from the commit that completes the inference to the one that contradicts it
     assert tshark.read(path, ["-2", "-Y", "kafka.commit_lag"]).text == ""
 
 

@@ -1,17 +1,19 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Trackers, detectors and tables share the checksum and the decompressed data of a batch."""
+"""Trackers, detectors and tables share the walk of a message, and the checksum and decompressed data of a batch."""
 
+from collections.abc import Callable
 from pathlib import Path
 
 import pytest
 
-from tests.common.messages import produce_request
+from tests.common.fetch import fetch_request, fetch_response
+from tests.common.messages import metadata_request, metadata_response, produce_request, produce_response
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.record_capture import RecordCapture
 from tests.common.records import GZIP, LegacyRecord, Record, compressed_batch, gzip_stream, legacy_wrapper
 from tests.common.tables import run_table, z_option
 from tests.common.tshark import Tshark
-from tests.common.work_counters import count_work
+from tests.common.work_counters import count_walks, count_work
 
 SPECS = ["findings", "topics,decompress=yes", "batches,decompress=yes", "schemas", "records"]
 TOGETHER = [word for spec in SPECS for word in z_option(spec)]
@@ -68,3 +70,33 @@ def test_results_do_not_depend_on_other_readers(tshark: Tshark, scratch: Path, s
     together = tshark.read(path, ["-q", *limit, *options], check_stderr=False)
     assert [(scratch / str(i)).read_bytes() for i in range(len(specs))] == [result.stdout for result in alone]
     assert sorted(together.warnings) == sorted(line for result in alone for line in result.warnings)
+
+
+EXCHANGES = {
+    "Metadata": (lambda n: metadata_request(n, ["topic"]), lambda n: metadata_response(n, ["topic"])),
+    "Produce": (lambda n: produce_request(n, batch(10)), produce_response),
+    "Fetch": (
+        lambda n: fetch_request(n, 0, -1, [("topic", [0])]),
+        lambda n: fetch_response(n, 0, [("topic", [(0, 1, batch(10))])]),
+    ),
+}
+
+
+def walks_per_exchange(scratch: Path, request: Callable[[int], bytes], response: Callable[[int], bytes], *args: str) -> int:
+    """Subtracts the walks that recognize the connection."""
+    totals = []
+    for count in (5, 6):
+        connection = Connection(Capture()).open()
+        for number in range(count):
+            connection.request(request(number))
+            connection.response(response(number))
+        totals.append(count_walks(connection.capture.write(scratch / "walks.pcap"), "-q", *args, check_stderr=False))
+    return totals[1] - totals[0]
+
+
+@pytest.mark.parametrize(("api", "walks"), [("Metadata", 2), ("Produce", 3), ("Fetch", 2)])
+def test_tables_and_findings_do_not_walk_again(scratch: Path, api: str, walks: int) -> None:
+    """Each message is walked once. Finding the transactional ID of a Produce request walks its first fields too."""
+    request, response = EXCHANGES[api]
+    tables = [word for spec in ("findings", "topics", "partitions", "latency", "errors") for word in z_option(spec)]
+    assert walks_per_exchange(scratch, request, response, *tables) == walks
