@@ -61,13 +61,13 @@ static inline struct kafka_cursor kafka_item_records(const struct kafka_decoded 
 /* Returns the item after `item`, or the first one for NULL. Returns NULL after the last. */
 const struct kafka_item *kafka_next_item(const struct kafka_decoded *message, const struct kafka_item *item);
 
-/* NOLINTNEXTLINE(bugprone-macro-parentheses): `item` is a declarator */
+/* NOLINTBEGIN(bugprone-macro-parentheses): `item` is a declarator */
 #define KAFKA_FOR_EACH_ITEM(item, message)                                                                             \
     for (const struct kafka_item *item = kafka_next_item((message), NULL); (item) != NULL;                             \
          (item) = kafka_next_item((message), (item)))
+/* NOLINTEND(bugprone-macro-parentheses) */
 
-/* Publishes an event that the message shows, with its time and exchange. The group and member default to the sender's.
- */
+/* Publishes an event with the time and exchange of `message`. The group and member default to the sender's. */
 void kafka_decoded_publish(const struct kafka_decoded *message, struct kafka_event event);
 
 #endif

@@ -98,7 +98,9 @@ def test_rebalances(name: str, expected: list[tuple]) -> None:
     members = list(dict.fromkeys(event["member"] for event in of_kind(lines, "joined")))
     events = of_kind(lines, "rebalanced")
     causes = [members.index(event["cause_member"]) if "cause" in event else None for event in events]
-    assert [(event["frame"], event.get("cause"), cause) for event, cause in zip(events, causes, strict=True)] == expected
+    assert [
+        (event["frame"], event.get("cause"), cause) for event, cause in zip(events, causes, strict=True)
+    ] == expected
     assert [event["duration"] > 0 for event in events] == [cause is not None for cause in causes]
 
 
@@ -113,7 +115,11 @@ def test_acknowledged_writes_and_leader_change() -> None:
     sample = capture("cluster-4.4-leader-change")
     lines = dump_sample(sample.name)
     produced = [row for row in table(sample.path, "topics", sample.options) if row["api"] == "Produce"]
-    assert sum(event["end"] - event["first"] for event in of_kind(lines, "write")) == sum(row["records"] for row in produced) > 0
+    assert (
+        sum(event["end"] - event["first"] for event in of_kind(lines, "write"))
+        == sum(row["records"] for row in produced)
+        > 0
+    )
     changes = [event for event in of_kind(lines, "leader") if event["topic"] == "clt"]
     assert [(event["partition"], event["from"], event["to"]) for event in changes] == [(2, 2, 3)]
     assert sorted(event["partition"] for event in of_kind(lines, "isr") if event["topic"] == "clt") == [0, 1, 2]

@@ -82,7 +82,9 @@ EXCHANGES = {
 }
 
 
-def walks_per_exchange(scratch: Path, request: Callable[[int], bytes], response: Callable[[int], bytes], *args: str) -> int:
+def walks_per_exchange(
+    scratch: Path, request: Callable[[int], bytes], response: Callable[[int], bytes], *args: str
+) -> int:
     """Subtracts the walks that recognize the connection."""
     totals = []
     for count in (5, 6):
