@@ -19,13 +19,13 @@
 #include "history/metadata.h"
 #include "history/produce/acks.h"
 #include "history/produce/outcome.h"
+#include "history/produce/producers.h"
 #include "history/produce/request.h"
 #include "history/produce/transaction_log.h"
 #include "history/secrets.h"
 #include "wire/header.h"
 #include "wire/key_fields.h"
 #include "wire/record/topic_records.h"
-#include "history/produce/producers.h"
 
 struct kafka_history *kafka_history_new(wmem_allocator_t *scope)
 {

@@ -6,8 +6,8 @@
  * right key for matching a response to its request. Once a name is learned for an ID, the two forms are linked:
  *
  * - kafka_topic_resolve() gives the object that identifies the topic. That is the ID, so a recreated topic is a new
- *   object, and a name stands for its newest ID. An inferred name can be withdrawn, so there the ID stands for the
- * name.
+ *   object, and a name stands for its newest ID. An inferred name can be withdrawn, so there the ID stands for
+ *   the name.
  * - kafka_topic_other() gives the form under which state may have been stored before the link.
  *
  * The functions that take a topic or a partition accept NULL, and then return NULL or false.

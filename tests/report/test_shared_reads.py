@@ -96,9 +96,12 @@ def walks_per_exchange(
     return totals[1] - totals[0]
 
 
-@pytest.mark.parametrize(("api", "walks"), [("Metadata", 2), ("Produce", 3), ("Fetch", 2)])
+@pytest.mark.parametrize(("api", "walks"), [("Metadata", 3), ("Produce", 3), ("Fetch", 2)])
 def test_tables_and_findings_do_not_walk_again(scratch: Path, api: str, walks: int) -> None:
-    """Each message is walked once. Finding the transactional ID of a Produce request walks its first fields too."""
+    """
+    Each message is walked once. In addition, a version 1 response is checked for the layout of version 0, and the first
+    fields of a Produce request are searched for a transactional ID.
+    """
     request, response = EXCHANGES[api]
     tables = [word for spec in ("findings", "topics", "partitions", "latency", "errors") for word in z_option(spec)]
     assert walks_per_exchange(scratch, request, response, *tables) == walks

@@ -84,7 +84,6 @@ void kafka_followers_track(const struct kafka_decoded *request, const struct kaf
 
 /* What the partitions of a Produce response show. */
 struct response {
-
     uint32_t request_frame;
     bool is_uncertain; /* the replication time of some follower is unknown */
     const struct kafka_connection *connection;
@@ -234,7 +233,6 @@ struct kafka_follower_wait kafka_followers_track_produce(const struct kafka_deco
     const struct kafka_exchange *exchange = message->exchange;
     bool was_queued = connection->last_response.frame > exchange->request_frame;
     struct response response = {
-
         .request_frame = exchange->request_frame,
         .connection = connection,
         .at = message->info.at,
