@@ -123,7 +123,6 @@ static void on_entry(void *context, struct kafka_entries *entries)
 
 static void add_pending(struct kafka_totals *totals, const struct kafka_tapped *message, const struct set_context *ctx)
 {
-
     const struct pending pending = {message->pdu->exchange, ctx->set->partition, ctx->produced};
 
     if (pending.exchange == NULL || !pending.exchange->expects_response) {

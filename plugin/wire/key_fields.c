@@ -152,7 +152,6 @@ int64_t kafka_throttle_time(const struct kafka_api *api, int16_t version, const 
 }
 
 struct version_search {
-
     int16_t api_key;
     bool is_match;
     int16_t version;

@@ -85,7 +85,6 @@ void kafka_blocked_track_partition(const struct kafka_decoded *message, const st
 
 static bool is_still_fetched(const struct kafka_decoded *message, const struct kafka_block *block)
 {
-
     const struct kafka_sessions *sessions = message->history->sessions;
     const struct kafka_session_snapshot *session = message->exchange->state->fetch.session;
     int64_t fetch_offset;

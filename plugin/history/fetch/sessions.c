@@ -432,7 +432,6 @@ bool kafka_sessions_fetch_offset(const struct kafka_sessions *sessions, const st
                                  struct kafka_fetch_offsets *requested, const struct kafka_partition *partition,
                                  int64_t *offset)
 {
-
     if (snapshot != NULL && requested == NULL) {
         const struct session_entry *entry = find_entry(sessions, snapshot->session, partition);
         *offset = entry != NULL ? entry->fetch_offset : -1;
@@ -455,7 +454,6 @@ uint32_t kafka_session_find_added_frame(const struct kafka_sessions *sessions,
                                         const struct kafka_session_snapshot *snapshot,
                                         const struct kafka_partition *partition)
 {
-
     const struct session_entry *entry = find_entry(sessions, snapshot->session, partition);
     const struct interval *interval = entry != NULL ? find_interval(entry, snapshot->clock) : NULL;
 

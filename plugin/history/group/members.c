@@ -92,7 +92,6 @@ static void on_request_leaf(void *context, const struct kafka_leaf *leaf)
     struct walk_context *ctx = context;
 
     switch (leaf->field->meaning) {
-
     case KAFKA_MEANING_MEMBER_ID:
         if (ctx->member.length > 0 || ctx->instance.length > 0) {
             (void)add_event(ctx);

@@ -40,7 +40,6 @@ static struct attempt *find_attempt(const struct kafka_history *history, const s
 
 static void apply_response(const struct attempt *attempt)
 {
-
     const struct kafka_ack *ack = kafka_acks_find(attempt->exchange->acks, attempt->partition);
     /* DUPLICATE_SEQUENCE_NUMBER confirms that an earlier attempt was stored. */
     bool is_stored =

@@ -29,7 +29,6 @@ struct kafka_transaction_log {
 struct kafka_transaction_log *kafka_transaction_log_new(wmem_allocator_t *scope,
                                                         const struct kafka_transactions *transactions)
 {
-
     struct kafka_transaction_log *log = wmem_new0(scope, struct kafka_transaction_log);
 
     log->scope = scope;

@@ -106,7 +106,6 @@ static const char *explain_session_timeout(const struct kafka_show *show,
 static const struct kafka_member_event *find_cause(const struct kafka_show *show, const struct kafka_member_ref *ref,
                                                    int64_t code)
 {
-
     const struct kafka_member_event *request = show->state != NULL ? show->state->member_event : NULL;
 
     switch (code) {
