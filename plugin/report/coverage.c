@@ -144,7 +144,7 @@ char **kafka_coverage_warnings(enum kafka_extent extent)
     if (coverage.messages == 0 && kafka_options().use_builtin) {
         g_ptr_array_add(lines, g_strdup("no Kafka messages were read because the built-in dissector is selected; use "
                                         "-o kafka.use_builtin:FALSE"));
-    } else if (coverage.messages == 0) {
+    } else if (coverage.messages == 0 && before_resets.messages == 0) {
         g_ptr_array_add(lines, g_strdup("no Kafka messages were found; check the capture filter, and that "
                                         "kafka.tcp.ports lists the brokers' ports"));
     }

@@ -10,11 +10,17 @@
 /* Limits the lines about single periods, which can differ in the names that they contain. */
 #define MAX_PERIOD_LINES 30
 
-static int compare_without_digits(const void *one, const void *other)
+/* Skips a number unless it is part of a name, such as "orders-2". */
+static const char *skip_number(const char *start, const char *text)
+{
+    return text == start || text[-1] == ' ' ? text + strspn(text, G_CSET_DIGITS ".") : text;
+}
+
+static int compare_without_numbers(const void *one, const void *other)
 {
     for (const char *a = one, *b = other;; a++, b++) {
-        a += strspn(a, G_CSET_DIGITS);
-        b += strspn(b, G_CSET_DIGITS);
+        a = skip_number(one, a);
+        b = skip_number(other, b);
         if (*a != *b || *a == '\0') {
             return *a - *b;
         }
@@ -34,7 +40,7 @@ void kafka_warn(struct kafka_warnings *warnings, const char *format, ...)
     if (warnings->period != NULL) {
         g_string_append_printf(line, " (in %s)", warnings->period);
         if (g_slist_length(warnings->lines) >= MAX_PERIOD_LINES ||
-            g_slist_find_custom(warnings->lines, line->str, compare_without_digits) != NULL) {
+            g_slist_find_custom(warnings->lines, line->str, compare_without_numbers) != NULL) {
             warnings->omitted++;
             g_string_free(line, TRUE);
             return;

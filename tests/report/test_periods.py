@@ -9,10 +9,11 @@ from pathlib import Path
 import pytest
 
 from tests.common.manifest import capture
-from tests.common.messages import heartbeat_request, heartbeat_response, produce_request
+from tests.common.messages import FETCH, heartbeat_request, heartbeat_response, produce_request
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import Batch
 from tests.common.tables import TABLES, pick, run_table, table, z_option
+from tests.common.traffic import Client, Topic, Traffic
 from tests.common.tshark import Tshark, scratch_dir
 
 PERIOD = ["period_first_frame", "period_last_frame", "period_start", "period_end"]
@@ -61,6 +62,27 @@ def test_warnings_are_not_repeated(corrupt: Path) -> None:
     assert omitted == "kafka,topics: omitted 4 similar warnings about later periods"
     assert resets.startswith("kafka,topics: tshark reset its state 4 times")
     assert result.stderr.index(first) < result.stderr.rindex("resetting session")
+
+
+def test_warnings_about_different_names_are_kept(scratch: Path) -> None:
+    traffic = Traffic()
+    for name in "orders-1", "orders-2":
+        client = Client(traffic, topic=Topic(name), by_id=[FETCH])
+        batch = traffic.batch()
+        client.produce(batch, 0)
+        client.fetch(0, batch, 1)
+    period = str(len(traffic.frames) // 2)
+    result = run_table(traffic.write(scratch / "inferred.pcap"), "topics", ["-M", period], check_stderr=False)
+    assert "orders-1" in result.stderr and "orders-2" in result.stderr
+
+
+def test_an_idle_period_is_no_cause_for_advice(scratch: Path) -> None:
+    connection = Connection(Capture())
+    connection.request(heartbeat_request(0))
+    connection.response(heartbeat_response(0))
+    connection.close()
+    result = run_table(connection.capture.write(scratch / "idle.pcap"), "clients", ["-M", "2"], check_stderr=False)
+    assert "reset its state" in result.stderr and "no Kafka messages" not in result.stderr
 
 
 def test_text_names_each_period(scratch: Path) -> None:

@@ -19,7 +19,7 @@ enum {
 
 static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_FRAME] = {"frame", KAFKA_CELL_INTEGER, "Frame of the request", .text = KAFKA_SHOW_ALWAYS},
-    [COLUMN_AGE] = {"age", KAFKA_CELL_SECONDS, "Time until the connection or else the capture ended",
+    [COLUMN_AGE] = {"age", KAFKA_CELL_SECONDS, "Time until the connection or else the capture or period ended",
                     .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_API] = {"api", KAFKA_CELL_STRING, "API name", .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_CLIENT_ID] = {"client_id", KAFKA_CELL_STRING, "Client ID", .text = KAFKA_SHOW_ALWAYS},
