@@ -3,7 +3,11 @@
 
 #include <string.h>
 
+#include "findings/lru.h"
+
 struct kafka_backlog {
+    struct kafka_backlog *next;
+    struct kafka_lru *unnamed; /* shared set of the topic IDs that had no name when an input was processed */
     wmem_allocator_t *scope;
     size_t input_size;
     kafka_backlog_cb *process;
@@ -34,17 +38,26 @@ struct kafka_occurrence kafka_occurrence_of(const struct kafka_event *event)
                                      event->connection, event->exchange};
 }
 
-struct kafka_backlog *kafka_backlog_new(wmem_allocator_t *scope, size_t input_size, kafka_backlog_cb *process,
+struct kafka_backlog *kafka_backlog_new(struct kafka_history *history, size_t input_size, kafka_backlog_cb *process,
                                         void *state)
 {
-    const struct kafka_backlog backlog = {scope, input_size, process, .state = state};
+    struct kafka_backlog *next = history->findings_backlogs;
+    struct kafka_lru *unnamed = next != NULL ? next->unnamed : kafka_lru_new_window(history, 0, KAFKA_LRU_LIMIT);
+    const struct kafka_backlog backlog = {next, unnamed, history->scope, input_size, process, .state = state};
 
-    return wmem_memdup(scope, &backlog, sizeof backlog);
+    history->findings_backlogs = wmem_memdup(history->scope, &backlog, sizeof backlog);
+    return history->findings_backlogs;
 }
 
 static void process_oldest(struct kafka_backlog *backlog)
 {
-    backlog->process(backlog->state, backlog->inputs + backlog->first * backlog->input_size);
+    const void *input = backlog->inputs + backlog->first * backlog->input_size;
+    const struct kafka_partition *partition = ((const struct kafka_occurrence *)input)->wire;
+
+    if (partition != NULL && partition->topic != NULL && kafka_topic_named(partition->topic)->ref.is_id) {
+        (void)kafka_lru_get(backlog->unnamed, &(struct kafka_key){.object = partition->topic});
+    }
+    backlog->process(backlog->state, input);
     backlog->first = (backlog->first + 1) % KAFKA_BACKLOG_SIZE;
     backlog->count--;
 }
@@ -61,10 +74,23 @@ void kafka_backlog_add(struct kafka_backlog *backlog, const void *input)
     memcpy(backlog->inputs + index * backlog->input_size, input, backlog->input_size);
 }
 
-void kafka_backlog_flush(struct kafka_backlog *backlog)
+void kafka_backlogs_flush(const struct kafka_history *history)
 {
-    while (backlog->count > 0) {
-        process_oldest(backlog);
+    for (struct kafka_backlog *backlog = history->findings_backlogs; backlog != NULL; backlog = backlog->next) {
+        while (backlog->count > 0) {
+            process_oldest(backlog);
+        }
+        backlog->first = 0;
     }
-    backlog->first = 0;
+}
+
+uint32_t kafka_backlogs_count_late_names(const struct kafka_history *history)
+{
+    const struct kafka_backlog *backlog = history->findings_backlogs;
+    uint32_t count = 0;
+
+    for (const void *id = NULL; backlog != NULL && (id = kafka_lru_next(backlog->unnamed, id)) != NULL;) {
+        count += kafka_topic_named(kafka_lru_key(id)->object)->ref.is_id ? 0 : 1;
+    }
+    return count;
 }

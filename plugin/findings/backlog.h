@@ -33,14 +33,17 @@ typedef void kafka_backlog_cb(void *state, const void *input);
 
 struct kafka_backlog;
 
-/* Allocates an empty backlog that lives as long as `scope`. */
-struct kafka_backlog *kafka_backlog_new(wmem_allocator_t *scope, size_t input_size, kafka_backlog_cb *process,
+/* Allocates an empty backlog that lives as long as `history`. Each input must start with a struct kafka_occurrence. */
+struct kafka_backlog *kafka_backlog_new(struct kafka_history *history, size_t input_size, kafka_backlog_cb *process,
                                         void *state);
 
 /* Appends a copy of `input`. If the backlog is full, processes the oldest first. */
 void kafka_backlog_add(struct kafka_backlog *backlog, const void *input);
 
-/* Processes all inputs. Call it before reporting. */
-void kafka_backlog_flush(struct kafka_backlog *backlog);
+/* Processes the inputs of all backlogs. kafka_findings_report() calls it before the detectors report. */
+void kafka_backlogs_flush(const struct kafka_history *history);
+
+/* Returns the number of topic IDs whose name was learned only after some of their inputs had been processed. */
+uint32_t kafka_backlogs_count_late_names(const struct kafka_history *history);
 
 #endif

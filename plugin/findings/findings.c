@@ -247,6 +247,7 @@ wmem_array_t *kafka_findings_report(const struct kafka_findings *findings, wmem_
     struct kafka_finding_report report = {scope, findings->history,
                                           wmem_array_new(scope, sizeof(struct kafka_finding *))};
 
+    kafka_backlogs_flush(findings->history);
     collect(findings, false, &report);
     collect(findings, true, &report);
     for (unsigned i = 0; i < wmem_array_get_count(report.findings); i++) {

@@ -98,31 +98,29 @@ static struct kafka_key resolve(struct kafka_key key)
     return key;
 }
 
-/* Looks under the resolved key, and then under the form that the topic may have had before it was linked. */
-static struct entry *find_entry(const struct kafka_lru *map, const struct kafka_key *key,
-                                const struct kafka_key *resolved)
+/* Looks under a resolved key, and then under the forms that identified its topic earlier. */
+static struct entry *find_entry(const struct kafka_lru *map, const struct kafka_key *key)
 {
     struct entry *entry = map->order.tail != NULL ? map->order.tail->data : NULL;
 
-    if (entry == NULL || keys_equal(resolved, &entry->key)) {
+    if (entry == NULL || keys_equal(key, &entry->key)) {
         return entry;
     }
-    entry = wmem_map_lookup(map->entries, resolved);
-    if (entry != NULL) {
-        return entry;
+    entry = wmem_map_lookup(map->entries, key);
+    const struct kafka_topic_forms forms = kafka_topic_forms(entry == NULL ? kafka_key_topic(key) : NULL);
+    for (unsigned i = 1; entry == NULL && i < forms.count; i++) {
+        struct kafka_key other = *key;
+        other.topic = key->topic != NULL ? forms.all[i] : NULL;
+        other.partition = kafka_partition_in(key->partition, forms.all[i]);
+        entry = kafka_key_topic(&other) != NULL ? wmem_map_lookup(map->entries, &other) : NULL;
     }
-    struct kafka_key unlinked = *key;
-    if (kafka_key_topic(key) == kafka_key_topic(resolved)) {
-        unlinked.topic = kafka_topic_other(key->topic);
-        unlinked.partition = kafka_partition_other(key->partition);
-    }
-    return kafka_key_topic(&unlinked) != NULL ? wmem_map_lookup(map->entries, &unlinked) : NULL;
+    return entry;
 }
 
 void *kafka_lru_find(const struct kafka_lru *map, const struct kafka_key *key)
 {
     const struct kafka_key resolved = resolve(*key);
-    struct entry *entry = find_entry(map, key, &resolved);
+    struct entry *entry = find_entry(map, &resolved);
 
     return entry != NULL ? entry->value : NULL;
 }
@@ -147,7 +145,7 @@ void *kafka_lru_get(struct kafka_lru *map, const struct kafka_key *key)
 {
     const struct kafka_key resolved = resolve(*key);
     const struct kafka_topic *topic = kafka_key_topic(&resolved);
-    struct entry *entry = find_entry(map, key, &resolved);
+    struct entry *entry = find_entry(map, &resolved);
 
     if (entry == NULL) {
         return insert(map, &resolved)->value;

@@ -23,7 +23,7 @@ struct kafka_decoded {
     struct kafka_exchange *exchange; /* also NULL if the request was not captured */
     const struct kafka_pdu *pdu;
     const struct kafka_identity *sender; /* of the request; never NULL, and neither is its client */
-    struct kafka_message_info info;      /* api_key is -1 if it is unknown, and body.message NULL if the layout is */
+    struct kafka_message_info info;      /* if they are unknown, api_key is -1 and body.message is NULL */
     bool is_later_pass;                  /* the outcome of Produce requests is known */
     struct kafka_decoded_cache *cache;
 };

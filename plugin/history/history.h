@@ -43,6 +43,7 @@ struct kafka_history {
     wmem_array_t *payload_rules;               /* private to payload/rules.c */
     wmem_map_t *payload_baselines;             /* private to payload/baseline.c */
     struct kafka_findings *findings;           /* NULL unless the detectors run */
+    struct kafka_backlog *findings_backlogs;   /* private to findings/backlog.c */
     uint64_t findings_dropped;                 /* items that a detector forgot or ignored because of a bound */
     struct kafka_unchecked findings_unchecked; /* keys and values that the detectors could not check */
     struct kafka_read_cache *read_cache;       /* borrowed; for the batches of the current packet; may be NULL */

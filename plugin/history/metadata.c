@@ -11,7 +11,7 @@ static void add_name(void *context, const struct kafka_topic_mapping *mapping)
 {
     const struct kafka_decoded *message = context;
 
-    kafka_topics_add_name(message->history->model->topics, mapping, message->info.at.frame);
+    kafka_topics_add_name(message->history->model->topics, mapping, NULL, message->info.at.frame);
 }
 
 void kafka_metadata_track_names(const struct kafka_decoded *message, const struct kafka_body *body)
@@ -22,12 +22,14 @@ void kafka_metadata_track_names(const struct kafka_decoded *message, const struc
         kafka_find_topic_names(body, add_name, (void *)message);
         return;
     }
+    struct kafka_model *model = message->history->model;
+    const char *cluster = contents->cluster_id.length > 0 ? kafka_model_intern(model, contents->cluster_id) : NULL;
     for (uint32_t i = 0; contents->result != KAFKA_WALK_MALFORMED && i < kafka_list_count(contents->topics); i++) {
         const struct kafka_topic_status *topic = wmem_array_index(contents->topics, i);
         const struct kafka_topic_mapping mapping = {topic->id, (const char *)topic->name.bytes, topic->name.length};
         if (topic->id != NULL && !kafka_topic_id_is_reserved(topic->id) &&
             kafka_is_valid_topic_name(mapping.name, mapping.name_length)) {
-            add_name((void *)message, &mapping);
+            kafka_topics_add_name(model->topics, &mapping, cluster, message->info.at.frame);
         }
     }
 }
@@ -123,9 +125,17 @@ static int32_t find_leader(const struct kafka_decoded *response, const struct ka
 {
     const struct kafka_leadership *leadership = kafka_partition_leadership(partition);
     bool is_reliable = leadership->recipient != NULL && leadership->recipient->id == response->sender->client->id &&
-                       !leadership->is_disputed && kafka_list_count(kafka_topic_ids_of(partition->topic)) <= 1 &&
+                       !leadership->is_disputed &&
                        kafka_time_between(&leadership->received, &response->info.at.time) <= LEADER_TTL;
 
+    /* The name may be in use in several clusters. */
+    const struct kafka_partition_forms forms = kafka_partition_forms(partition);
+    for (unsigned i = 0; i < forms.count; i++) {
+        const struct kafka_leadership *other = forms.all[i]->leadership;
+        if (other != NULL && other->recipient != NULL && other->leader != leadership->leader) {
+            return -1;
+        }
+    }
     return is_reliable ? leadership->leader : -1;
 }
 

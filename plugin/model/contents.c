@@ -5,6 +5,9 @@
 #include "model/groups.h"
 #include "model/partitions.h"
 
+/* Bounds the memory for one message. If it has more partitions, it counts as truncated. */
+#define MAX_ITEMS (1U << 20)
+
 struct reader {
     struct kafka_contents *contents;
     wmem_allocator_t *pool;
@@ -12,6 +15,8 @@ struct reader {
     const struct kafka_cursor *bytes;
     bool is_request;
     uint32_t capacity; /* of contents->items */
+    bool is_full;
+    struct kafka_item unused; /* takes the values that belong to no stored partition */
     /* The latest values: */
     struct kafka_topic_ref topic;
     struct kafka_group *group;
@@ -42,6 +47,11 @@ static void add_item(struct reader *reader, const struct kafka_leaf *leaf)
 {
     struct kafka_contents *contents = reader->contents;
 
+    if (contents->item_count == MAX_ITEMS) {
+        reader->is_full = true;
+        reader->item = &reader->unused;
+        return;
+    }
     if (contents->item_count == reader->capacity) {
         reader->capacity = MAX(2 * reader->capacity, 1);
         contents->items = wmem_realloc(reader->pool, contents->items, reader->capacity * sizeof *contents->items);
@@ -316,14 +326,17 @@ static void on_problem(void *context, const struct kafka_problem *problem)
 void kafka_contents_read(struct kafka_contents *contents, wmem_allocator_t *pool, struct kafka_model *model,
                          const struct kafka_body *body, bool is_request)
 {
-    struct kafka_item unused = {0}; /* takes the values that precede the first partition */
-    struct reader reader = {contents, pool, model, &body->cursor, is_request, .item = &unused, .broker.id = -1};
+    struct reader reader = {contents, pool, model, &body->cursor, is_request, .broker.id = -1};
     struct kafka_visitor visitor = kafka_noop_visitor;
     struct kafka_cursor cursor = body->cursor;
 
     *contents = (struct kafka_contents){.fetch.replica = -1};
+    reader.item = &reader.unused;
     visitor.leaf = on_leaf;
     visitor.array_begin = on_array_begin;
     visitor.problem = on_problem;
     contents->result = kafka_walk(&cursor, body->message, body->version, &visitor, &reader);
+    if (reader.is_full && contents->result == KAFKA_WALK_COMPLETE) {
+        contents->result = KAFKA_WALK_TRUNCATED;
+    }
 }

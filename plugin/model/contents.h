@@ -82,7 +82,7 @@ struct kafka_contents {
     enum kafka_walk_result result;
     bool has_failed; /* see kafka_body_valid_end(); no other member is reliable then */
     bool has_errors; /* some error code is not 0 */
-    bool has_error;  /* the first error code, `error`, precedes all partitions */
+    bool has_error;  /* the first error code, `error`, precedes all partitions; in Metadata, it is the first topic's */
     int16_t error;
     bool forbids_auto_create;     /* of a Metadata request */
     struct kafka_name cluster_id; /* of a Metadata response */

@@ -15,11 +15,17 @@ struct kafka_partition_log {
 const struct kafka_leadership *kafka_partition_leadership(const struct kafka_partition *partition)
 {
     static const struct kafka_leadership unknown = {.leader = KAFKA_LEADER_UNKNOWN, .epoch = -1};
-    const struct kafka_partition *other = kafka_partition_other(partition);
-    const struct kafka_leadership *own = partition->leadership != NULL ? partition->leadership : &unknown;
+    const struct kafka_partition_forms forms = kafka_partition_forms(partition);
+    const struct kafka_leadership *latest = partition->leadership != NULL ? partition->leadership : &unknown;
 
-    return other != NULL && other->leadership != NULL && other->leadership->frame > own->frame ? other->leadership
-                                                                                               : own;
+    for (unsigned i = 1; i < forms.count; i++) {
+        const struct kafka_leadership *other = forms.all[i]->leadership;
+        if (other != NULL && other->frame > latest->frame &&
+            other->frame >= kafka_topic_first_frame(partition->topic)) {
+            latest = other;
+        }
+    }
+    return latest;
 }
 
 static int compare_ids(const void *a, const void *b)
@@ -66,19 +72,24 @@ struct kafka_leadership *kafka_partition_update(const struct kafka_model *model,
     *current = previous;
     current->frame = now->frame;
     current->is_disputed |= is_new_leader && previous.recipient != NULL;
-    /* Under a name, a lower epoch may also be that of a recreated topic. */
-    if (partition->topic->ref.is_id && update->epoch >= 0 && update->epoch < previous.epoch) {
+    /* If either epoch came with a name, the lower one may also be that of a recreated topic. */
+    if (previous.epoch_topic == partition->topic && partition->topic->ref.is_id && update->epoch >= 0 &&
+        update->epoch < previous.epoch) {
         return current;
     }
     if (has_leader) {
         current->leader = update->leader;
-        current->epoch = update->epoch >= 0 || is_new_leader ? update->epoch : previous.epoch;
+        if (update->epoch >= 0 || is_new_leader) {
+            current->epoch = update->epoch;
+            current->epoch_topic = partition->topic;
+        }
     }
     if (update->isr != NULL) {
         set_isr(model->scope, current, update);
         current->isr_frame = now->frame;
     }
     if (is_new_leader) {
+        current->leader_frame = now->frame;
         event.kind = KAFKA_EVENT_LEADER_CHANGED;
         kafka_events_publish(model, &event);
     }
@@ -132,14 +143,16 @@ static struct kafka_log_offset own_watermark(const struct kafka_partition *parti
 struct kafka_log_offset kafka_partition_watermark(const struct kafka_partition *partition, uint32_t frame)
 {
     const struct kafka_topic *topic = partition->topic;
-    wmem_array_t *ids = kafka_topic_ids_of(kafka_topic_named(topic));
+    wmem_array_t *ids = kafka_topic_ids_of(topic);
     const struct kafka_topic *source = NULL; /* the ID that links the forms */
     struct kafka_log_offset linked = {0};
 
     if (topic != NULL && topic->ref.is_id) {
-        if (kafka_list_count(ids) == 1) {
+        const struct kafka_topic *name = kafka_topic_named(topic);
+        if (name != topic && (kafka_topic_resolve(name) == topic || kafka_topic_inferred_frame(topic) != 0)) {
+            const struct kafka_log_offset found = own_watermark(kafka_partition_in(partition, name), frame);
             source = topic;
-            linked = own_watermark(kafka_partition_other(partition), frame);
+            linked = found.frame >= kafka_topic_first_frame(topic) ? found : linked;
         }
     } else if (kafka_list_count(ids) > MAX_IDS) {
         return linked;
@@ -163,17 +176,21 @@ struct kafka_log_offset kafka_partition_watermark(const struct kafka_partition *
 
 struct kafka_log_offset kafka_partition_log_end(const struct kafka_partition *partition)
 {
-    const struct kafka_partition *forms[] = {partition, kafka_partition_other(partition)};
+    const struct kafka_partition_forms forms = kafka_partition_forms(partition);
     const struct kafka_log_offset watermark = kafka_partition_watermark(partition, UINT32_MAX);
     struct kafka_log_offset written = {0};
 
-    for (size_t i = 0; i < G_N_ELEMENTS(forms); i++) {
-        if (forms[i] != NULL && forms[i]->log != NULL) {
-            written = later(written, forms[i]->log->written);
+    for (unsigned i = 0; i < forms.count; i++) {
+        if (forms.all[i]->log != NULL) {
+            written = later(written, forms.all[i]->log->written);
         }
     }
+    /* A new leader may have truncated the log. */
+    uint32_t valid_after =
+        MAX(kafka_partition_leadership(partition)->leader_frame, kafka_topic_first_frame(partition->topic));
     /* With acks=1, the high watermark trails the acknowledged offsets. */
-    return written.frame != 0 && written.offset > watermark.offset ? written : watermark;
+    return written.frame > valid_after && (watermark.frame == 0 || written.offset > watermark.offset) ? written
+                                                                                                      : watermark;
 }
 
 struct kafka_log_offset kafka_partition_lag(const struct kafka_partition *partition, int64_t committed, uint32_t frame)

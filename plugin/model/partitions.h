@@ -17,8 +17,10 @@ struct kafka_leadership {
     int32_t epoch;      /* leader epoch; -1 if unknown */
     const int32_t *isr; /* broker IDs in ascending order, including the leader; NULL if unknown */
     uint32_t isr_count;
-    uint32_t isr_frame; /* latest frame that listed the ISR; 0 if it is unknown */
-    uint32_t frame;     /* of the latest update; 0 if nothing is known */
+    const struct kafka_topic *epoch_topic; /* the form of the topic that `epoch` came with */
+    uint32_t leader_frame;                 /* of the latest change of leader; 0 if none was seen */
+    uint32_t isr_frame;                    /* latest frame that listed the ISR; 0 if it is unknown */
+    uint32_t frame;                        /* of the latest update; 0 if nothing is known */
     /* For identifying brokers as the leaders of partitions (history/metadata.c): */
     const struct kafka_client *recipient; /* NULL if addresses suffice */
     nstime_t received;
@@ -35,7 +37,8 @@ struct kafka_leadership_update {
 
 /*
  * Applies an update and publishes the changes. Under a topic ID, an update with an older leader epoch is stale and
- * ignored. Returns the partition's own state. First pass only.
+ * ignored. Under a name, it cannot be told from a recreated topic and is applied. Returns the partition's own state.
+ * First pass only.
  */
 struct kafka_leadership *kafka_partition_update(const struct kafka_model *model, struct kafka_partition *partition,
                                                 const struct kafka_leadership_update *update,

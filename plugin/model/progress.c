@@ -25,9 +25,8 @@ static gboolean keys_equal(const void *a, const void *b)
 static struct kafka_progress *find(const struct kafka_model *model, const void *holder,
                                    const struct kafka_partition *partition)
 {
-    struct entry *entry = model->progress != NULL && partition != NULL
-                              ? wmem_map_lookup(model->progress, &(struct key){holder, partition})
-                              : NULL;
+    struct entry *entry =
+        model->progress != NULL ? wmem_map_lookup(model->progress, &(struct key){holder, partition}) : NULL;
 
     return entry != NULL ? &entry->progress : NULL;
 }
@@ -49,22 +48,22 @@ struct kafka_progress *kafka_progress_ensure(struct kafka_model *model, const vo
     return &entry->progress;
 }
 
-static void keep_later(struct kafka_mark *mark, const struct kafka_mark *other)
+static void keep_later(struct kafka_mark *mark, const struct kafka_mark *other, uint32_t first_frame)
 {
-    if (other->at.frame > mark->at.frame) {
+    if (other->at.frame > mark->at.frame && other->at.frame >= first_frame) {
         *mark = *other;
     }
 }
 
-/* `part` may be NULL. */
-static void add(struct kafka_progress *sum, const struct kafka_progress *part)
+/* `part` may be NULL. Its offsets from before `first_frame` are ignored. */
+static void add(struct kafka_progress *sum, const struct kafka_progress *part, uint32_t first_frame)
 {
     if (part == NULL) {
         return;
     }
-    keep_later(&sum->position, &part->position);
-    keep_later(&sum->written, &part->written);
-    keep_later(&sum->committed, &part->committed);
+    keep_later(&sum->position, &part->position, first_frame);
+    keep_later(&sum->written, &part->written, first_frame);
+    keep_later(&sum->committed, &part->committed, first_frame);
     if (part->client_frame > sum->client_frame) {
         sum->client = part->client;
         sum->client_frame = part->client_frame;
@@ -84,10 +83,12 @@ static void add(struct kafka_progress *sum, const struct kafka_progress *part)
 static struct kafka_progress combine_forms(const struct kafka_model *model, const void *holder,
                                            const struct kafka_partition *partition)
 {
+    const struct kafka_partition_forms forms = kafka_partition_forms(partition);
     struct kafka_progress sum = {0};
 
-    add(&sum, find(model, holder, partition));
-    add(&sum, find(model, holder, kafka_partition_other(partition)));
+    for (unsigned i = 0; i < forms.count; i++) {
+        add(&sum, find(model, holder, forms.all[i]), i > 0 ? kafka_topic_first_frame(partition->topic) : 0);
+    }
     return sum;
 }
 

@@ -10,6 +10,9 @@
 /* Slots of the cache that spares most partition lookups the hash function. */
 #define RECENT_PARTITIONS 1024
 
+/* Only this many of a name's newest IDs are considered. */
+#define MAX_IDS 32
+
 struct kafka_topics {
     wmem_allocator_t *scope;
     struct kafka_topic_ids *ids;
@@ -24,7 +27,9 @@ struct kafka_topic_link {
     wmem_array_t *ids; /* of a name */
     /* Of an ID: */
     const struct kafka_topic *name; /* NULL if unknown */
-    uint32_t inferred_frame;
+    const char *cluster;            /* NULL if unknown */
+    uint32_t frame;                 /* that supplied the name, or 0 */
+    bool is_inferred;
     uint64_t generation; /* kafka_topic_ids_generation() when they were looked up */
 };
 
@@ -119,7 +124,8 @@ static const struct kafka_topic *update_link(const struct kafka_topic *id)
         kafka_list_add(&name->link->ids, topics->scope, (const void *)&id, sizeof(struct kafka_topic *));
     }
     link->name = name;
-    link->inferred_frame = known != NULL && known->is_inferred ? known->frame : 0;
+    link->frame = known != NULL ? known->frame : 0;
+    link->is_inferred = known != NULL && known->is_inferred;
     link->generation = generation;
     return name;
 }
@@ -137,10 +143,15 @@ const struct kafka_topic *kafka_topic_intern(struct kafka_topics *topics, const 
     return topics->latest;
 }
 
-void kafka_topics_add_name(struct kafka_topics *topics, const struct kafka_topic_mapping *mapping, uint32_t frame)
+void kafka_topics_add_name(struct kafka_topics *topics, const struct kafka_topic_mapping *mapping, const char *cluster,
+                           uint32_t frame)
 {
     kafka_topic_ids_add(topics->ids, mapping, frame);
-    (void)kafka_topic_intern(topics, &(struct kafka_topic_ref){mapping->id, KAFKA_UUID_SIZE, true});
+    const struct kafka_topic *id =
+        kafka_topic_intern(topics, &(struct kafka_topic_ref){mapping->id, KAFKA_UUID_SIZE, true});
+    if (id->link->cluster == NULL) {
+        id->link->cluster = cluster;
+    }
 }
 
 void kafka_topics_infer_name(struct kafka_topics *topics, const struct kafka_topic *id,
@@ -159,7 +170,7 @@ const struct kafka_topic *kafka_topic_named(const struct kafka_topic *topic)
 
 uint32_t kafka_topic_inferred_frame(const struct kafka_topic *topic)
 {
-    return topic != NULL && update_link(topic) != NULL ? topic->link->inferred_frame : 0;
+    return topic != NULL && update_link(topic) != NULL && topic->link->is_inferred ? topic->link->frame : 0;
 }
 
 wmem_array_t *kafka_topic_ids_of(const struct kafka_topic *name)
@@ -167,29 +178,94 @@ wmem_array_t *kafka_topic_ids_of(const struct kafka_topic *name)
     return name != NULL ? name->link->ids : NULL;
 }
 
-const struct kafka_topic *kafka_topic_other(const struct kafka_topic *topic)
+/* Iterates over the IDs that still have this name, newest first. `position` starts at 0. Returns NULL at the end. */
+static const struct kafka_topic *next_id(const struct kafka_topic *name, uint32_t *position)
 {
-    const struct kafka_topic *name = kafka_topic_named(topic);
     wmem_array_t *ids = kafka_topic_ids_of(name);
 
-    if (ids == NULL) {
-        return NULL;
+    while (*position < MIN(kafka_list_count(ids), MAX_IDS)) {
+        const struct kafka_topic *id =
+            *(const struct kafka_topic **)wmem_array_index(ids, kafka_list_count(ids) - ++*position);
+        if (update_link(id) == name) {
+            return id;
+        }
     }
-    const struct kafka_topic *newest = *(const struct kafka_topic **)wmem_array_index(ids, kafka_list_count(ids) - 1);
-    if (topic == name) {
-        return update_link(newest) == name ? newest : NULL;
+    return NULL;
+}
+
+static bool may_share_cluster(const struct kafka_topic *one, const struct kafka_topic *other)
+{
+    return one->link->cluster == NULL || other->link->cluster == NULL || one->link->cluster == other->link->cluster;
+}
+
+static struct kafka_topic_forms forms_of_name(const struct kafka_topic *name)
+{
+    struct kafka_topic_forms forms = {1, {name}};
+    uint32_t position = 0;
+
+    for (const struct kafka_topic *id; forms.count < KAFKA_MAX_FORMS && (id = next_id(name, &position)) != NULL;) {
+        bool is_replaced = false;
+        for (unsigned i = 1; i < forms.count; i++) {
+            is_replaced = is_replaced || may_share_cluster(id, forms.all[i]);
+        }
+        if (!is_replaced) {
+            forms.all[forms.count++] = id;
+        }
     }
-    return topic == newest ? name : NULL;
+    return forms;
+}
+
+static bool has_form(const struct kafka_topic_forms *forms, const struct kafka_topic *topic)
+{
+    for (unsigned i = 0; i < forms->count; i++) {
+        if (forms->all[i] == topic) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct kafka_topic_forms kafka_topic_forms(const struct kafka_topic *topic)
+{
+    if (topic == NULL) {
+        return (struct kafka_topic_forms){0};
+    }
+    const struct kafka_topic *name = kafka_topic_named(topic);
+    const struct kafka_topic_forms forms = forms_of_name(name);
+    return topic == name ? forms : (struct kafka_topic_forms){has_form(&forms, topic) ? 2 : 1, {topic, name}};
+}
+
+const struct kafka_topic *kafka_topic_predecessor(const struct kafka_topic *topic)
+{
+    const struct kafka_topic *name = kafka_topic_named(topic);
+    bool is_older = false;
+    uint32_t position = 0;
+
+    for (const struct kafka_topic *id; (id = next_id(name, &position)) != NULL;) {
+        if (is_older && id != topic && may_share_cluster(id, topic)) {
+            return id;
+        }
+        is_older = is_older || id == topic;
+    }
+    return NULL;
+}
+
+uint32_t kafka_topic_first_frame(const struct kafka_topic *topic)
+{
+    return kafka_topic_predecessor(topic) != NULL ? topic->link->frame : 0;
 }
 
 const struct kafka_topic *kafka_topic_resolve(const struct kafka_topic *topic)
 {
-    const struct kafka_topic *id = topic != NULL && topic->ref.is_id ? topic : kafka_topic_other(topic);
-
-    if (id == NULL) {
+    if (topic == NULL) {
+        return NULL;
+    }
+    const struct kafka_topic *name = kafka_topic_named(topic);
+    const struct kafka_topic_forms forms = forms_of_name(name);
+    if (forms.count == 1 || !has_form(&forms, topic)) {
         return topic;
     }
-    return kafka_topic_inferred_frame(id) != 0 ? id->link->name : id;
+    return forms.count > 2 || forms.all[1]->link->is_inferred ? name : forms.all[1];
 }
 
 static struct kafka_partition *find_partition(struct kafka_topics *topics, const struct kafka_partition *key)
@@ -237,9 +313,18 @@ const struct kafka_partition *kafka_partition_resolve(const struct kafka_partiti
                : kafka_partition_get(topic->link->topics, topic, partition->index);
 }
 
-struct kafka_partition *kafka_partition_other(const struct kafka_partition *partition)
+struct kafka_partition_forms kafka_partition_forms(const struct kafka_partition *partition)
 {
-    return partition != NULL ? kafka_partition_in(partition, kafka_topic_other(partition->topic)) : NULL;
+    const struct kafka_topic_forms topics = kafka_topic_forms(partition != NULL ? partition->topic : NULL);
+    struct kafka_partition_forms forms = {0};
+
+    for (unsigned i = 0; i < topics.count; i++) {
+        struct kafka_partition *form = kafka_partition_in(partition, topics.all[i]);
+        if (form != NULL) {
+            forms.all[forms.count++] = form;
+        }
+    }
+    return forms;
 }
 
 unsigned kafka_producer_partition_hash(const void *key)

@@ -6,11 +6,11 @@
  * right key for matching a response to its request. Once a name is learned for an ID, the two forms are linked:
  *
  * - kafka_topic_resolve() gives the object that identifies the topic. That is the ID, so a recreated topic is a new
- *   object, and a name stands for its newest ID. An inferred name can be withdrawn, so there the ID stands for
- *   the name.
- * - kafka_topic_other() gives the form under which state may have been stored before the link.
+ *   object, and a name stands for its newest ID. However, an ID stands for its name if the name is inferred, since it
+ *   can be withdrawn, or is in use in several clusters, since a message with a name does not say which it means.
+ * - kafka_topic_forms() gives all forms under which its state may be stored.
  *
- * The functions that take a topic or a partition accept NULL, and then return NULL or false.
+ * The functions that take a topic or a partition accept NULL, and then return NULL, false or nothing.
  */
 #ifndef KAFKA_MODEL_TOPICS_H
 #define KAFKA_MODEL_TOPICS_H
@@ -23,7 +23,7 @@ struct kafka_topic {
     struct kafka_topic_link *link; /* private */
 };
 
-/* Read the state with the functions in partitions.h, which also consider the topic's other form. */
+/* Read the state with the functions in partitions.h, which also consider the topic's other forms. */
 struct kafka_partition {
     const struct kafka_topic *topic; /* NULL if the message names none */
     int32_t index;                   /* negative if the message names none */
@@ -37,8 +37,12 @@ struct kafka_topics;
 /* Allocates empty state that lives as long as `scope`. Borrows `ids`. */
 struct kafka_topics *kafka_topics_new(wmem_allocator_t *scope, struct kafka_topic_ids *ids);
 
-/* These update the names in topic_ids.h and link the two forms. First pass only. */
-void kafka_topics_add_name(struct kafka_topics *topics, const struct kafka_topic_mapping *mapping, uint32_t frame);
+/*
+ * These update the names in topic_ids.h and link the two forms. `cluster` is an interned cluster ID, or NULL if it is
+ * unknown. First pass only.
+ */
+void kafka_topics_add_name(struct kafka_topics *topics, const struct kafka_topic_mapping *mapping, const char *cluster,
+                           uint32_t frame);
 void kafka_topics_infer_name(struct kafka_topics *topics, const struct kafka_topic *id,
                              const struct kafka_topic_ref *name, uint32_t frame);
 
@@ -48,8 +52,21 @@ const struct kafka_topic *kafka_topic_intern(struct kafka_topics *topics, const 
 /* Returns the topic's identity, given the names known so far. */
 const struct kafka_topic *kafka_topic_resolve(const struct kafka_topic *topic);
 
-/* Returns the newest ID of a name, or the name of an ID that is its newest. NULL if there is no such link. */
-const struct kafka_topic *kafka_topic_other(const struct kafka_topic *topic);
+#define KAFKA_MAX_FORMS 8
+
+struct kafka_topic_forms {
+    unsigned count;
+    const struct kafka_topic *all[KAFKA_MAX_FORMS];
+};
+
+/* Returns `topic` itself, followed by the newest ID of a name in each cluster, or by the name of such an ID. */
+struct kafka_topic_forms kafka_topic_forms(const struct kafka_topic *topic);
+
+/* Returns the ID that the name of `topic` had before the topic was recreated, or NULL. */
+const struct kafka_topic *kafka_topic_predecessor(const struct kafka_topic *topic);
+
+/* Returns the frame that named a recreated topic, otherwise 0. Older state under the name is its predecessor's. */
+uint32_t kafka_topic_first_frame(const struct kafka_topic *topic);
 
 /* Returns the form to show: the name if that is known by now, otherwise `topic`. */
 const struct kafka_topic *kafka_topic_named(const struct kafka_topic *topic);
@@ -63,11 +80,6 @@ uint32_t kafka_topic_inferred_frame(const struct kafka_topic *topic);
  */
 wmem_array_t *kafka_topic_ids_of(const struct kafka_topic *name);
 
-static inline bool kafka_topics_equal(const struct kafka_topic *one, const struct kafka_topic *other)
-{
-    return one == other || kafka_topic_resolve(one) == kafka_topic_resolve(other);
-}
-
 /* These return a partition, adding it if needed; never NULL. `topic` may be NULL. */
 struct kafka_partition *kafka_partition_get(struct kafka_topics *topics, const struct kafka_topic *topic,
                                             int32_t index);
@@ -76,9 +88,14 @@ struct kafka_partition *kafka_partition_intern(struct kafka_topics *topics, cons
 /* Returns the partition with the same index in `topic`, or NULL if there is no such object yet. */
 struct kafka_partition *kafka_partition_in(const struct kafka_partition *partition, const struct kafka_topic *topic);
 
-/* Like kafka_topic_resolve() and kafka_topic_other(). The latter returns NULL if that form was never interned. */
+struct kafka_partition_forms {
+    unsigned count;
+    struct kafka_partition *all[KAFKA_MAX_FORMS];
+};
+
+/* Like kafka_topic_resolve() and kafka_topic_forms(). The latter omits the forms that were never interned. */
 const struct kafka_partition *kafka_partition_resolve(const struct kafka_partition *partition);
-struct kafka_partition *kafka_partition_other(const struct kafka_partition *partition);
+struct kafka_partition_forms kafka_partition_forms(const struct kafka_partition *partition);
 
 static inline bool kafka_partitions_equal(const struct kafka_partition *one, const struct kafka_partition *other)
 {

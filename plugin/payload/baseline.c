@@ -30,8 +30,9 @@ struct kafka_payload_baseline *kafka_baseline_get(const struct kafka_payload_inp
     }
     const struct kafka_topic *topic = kafka_topic_resolve(kafka_topic_intern(history->model->topics, &input->topic));
     struct kafka_payload_baseline *parts = wmem_map_lookup(history->payload_baselines, topic);
-    if (parts == NULL && kafka_topic_other(topic) != NULL) {
-        parts = wmem_map_lookup(history->payload_baselines, kafka_topic_other(topic));
+    const struct kafka_topic_forms forms = kafka_topic_forms(topic);
+    for (unsigned i = 1; parts == NULL && i < forms.count; i++) {
+        parts = wmem_map_lookup(history->payload_baselines, forms.all[i]);
     }
     if (parts == NULL) {
         parts = wmem_alloc0(history->scope, (KAFKA_PART_VALUE + 1) * sizeof *parts);

@@ -361,9 +361,14 @@ class Variant:
 def variant(style: str, timing: str) -> Variant:
     traffic = Traffic()
     admin = Client(traffic, "admin", broker=99, address="10.0.0.99")
+    mirror = Client(traffic, "mirror", broker=98, address="10.0.0.98")
     frames, named = {}, {}
 
     def describe(name: str, now: str) -> None:
+        if timing == "two clusters" and now != "end":
+            client, incarnation, cluster = (admin, 0, "cluster") if now == "early" else (mirror, 1, "standby")
+            client.on(Topic(name, incarnation)).metadata(cluster_id=cluster, has_id=True)
+            return
         admin.on(Topic(name if now == timing else "_" * len(name))).metadata(has_id=True)
         if now == timing:
             named[name] = len(traffic.frames)
@@ -458,6 +463,13 @@ def test_findings(name: str, style: str, timing: str) -> None:
 
 
 @pytest.mark.parametrize("style", STYLES)
+def test_the_same_name_in_another_cluster_changes_no_finding(style: str) -> None:
+    for name in INCIDENTS:
+        early, shared = (findings(name, style, timing, 1) for timing in ("early", "two clusters"))
+        assert [row["summary"] for row in shared] == [row["summary"] for row in early]
+
+
+@pytest.mark.parametrize("style", STYLES)
 def test_a_missing_name_causes_no_other_kind_of_finding(style: str) -> None:
     for name, each in INCIDENTS.items():
         assert {row["kind"] for row in findings(name, style, "never", 1)} <= {each.kind}, name
@@ -525,3 +537,30 @@ def test_a_recreated_topic_is_another_topic(scratch: Path, name: str, timing: st
     rows = [row for row in table(path, "topics", check_stderr=False) if row["api"] == "Fetch"]
     assert sum(row["records"] for row in rows) == 15
     assert {pick(row, "topic", "refetched") for row in rows} == {(name, 0), (None if timing == "never" else name, 0)}
+
+
+def test_the_lag_of_a_deleted_topic_is_reported_separately(scratch: Path) -> None:
+    traffic = Traffic()
+    consumer = Client(traffic, by_id=ID_VERSIONS)
+    for incarnation, rate in enumerate([200, 100]):
+        consumer.on(Topic("orders", incarnation)).metadata(has_id=True)
+        for i in range(60):
+            traffic.wait(1000)
+            consumer.fetch(i, traffic.batch(1, i), (rate + 1) * i + 100)
+            consumer.commit(i + 1)
+    rows = table(traffic.write(scratch / "deleted.pcap"), "findings")
+    assert sorted(pick(row, "kind", "count") for row in rows) == [("lag-growing", 5999), ("lag-growing", 11899)]
+    assert all("on orders-0 grew" in row["summary"] for row in rows)
+
+
+@pytest.mark.parametrize(("fetches", "is_too_late"), [(16382, False), (16383, True)])
+def test_a_name_that_comes_too_late_is_reported(scratch: Path, fetches: int, is_too_late: bool) -> None:
+    traffic = Traffic()
+    consumer = Client(traffic, by_id=[FETCH])
+    consumer.fetch(0, partition=1)
+    for _ in range(fetches + 1):
+        consumer.fetch(500, watermark=500)
+    consumer.metadata(has_id=True)
+    result = run_table(traffic.write(scratch / "late.pcap"), "findings", (), "text", check_stderr=False)
+    assert ("gaps: 1 late topic name" in result.text) == is_too_late
+    assert ("1 topic name arrived too late" in result.stderr) == is_too_late

@@ -39,7 +39,7 @@ static void *create(struct kafka_history *history)
 {
     struct state *state = wmem_new0(history->scope, struct state);
 
-    state->backlog = kafka_backlog_new(history->scope, sizeof(struct input), process, state);
+    state->backlog = kafka_backlog_new(history, sizeof(struct input), process, state);
     state->topics = kafka_lru_new(history, sizeof(struct failures), KAFKA_LRU_LIMIT);
     return state;
 }
@@ -60,7 +60,6 @@ static void report_findings(const void *context, struct kafka_finding_report *re
 {
     const struct state *state = context;
 
-    kafka_backlog_flush(state->backlog);
     for (const struct failures *failures = NULL; (failures = kafka_lru_next(state->topics, failures)) != NULL;) {
         const struct kafka_tally *tally = &failures->tally;
         if (!failures->is_certain && kafka_evidence_duration(&tally->evidence) < MIN_TRANSACTIONAL_DURATION) {

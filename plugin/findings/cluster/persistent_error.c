@@ -132,7 +132,7 @@ static void *create(struct kafka_history *history)
 {
     struct state *state = wmem_new0(history->scope, struct state);
 
-    state->backlog = kafka_backlog_new(history->scope, sizeof(struct input), process, state);
+    state->backlog = kafka_backlog_new(history, sizeof(struct input), process, state);
     state->series = kafka_lru_new(history, sizeof(struct series), KAFKA_LRU_LIMIT);
     return state;
 }
@@ -156,7 +156,6 @@ static void report_findings(const void *context, struct kafka_finding_report *re
 {
     const struct state *state = context;
 
-    kafka_backlog_flush(state->backlog);
     for (const struct series *series = NULL; (series = kafka_lru_next(state->series, series)) != NULL;) {
         if (!series->is_persistent) {
             continue;

@@ -10,7 +10,7 @@
 
 struct state {
     struct kafka_backlog *backlog;
-    struct kafka_lru *groups;
+    struct kafka_lru *groups;     /* by group; also by group and deleted topic */
     struct kafka_lru *partitions; /* by group and partition */
 };
 
@@ -40,6 +40,30 @@ static void add(int64_t *total, int64_t change)
     *total = CLAMP(*total + change, -MAX_OFFSET, MAX_OFFSET);
 }
 
+/* When a topic has been recreated, the lag on the deleted one is gone. The trend so far is reported on its own. */
+static void forget_predecessor(const struct state *state, struct group *group, struct kafka_key key)
+{
+    key.partition =
+        kafka_partition_in(key.partition, kafka_topic_predecessor(kafka_topic_resolve(key.partition->topic)));
+    struct partition *deleted = key.partition != NULL ? kafka_lru_find(state->partitions, &key) : NULL;
+
+    if (deleted == NULL) {
+        return;
+    }
+    const struct kafka_key ended = {.group = key.group, .topic = key.partition->topic};
+    if (kafka_lru_add(state->groups, &ended)) {
+        *(struct group *)kafka_lru_get(state->groups, &ended) = *group;
+    }
+    group->trend = (struct kafka_trend){0};
+
+    add(&group->lag, -deleted->latest.lag);
+    group->partitions -= MIN(group->partitions, 1);
+    if (group->worst.request == deleted->latest.request) {
+        group->worst.lag = 0;
+    }
+    kafka_lru_remove(state->partitions, deleted);
+}
+
 static void track_partition(const struct state *state, struct group *group, struct commit commit,
                             struct kafka_lag_sample *sample)
 {
@@ -48,8 +72,9 @@ static void track_partition(const struct state *state, struct group *group, stru
     const struct commit *previous = &partition->latest;
     int64_t assumed = 0;
 
-    /* Neither the backlog of a new partition nor a rewind is growth. */
+    /* Neither the initial lag of a new partition nor a rewind is growth. */
     if (previous->request == NULL) {
+        forget_predecessor(state, group, key);
         group->partitions++;
     } else if (commit.request->offset >= previous->request->offset) {
         add(&sample->growth, commit.lag - previous->lag);
@@ -96,7 +121,7 @@ static void *create(struct kafka_history *history)
 {
     struct state *state = wmem_new0(history->scope, struct state);
 
-    state->backlog = kafka_backlog_new(history->scope, sizeof(struct kafka_occurrence), process, state);
+    state->backlog = kafka_backlog_new(history, sizeof(struct kafka_occurrence), process, state);
     state->groups = kafka_lru_new(history, sizeof(struct group), MAX_GROUPS);
     state->partitions = kafka_lru_new(history, sizeof(struct partition), KAFKA_LRU_LIMIT);
     return state;
@@ -150,7 +175,6 @@ static void report_findings(const void *context, struct kafka_finding_report *re
 {
     const struct state *state = context;
 
-    kafka_backlog_flush(state->backlog);
     for (const struct group *group = NULL; (group = kafka_lru_next(state->groups, group)) != NULL;) {
         const struct kafka_lag_sample *start = kafka_trend_find_rise(&group->trend);
         if (start != NULL) {

@@ -131,7 +131,7 @@ static void *create(struct kafka_history *history)
 {
     struct state *state = wmem_new0(history->scope, struct state);
 
-    state->backlog = kafka_backlog_new(history->scope, sizeof(struct input), process, state);
+    state->backlog = kafka_backlog_new(history, sizeof(struct input), process, state);
     state->partitions = kafka_lru_new(history, sizeof(struct partition), KAFKA_LRU_LIMIT);
     state->starts = kafka_lru_new_window(history, sizeof(struct start), KAFKA_LRU_LIMIT);
     return state;
@@ -218,7 +218,6 @@ static void report_findings(const void *context, struct kafka_finding_report *re
     const struct state *state = context;
     struct kafka_lru *groups = kafka_lru_new_totals(report->scope, sizeof(struct suspects));
 
-    kafka_backlog_flush(state->backlog);
     for (const struct partition *each = NULL; (each = kafka_lru_next(state->partitions, each)) != NULL;) {
         const struct loop *loop = is_loop(&each->current) ? &each->current : &each->worst;
         const struct kafka_key *key = kafka_lru_key(each);

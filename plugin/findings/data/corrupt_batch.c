@@ -45,7 +45,7 @@ static void *create(struct kafka_history *history)
 {
     struct state *state = wmem_new0(history->scope, struct state);
 
-    state->backlog = kafka_backlog_new(history->scope, sizeof(struct input), process, state);
+    state->backlog = kafka_backlog_new(history, sizeof(struct input), process, state);
     state->by_source = kafka_lru_new(history, sizeof(struct corruption), KAFKA_LRU_LIMIT);
     state->counted = kafka_lru_new(history, 0, KAFKA_LRU_LIMIT);
     return state;
@@ -75,7 +75,6 @@ static void report_corruption(const void *context, struct kafka_finding_report *
 {
     const struct state *state = context;
 
-    kafka_backlog_flush(state->backlog);
     for (const struct corruption *corruption = NULL;
          (corruption = kafka_lru_next(state->by_source, corruption)) != NULL;) {
         const struct kafka_key *key = kafka_lru_key(corruption);

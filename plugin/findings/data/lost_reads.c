@@ -90,7 +90,7 @@ static void *create(struct kafka_history *history)
 {
     struct state *state = wmem_new0(history->scope, struct state);
 
-    state->backlog = kafka_backlog_new(history->scope, sizeof(struct input), process, state);
+    state->backlog = kafka_backlog_new(history, sizeof(struct input), process, state);
     state->readers = kafka_lru_new(history, sizeof(struct reader), KAFKA_LRU_LIMIT);
     return state;
 }
@@ -130,7 +130,6 @@ static void report_losses(const void *context, struct kafka_finding_report *repo
     const struct state *state = context;
     struct kafka_lru *reported = kafka_lru_new_totals(report->scope, 0);
 
-    kafka_backlog_flush(state->backlog);
     for (uint32_t i = 0; i < wmem_array_get_count(report->findings); i++) {
         const struct kafka_finding *other = kafka_finding_at(report->findings, i);
         if (other->kind == KAFKA_FINDING_ACKED_RECORDS_LOST) {

@@ -264,7 +264,7 @@ static void *create(struct kafka_history *history)
 {
     struct state *state = wmem_new0(history->scope, struct state);
 
-    state->backlog = kafka_backlog_new(history->scope, sizeof(struct input), process, state);
+    state->backlog = kafka_backlog_new(history, sizeof(struct input), process, state);
     state->history = history;
     state->logs = kafka_lru_new(history, sizeof(struct log), KAFKA_LRU_LIMIT);
     kafka_lru_set_destructor(state->logs, free_runs);
@@ -301,7 +301,6 @@ static void report_losses(const void *context, struct kafka_finding_report *repo
 {
     const struct state *state = context;
 
-    kafka_backlog_flush(state->backlog);
     for (const struct loss *loss = NULL; (loss = kafka_lru_next(state->losses, loss)) != NULL;) {
         const struct kafka_key *key = kafka_lru_key(loss);
         const struct run *lost = &loss->lost;

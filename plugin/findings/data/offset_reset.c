@@ -10,8 +10,8 @@
 struct position {
     int64_t offset;
     struct kafka_frame_time at;
-    const struct kafka_group *group;        /* that committed the offset, or NULL */
-    const struct kafka_connection *refused; /* where it was out of range, or NULL */
+    const struct kafka_group *group;         /* that committed the offset, or NULL */
+    const struct kafka_connection *rejected; /* where it was out of range, or NULL */
 };
 
 /* The resets of one consumer in one partition and direction. The offsets are those of the first. */
@@ -23,7 +23,7 @@ struct reset {
     int64_t deleted; /* skipped offsets before the log start offset */
     int64_t last_to;
     unsigned times;
-    bool was_refused;
+    bool was_rejected;
     struct kafka_evidence evidence;
 };
 
@@ -48,7 +48,7 @@ static bool is_reset(const struct position *position, const struct input *fetch)
     if (position->offset == fetch->offset) {
         return false;
     }
-    if (position->refused != NULL) {
+    if (position->rejected != NULL) {
         /* Without a commit, offset 0 is a way to ask for the beginning. */
         return position->offset > 0 || position->group != NULL;
     }
@@ -71,7 +71,7 @@ static void add_reset(const struct state *state, const struct input *fetch, stru
     reset->last_to = to;
     reset->total = kafka_add64(reset->total, ABS(to - from));
     reset->deleted = kafka_add64(reset->deleted, MAX(MIN(fetch->log_start_offset, to), from) - from);
-    reset->was_refused |= position->refused != NULL;
+    reset->was_rejected |= position->rejected != NULL;
     kafka_evidence_add(&reset->evidence, &position->at);
     kafka_evidence_add_frame(&reset->evidence, fetch->response.exchange->request_frame);
     kafka_evidence_add(&reset->evidence, &fetch->response.at);
@@ -80,7 +80,7 @@ static void add_reset(const struct state *state, const struct input *fetch, stru
 /* Distinguishes the consumer that has this position from others that share its client ID and were reading all along. */
 static bool is_same_consumer(const struct state *state, const struct kafka_key *reader, const struct position *position)
 {
-    return kafka_lru_find(state->readers, reader) == NULL || reader->connection == position->refused;
+    return kafka_lru_find(state->readers, reader) == NULL || reader->connection == position->rejected;
 }
 
 static void process(void *context, const void *data)
@@ -93,7 +93,7 @@ static void process(void *context, const void *data)
 
     if (input->group != NULL || input->is_out_of_range) {
         struct position *known = kafka_lru_get(state->positions, &key);
-        if (known->refused == NULL) {
+        if (known->rejected == NULL) {
             *known = input->is_out_of_range
                          ? (struct position){input->offset, response->at, known->group, response->connection}
                          : (struct position){input->offset, response->at, input->group, NULL};
@@ -115,7 +115,7 @@ static void *create(struct kafka_history *history)
 {
     struct state *state = wmem_new0(history->scope, struct state);
 
-    state->backlog = kafka_backlog_new(history->scope, sizeof(struct input), process, state);
+    state->backlog = kafka_backlog_new(history, sizeof(struct input), process, state);
     state->positions = kafka_lru_new(history, sizeof(struct position), KAFKA_LRU_LIMIT);
     state->resets = kafka_lru_new(history, sizeof(struct reset), KAFKA_LRU_LIMIT);
     state->readers = kafka_lru_new_window(history, 0, KAFKA_LRU_LIMIT);
@@ -157,7 +157,6 @@ static void report_resets(const void *context, struct kafka_finding_report *repo
 {
     const struct state *state = context;
 
-    kafka_backlog_flush(state->backlog);
     for (const struct reset *reset = NULL; (reset = kafka_lru_next(state->resets, reset)) != NULL;) {
         struct kafka_key key = *kafka_lru_key(reset);
         key.group = reset->group != NULL ? reset->group : kafka_client_group(key.client);
@@ -172,7 +171,7 @@ static void report_resets(const void *context, struct kafka_finding_report *repo
             reset->to);
         finding->offset = reset->from;
         finding->count = reset->total;
-        finding->is_likely = !reset->was_refused;
+        finding->is_likely = !reset->was_rejected;
         finding->error = KAFKA_ERROR_OFFSET_OUT_OF_RANGE;
     }
 }

@@ -23,8 +23,7 @@ struct sample {
 
 /* The poison pills of a partition that were either produced or read. */
 struct pills {
-    int64_t count;
-    /* The first one. */
+    /* The first one: */
     struct kafka_occurrence record;
     int64_t offset; /* if produced, relative to the acknowledged one */
     enum kafka_payload_part part;
@@ -32,6 +31,8 @@ struct pills {
     const struct kafka_payload_schema *schema; /* or NULL */
     const void *format;                        /* identifies the schema, or else the topic's keys or values */
     bool is_unconfirmed;                       /* as in struct kafka_payload */
+    /* All of them: */
+    int64_t count;
 };
 
 /* A key or value that is a poison pill, or may turn out to be one. */
@@ -85,7 +86,7 @@ static void *create(struct kafka_history *history)
 {
     struct state *state = wmem_new0(history->scope, struct state);
 
-    state->backlog = kafka_backlog_new(history->scope, sizeof(struct suspect), count_pill, state);
+    state->backlog = kafka_backlog_new(history, sizeof(struct suspect), count_pill, state);
     state->samples = kafka_lru_new_window(history, sizeof(struct sample), KAFKA_LRU_LIMIT);
     state->partitions = kafka_lru_new(history, sizeof(struct partition), KAFKA_LRU_LIMIT);
     state->counted = kafka_lru_new(history, 0, KAFKA_LRU_LIMIT);
@@ -278,7 +279,6 @@ static void report_pills(const void *context, struct kafka_finding_report *repor
 {
     const struct state *state = context;
 
-    kafka_backlog_flush(state->backlog);
     for (const struct partition *partition = NULL;
          (partition = kafka_lru_next(state->partitions, partition)) != NULL;) {
         report_partition(state, report, partition);

@@ -79,7 +79,7 @@ static void *create(struct kafka_history *history)
 {
     struct state *state = wmem_new0(history->scope, struct state);
 
-    state->backlog = kafka_backlog_new(history->scope, sizeof(struct input), process, state);
+    state->backlog = kafka_backlog_new(history, sizeof(struct input), process, state);
     state->consumers = kafka_lru_new(history, sizeof(struct consumer), KAFKA_LRU_LIMIT);
     return state;
 }
@@ -118,7 +118,6 @@ static void report_findings(const void *context, struct kafka_finding_report *re
     const struct state *state = context;
     struct kafka_lru *offenders = kafka_lru_new_totals(report->scope, sizeof(struct consumer *));
 
-    kafka_backlog_flush(state->backlog);
     for (const struct consumer *each = NULL; (each = kafka_lru_next(state->consumers, each)) != NULL;) {
         if (kafka_streak_longest(&each->streak, &rule).requests > 0) {
             *(const struct consumer **)kafka_lru_get(offenders,

@@ -75,7 +75,7 @@ static void *create(struct kafka_history *history)
 {
     struct state *state = wmem_new0(history->scope, struct state);
 
-    state->backlog = kafka_backlog_new(history->scope, sizeof(struct fetch), process, state);
+    state->backlog = kafka_backlog_new(history, sizeof(struct fetch), process, state);
     state->brokers = history->model->brokers;
     state->routes = kafka_lru_new(history, sizeof(struct route), KAFKA_LRU_LIMIT);
     return state;
@@ -105,7 +105,6 @@ static void report_findings(const void *context, struct kafka_finding_report *re
     const struct route *worst = NULL;
     int others = -1;
 
-    kafka_backlog_flush(state->backlog);
     for (const struct route *each = NULL; (each = kafka_lru_next(state->routes, each)) != NULL;) {
         if (each->responses >= MIN_RESPONSES) {
             worst = worst == NULL || each->responses > worst->responses ? each : worst;

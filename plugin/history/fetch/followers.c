@@ -30,25 +30,16 @@ struct kafka_follower {
     struct position positions[MAX_POSITIONS];
 };
 
-/* Returns the first follower of each form of the partition's topic. */
-static void find_lists(const struct kafka_partition *partition, struct kafka_follower *lists[2])
-{
-    const struct kafka_partition *other = kafka_partition_other(partition);
-
-    lists[0] = partition->followers;
-    lists[1] = other != NULL ? other->followers : NULL;
-}
-
 /* Finds or creates a follower. Returns NULL if that would exceed MAX_FOLLOWERS. */
 static struct kafka_follower *ensure_follower(wmem_allocator_t *scope, struct kafka_partition *partition,
                                               int32_t replica)
 {
-    struct kafka_follower *lists[2];
+    const struct kafka_partition_forms forms = kafka_partition_forms(partition);
     unsigned count = 0;
 
-    find_lists(partition, lists);
-    for (size_t i = 0; i < G_N_ELEMENTS(lists); i++) {
-        for (struct kafka_follower *follower = lists[i]; follower != NULL; follower = follower->next, count++) {
+    for (unsigned i = 0; i < forms.count; i++) {
+        for (struct kafka_follower *follower = forms.all[i]->followers; follower != NULL;
+             follower = follower->next, count++) {
             if (follower->replica == replica) {
                 return follower;
             }
@@ -57,9 +48,8 @@ static struct kafka_follower *ensure_follower(wmem_allocator_t *scope, struct ka
     if (count >= MAX_FOLLOWERS) {
         return NULL;
     }
-    partition->followers = wmem_new0(scope, struct kafka_follower);
-    partition->followers->replica = replica;
-    partition->followers->next = lists[0];
+    const struct kafka_follower added = {.next = partition->followers, .replica = replica};
+    partition->followers = wmem_memdup(scope, &added, sizeof added);
     return partition->followers;
 }
 
@@ -185,11 +175,11 @@ static void check_partition(struct response *response, const struct kafka_item *
     uint32_t isr_size = kafka_partition_leadership(item->partition)->isr_count;
     uint32_t confirmed = 1; /* the leader */
     uint32_t count = 0;
-    struct kafka_follower *lists[2];
+    const struct kafka_partition_forms forms = kafka_partition_forms(item->partition);
 
-    find_lists(item->partition, lists);
-    for (size_t i = 0; i < G_N_ELEMENTS(lists); i++) {
-        for (struct kafka_follower *follower = lists[i]; follower != NULL; follower = follower->next, count++) {
+    for (unsigned i = 0; i < forms.count; i++) {
+        for (struct kafka_follower *follower = forms.all[i]->followers; follower != NULL;
+             follower = follower->next, count++) {
             confirmed += check_follower(response, follower, item, isr_size);
         }
     }

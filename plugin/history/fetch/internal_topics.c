@@ -315,7 +315,7 @@ static void on_record(void *context, const struct kafka_data_record *found)
         track_change(ctx->log, &ctx->record, ctx->now);
     }
     if (ctx->record.topic->types[0].key == NULL && kafka_topic_record_read(data, &found->value, &naming)) {
-        kafka_topics_add_name(ctx->log->trackers.model->topics, &naming, ctx->now->frame);
+        kafka_topics_add_name(ctx->log->trackers.model->topics, &naming, NULL, ctx->now->frame);
     } else {
         track_registration(&ctx->log->trackers, &ctx->record);
     }

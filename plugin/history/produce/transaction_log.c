@@ -41,13 +41,13 @@ struct kafka_transaction_log *kafka_transaction_log_new(wmem_allocator_t *scope,
 static struct start_list *find_starts(const struct kafka_transaction_log *log, int64_t producer_id,
                                       const struct kafka_partition *partition)
 {
-    struct start_list *starts =
-        wmem_map_lookup(log->partitions, &(struct kafka_producer_partition){producer_id, partition});
+    const struct kafka_partition_forms forms = kafka_partition_forms(partition);
+    struct start_list *starts = NULL;
 
-    return starts != NULL
-               ? starts
-               : wmem_map_lookup(log->partitions,
-                                 &(struct kafka_producer_partition){producer_id, kafka_partition_other(partition)});
+    for (unsigned i = 0; starts == NULL && i < forms.count; i++) {
+        starts = wmem_map_lookup(log->partitions, &(struct kafka_producer_partition){producer_id, forms.all[i]});
+    }
+    return starts;
 }
 
 /* Records the base offset of a transaction's first batch in a partition. Later batches are ignored. */

@@ -13,6 +13,7 @@
 #include "report/output/cell.h"
 #include "report/tables/finding_selection.h"
 #include "wire/schema/errors.h"
+#include "findings/backlog.h"
 
 #define SUMMARY_WIDTH 1000
 
@@ -268,6 +269,7 @@ static void list_gaps(const struct kafka_report *report, const struct kafka_hist
     append_count(list, kafka_coverage_total(&coverage, "TLS connection"), "encrypted connection", "s");
     append_count(list, entries[KAFKA_READ_TRUNCATED].count + entries[KAFKA_READ_OVERSIZED].count, "unread batch", "es");
     append_count(list, history->findings_unchecked.count, "unchecked payload", "s");
+    append_count(list, kafka_backlogs_count_late_names(history), "late topic name", "s");
     append_count(list, history->findings_dropped, "untracked item", "s");
 }
 
@@ -408,6 +410,13 @@ static void finish(struct kafka_report *report)
                    state->hidden == 1 ? "" : "s");
     }
     kafka_warn_about_unchecked(&history->findings_unchecked, &report->warnings);
+    uint32_t late_names = kafka_backlogs_count_late_names(history);
+    if (late_names > 0) {
+        kafka_warn(&report->warnings,
+                   "%u topic name%s arrived too late to apply to all messages, so findings may be missing; add the "
+                   "names to the kafka.topic_ids preference",
+                   late_names, late_names == 1 ? "" : "s");
+    }
     if (history->findings_dropped > 0) {
         kafka_warn(&report->warnings,
                    "%" PRIu64

@@ -57,7 +57,7 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
                         .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_LAG] = {"lag", KAFKA_CELL_INTEGER, "High watermark minus the group's committed offset, at its last commit",
                     .text = KAFKA_SHOW_IF_NOTABLE, .unit = "offsets"},
-    [COLUMN_END_LAG] = {"end_lag", KAFKA_CELL_INTEGER, "Like `lag`, but at the end of the capture",
+    [COLUMN_END_LAG] = {"end_lag", KAFKA_CELL_INTEGER, "Like `lag`, but at the end of the capture or period",
                         .text = KAFKA_SHOW_IF_NOTABLE, .unit = "offsets"},
     [COLUMN_FETCH_LAG] = {"fetch_lag", KAFKA_CELL_INTEGER,
                           "High watermark minus the client's fetch position in the last response",
@@ -502,7 +502,7 @@ static int64_t find_lag(const struct topics *topics, const struct row *row, cons
     }
     const struct kafka_partition *partition = watermark_partition(topics, &key);
     /* With several IDs, the name belongs to topics in several clusters, or to one that was recreated. */
-    if (kafka_list_count(kafka_topic_ids_of(partition->topic)) > 1 ||
+    if (kafka_topic_predecessor(kafka_topic_resolve(partition->topic)) != NULL ||
         kafka_partition_watermark(partition, UINT32_MAX).frame == 0) {
         return -1;
     }

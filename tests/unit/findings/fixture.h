@@ -86,7 +86,7 @@ static inline void rig_learn_name(const struct rig *rig, const struct kafka_part
 {
     const struct kafka_topic_mapping mapping = {partition->topic->ref.bytes, "orders", strlen("orders")};
 
-    kafka_topics_add_name(rig->history->model->topics, &mapping, rig->now.frame + 1);
+    kafka_topics_add_name(rig->history->model->topics, &mapping, NULL, rig->now.frame + 1);
 }
 
 /* Asserts that the detector reports `count` findings, and returns the first one or NULL. */
@@ -95,6 +95,7 @@ static inline const struct kafka_finding *rig_expect(const struct rig *rig, unsi
     wmem_allocator_t *scope = rig->history->scope;
     struct kafka_finding_report report = {scope, rig->history, wmem_array_new(scope, sizeof(void *))};
 
+    kafka_backlogs_flush(rig->history);
     rig->detector->report(rig->state, &report);
     assert_int_equal(wmem_array_get_count(report.findings), count);
     return count > 0 ? kafka_finding_at(report.findings, 0) : NULL;

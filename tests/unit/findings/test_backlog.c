@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "findings/fixture.h"
 
+struct input {
+    struct kafka_occurrence occurrence;
+    int number;
+};
+
 static void expect_next(void *state, const void *input)
 {
     int *processed = state;
 
-    assert_int_equal(*(const int *)input, *processed);
+    assert_int_equal(((const struct input *)input)->number, *processed);
     (*processed)++;
 }
 
@@ -14,15 +19,16 @@ static void test_inputs_are_delayed_in_order(void **state)
     const int totals[] = {3, 2 * KAFKA_BACKLOG_SIZE + 10, 2 * KAFKA_BACKLOG_SIZE + 15};
     int processed = 0;
     int added = 0;
-    struct kafka_backlog *backlog = kafka_backlog_new(*state, sizeof added, expect_next, &processed);
+    struct kafka_history *history = kafka_history_new(*state);
+    struct kafka_backlog *backlog = kafka_backlog_new(history, sizeof(struct input), expect_next, &processed);
 
     for (size_t i = 0; i < G_N_ELEMENTS(totals); i++) {
         int flushed = added;
         for (; added < totals[i]; added++) {
-            kafka_backlog_add(backlog, &added);
+            kafka_backlog_add(backlog, &(struct input){.number = added});
         }
         assert_int_equal(processed, MAX(flushed, added - KAFKA_BACKLOG_SIZE));
-        kafka_backlog_flush(backlog);
+        kafka_backlogs_flush(history);
         assert_int_equal(processed, added);
     }
 }

@@ -34,10 +34,15 @@ static struct rig *make_rig(void **state)
     return rig;
 }
 
-static void learn_name(const struct rig *rig, int id)
+static void learn_name_in(const struct rig *rig, int id, const char *cluster)
 {
     kafka_topics_add_name(rig->model->topics,
-                          &(struct kafka_topic_mapping){rig->by_id[id]->topic->ref.bytes, "orders", 6}, 50);
+                          &(struct kafka_topic_mapping){rig->by_id[id]->topic->ref.bytes, "orders", 6}, cluster, 50);
+}
+
+static void learn_name(const struct rig *rig, int id)
+{
+    learn_name_in(rig, id, NULL);
 }
 
 static void assert_lag(const struct kafka_partition *partition, int64_t committed, uint32_t frame, int64_t lag,
@@ -54,11 +59,11 @@ static void test_late_name_keeps_identity(void **state)
     const struct rig *rig = make_rig(state);
 
     assert_false(kafka_partitions_equal(rig->by_name, rig->by_id[0]));
-    assert_null(kafka_partition_other(rig->by_id[0]));
+    assert_int_equal(kafka_partition_forms(rig->by_id[0]).count, 1);
     learn_name(rig, 0);
     assert_ptr_equal(kafka_partition_resolve(rig->by_id[0]), rig->by_id[0]);
     assert_ptr_equal(kafka_partition_resolve(rig->by_name), rig->by_id[0]);
-    assert_ptr_equal(kafka_partition_other(rig->by_id[0]), rig->by_name);
+    assert_ptr_equal(kafka_partition_forms(rig->by_id[0]).all[1], rig->by_name);
     assert_string_equal(kafka_topic_named(rig->by_id[0]->topic)->text, "orders");
     assert_false(kafka_partitions_equal(make_partition(rig->history, "orders", 4), rig->by_id[0]));
 }
@@ -72,8 +77,35 @@ static void test_recreated_topic_is_new(void **state)
     learn_name(rig, 0); /* stale metadata */
     assert_false(kafka_partitions_equal(rig->by_id[0], rig->by_id[1]));
     assert_ptr_equal(kafka_partition_resolve(rig->by_name), rig->by_id[1]);
-    assert_null(kafka_partition_other(rig->by_id[0]));
+    assert_int_equal(kafka_partition_forms(rig->by_id[0]).count, 1);
     assert_ptr_equal(kafka_topic_named(rig->by_id[0]->topic), rig->by_name->topic);
+    assert_ptr_equal(kafka_topic_predecessor(rig->by_id[1]->topic), rig->by_id[0]->topic);
+    assert_null(kafka_topic_predecessor(rig->by_id[0]->topic));
+}
+
+static void test_name_in_two_clusters(void **state)
+{
+    const struct rig *rig = make_rig(state);
+
+    learn_name_in(rig, 0, "main");
+    learn_name_in(rig, 1, "standby");
+    assert_ptr_equal(kafka_partition_resolve(rig->by_id[0]), rig->by_name);
+    assert_ptr_equal(kafka_partition_resolve(rig->by_id[1]), rig->by_name);
+    assert_int_equal(kafka_partition_forms(rig->by_name).count, 3);
+    assert_int_equal(kafka_partition_forms(rig->by_id[0]).count, 2);
+    assert_null(kafka_topic_predecessor(rig->by_id[1]->topic));
+    kafka_partition_set_watermark(rig->model, rig->by_name, 30, 60);
+    assert_lag(rig->by_id[1], 10, 61, 0, 0);
+}
+
+static void test_withdrawn_name_does_not_replace_another(void **state)
+{
+    const struct rig *rig = make_rig(state);
+
+    kafka_topics_infer_name(rig->model->topics, rig->by_id[0]->topic, &rig->by_name->topic->ref, 8);
+    kafka_topics_infer_name(rig->model->topics, rig->by_id[1]->topic, &rig->by_name->topic->ref, 9);
+    learn_name(rig, 0);
+    assert_ptr_equal(kafka_partition_resolve(rig->by_name), rig->by_id[0]);
 }
 
 static void test_inferred_name_is_withdrawn(void **state)
@@ -113,6 +145,9 @@ static void test_lag(void **state)
     assert_lag(rig->by_name, 10, 7, 30, 6);
     assert_lag(rig->by_name, 10, 9, 0, 0);
     assert_lag(rig->by_id[1], 10, 9, 2, 8);
+    assert_lag(rig->by_id[1], 10, 7, 0, 0);
+    kafka_partition_set_watermark(rig->model, rig->by_name, 15, 60);
+    assert_lag(rig->by_id[1], 10, 61, 5, 60);
 }
 
 static void test_log_end(void **state)
@@ -159,6 +194,43 @@ static void test_leadership_events(void **state)
     assert_int_equal(kafka_partition_leadership(rig->by_name)->isr_count, 2);
 }
 
+static void test_recreated_topic_inherits_nothing(void **state)
+{
+    const struct rig *rig = make_rig(state);
+    const struct kafka_group *group = make_sender(rig->history, "billing", NULL)->group;
+
+    learn_name(rig, 0);
+    update(rig, rig->by_name, 1, 7, "1", 1);
+    kafka_partition_set_written(rig->model, rig->by_name, 5000, 2);
+    kafka_progress_ensure(rig->model, group, rig->by_name)->committed = (struct kafka_mark){10, {.frame = 3}};
+    learn_name(rig, 1);
+    assert_int_equal(kafka_partition_leadership(rig->by_id[1])->leader, KAFKA_LEADER_UNKNOWN);
+    assert_int_equal(kafka_partition_log_end(rig->by_id[1]).frame, 0);
+    assert_int_equal(kafka_group_progress(rig->model, group, rig->by_id[1]).committed.at.frame, 0);
+}
+
+/* The first ID in a capture may already be that of a recreated topic. */
+static void test_epoch_under_a_name_is_not_compared(void **state)
+{
+    const struct rig *rig = make_rig(state);
+
+    update(rig, rig->by_name, 1, 7, "1", 1);
+    learn_name(rig, 0);
+    update(rig, rig->by_id[0], 2, 0, "2", 60);
+    assert_int_equal(kafka_partition_leadership(rig->by_name)->leader, 2);
+}
+
+static void test_new_leader_may_truncate(void **state)
+{
+    const struct rig *rig = make_rig(state);
+
+    update(rig, rig->by_name, 1, 0, "1", 1);
+    kafka_partition_set_written(rig->model, rig->by_name, 20, 2);
+    kafka_partition_set_watermark(rig->model, rig->by_name, 15, 3);
+    update(rig, rig->by_name, 2, 1, "2", 4);
+    assert_int_equal(kafka_partition_log_end(rig->by_name).offset, 15);
+}
+
 static void test_progress_of_both_forms(void **state)
 {
     const struct rig *rig = make_rig(state);
@@ -180,6 +252,11 @@ int main(void)
         CAPTURE_TEST(test_recreated_topic_is_new),
         CAPTURE_TEST(test_inferred_name_is_withdrawn),
         CAPTURE_TEST(test_lag),
+        CAPTURE_TEST(test_name_in_two_clusters),
+        CAPTURE_TEST(test_withdrawn_name_does_not_replace_another),
+        CAPTURE_TEST(test_recreated_topic_inherits_nothing),
+        CAPTURE_TEST(test_epoch_under_a_name_is_not_compared),
+        CAPTURE_TEST(test_new_leader_may_truncate),
         CAPTURE_TEST(test_log_end),
         CAPTURE_TEST(test_leadership_events),
         CAPTURE_TEST(test_progress_of_both_forms),
