@@ -421,19 +421,21 @@ static void track_times(const struct kafka_history *history, struct kafka_connec
     kafka_times_track_response(history->scope, exchange, &connection->last_response, &response);
 }
 
-/* Makes a body whose parse fails appear truncated. Secrets are the exception: a broker may echo them anyway. */
+/* Makes a malformed or oversized body appear truncated. Secrets are the exception: a broker may echo them anyway. */
 static void check_body(struct kafka_decoded *message, struct kafka_pdu *pdu)
 {
     struct kafka_body *body = &message->info.body;
+    const struct kafka_contents *contents = kafka_contents(message);
 
-    if (!kafka_contents(message)->has_failed) {
+    if (!contents->has_failed && contents->overflow == 0) {
         return;
     }
     if (message->info.is_request && message->info.api_key != KAFKA_API_SASL_AUTHENTICATE) {
         track_secrets(message);
     }
-    pdu->valid_size = (uint32_t)(kafka_failed_body_end(body) - message->info.start);
-    body->cursor.captured = MIN(body->cursor.captured, kafka_failed_body_end(body));
+    size_t end = contents->has_failed ? kafka_failed_body_end(body) : contents->overflow;
+    pdu->valid_size = (uint32_t)(end - message->info.start);
+    body->cursor.captured = MIN(body->cursor.captured, end);
     message->cache->has_contents = false;
 }
 

@@ -5,7 +5,7 @@
 #include "model/groups.h"
 #include "model/partitions.h"
 
-/* Bounds the memory for one message. If it has more partitions, it counts as truncated. */
+/* Bounds the memory for one message. */
 #define MAX_ITEMS (1U << 20)
 
 struct reader {
@@ -14,8 +14,7 @@ struct reader {
     struct kafka_model *model;
     const struct kafka_cursor *bytes;
     bool is_request;
-    uint32_t capacity; /* of contents->items */
-    bool is_full;
+    uint32_t capacity;        /* of contents->items */
     struct kafka_item unused; /* takes the values that belong to no stored partition */
     /* The latest values: */
     struct kafka_topic_ref topic;
@@ -48,7 +47,7 @@ static void add_item(struct reader *reader, const struct kafka_leaf *leaf)
     struct kafka_contents *contents = reader->contents;
 
     if (contents->item_count == MAX_ITEMS) {
-        reader->is_full = true;
+        contents->overflow = contents->overflow != 0 ? contents->overflow : leaf->offset;
         reader->item = &reader->unused;
         return;
     }
@@ -336,7 +335,7 @@ void kafka_contents_read(struct kafka_contents *contents, wmem_allocator_t *pool
     visitor.array_begin = on_array_begin;
     visitor.problem = on_problem;
     contents->result = kafka_walk(&cursor, body->message, body->version, &visitor, &reader);
-    if (reader.is_full && contents->result == KAFKA_WALK_COMPLETE) {
+    if (contents->overflow != 0 && contents->result == KAFKA_WALK_COMPLETE) {
         contents->result = KAFKA_WALK_TRUNCATED;
     }
 }

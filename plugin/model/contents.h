@@ -90,6 +90,7 @@ struct kafka_contents {
     struct kafka_fetch_parameters fetch;
     struct kafka_item *items; /* in wire order; one for each struct that has a partition index */
     uint32_t item_count;
+    size_t overflow;       /* offset of the first partition that exceeded the limit on items, or 0 */
     wmem_array_t *brokers; /* struct kafka_advertised_broker */
     wmem_array_t *topics;  /* struct kafka_topic_status */
 };

@@ -123,10 +123,12 @@ def test_truncated_client_id_is_marked(scratch: Path) -> None:
         assert [row["client_id"] for row in table(path, name)] == ["c" * 249 + "\N{HORIZONTAL ELLIPSIS}"]
 
 
-def test_forgotten_leaders_are_a_gap(scratch: Path) -> None:
-    partitions = array([int16(0) + int32(i) + int32(1) + array([]) * 2 for i in range(65536 + 3)])
+@pytest.mark.parametrize("excess", [0, 1])
+def test_too_many_partitions_are_a_gap(scratch: Path, excess: int) -> None:
+    count = 2**20 + excess
+    partitions = int32(count) + (int32(0) + int16(0)) * count
     connection = Connection(Capture()).open()
-    connection.request(request(3, 0, 1, array([])))
-    connection.response(response(1, array([]) + array([int16(0) + string("topic") + partitions])), 60000)
+    connection.request(request(8, 0, 1, string("group") + array([])))
+    connection.response(response(1, array([string("topic") + partitions])), 60000)
     result = run_table(connection.capture.write(scratch / "large.pcap"), "findings", (), "text", check_stderr=False)
-    assert "gaps: 3 untracked items" in result.text
+    assert ("gaps: 1 unread message" in result.text) == (excess > 0)
