@@ -39,6 +39,7 @@ struct kafka_history {
     wmem_map_t *missing_topics;                      /* private to auto_create.c */
     wmem_map_t *attempts;                            /* private to produce/outcome.c */
     struct kafka_log_transactions *log_transactions; /* private to records/log_transactions.c */
+    uint64_t extra_task_partitions;                  /* private to group/assignments.c */
     /* The layers above keep their state here, so that it has the same lifetime. */
     wmem_array_t *payload_rules;               /* private to payload/rules.c */
     wmem_map_t *payload_baselines;             /* private to payload/baseline.c */

@@ -7,14 +7,14 @@
 #include "net/endpoint.h"
 #include "net/time.h"
 
-/* A client ID that more groups share identifies none of them. */
+/* A client that names more groups than this is attributed to none of them. */
 #define KAFKA_MAX_CLIENT_GROUPS 100
 
 /* Strings are interned, and NULL if unknown. */
 struct kafka_client {
     const char *address; /* without the port */
     const char *id;
-    const char *rack;                      /* from its Fetch requests (KIP-392) */
+    const char *rack;                      /* from any request that has a rack ID */
     struct kafka_frame_time last_delivery; /* when it last received records; frame 0 if never */
     /* The struct kafka_group * that its requests name, up to one more than KAFKA_MAX_CLIENT_GROUPS; or NULL. */
     wmem_array_t *groups;

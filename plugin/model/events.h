@@ -63,8 +63,12 @@ struct kafka_event {
         int16_t error;
         struct {
             const struct kafka_member_event *cause; /* a join or leave; NULL if the capture does not show it */
-            int64_t duration; /* nanoseconds since the first join or leave for it; -1 if unknown */
-            int64_t epoch;    /* or generation */
+            /*
+             * Nanoseconds from the first join or leave to the last new generation or assignment; -1 if unknown. The
+             * event comes later if it takes further heartbeats, or a silent member's expiry, to rule out more changes.
+             */
+            int64_t duration;
+            int64_t epoch; /* or generation */
         } rebalance;
         const struct kafka_leadership *previous;
         const struct kafka_tcp *tcp; /* its client is known */

@@ -9,7 +9,7 @@
 struct kafka_connection;
 
 enum kafka_group_type {
-    KAFKA_GROUP_UNKNOWN, /* no membership request was captured */
+    KAFKA_GROUP_UNKNOWN, /* the capture shows no accepted request of a member */
     KAFKA_GROUP_CLASSIC,
     KAFKA_GROUP_CONSUMER, /* KIP-848 */
     KAFKA_GROUP_SHARE,    /* KIP-932 */
@@ -49,7 +49,7 @@ struct kafka_assigned {
     bool is_task;
 };
 
-/* What a group's latest join or leave has set off. A generation is the same as an epoch here. */
+/* The latest generation or epoch that a join or leave started. One rebalance may span several. */
 struct kafka_rebalance {
     const struct kafka_member_event *trigger; /* the earliest accepted request; NULL if none was captured */
     int64_t target;                           /* the generation that it leads to */
@@ -69,10 +69,14 @@ struct kafka_group {
     int64_t stable_epoch;                  /* that of the latest completed rebalance; 0 if unknown */
     struct kafka_rebalance rebalance;
     /* Private to history/group/rebalances.c: */
-    uint32_t stable_frame;
-    uint32_t notified_frame;
+    const struct kafka_member_event *first_request; /* the earliest join or leave since it was stable, or NULL */
+    uint32_t notified_frame;         /* when a member first learned of the rebalance from the coordinator, or 0 */
+    uint32_t advanced_frame;         /* when a member last received a new generation */
+    struct kafka_frame_time changed; /* when a member last received a new generation or assignment */
     int64_t counted_epoch;
     uint32_t reconciled;
+    uint64_t assigned;      /* sum of the active members' counted_size */
+    uint64_t peak_assigned; /* its maximum since the group was stable */
 };
 
 struct kafka_member {
@@ -82,17 +86,20 @@ struct kafka_member {
     struct kafka_client *client; /* of its latest membership request, or NULL */
     /* Accepted by the coordinator, and not known to have left, been evicted or been silent for a session timeout. */
     bool is_active;
-    bool is_gone; /* it has left or been evicted since it was last active */
+    bool is_gone;    /* it has left or been evicted since it was last active */
+    bool is_classic; /* it uses the classic protocol, which a KIP-848 group also accepts */
     bool has_generation;
     int32_t generation;                    /* or member epoch */
     wmem_array_t *assignment;              /* struct kafka_assigned; NULL if unknown */
-    const struct kafka_member_event *join; /* its latest accepted one, or NULL */
-    struct kafka_frame_time answered;      /* its latest accepted membership request */
+    const struct kafka_member_event *join; /* its latest one, even if rejected or unanswered; or NULL */
+    struct kafka_frame_time answered;      /* when the coordinator last renewed its session */
     struct kafka_frame_time notified;      /* of a classic rebalance that it has not joined yet; otherwise frame 0 */
     /* Private to history/group/: */
     GList link;             /* in group->active */
     uint32_t request_frame; /* of its last membership request */
     bool is_pending;        /* that request has no complete response */
+    bool needs_sync;        /* it has sent JoinGroup, but not yet SyncGroup */
+    uint32_t counted_size;  /* of its assignment, as counted in group->assigned */
     unsigned carried;       /* epochs since the assignment was sent */
     int64_t counted_epoch;  /* it counts in group->reconciled for this one */
     struct kafka_frame_time last_activity;

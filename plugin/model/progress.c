@@ -103,7 +103,7 @@ struct kafka_progress kafka_group_progress(const struct kafka_model *model, cons
 {
     struct kafka_progress progress = combine_forms(model, group, partition);
 
-    if (group->type != KAFKA_GROUP_SHARE && progress.client != NULL) {
+    if (group->type != KAFKA_GROUP_SHARE && progress.client != NULL && kafka_client_group(progress.client) == group) {
         progress.position = combine_forms(model, progress.client, partition).position;
     }
     return progress;

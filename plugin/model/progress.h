@@ -44,7 +44,10 @@ struct kafka_progress *kafka_progress_ensure(struct kafka_model *model, const vo
 struct kafka_progress kafka_client_progress(const struct kafka_model *model, const struct kafka_client *client,
                                             const struct kafka_partition *partition);
 
-/* Fetch requests name no group, so except in a share group, the position is that of `client` in the result. */
+/*
+ * Fetch requests name no group, so except in a share group, the position is that of `client` in the result. It is
+ * unknown if that client has several groups.
+ */
 struct kafka_progress kafka_group_progress(const struct kafka_model *model, const struct kafka_group *group,
                                            const struct kafka_partition *partition);
 

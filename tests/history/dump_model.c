@@ -14,6 +14,11 @@
 
 #define HEADER_SIZE 17
 
+struct observer {
+    const struct kafka_model *model;
+    GHashTable *partitions; /* those in events */
+};
+
 static const char *const kinds[] = {"write",   "committed", "fetched",    "acknowledged", "joined", "left",
                                     "evicted", "assigned",  "rebalanced", "leader",       "isr"};
 
@@ -37,17 +42,22 @@ static void print_partition(const struct kafka_partition *partition)
     }
 }
 
-static void print_details(const struct kafka_event *event)
+static void print_details(const struct kafka_model *model, const struct kafka_event *event)
 {
     switch (event->kind) {
-    case KAFKA_EVENT_WRITE_ACKNOWLEDGED:
+    case KAFKA_EVENT_WRITE_ACKNOWLEDGED: {
+        const struct kafka_progress progress = kafka_client_progress(model, event->sender->client, event->partition);
         print_number("first", event->write.first);
         print_number("end", event->write.end);
+        print_number("written", progress.written.offset);
+        print_number("written_records", progress.written_records);
         break;
+    }
     case KAFKA_EVENT_OFFSET_COMMITTED:
         print_number("offset", event->offset.value);
         break;
     case KAFKA_EVENT_REBALANCE_COMPLETED:
+        print_number("members", event->group->active.length);
         print_number("epoch", event->rebalance.epoch);
         print_number("duration", event->rebalance.duration);
         if (event->rebalance.cause != NULL) {
@@ -64,17 +74,19 @@ static void print_details(const struct kafka_event *event)
     }
 }
 
-static void print_event(void *partitions, const struct kafka_event *event)
+static void print_event(void *context, const struct kafka_event *event)
 {
+    const struct observer *observer = context;
+
     printf("{\"kind\": \"%s\"", kinds[event->kind]);
     print_number("frame", event->at.frame);
     print_text("group", event->group != NULL ? event->group->id : NULL);
     print_text("member", event->member != NULL ? event->member->id : NULL);
     print_partition(event->partition);
-    print_details(event);
+    print_details(observer->model, event);
     puts("}");
     if (event->partition != NULL) {
-        g_hash_table_add(partitions, (void *)event->partition);
+        g_hash_table_add(observer->partitions, (void *)event->partition);
     }
 }
 
@@ -142,13 +154,15 @@ static void track(struct kafka_history *history, struct kafka_connection *connec
 
 int main(void)
 {
+    wmem_init(); /* seeds the hash tables */
     wmem_allocator_t *scope = wmem_allocator_new(WMEM_ALLOCATOR_BLOCK);
     struct kafka_history *history = kafka_history_new(scope);
     wmem_tree_t *connections = wmem_tree_new(scope);
     GHashTable *partitions = g_hash_table_new(g_direct_hash, g_direct_equal);
+    struct observer observer = {history->model, partitions};
     uint8_t start[HEADER_SIZE + KAFKA_LENGTH_SIZE];
 
-    kafka_events_subscribe(history->model, print_event, partitions);
+    kafka_events_subscribe(history->model, print_event, &observer);
     while (fread(start, sizeof start, 1, stdin) == 1) {
         size_t length = kafka_load32(start + HEADER_SIZE);
         uint8_t *bytes = memcpy(wmem_alloc(scope, sizeof start + length), start, sizeof start);
@@ -166,7 +180,9 @@ int main(void)
     if (history->model->groups != NULL) {
         print_groups(history->model, partitions);
     }
+    printf("{\"kind\": \"dropped\", \"count\": %" PRIu64 "}\n", history->findings_dropped);
     g_hash_table_destroy(partitions);
     wmem_destroy_allocator(scope);
+    wmem_cleanup();
     return 0;
 }

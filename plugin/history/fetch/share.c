@@ -47,7 +47,6 @@ void kafka_share_track_request(const struct kafka_decoded *request)
     if (request->sender->group == NULL) {
         return;
     }
-    request->sender->group->type = KAFKA_GROUP_SHARE;
     KAFKA_FOR_EACH_ITEM (item, request) {
         struct acknowledgments sum = {.partition = item->partition};
         if (item->ranges == NULL || !kafka_events_are_wanted(history->model)) {
@@ -112,6 +111,9 @@ void kafka_share_track_response(const struct kafka_decoded *response)
             is_fetch ? item->has_records && item->acknowledge_error == 0 : item->has_error && item->error == 0;
         if (sum != NULL && is_accepted && kafka_contents(response)->error == 0) {
             apply(response, sum);
+        }
+        if (item->has_error && item->error == 0) {
+            response->sender->group->type = KAFKA_GROUP_SHARE;
         }
         track_acquired(response, item);
     }

@@ -8,6 +8,13 @@
 /* Bounds the partitions of one task. Further source topics are counted in history->findings_dropped. */
 #define MAX_SOURCE_TOPICS 64
 
+/*
+ * A task takes 4 bytes, but stands for a partition of each source topic. Those after the first come from a budget that
+ * grows with the capture, and are counted in history->findings_dropped when it is used up.
+ */
+#define EXTRA_PARTITIONS           50000
+#define EXTRA_PARTITIONS_PER_FRAME 16
+
 struct topology {
     const struct kafka_decoded *request;
     wmem_array_t *sources; /* of the current subtopology */
@@ -69,12 +76,18 @@ static void set_owner(const struct kafka_decoded *response, const struct kafka_m
 static void set_task_owner(const struct kafka_decoded *response, const struct kafka_member *member,
                            const struct kafka_partition_ref *task)
 {
+    struct kafka_history *history = response->history;
     wmem_map_t *subtopologies = member->group->subtopologies;
-    const char *id =
-        kafka_model_intern(response->history->model, (struct kafka_name){task->topic.bytes, task->topic.length});
+    const char *id = kafka_model_intern(history->model, (struct kafka_name){task->topic.bytes, task->topic.length});
     wmem_array_t *sources = subtopologies != NULL ? wmem_map_lookup(subtopologies, id) : NULL;
+    uint64_t budget = EXTRA_PARTITIONS + (uint64_t)EXTRA_PARTITIONS_PER_FRAME * response->info.at.frame;
 
     for (uint32_t i = 0; i < kafka_list_count(sources); i++) {
+        if (i > 0 && history->extra_task_partitions >= budget) {
+            history->findings_dropped += kafka_list_count(sources) - i;
+            return;
+        }
+        history->extra_task_partitions += i > 0;
         set_owner(response, member, *(const struct kafka_topic **)wmem_array_index(sources, i), task->partition);
     }
 }

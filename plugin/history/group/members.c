@@ -114,8 +114,8 @@ static void on_request_leaf(void *context, const struct kafka_leaf *leaf)
     case KAFKA_MEANING_DURATION_MS:
         if (leaf->field->path == KAFKA_PATH_JoinGroupRequest_SessionTimeoutMs) {
             ctx->session_timeout = leaf->integer;
-        } else if (strcmp(leaf->field->name, "RebalanceTimeoutMs") == 0) {
-            ctx->rebalance_timeout = MAX(leaf->integer, 0);
+        } else {
+            ctx->rebalance_timeout = MAX(leaf->integer, 0); /* the only other duration in these requests */
         }
         break;
     default:
@@ -323,6 +323,7 @@ const struct kafka_member_event *kafka_members_find_other_join(const struct kafk
     return search(ref, is_other_member, NULL);
 }
 
+/* Unlike member->join, this excludes the current frame, and a join so old that the search would miss a later leave. */
 static bool is_last_join(const struct kafka_member_event *event, const struct kafka_member_ref *ref,
                          const char *instance)
 {

@@ -34,7 +34,10 @@ const struct kafka_member_event *kafka_members_find_fencing_join(const struct ka
 const struct kafka_member_event *kafka_members_find_instance_owner(const struct kafka_member_ref *ref,
                                                                    const char *instance);
 
-/* Returns the latest join or leave of another member, the likely cause of a rebalance, or NULL. */
+/*
+ * Returns the latest join or leave of another member, the likely cause of a rebalance, or NULL. Unlike the cause in
+ * KAFKA_EVENT_REBALANCE_COMPLETED, it is available for any frame and for a rebalance that never completes.
+ */
 const struct kafka_member_event *kafka_members_find_rebalance_cause(const struct kafka_member_ref *ref);
 
 /* Returns the latest successful join of another member, which shows the group's protocols, or NULL. */

@@ -23,15 +23,22 @@ static void begin_assignment(struct walk *walk)
     walk->result.assignment = wmem_array_new(walk->scope, sizeof(struct kafka_assigned));
 }
 
+static bool is_assignment(const struct kafka_field *field)
+{
+    return field->path == KAFKA_PATH_ConsumerProtocolAssignment_AssignedPartitions ||
+           field->path == KAFKA_PATH_ConsumerGroupHeartbeatResponse_Assignment_TopicPartitions ||
+           field->path == KAFKA_PATH_ConsumerGroupHeartbeatResponse_Assignment_AssignedTopicPartitions ||
+           field->path == KAFKA_PATH_ShareGroupHeartbeatResponse_Assignment_TopicPartitions ||
+           field->path == KAFKA_PATH_StreamsGroupHeartbeatResponse_ActiveTasks;
+}
+
 static void on_array_begin(void *context, const struct kafka_field *field, size_t offset _U_, size_t prefix _U_,
                            int32_t count)
 {
-    static const char *const names[] = {"AssignedPartitions", "TopicPartitions", "AssignedTopicPartitions",
-                                        "ActiveTasks", NULL};
     struct walk *walk = context;
 
     if (walk->depth++ == 0) {
-        walk->in_assignment = walk->result.is_accepted && count >= 0 && g_strv_contains(names, field->name);
+        walk->in_assignment = walk->result.is_accepted && count >= 0 && is_assignment(field);
         if (walk->in_assignment) {
             begin_assignment(walk);
         }

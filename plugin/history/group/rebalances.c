@@ -11,6 +11,9 @@
 /* Default of group.consumer.max.session.timeout.ms. It applies unless a member has joined with a longer timeout. */
 #define SESSION_TIMEOUT_MS 60000
 
+/* Counts for an unknown assignment. It exceeds any real one, whose arrival may therefore be a revocation. */
+#define UNKNOWN_SIZE UINT32_MAX
+
 static void publish(const struct kafka_decoded *message, const struct kafka_member *member, struct kafka_event event)
 {
     event.group = message->sender->group;
@@ -38,16 +41,33 @@ static void deactivate(struct kafka_member *member)
         (*reconciled)--;
     }
     member->counted_epoch = -1;
+    member->group->assigned -= member->counted_size;
     member->is_active = false;
     g_queue_unlink(&member->group->active, &member->link);
 }
 
 static bool has_expired(const struct kafka_member *member, const struct kafka_frame_time *now)
 {
-    int64_t timeout = member->join != NULL ? member->join->session_timeout : 0;
+    const struct kafka_member_event *join = member->join;
+    int64_t timeout = SESSION_TIMEOUT_MS;
 
-    return kafka_time_between(&member->answered.time, &now->time) / KAFKA_MILLISECOND >
-           MAX(timeout, SESSION_TIMEOUT_MS);
+    if (join != NULL) {
+        /* A member sends no heartbeats while it waits for the response to its join. */
+        timeout = MAX(timeout, join->session_timeout) + (join->response_frame == 0 ? join->rebalance_timeout : 0);
+    }
+    return kafka_time_between(&member->answered.time, &now->time) / KAFKA_MILLISECOND > timeout;
+}
+
+static struct kafka_member *least_recent(const struct kafka_group *group)
+{
+    return group->active.head != NULL ? group->active.head->data : NULL;
+}
+
+static void drop_expired(struct kafka_group *group, const struct kafka_frame_time *now)
+{
+    while (group->active.length > 0 && has_expired(least_recent(group), now)) {
+        deactivate(least_recent(group));
+    }
 }
 
 /* Records that the coordinator accepted a member's request, and drops the members that have fallen silent. */
@@ -64,9 +84,35 @@ static void activate(struct kafka_member *member, const struct kafka_frame_time 
     if (member->generation == group->epoch) {
         (*reconciled_count(group))++;
     }
-    while (has_expired(group->active.head->data, now)) {
-        deactivate(group->active.head->data);
+    member->counted_size = member->assignment != NULL ? kafka_list_count(member->assignment) : UNKNOWN_SIZE;
+    group->assigned += member->counted_size;
+    group->peak_assigned = MAX(group->peak_assigned, group->assigned);
+    drop_expired(group, now);
+}
+
+/* Keeps the earliest join or leave since the group was stable. */
+static void track_cause(struct kafka_group *group, const struct kafka_member_event *event)
+{
+    const struct kafka_member_event *first = group->first_request;
+
+    if (first == NULL || first->is_rejected || event->at.frame < first->at.frame) {
+        group->first_request = event;
     }
+}
+
+/* Records that the coordinator has revealed a rebalance to a member that did not ask for it. */
+static void track_notification(struct kafka_group *group, const struct kafka_frame_time *now)
+{
+    if (group->notified_frame == 0) {
+        group->notified_frame = now->frame;
+    }
+}
+
+static void reset_rebalance(struct kafka_group *group)
+{
+    group->first_request = NULL;
+    group->notified_frame = 0;
+    group->peak_assigned = group->assigned;
 }
 
 /* A LeaveGroup request is a removal if it names several members, only an instance ID, or another client's member. */
@@ -84,6 +130,9 @@ static void track_leave(const struct kafka_decoded *request, struct kafka_member
         deactivate(member);
         member->is_gone = true;
     }
+    if (member == NULL || member->generation != KAFKA_EPOCH_STATIC_LEAVE) {
+        track_cause(request->sender->group, event);
+    }
     publish(request, member, (struct kafka_event){KAFKA_EVENT_MEMBER_LEFT, .request = event});
 }
 
@@ -97,6 +146,9 @@ static void track_request(const struct kafka_decoded *message, struct kafka_memb
     }
     member->request_frame = message->info.at.frame;
     member->is_pending = true;
+    if (message->info.api_key != KAFKA_API_HEARTBEAT) {
+        member->needs_sync = message->info.api_key == KAFKA_API_JOIN_GROUP;
+    }
     member->has_generation = request->has_generation;
     member->generation = request->generation;
 }
@@ -116,42 +168,47 @@ static void track_start(struct kafka_group *group, const struct kafka_member_eve
     }
 }
 
-/* Returns the nanoseconds since a request, or -1 if it is NULL. */
-static int64_t time_since(const struct kafka_member_event *request, const struct kafka_decoded *message)
+/* Returns the nanoseconds from a request until `end`, or -1 if it is NULL. */
+static int64_t time_since(const struct kafka_member_event *request, const struct kafka_frame_time *end)
 {
-    return request != NULL ? kafka_time_between(&request->at.time, &message->info.at.time) : -1;
+    return request != NULL ? kafka_time_between(&request->at.time, &end->time) : -1;
 }
 
-/* A classic member that rejoins because the coordinator told it to is not the cause; an earlier leave may be. */
-static const struct kafka_member_event *find_cause(const struct kafka_group *group,
-                                                   const struct kafka_member_event *trigger)
-{
-    if (trigger == NULL || group->notified_frame == 0 || trigger->at.frame < group->notified_frame) {
-        return trigger;
-    }
-    const struct kafka_member_event *cause = wmem_tree_lookup32_le(group->events, group->notified_frame);
-    return cause != NULL && cause->is_leave && !cause->is_rejected && cause->at.frame > group->stable_frame ? cause
-                                                                                                            : NULL;
-}
-
-/* `is_observed` is false if the group may have been at this generation since before the capture. */
+/* `is_observed` is false if the capture does not show when the group reached this generation. */
 static void complete_rebalance(const struct kafka_decoded *message, int64_t generation, bool is_observed)
 {
     struct kafka_group *group = message->sender->group;
-    int64_t target = group->rebalance.target;
-    /* A rebalance may be overtaken by further epochs before it completes. */
-    bool has_trigger = target == generation || (target > group->stable_epoch && target < generation);
-    const struct kafka_member_event *trigger = has_trigger ? group->rebalance.trigger : NULL;
+    const struct kafka_member_event *first = group->first_request;
+
+    if (first != NULL && (first->is_rejected || first->at.frame > group->changed.frame)) {
+        first = NULL;
+    }
+    /* A request that follows a notification is not the cause: the rebalance was already under way. */
+    bool is_cause = first != NULL && (group->notified_frame == 0 || first->at.frame < group->notified_frame);
     const struct kafka_event event = {
         KAFKA_EVENT_REBALANCE_COMPLETED,
-        .rebalance = {find_cause(group, trigger), time_since(trigger, message), generation}};
+        .rebalance = {is_cause ? first : NULL, time_since(first, &group->changed), generation}};
 
+    /* A classic member that missed the generation was removed. Others may still catch up during a migration. */
+    while (group->active.length > 0 && least_recent(group)->is_classic &&
+           least_recent(group)->generation < generation) {
+        deactivate(least_recent(group));
+    }
     group->stable_epoch = generation;
-    group->stable_frame = message->info.at.frame;
-    group->notified_frame = 0;
+    reset_rebalance(group);
     if (is_observed) {
         publish(message, NULL, event);
     }
+}
+
+/*
+ * A member releases its revoked partitions by advancing to the group's epoch, and their new owners receive them with
+ * their next heartbeats (KIP-848). If every member has had that chance, the rest went to members outside the capture.
+ */
+static bool is_reconciled(struct kafka_group *group)
+{
+    return *reconciled_count(group) == group->active.length &&
+           (group->assigned == group->peak_assigned || least_recent(group)->answered.frame >= group->advanced_frame);
 }
 
 /* A heartbeat response omits an unchanged assignment. */
@@ -196,8 +253,8 @@ static bool track_change(const struct kafka_decoded *message, struct kafka_membe
     member->generation = now.generation;
     member->assignment = now.assignment;
     now.member = member->name;
-    const struct kafka_member_change change = {now,
-                                               time_since(has_duration ? group->rebalance.trigger : NULL, message)};
+    const struct kafka_member_change change = {
+        now, time_since(has_duration ? group->rebalance.trigger : NULL, &message->info.at)};
     state->member_change = wmem_memdup(message->history->scope, &change, sizeof change);
     return is_new;
 }
@@ -213,33 +270,52 @@ static void track_acceptance(const struct kafka_decoded *message, struct kafka_m
     if (member->id == NULL || member->generation < 0 || (request != NULL && request->is_leave)) {
         return;
     }
+    drop_expired(group, &message->info.at);
+    /* Whatever preceded the first member of an empty group is over. */
+    if (request != NULL && group->active.length == 0) {
+        reset_rebalance(group);
+    }
     activate(member, &message->info.at);
     if (request != NULL) {
-        member->join = request;
+        /* A static member may rejoin without a rebalance (KIP-345). */
+        if (member->generation != group->stable_epoch) {
+            track_cause(group, request);
+        }
         member->notified = (struct kafka_frame_time){0};
         publish(message, member, (struct kafka_event){KAFKA_EVENT_MEMBER_JOINED, .request = request});
     }
+    if (is_new) {
+        group->changed = message->info.at;
+        group->advanced_frame = message->info.at.frame;
+    }
     if (member->assignment != NULL && member->assignment != previous) {
+        group->changed = message->info.at;
         kafka_assignments_track(message, member);
         publish(message, member, (struct kafka_event){.kind = KAFKA_EVENT_ASSIGNMENT_CHANGED});
     }
     if (group->type == KAFKA_GROUP_CLASSIC) {
-        /* All members receive their assignments at once. A static member may rejoin without a rebalance (KIP-345). */
+        /* All members receive their assignments at once. */
         if (message->info.api_key == KAFKA_API_SYNC_GROUP && member->generation != group->stable_epoch) {
             complete_rebalance(message, member->generation, true);
         }
-    } else if (group->epoch != group->stable_epoch && *reconciled_count(group) == group->active.length) {
-        complete_rebalance(message, group->epoch, is_new || group->stable_epoch != 0);
+    } else if (group->epoch != group->stable_epoch) {
+        if (is_new && request == NULL) {
+            track_notification(group, &message->info.at);
+        }
+        if (is_reconciled(group)) {
+            complete_rebalance(message, group->epoch, group->advanced_frame != 0);
+        }
     }
 }
 
 static void track_rejection(const struct kafka_decoded *message, struct kafka_member *member, int16_t error)
 {
-    struct kafka_group *group = member->group;
-
     if (error == KAFKA_ERROR_REBALANCE_IN_PROGRESS) {
         member->notified = member->notified.frame != 0 ? member->notified : message->info.at;
-        group->notified_frame = group->notified_frame != 0 ? group->notified_frame : message->info.at.frame;
+        track_notification(member->group, &message->info.at);
+        if (message->info.api_key == KAFKA_API_HEARTBEAT && !member->is_gone) {
+            activate(member, &message->info.at); /* The heartbeat still renews the session. */
+        }
     } else if (error == KAFKA_ERROR_UNKNOWN_MEMBER_ID || error == KAFKA_ERROR_FENCED_MEMBER_EPOCH ||
                error == KAFKA_ERROR_FENCED_INSTANCE_ID) {
         deactivate(member);
@@ -277,10 +353,14 @@ static void track_member(const struct kafka_decoded *message)
 
     member = member != NULL ? member : &anonymous;
     member->client = sender->client;
-    sender->group->type = group_type(message->info.api_key);
+    member->is_classic = group_type(message->info.api_key) == KAFKA_GROUP_CLASSIC;
+    if (state->member_event != NULL && !state->member_event->is_leave) {
+        member->join = state->member_event;
+    }
     if (message->info.is_request) {
         track_request(message, member, &now);
     } else if (now.is_accepted) {
+        sender->group->type = group_type(message->info.api_key);
         track_acceptance(message, member, now);
     }
 }
@@ -306,7 +386,7 @@ void kafka_rebalances_track_answer(const struct kafka_decoded *response)
 {
     struct kafka_member *member = response->sender->member;
     const struct kafka_contents *contents = kafka_contents(response);
-    int16_t error = contents->has_error ? contents->error : 0;
+    int16_t error = (int16_t)(contents->has_error ? contents->error : 0);
 
     if (member == NULL) {
         return;
@@ -320,8 +400,10 @@ void kafka_rebalances_track_answer(const struct kafka_decoded *response)
     if (error != 0) {
         track_rejection(response, member, error);
     } else if (response->info.api_key == KAFKA_API_HEARTBEAT && contents->has_error) {
+        member->group->type = KAFKA_GROUP_CLASSIC;
         activate(member, &response->info.at);
-        if (member->group->stable_epoch == 0) {
+        /* The SyncGroup response preceded the capture or is missing from it. */
+        if (!member->needs_sync && member->generation > member->group->stable_epoch) {
             complete_rebalance(response, member->generation, false);
         }
     }
