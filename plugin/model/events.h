@@ -62,7 +62,11 @@ struct kafka_event {
         const struct kafka_member_event *request;
         int16_t error;
         struct {
-            const struct kafka_member_event *cause; /* a join or leave; NULL if the capture does not show it */
+            /*
+             * A join or leave; NULL if the capture does not show it. The second round of a cooperative rebalance
+             * (KIP-429) is another event, whose cause is the rejoin of a member that has revoked partitions.
+             */
+            const struct kafka_member_event *cause;
             /*
              * Nanoseconds from the first join or leave to the last new generation or assignment; -1 if unknown. The
              * event comes later if it takes further heartbeats, or a silent member's expiry, to rule out more changes.
