@@ -40,15 +40,16 @@ def test_offsets_assigned_again(t: Traffic, offset=4, first=1, is_same_connectio
     absent(is_same_batch=True),  # it has passed through a proxy
     absent(is_concurrent=True),
     absent(incarnation=1),
+    absent(incarnation=1, cluster="standby"),
     certain(has_stale_client=True).having(offset=4, count=2),
 )
 def test_one_offset_assigned_twice(
-    t: Traffic, is_same_batch=False, is_concurrent=False, incarnation=0, has_stale_client=False
+    t: Traffic, is_same_batch=False, is_concurrent=False, incarnation=0, cluster="cluster", has_stale_client=False
 ):
     old = Client(t, by_id={PRODUCE})
     new = Client(t, broker=2, by_id={PRODUCE}, topic=Topic("orders", incarnation))
-    for client in old, new:
-        client.metadata(has_id=True)
+    old.metadata(has_id=True)
+    new.metadata(cluster_id=cluster, has_id=True)
     old.produce(t.batch(4), 0)
     batch = t.batch()
     if not is_concurrent:
@@ -109,18 +110,21 @@ def test_epoch_ends_early(t: Traffic, epoch=3, end=9):
     "offset-reset",
     likely(committed=19).having(offset=19, count=31),
     absent(committed=20),
-    certain(refused=1).having(offset=1, count=49),
-    absent(refused=0),
-    certain(committed=0, refused=0),
-    absent(refused=50),
-    absent(refused=1, replica=2),
+    certain(rejected=1).having(offset=1, count=49),
+    absent(rejected=0),
+    certain(committed=0, rejected=0),
+    absent(rejected=50),
+    absent(rejected=1, replica=2),
+    absent(committed=19, was_reading=True),  # another consumer with the same client ID looked up the offset
 )
-def test_offset_reset(t: Traffic, committed=None, refused=None, replica=-1):
+def test_offset_reset(t: Traffic, committed=None, rejected=None, replica=-1, was_reading=False):
     consumer = Client(t)
+    if was_reading:
+        consumer.fetch(50, log_start=20)
     if committed is not None:
         consumer.resume(committed)
-    if refused is not None:
-        consumer.fetch(refused, error=OUT_OF_RANGE, log_start=20, replica=replica)
+    if rejected is not None:
+        consumer.fetch(rejected, error=OUT_OF_RANGE, log_start=20, replica=replica)
     consumer.fetch(50, log_start=20, replica=replica)
 
 
