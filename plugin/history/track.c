@@ -408,7 +408,7 @@ static void track_times(const struct kafka_history *history, struct kafka_connec
 {
     struct kafka_response_timing response = {
         .arrival = *arrival,
-        .throttle_time = api != NULL ? kafka_throttle_time(api, exchange->api_version, bytes) : 0,
+        .throttle_time = api != NULL && exchange != NULL ? kafka_throttle_time(api, exchange->api_version, bytes) : 0,
         .wait = *wait,
         .tcp = connection->tcp,
     };

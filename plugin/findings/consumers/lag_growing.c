@@ -59,7 +59,7 @@ static void forget_predecessor(const struct state *state, struct group *group, s
     add(&group->lag, -deleted->latest.lag);
     group->partitions -= MIN(group->partitions, 1);
     if (group->worst.request == deleted->latest.request) {
-        group->worst.lag = 0;
+        group->worst = (struct commit){0};
     }
     kafka_lru_remove(state->partitions, deleted);
 }
@@ -88,7 +88,8 @@ static void track_partition(const struct state *state, struct group *group, stru
     add(&sample->assumed, assumed - partition->assumed);
     add(&group->lag, commit.lag - previous->lag);
     *partition = (struct partition){commit, assumed};
-    if (commit.lag >= group->worst.lag || kafka_partitions_equal(key.partition, group->worst.request->partition)) {
+    if (group->worst.request == NULL || commit.lag >= group->worst.lag ||
+        kafka_partitions_equal(key.partition, group->worst.request->partition)) {
         group->worst = commit;
     }
 }

@@ -42,9 +42,9 @@ struct kafka_struct;
 /* A field in Kafka's message definitions. See KIP-482 for tagged fields and flexible versions. */
 struct kafka_field {
     const char *name;     /* Kafka's name, "ErrorCode" */
-    uint16_t path;        /* enum kafka_path, such as KAFKA_PATH_FetchResponse_ErrorCode */
     enum kafka_type type; /* for an array, the element type */
     bool is_array;
+    uint16_t path;                      /* enum kafka_path, such as KAFKA_PATH_FetchResponse_ErrorCode */
     struct kafka_versions versions;     /* versions that have the field */
     struct kafka_versions nullable;     /* versions in which the field is nullable */
     struct kafka_versions tagged;       /* versions in which the field is tagged */

@@ -13,12 +13,16 @@ struct recorder {
 
 static void record(void *context, const struct kafka_event *event)
 {
+    static const char letters[] = {[KAFKA_EVENT_CONNECTION_FAILED] = 'F',
+                                   [KAFKA_EVENT_CONNECTION_CLOSED] = 'C',
+                                   [KAFKA_EVENT_MEMBER_EVICTED] = 'E'};
     struct recorder *recorder = context;
+    char *next = recorder->kinds + strlen(recorder->kinds);
 
-    recorder->kinds[strlen(recorder->kinds)] = event->kind == KAFKA_EVENT_CONNECTION_FAILED   ? 'F'
-                                               : event->kind == KAFKA_EVENT_CONNECTION_CLOSED ? 'C'
-                                               : event->kind == KAFKA_EVENT_MEMBER_EVICTED    ? 'E'
-                                                                                              : '?';
+    *next = '?';
+    if (event->kind < sizeof letters && letters[event->kind] != '\0') {
+        *next = letters[event->kind];
+    }
 }
 
 static bool is_kafka_port(uint16_t port)
