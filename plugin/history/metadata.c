@@ -120,7 +120,7 @@ static void track_redirections(const struct kafka_decoded *response)
     }
 }
 
-/* Returns the leader of a partition if the sender has just been told, or a negative number. */
+/* Returns the leader of a partition from metadata that the sender has just received, or a negative number. */
 static int32_t find_leader(const struct kafka_decoded *response, const struct kafka_partition *partition)
 {
     const struct kafka_leadership *leadership = kafka_partition_leadership(partition);

@@ -37,7 +37,7 @@ struct kafka_leadership_update {
 
 /*
  * Applies an update and publishes the changes. Under a topic ID, an update with an older leader epoch is stale and
- * ignored. Under a name, it cannot be told from a recreated topic and is applied. Returns the partition's own state.
+ * ignored. Under a name, it may belong to a recreated topic and is applied. Returns the partition's own state.
  * First pass only.
  */
 struct kafka_leadership *kafka_partition_update(const struct kafka_model *model, struct kafka_partition *partition,

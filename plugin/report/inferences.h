@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Remembers which inferred topic names the tables have relied on, so that the user can be told. */
+/* Remembers which inferred topic names the tables have relied on, so that a note can list them. */
 #ifndef KAFKA_REPORT_INFERENCES_H
 #define KAFKA_REPORT_INFERENCES_H
 
