@@ -7,7 +7,7 @@
 
 struct kafka_backlog {
     struct kafka_backlog *next;
-    struct kafka_lru *unnamed; /* shared set of the topic IDs that had no name when an input was processed */
+    struct kafka_lru *unlinked; /* shared set of the topics that were examined without their other form */
     wmem_allocator_t *scope;
     size_t input_size;
     kafka_backlog_cb *process;
@@ -42,11 +42,28 @@ struct kafka_backlog *kafka_backlog_new(struct kafka_history *history, size_t in
                                         void *state)
 {
     struct kafka_backlog *next = history->findings_backlogs;
-    struct kafka_lru *unnamed = next != NULL ? next->unnamed : kafka_lru_new_window(history, 0, KAFKA_LRU_LIMIT);
-    const struct kafka_backlog backlog = {next, unnamed, history->scope, input_size, process, .state = state};
+    struct kafka_lru *unlinked = next != NULL ? next->unlinked : kafka_lru_new_window(history, 0, KAFKA_LRU_LIMIT);
+    const struct kafka_backlog backlog = {next, unlinked, history->scope, input_size, process, .state = state};
 
     history->findings_backlogs = wmem_memdup(history->scope, &backlog, sizeof backlog);
     return history->findings_backlogs;
+}
+
+static bool is_linked(const struct kafka_topic *topic)
+{
+    return kafka_topic_named(topic) != topic || kafka_topic_forms(topic).count > 1;
+}
+
+static void note_topic(const struct kafka_backlog *backlog, const struct kafka_topic *topic)
+{
+    if (backlog != NULL && topic != NULL && !is_linked(topic)) {
+        (void)kafka_lru_get(backlog->unlinked, &(struct kafka_key){.object = topic});
+    }
+}
+
+void kafka_backlogs_note_topic(const struct kafka_history *history, const struct kafka_topic *topic)
+{
+    note_topic(history->findings_backlogs, topic);
 }
 
 static void process_oldest(struct kafka_backlog *backlog)
@@ -54,8 +71,8 @@ static void process_oldest(struct kafka_backlog *backlog)
     const void *input = backlog->inputs + backlog->first * backlog->input_size;
     const struct kafka_partition *partition = ((const struct kafka_occurrence *)input)->wire;
 
-    if (partition != NULL && partition->topic != NULL && kafka_topic_named(partition->topic)->ref.is_id) {
-        (void)kafka_lru_get(backlog->unnamed, &(struct kafka_key){.object = partition->topic});
+    if (partition != NULL && partition->topic != NULL && partition->topic->ref.is_id) {
+        note_topic(backlog, partition->topic);
     }
     backlog->process(backlog->state, input);
     backlog->first = (backlog->first + 1) % KAFKA_BACKLOG_SIZE;
@@ -89,8 +106,13 @@ uint32_t kafka_backlogs_count_late_names(const struct kafka_history *history)
     const struct kafka_backlog *backlog = history->findings_backlogs;
     uint32_t count = 0;
 
-    for (const void *id = NULL; backlog != NULL && (id = kafka_lru_next(backlog->unnamed, id)) != NULL;) {
-        count += kafka_topic_named(kafka_lru_key(id)->object)->ref.is_id ? 0 : 1;
+    for (const void *each = NULL; backlog != NULL && (each = kafka_lru_next(backlog->unlinked, each)) != NULL;) {
+        const struct kafka_topic *topic = kafka_lru_key(each)->object;
+        const struct kafka_key name = {.object = kafka_topic_named(topic)};
+        /* A topic that is listed in both forms counts once. */
+        if (is_linked(topic) && (!topic->ref.is_id || kafka_lru_find(backlog->unlinked, &name) == NULL)) {
+            count++;
+        }
     }
     return count;
 }

@@ -43,7 +43,10 @@ void kafka_backlog_add(struct kafka_backlog *backlog, const void *input);
 /* Processes the inputs of all backlogs. kafka_findings_report() calls it before the detectors report. */
 void kafka_backlogs_flush(const struct kafka_history *history);
 
-/* Returns the number of topic IDs whose name was learned only after some of their inputs had been processed. */
+/* Records that a message was examined without the topic's other form, unless that is known. `topic` may be NULL. */
+void kafka_backlogs_note_topic(const struct kafka_history *history, const struct kafka_topic *topic);
+
+/* Returns the number of topics whose ID and name were linked only after some of their messages had been examined. */
 uint32_t kafka_backlogs_count_late_names(const struct kafka_history *history);
 
 #endif

@@ -29,7 +29,7 @@ struct kafka_partition {
     int32_t index;                   /* negative if the message names none */
     struct kafka_leadership *leadership;
     struct kafka_partition_log *log;
-    struct kafka_follower *followers; /* private to history/fetch/followers.c */
+    struct kafka_follower *followers; /* NULL if there are none; see history/fetch/followers.c */
 };
 
 struct kafka_topics;

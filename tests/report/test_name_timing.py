@@ -24,7 +24,7 @@ from tests.common.traffic import ID_VERSIONS, Client, Topic, Traffic, structs
 from tests.common.tshark import Tshark, scratch_dir
 
 # The cases that give an incomplete result. A Produce response is timed when it is seen, so its wait is not attributed
-# to a follower that fetches by ID until the name is known.
+# to a follower that fetches by ID until the name is known. kafka,findings warns about this.
 KNOWN_FAILURES: set[str] = {
     "stalled_follower mixed middle",
     "stalled_follower mixed end",
@@ -564,3 +564,19 @@ def test_a_name_that_comes_too_late_is_reported(scratch: Path, fetches: int, is_
     result = run_table(traffic.write(scratch / "late.pcap"), "findings", (), "text", check_stderr=False)
     assert ("gaps: 1 late topic name" in result.text) == is_too_late
     assert ("1 topic name arrived too late" in result.stderr) == is_too_late
+
+
+@pytest.mark.parametrize(
+    ("is_early", "delay", "warns"), [(False, 1500, True), (False, 1499, False), (True, 4000, False)]
+)
+def test_a_wait_for_a_follower_before_the_name_is_a_gap(scratch: Path, is_early: bool, delay: int, warns: bool) -> None:
+    traffic = Traffic()
+    producer = Client(traffic)
+    producer.metadata(has_id=is_early)
+    Client(traffic, "follower", address="10.0.1.5", by_id=[FETCH]).fetch(0, watermark=0, replica=5)
+    producer.produce(traffic.batch(), 0, acks=-1, delay=delay)
+    producer.metadata(has_id=True)
+    result = run_table(traffic.write(scratch / "wait.pcap"), "findings", (), "text", check_stderr=False)
+    assert ("gaps: 1 late topic name" in result.text) == warns
+    assert ("1 topic name arrived too late" in result.stderr) == warns
+    assert ("follower-stalled" in result.text) == is_early

@@ -15,12 +15,28 @@ static void *create(struct kafka_history *history)
     return kafka_lru_new(history, sizeof(struct waits), KAFKA_LRU_LIMIT);
 }
 
+/* Followers fetch by topic ID, so the cause of a long wait may be unknown only because the name is. */
+static void note_unexplained_wait(const struct kafka_decoded *response)
+{
+    if (response->history->has_followers &&
+        kafka_time_between(&response->exchange->request_time, &response->info.at.time) >= MIN_WAIT) {
+        KAFKA_FOR_EACH_ITEM (item, response) {
+            if (item->partition->followers == NULL) {
+                kafka_backlogs_note_topic(response->history, item->partition->topic);
+            }
+        }
+    }
+}
+
 static void on_message(void *state, const struct kafka_decoded *message)
 {
     if (message->info.is_request || !message->exchange->awaits_followers) {
         return;
     }
     const struct kafka_times times = kafka_times_get(message->exchange);
+    if (times.replication.kind == KAFKA_CAUSE_NONE) {
+        note_unexplained_wait(message);
+    }
     if (times.replication.kind != KAFKA_CAUSE_STALLED_FOLLOWER || times.waiting < MIN_WAIT) {
         return;
     }
