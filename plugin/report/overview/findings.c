@@ -12,7 +12,7 @@
 #include "report/coverage.h"
 #include "report/decode.h"
 #include "report/output/cell.h"
-#include "report/tables/finding_selection.h"
+#include "report/overview/finding_selection.h"
 #include "wire/schema/errors.h"
 #include "findings/backlog.h"
 

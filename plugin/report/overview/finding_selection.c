@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "compat.h"
 
-#include "report/tables/finding_selection.h"
+#include "report/overview/finding_selection.h"
 
 #include "containers/hash.h"
 #include "findings/report.h"

@@ -3,8 +3,8 @@
  * Applies a table filter to findings. Their evidence frames are only a sample, so a message also selects a finding if
  * it falls within its period and concerns its subject.
  */
-#ifndef KAFKA_REPORT_TABLES_FINDING_SELECTION_H
-#define KAFKA_REPORT_TABLES_FINDING_SELECTION_H
+#ifndef KAFKA_REPORT_OVERVIEW_FINDING_SELECTION_H
+#define KAFKA_REPORT_OVERVIEW_FINDING_SELECTION_H
 
 #include "report/message.h"
 
