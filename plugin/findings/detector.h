@@ -16,7 +16,7 @@
 #include "history/records/entries.h"
 
 /*
- * The hooks are called in this order. All but `report` are optional. A message is a request or a matched
+ * The hooks are called in this order. All are optional. A message is a request or a matched
  * response with a known layout, so it has a connection and an exchange; or else a chunk of a log file.
  */
 struct kafka_detector {
@@ -39,6 +39,8 @@ struct kafka_detector {
     void (*on_entry_end)(void *state, const struct kafka_decoded *message, const struct kafka_entries *entries);
     /* Adds the findings that follow from the state and the history so far. May be called at any time, repeatedly. */
     void (*report)(const void *state, struct kafka_finding_report *report);
+    /* Like `report`, for the events of the timeline (timeline.h). */
+    void (*list_events)(const void *state, struct kafka_finding_report *report);
     bool reads_logs;   /* the set, entry and record hooks also receive log files */
     bool reports_last; /* `report` reads the findings of the other detectors */
 };

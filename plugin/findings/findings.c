@@ -3,6 +3,7 @@
 
 #include "findings/detector.h"
 #include "findings/fold.h"
+#include "findings/timeline.h"
 #include "history/fetch/internal_topics.h"
 
 /* No check of messages passes if more than this fraction (1/n) of them is truncated. */
@@ -241,7 +242,7 @@ static void resolve_topic(const struct kafka_findings *findings, const struct ka
 static void collect(const struct kafka_findings *findings, bool reports_last, struct kafka_finding_report *report)
 {
     for (const struct instance *each = findings->all; each->hooks != NULL; each++) {
-        if (each->hooks->reports_last == reports_last) {
+        if (each->hooks->report != NULL && each->hooks->reports_last == reports_last) {
             each->hooks->report(each->state, report);
         }
     }
@@ -266,11 +267,13 @@ static void limit_checks(const struct kafka_findings *findings, struct kafka_fin
     }
 }
 
-struct kafka_finding_report kafka_findings_report(const struct kafka_findings *findings, wmem_allocator_t *scope)
+struct kafka_finding_report kafka_findings_report(const struct kafka_findings *findings, wmem_allocator_t *scope,
+                                                  enum kafka_quoting quoting)
 {
     struct kafka_finding_report report = {.scope = scope,
                                           .history = findings->history,
-                                          .findings = wmem_array_new(scope, sizeof(struct kafka_finding *))};
+                                          .findings = wmem_array_new(scope, sizeof(struct kafka_finding *)),
+                                          .omits_contents = quoting == KAFKA_WITHOUT_CONTENTS};
 
     kafka_backlogs_flush(findings->history);
     collect(findings, false, &report);
@@ -286,6 +289,18 @@ struct kafka_finding_report kafka_findings_report(const struct kafka_findings *f
     limit_checks(findings, &report);
     report.findings = kafka_findings_fold(&report);
     return report;
+}
+
+wmem_array_t *kafka_findings_timeline(const struct kafka_findings *findings, wmem_allocator_t *scope)
+{
+    struct kafka_finding_report report = {.scope = scope, .history = findings->history};
+
+    for (const struct instance *each = findings->all; each->hooks != NULL; each++) {
+        if (each->hooks->list_events != NULL) {
+            each->hooks->list_events(each->state, &report);
+        }
+    }
+    return kafka_timeline_finish(&report);
 }
 
 const struct kafka_examined *kafka_findings_examined(const struct kafka_findings *findings)

@@ -30,7 +30,7 @@
     KIND(PROTOCOL_VIOLATION, "protocol-violation", WARNING, NONE, NULL)                                                \
         DETECTOR(violations)                                                                                           \
     KIND(BROKER_DOWN, "broker-down", ERROR, CONNECTIONS, "broker.session.timeout.ms, controlled.shutdown.enable")      \
-        DETECTOR(outage)                                                                                               \
+        DETECTOR(outage) DETECTOR(journal)                                                                             \
     KIND(ADVERTISED_UNREACHABLE, "advertised-unreachable", ERROR, CONNECTIONS, "advertised.listeners")                 \
         /* found by the outage detector */                                                                             \
     KIND(ADVERTISED_SHARED, "advertised-shared", ERROR, CONNECTIONS, "advertised.listeners")                           \

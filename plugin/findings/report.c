@@ -45,6 +45,13 @@ void kafka_finding_append(const struct kafka_finding_report *report, struct kafk
     va_end(arguments);
 }
 
+void kafka_finding_quote(const struct kafka_finding_report *report, struct kafka_finding *finding, const char *message)
+{
+    if (message != NULL && !report->omits_contents) {
+        kafka_finding_append(report, finding, "the broker's message is \"%s\"", message);
+    }
+}
+
 bool kafka_report_has_kind(const struct kafka_finding_report *report, enum kafka_finding_kind kind)
 {
     for (unsigned i = 0; i < wmem_array_get_count(report->findings); i++) {

@@ -21,6 +21,8 @@ struct kafka_finding_report {
     const struct kafka_history *history;
     wmem_array_t *findings; /* struct kafka_finding * */
     struct kafka_check_result checks[KAFKA_CHECKS];
+    wmem_array_t *events; /* private to timeline.c */
+    bool omits_contents;  /* summaries must quote neither records nor brokers, whose messages may quote records */
 };
 
 /*
@@ -34,6 +36,9 @@ struct kafka_finding *kafka_finding_add(struct kafka_finding_report *report, enu
 /* Appends "; " and a clause, such as the cause, to the summary. */
 void kafka_finding_append(const struct kafka_finding_report *report, struct kafka_finding *finding, const char *format,
                           ...) G_GNUC_PRINTF(3, 4);
+
+/* Appends a broker's error message, unless it is NULL or the report omits contents. */
+void kafka_finding_quote(const struct kafka_finding_report *report, struct kafka_finding *finding, const char *message);
 
 /* Returns whether a finding of this kind has been added. Linear in their number. */
 bool kafka_report_has_kind(const struct kafka_finding_report *report, enum kafka_finding_kind kind);

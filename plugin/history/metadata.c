@@ -2,6 +2,7 @@
 #include "history/metadata.h"
 
 #include "containers/list.h"
+#include "model/clusters.h"
 #include "model/partitions.h"
 
 /* Leader information expires, because leadership can move without any trace in the capture. */
@@ -88,6 +89,17 @@ static bool track_addresses(const struct kafka_decoded *response)
     return found.lists_peer && !found.has_host_names;
 }
 
+static void track_cluster(const struct kafka_decoded *response)
+{
+    const struct kafka_contents *contents = kafka_contents(response);
+    const struct kafka_model *model = response->history->model;
+
+    if (contents->result == KAFKA_WALK_COMPLETE) {
+        kafka_clusters_update(model, kafka_model_intern(model, contents->cluster_id), contents->brokers,
+                              &response->info.at);
+    }
+}
+
 static struct kafka_leadership *update_partition(const struct kafka_decoded *response, const struct kafka_item *item)
 {
     const struct kafka_leadership_update update = {item->leader, item->leader_epoch, item->isr, item->isr_count};
@@ -170,6 +182,7 @@ void kafka_metadata_track(const struct kafka_decoded *response)
     }
     switch (api_key) {
     case KAFKA_API_METADATA:
+        track_cluster(response);
         track_leaders(response, track_addresses(response));
         break;
     case KAFKA_API_FIND_COORDINATOR:

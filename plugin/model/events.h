@@ -10,6 +10,7 @@
 #include "net/close.h"
 
 struct kafka_exchange;
+struct kafka_listing;
 
 /* Each comment names the member of struct kafka_event that has the details. */
 enum kafka_event_kind {
@@ -24,6 +25,8 @@ enum kafka_event_kind {
     KAFKA_EVENT_REBALANCE_COMPLETED, /* rebalance: as far as the members in the capture are concerned */
     KAFKA_EVENT_LEADER_CHANGED,      /* previous; the new state is kafka_partition_leadership() */
     KAFKA_EVENT_ISR_CHANGED,         /* likewise */
+    KAFKA_EVENT_BROKER_LISTED,       /* listing: Metadata has a broker that it lacked before */
+    KAFKA_EVENT_BROKER_UNLISTED,     /* listing: the reverse */
     KAFKA_EVENT_CONNECTION_FAILED,   /* tcp: a SYN was refused or had to be repeated, or the TLS handshake failed */
     KAFKA_EVENT_CONNECTION_CLOSED,   /* tcp: see kafka_tcp_find_close() */
 };
@@ -44,7 +47,7 @@ struct kafka_event {
     const struct kafka_partition *partition; /* in the form that the message uses */
     const struct kafka_group *group;
     const struct kafka_member *member;
-    /* The exchange that showed it. Changes of partitions and connections have none. */
+    /* The exchange that showed it. Changes of partitions, brokers and connections have none. */
     const struct kafka_identity *sender;
     const struct kafka_connection *connection;
     const struct kafka_exchange *exchange;
@@ -75,6 +78,7 @@ struct kafka_event {
             int64_t epoch; /* or generation */
         } rebalance;
         const struct kafka_leadership *previous;
+        const struct kafka_listing *listing;
         const struct kafka_tcp *tcp; /* its client is known */
     };
 };

@@ -5,6 +5,7 @@
  */
 #include "findings/detector.h"
 #include "findings/cluster/listeners.h"
+#include "findings/timeline.h"
 #include "history/close.h"
 #include "history/coverage.h"
 
@@ -168,6 +169,12 @@ static const char *describe_led(const struct kafka_finding_report *report, const
     return wmem_strbuf_get_str(text);
 }
 
+static int32_t find_id(const struct kafka_finding_report *report, const struct outage *outage)
+{
+    return outage->listener->peer != NULL ? kafka_finding_broker_id(report, outage->listener->peer)
+                                          : outage->listener->advertised.id;
+}
+
 static void report_down(const struct scan *scan, const struct outage *outage)
 {
     struct kafka_finding_report *report = scan->report;
@@ -193,8 +200,7 @@ static void report_down(const struct scan *scan, const struct outage *outage)
     kafka_evidence_add_frame(&evidence, silence->led.frame);
     kafka_evidence_add_frame(&evidence, silence->end.frame);
     kafka_evidence_merge(&evidence, &outage->evidence);
-    int32_t id = outage->listener->peer != NULL ? kafka_finding_broker_id(report, outage->listener->peer)
-                                                : outage->listener->advertised.id;
+    int32_t id = find_id(report, outage);
     const struct kafka_advertised *leader =
         outage->listener->is_shared ? &unknown_listener.advertised : &silence->leader;
     struct kafka_finding *finding = kafka_finding_add(
@@ -255,21 +261,42 @@ static bool is_withdrawn(const struct scan *scan, const struct kafka_listener *l
     return source != NULL && !listener->is_shared && source->last_advertised_frame > listener->last_advertised_frame;
 }
 
+/* Returns whether the broker was there before. Otherwise, it may just be advertised with a wrong address. */
+static bool is_lost(const struct scan *scan, const struct outage *outage)
+{
+    return outage->listener->peer != NULL || outage->listener == &unknown_listener ||
+           is_withdrawn(scan, outage->listener);
+}
+
 static void report_outage(const struct scan *scan, const struct outage *outage)
 {
-    if ((outage->attempts < MIN_ATTEMPTS && outage->stuck == 0) ||
-        kafka_evidence_duration(&outage->evidence) < KAFKA_MIN_SILENCE) {
-        return;
-    }
-    if (outage->listener->peer != NULL || outage->listener == &unknown_listener ||
-        is_withdrawn(scan, outage->listener)) {
+    if (is_lost(scan, outage)) {
         report_down(scan, outage);
     } else {
         report_unreachable(scan->report, outage);
     }
 }
 
-static void report_findings(const void *state, struct kafka_finding_report *report)
+/* The timeline also has the outages that did no harm. */
+static void list_outage(const struct scan *scan, const struct outage *outage)
+{
+    struct kafka_finding_report *report = scan->report;
+    const struct kafka_frame_time *times[] = {&outage->evidence.first, &outage->silence->end};
+    int32_t id = find_id(report, outage);
+    const char *address = kafka_format_endpoint(report->scope, outage->endpoint);
+    const char *name = id >= 0 ? wmem_strdup_printf(report->scope, "broker %d", id) : "the broker";
+
+    for (size_t i = 0; i < G_N_ELEMENTS(times) && times[i]->frame != 0 && is_lost(scan, outage); i++) {
+        struct kafka_timeline_event *event =
+            kafka_timeline_add(report, i == 0 ? KAFKA_TIMELINE_BROKER_LOST : KAFKA_TIMELINE_BROKER_BACK, times[i],
+                               "%s at %s %s", name, address, i == 0 ? "could not be reached" : "responded");
+        event->broker = id;
+        event->address = address;
+    }
+}
+
+static void for_each_outage(const void *state, struct kafka_finding_report *report,
+                            void (*callback)(const struct scan *scan, const struct outage *outage))
 {
     struct scan scan = {state, report, kafka_lru_new_totals(report->scope, sizeof(struct outage)), false};
 
@@ -285,8 +312,21 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
         }
     }
     for (const struct outage *each = NULL; (each = kafka_lru_next(scan.outages, each)) != NULL;) {
-        report_outage(&scan, each);
+        if ((each->attempts >= MIN_ATTEMPTS || each->stuck > 0) &&
+            kafka_evidence_duration(&each->evidence) >= KAFKA_MIN_SILENCE) {
+            callback(&scan, each);
+        }
     }
+}
+
+static void report_findings(const void *state, struct kafka_finding_report *report)
+{
+    for_each_outage(state, report, report_outage);
+}
+
+static void list_events(const void *state, struct kafka_finding_report *report)
+{
+    for_each_outage(state, report, list_outage);
 }
 
 const struct kafka_detector kafka_outage_detector = {
@@ -294,4 +334,5 @@ const struct kafka_detector kafka_outage_detector = {
     .on_error = kafka_listeners_on_error,
     .on_message = kafka_listeners_on_message,
     .report = report_findings,
+    .list_events = list_events,
 };

@@ -90,9 +90,7 @@ static void add_finding(struct kafka_finding_report *report, const struct group 
         has_lasted(episode) ? kafka_describe_duration(report, kafka_evidence_duration(&episode->evidence)) : "",
         reasons[episode->status]);
 
-    if (episode->detail != NULL) {
-        kafka_finding_append(report, finding, "the broker's message is \"%s\"", episode->detail);
-    }
+    kafka_finding_quote(report, finding, episode->detail);
     finding->settings = episode->status == MISSING_INTERNAL_TOPICS ? "replication.factor" : NULL;
 }
 

@@ -369,9 +369,7 @@ static struct kafka_finding *report_series(struct kafka_finding_report *report, 
         g_str_has_suffix(type->name, "_AUTHORIZATION_FAILED")) {
         kafka_finding_append(report, finding, "the user is %s", sender->user);
     }
-    if (series->quote != NULL) {
-        kafka_finding_append(report, finding, "the broker's message is \"%s\"", series->quote);
-    }
+    kafka_finding_quote(report, finding, series->quote);
     return finding;
 }
 

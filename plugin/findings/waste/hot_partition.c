@@ -123,7 +123,8 @@ static void on_record(void *state, const struct kafka_decoded *message G_GNUC_UN
 static const char *describe_key(const struct kafka_finding_report *report, const struct vote *vote)
 {
     const char *key =
-        kafka_is_text(vote->key, vote->length)
+        report->omits_contents ? "same key"
+        : kafka_is_text(vote->key, vote->length)
             ? wmem_strdup_printf(report->scope, "key \"%.*s\"", (int)vote->length, (const char *)vote->key)
             : "same binary key";
 

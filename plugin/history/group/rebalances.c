@@ -174,13 +174,18 @@ static int64_t time_since(const struct kafka_member_event *request, const struct
     return request != NULL ? kafka_time_between(&request->at.time, &end->time) : -1;
 }
 
+const struct kafka_member_event *kafka_rebalances_pending(const struct kafka_group *group)
+{
+    return group->first_request != NULL && !group->first_request->is_rejected ? group->first_request : NULL;
+}
+
 /* `is_observed` is false if the capture does not show when the group reached this generation. */
 static void complete_rebalance(const struct kafka_decoded *message, int64_t generation, bool is_observed)
 {
     struct kafka_group *group = message->sender->group;
-    const struct kafka_member_event *first = group->first_request;
+    const struct kafka_member_event *first = kafka_rebalances_pending(group);
 
-    if (first != NULL && (first->is_rejected || first->at.frame > group->changed.frame)) {
+    if (first != NULL && first->at.frame > group->changed.frame) {
         first = NULL;
     }
     /* A request that follows a notification is not the cause: the rebalance was already under way. */

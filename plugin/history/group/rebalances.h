@@ -22,4 +22,7 @@ void kafka_rebalances_track(const struct kafka_decoded *message);
 /* Tracks what any response from the coordinator means for the membership of its sender. First pass only. */
 void kafka_rebalances_track_answer(const struct kafka_decoded *response);
 
+/* Returns the first join or leave since the group was last stable, or NULL if there is none or it was rejected. */
+const struct kafka_member_event *kafka_rebalances_pending(const struct kafka_group *group);
+
 #endif

@@ -9,6 +9,8 @@
 #include <wsutil/nstime.h>
 #include <wsutil/wmem/wmem.h>
 
+#include "net/time.h"
+
 /* The coordinator's transaction state, with Kafka's names, as inferred from messages. */
 enum kafka_transaction_state {
     KAFKA_TRANSACTION_EMPTY, /* only InitProducerId has been seen */
@@ -36,6 +38,7 @@ struct kafka_transaction {
     uint32_t complete_frame; /* equals end_frame if the transaction ended without EndTxn */
     wmem_array_t *offsets;   /* struct kafka_group_offset, to be committed with the transaction; NULL if none */
     nstime_t first_time;
+    nstime_t end_time; /* of end_frame */
     nstime_t duration; /* from first_time to completion; unset if unknown */
 };
 
@@ -68,8 +71,9 @@ struct kafka_transaction_history {
     struct kafka_transaction *to_abort; /* transaction to abort if the pending InitProducerId succeeds */
 };
 
-/* Records that the message in `frame` ends the transaction. `state` must be a PREPARE or COMPLETE state. */
-void kafka_transaction_end(struct kafka_transaction *transaction, enum kafka_transaction_state state, uint32_t frame);
+/* Records that a message ends the transaction. `state` must be a PREPARE or COMPLETE state. */
+void kafka_transaction_end(struct kafka_transaction *transaction, enum kafka_transaction_state state,
+                           const struct kafka_frame_time *at);
 
 /*
  * Returns whether a marker can belong to the transaction. If the epoch matches and the outcome was unknown, also sets

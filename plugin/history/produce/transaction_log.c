@@ -110,7 +110,8 @@ static struct kafka_transaction *find_started_before(const struct kafka_transact
 }
 
 /* Returns the transaction that a marker ends, or NULL. Completes the transaction if it is still ongoing. */
-static struct kafka_transaction *match_marker(const struct kafka_transaction_log *log, uint32_t frame,
+static struct kafka_transaction *match_marker(const struct kafka_transaction_log *log,
+                                              const struct kafka_frame_time *at,
                                               const struct kafka_partition *partition, const struct kafka_batch *batch,
                                               bool is_committed)
 {
@@ -129,8 +130,8 @@ static struct kafka_transaction *match_marker(const struct kafka_transaction_log
     }
     if (transaction->state == KAFKA_TRANSACTION_ONGOING && transaction == history->last &&
         batch->producer_epoch >= transaction->epoch) {
-        kafka_transaction_end(
-            transaction, is_committed ? KAFKA_TRANSACTION_COMPLETE_COMMIT : KAFKA_TRANSACTION_COMPLETE_ABORT, frame);
+        kafka_transaction_end(transaction,
+                              is_committed ? KAFKA_TRANSACTION_COMPLETE_COMMIT : KAFKA_TRANSACTION_COMPLETE_ABORT, at);
         transaction->marker_epoch = batch->producer_epoch;
         history->aborted = is_committed ? history->aborted : transaction;
     }
@@ -167,7 +168,7 @@ void kafka_transaction_log_track_fetch(const struct kafka_decoded *response, con
             continue;
         }
         struct kafka_transaction_marker marker = {
-            entry.offset - info->start, match_marker(log, info->at.frame, item->partition, &entry.batch, is_committed)};
+            entry.offset - info->start, match_marker(log, &info->at, item->partition, &entry.batch, is_committed)};
         if (marker.transaction != NULL) {
             kafka_list_add(markers, log->scope, &marker, sizeof marker);
         }

@@ -148,14 +148,16 @@ static void set_producer(const struct walk_context *ctx, struct kafka_transactio
     transaction->epoch = ctx->epoch;
 }
 
-void kafka_transaction_end(struct kafka_transaction *transaction, enum kafka_transaction_state state, uint32_t frame)
+void kafka_transaction_end(struct kafka_transaction *transaction, enum kafka_transaction_state state,
+                           const struct kafka_frame_time *at)
 {
     if (transaction->end_frame == 0) {
-        transaction->end_frame = frame;
+        transaction->end_frame = at->frame;
+        transaction->end_time = at->time;
     }
     transaction->state = state;
     if (kafka_transaction_is_complete(transaction)) {
-        transaction->complete_frame = frame;
+        transaction->complete_frame = at->frame;
     }
     transaction->history->ended = transaction;
 }
@@ -177,9 +179,8 @@ bool kafka_transaction_match_marker(struct kafka_transaction *transaction, int16
 /* Marks the transaction as complete and computes its duration. */
 static void complete(struct kafka_transaction *transaction, bool is_committed, const struct kafka_message_info *info)
 {
-    kafka_transaction_end(transaction,
-                          is_committed ? KAFKA_TRANSACTION_COMPLETE_COMMIT : KAFKA_TRANSACTION_COMPLETE_ABORT,
-                          info->at.frame);
+    kafka_transaction_end(
+        transaction, is_committed ? KAFKA_TRANSACTION_COMPLETE_COMMIT : KAFKA_TRANSACTION_COMPLETE_ABORT, &info->at);
     transaction->is_rejected = false;
     if (transaction->first_frame != 0) {
         nstime_delta(&transaction->duration, &info->at.time, &transaction->first_time);
@@ -209,7 +210,7 @@ static void track_end_request(const struct walk_context *ctx, struct kafka_trans
     if (ctx->has_outcome || !kafka_transaction_has_ended(transaction)) {
         kafka_transaction_end(transaction,
                               ctx->is_committed ? KAFKA_TRANSACTION_PREPARE_COMMIT : KAFKA_TRANSACTION_PREPARE_ABORT,
-                              ctx->info->at.frame);
+                              &ctx->info->at);
         transaction->is_outcome_unknown = !ctx->has_outcome;
     }
 }

@@ -424,7 +424,8 @@ static void finish(struct kafka_report *report)
         report_absence(report);
         return;
     }
-    const struct kafka_finding_report result = kafka_findings_report(history->findings, report->scope);
+    const struct kafka_finding_report result =
+        kafka_findings_report(history->findings, report->scope, KAFKA_WITH_CONTENTS);
     collect(report, history, result.findings);
     for (size_t i = 0; i < array_length(state->rows); i++) {
         GArray *rows = state->rows[i];

@@ -14,6 +14,7 @@
 enum {
     COLUMN_FRAME,
     COLUMN_TIME,
+    COLUMN_RELATIVE_TIME,
     COLUMN_API,
     COLUMN_RESOURCES,
     COLUMN_RESULT,
@@ -29,7 +30,8 @@ enum {
 static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_FRAME] = {"frame", KAFKA_CELL_INTEGER, "Frame of the request, or of a response that implies the change",
                       .text = KAFKA_SHOW_ALWAYS},
-    [COLUMN_TIME] = {"time", KAFKA_CELL_SECONDS, "Time since the start of the capture", .text = KAFKA_SHOW_IF_ROOM},
+    [COLUMN_TIME] = KAFKA_TIME_COLUMN,
+    [COLUMN_RELATIVE_TIME] = KAFKA_RELATIVE_TIME_COLUMN(KAFKA_SHOW_IF_ROOM),
     [COLUMN_API] = {"api", KAFKA_CELL_STRING, "API name", .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_RESOURCES] = {"resources", KAFKA_CELL_STRINGS, "What is changed; never config values or secrets",
                           .text = KAFKA_SHOW_ALWAYS, .text_width = 44},
@@ -139,7 +141,8 @@ static struct change *add_change(struct kafka_report *report, const struct kafka
     struct change *change = wmem_new(report->scope, struct change);
     struct kafka_cell row[COLUMN_COUNT] = {
         [COLUMN_FRAME] = kafka_cell_integer(message->pinfo->num),
-        [COLUMN_TIME] = kafka_cell_seconds(&message->pinfo->rel_ts),
+        [COLUMN_TIME] = kafka_cell_time(&message->pinfo->abs_ts),
+        [COLUMN_RELATIVE_TIME] = kafka_cell_seconds(&message->pinfo->rel_ts),
         [COLUMN_API] = kafka_cell_api(message),
         [COLUMN_USER] = kafka_cell_string(kafka_identity_name(message, KAFKA_IDENTITY_USER)),
         [COLUMN_CLIENT_ID] = kafka_cell_client_id(message),
@@ -301,7 +304,7 @@ static void clear(struct kafka_report *report)
 const struct kafka_table kafka_changes_table = {
     .name = "kafka,changes",
     .title = "Changes",
-    .dialog_order = "frame time api result error user resources",
+    .dialog_order = "frame relative_time api result error user resources",
     .columns = columns,
     .column_count = array_length(columns),
     .state_size = sizeof(struct changes),

@@ -34,7 +34,7 @@ enum {
 
 static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_FRAME] = {"frame", KAFKA_CELL_INTEGER, "Frame in which the message ends", .text = KAFKA_SHOW_ALWAYS},
-    [COLUMN_TIME] = {"time", KAFKA_CELL_TIME, "Time of that frame", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_TIME] = KAFKA_TIME_COLUMN,
     [COLUMN_SOURCE] = KAFKA_SOURCE_COLUMNS(NULL),
     [COLUMN_API] = {"api", KAFKA_CELL_STRING, "API name", .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_DIRECTION] = {"direction", KAFKA_CELL_STRING, "request or response", .text = KAFKA_SHOW_ALWAYS},

@@ -15,6 +15,7 @@ enum {
     COLUMN_EPOCH,
     COLUMN_FRAME,
     COLUMN_TIME,
+    COLUMN_RELATIVE_TIME,
     COLUMN_END_FRAME,
     COLUMN_OUTCOME,
     COLUMN_PARTIAL,
@@ -36,6 +37,7 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_EPOCH] = {"epoch", KAFKA_CELL_INTEGER, "Producer epoch", .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_FRAME] = {"frame", KAFKA_CELL_INTEGER, "Frame of the first request", .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_TIME] = KAFKA_TIME_COLUMN,
+    [COLUMN_RELATIVE_TIME] = KAFKA_RELATIVE_TIME_COLUMN(KAFKA_SHOW_ALWAYS),
     [COLUMN_END_FRAME] = {"end_frame", KAFKA_CELL_INTEGER, "Frame of the request that ended the transaction",
                           .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_OUTCOME] = {"outcome", KAFKA_CELL_STRING,
@@ -150,7 +152,7 @@ static void on_chunk(struct kafka_report *report, const struct kafka_tapped *mes
     struct row *row = ensure_row(report->state, logged);
     if (row->logged == NULL) {
         row->logged = logged;
-        row->first_time = message->pinfo->rel_ts;
+        row->first_time = message->pinfo->abs_ts;
     }
     add_contents(report, message, row);
 }
@@ -193,6 +195,12 @@ static const char *outcome_of(const struct kafka_transaction *transaction)
     return commits ? "COMMIT_REQUESTED" : "ABORT_REQUESTED";
 }
 
+static void set_time(struct kafka_cell *cells, const nstime_t *time, const nstime_t *start)
+{
+    cells[COLUMN_TIME] = kafka_cell_time(time);
+    cells[COLUMN_RELATIVE_TIME] = kafka_cell_nanoseconds(kafka_time_between(start, time));
+}
+
 static void set_captured(struct kafka_cell *cells, struct row *row, const nstime_t *start)
 {
     const struct kafka_transaction *transaction = row->captured;
@@ -206,7 +214,7 @@ static void set_captured(struct kafka_cell *cells, struct row *row, const nstime
     cells[COLUMN_PRODUCER_ID] = kafka_cell_nonnegative(transaction->producer_id);
     cells[COLUMN_EPOCH] = kafka_cell_nonnegative(transaction->epoch);
     cells[COLUMN_FRAME] = kafka_cell_integer(transaction->first_frame);
-    cells[COLUMN_TIME] = kafka_cell_nanoseconds(kafka_time_between(start, &transaction->first_time));
+    set_time(cells, &transaction->first_time, start);
     cells[COLUMN_END_FRAME] = kafka_cell_if(transaction->end_frame != 0, kafka_cell_integer(transaction->end_frame));
     cells[COLUMN_OUTCOME] = kafka_cell_string(outcome_of(transaction));
     cells[COLUMN_PARTIAL] = kafka_cell_boolean(transaction->is_partial);
@@ -217,7 +225,7 @@ static void set_captured(struct kafka_cell *cells, struct row *row, const nstime
     cells[COLUMN_OFFSETS] = kafka_cell_strings(&row->offsets);
 }
 
-static void set_logged(struct kafka_cell *cells, const struct row *row)
+static void set_logged(struct kafka_cell *cells, const struct row *row, const nstime_t *start)
 {
     static const char *const outcomes[] = {[KAFKA_LOG_OPEN] = "OPEN",
                                            [KAFKA_LOG_COMMITTED] = "COMMIT",
@@ -228,7 +236,7 @@ static void set_logged(struct kafka_cell *cells, const struct row *row)
     cells[COLUMN_PRODUCER_ID] = kafka_cell_nonnegative(transaction->key.producer_id);
     cells[COLUMN_EPOCH] = kafka_cell_nonnegative(transaction->epoch);
     cells[COLUMN_FRAME] = kafka_cell_integer(transaction->first_frame);
-    cells[COLUMN_TIME] = kafka_cell_seconds(&row->first_time);
+    set_time(cells, &row->first_time, start);
     cells[COLUMN_END_FRAME] = kafka_cell_if(transaction->end_frame != 0, kafka_cell_integer(transaction->end_frame));
     cells[COLUMN_OUTCOME] = kafka_cell_string(outcomes[transaction->outcome]);
     cells[COLUMN_FIRST_OFFSET] = kafka_cell_nonnegative(transaction->first_offset);
@@ -246,7 +254,7 @@ static void finish(struct kafka_report *report)
         cells[COLUMN_RECORDS] =
             kafka_cell_integer(kafka_totals_records(&row->totals) + row->totals.records[KAFKA_STATUS_ABORTED]);
         if (row->logged != NULL) {
-            set_logged(cells, row);
+            set_logged(cells, row, &transactions->start);
         } else if (row->captured->first_frame != 0) {
             set_captured(cells, row, &transactions->start);
         } else {
@@ -275,7 +283,7 @@ static void clear(struct kafka_report *report)
 const struct kafka_table kafka_transactions_table = {
     .name = "kafka,transactions",
     .title = "Transactions",
-    .dialog_order = "transactional_id frame time outcome partial duration records failed partitions",
+    .dialog_order = "transactional_id frame relative_time outcome partial duration records failed partitions",
     .columns = columns,
     .column_count = array_length(columns),
     .reads_records = true,

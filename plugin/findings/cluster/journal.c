@@ -1,0 +1,320 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Keeps the model's events for the timeline, and describes them with the names that are known by then. */
+#include "findings/detector.h"
+
+#include "findings/timeline.h"
+#include "history/group/rebalances.h"
+#include "history/produce/transaction.h"
+#include "model/clusters.h"
+#include "model/partitions.h"
+
+#define MAX_LISTED_REPLICAS 10
+
+/* Members that do not apply to the event are zero. */
+struct entry {
+    struct kafka_event event;
+    struct kafka_leadership before;
+    struct kafka_leadership after;
+    const struct kafka_member *evicted;              /* before this rebalance */
+    const struct kafka_broker_peer *old_coordinator; /* if set, event.connection leads to the new one */
+};
+
+struct group {
+    const struct kafka_member *evicted;          /* since the latest rebalance */
+    const struct kafka_broker_peer *coordinator; /* that of the latest move */
+};
+
+struct journal {
+    wmem_allocator_t *scope;
+    wmem_array_t *entries;
+    struct kafka_lru *groups;
+    struct kafka_lru *coordinators; /* group and client → the struct kafka_broker_peer * that last accepted it */
+    struct kafka_lru *transactions; /* struct kafka_transaction → the struct kafka_client * that started it */
+};
+
+static void *create(struct kafka_history *history)
+{
+    struct journal *journal = wmem_new0(history->scope, struct journal);
+
+    journal->scope = history->scope;
+    journal->groups = kafka_lru_new(history, sizeof(struct group), KAFKA_LRU_LIMIT);
+    journal->coordinators = kafka_lru_new(history, sizeof(struct kafka_broker_peer *), KAFKA_LRU_LIMIT);
+    journal->transactions = kafka_lru_new_totals(history->scope, sizeof(struct kafka_client *));
+    return journal;
+}
+
+static void add_entry(struct journal *journal, const struct entry *entry)
+{
+    kafka_list_add(&journal->entries, journal->scope, entry, sizeof *entry);
+}
+
+static struct group *get_group(const struct journal *journal, const struct kafka_group *group)
+{
+    return kafka_lru_get(journal->groups, &(struct kafka_key){.group = group});
+}
+
+static bool is_same_broker(const struct kafka_broker_peer *one, const struct kafka_broker_peer *other)
+{
+    return kafka_endpoints_equal(&one->endpoint, &other->endpoint) ||
+           (one->frame != 0 && other->frame != 0 && one->id >= 0 && one->id == other->id);
+}
+
+/* Clients are followed separately, because they may use different listeners or clusters. */
+static void track_coordinator(struct journal *journal, const struct kafka_event *accepted)
+{
+    const struct kafka_key key = {.group = accepted->group, .client = accepted->sender->client};
+    const struct kafka_broker_peer **last =
+        (const struct kafka_broker_peer **)kafka_lru_get(journal->coordinators, &key);
+    const struct kafka_broker_peer *before = *last;
+    const struct kafka_broker_peer *now = &accepted->connection->broker;
+
+    *last = now;
+    if (before == NULL || is_same_broker(before, now)) {
+        return;
+    }
+    struct group *group = get_group(journal, accepted->group);
+    if (group->coordinator == NULL || !is_same_broker(group->coordinator, now)) {
+        group->coordinator = now;
+        add_entry(journal, &(struct entry){*accepted, .old_coordinator = before});
+    }
+}
+
+static void on_event(void *state, const struct kafka_event *event)
+{
+    struct entry entry = {.event = *event};
+
+    switch (event->kind) {
+    case KAFKA_EVENT_LEADER_CHANGED:
+    case KAFKA_EVENT_ISR_CHANGED:
+        entry.before = *event->previous;
+        entry.after = *kafka_partition_leadership(event->partition);
+        add_entry(state, &entry);
+        break;
+    case KAFKA_EVENT_BROKER_LISTED:
+    case KAFKA_EVENT_BROKER_UNLISTED:
+        add_entry(state, &entry);
+        break;
+    case KAFKA_EVENT_MEMBER_EVICTED:
+        get_group(state, event->group)->evicted = event->member;
+        break;
+    case KAFKA_EVENT_REBALANCE_COMPLETED:
+        entry.event.at = event->group->changed.frame != 0 ? event->group->changed : event->at;
+        entry.evicted = g_steal_pointer(&get_group(state, event->group)->evicted);
+        add_entry(state, &entry);
+        break;
+    case KAFKA_EVENT_MEMBER_JOINED:
+    case KAFKA_EVENT_MEMBER_LEFT:
+        (void)get_group(state, event->group);
+        break;
+    case KAFKA_EVENT_OFFSET_COMMITTED:
+        if (event->exchange->api_key == KAFKA_API_OFFSET_COMMIT) {
+            track_coordinator(state, event);
+        }
+        break;
+    default:
+        break;
+    }
+}
+
+static void on_message(void *state, const struct kafka_decoded *message)
+{
+    struct journal *journal = state;
+    const struct kafka_member *member = message->sender->member;
+    wmem_array_t *transactions = message->exchange->state != NULL ? message->exchange->state->transactions.all : NULL;
+
+    if (!message->info.is_request && member != NULL && member->answered.frame == message->info.at.frame) {
+        track_coordinator(journal, &(struct kafka_event){.at = message->info.at,
+                                                         .group = member->group,
+                                                         .sender = message->sender,
+                                                         .connection = message->connection});
+    }
+    for (uint32_t i = 0; i < kafka_list_count(transactions); i++) {
+        const struct kafka_key key = {.object = *(struct kafka_transaction **)wmem_array_index(transactions, i)};
+        const struct kafka_client **client = (const struct kafka_client **)kafka_lru_get(journal->transactions, &key);
+        *client = *client != NULL ? *client : message->sender->client;
+    }
+}
+
+static const char *describe_leader(const struct kafka_finding_report *report, int32_t leader)
+{
+    return leader >= 0 ? wmem_strdup_printf(report->scope, "broker %d", leader) : "none";
+}
+
+static void list_leader_change(struct kafka_finding_report *report, const struct entry *entry)
+{
+    bool is_older = entry->after.epoch >= 0 && entry->after.epoch < entry->before.epoch;
+    struct kafka_timeline_event *event =
+        kafka_timeline_add(report, KAFKA_TIMELINE_LEADER_CHANGED, &entry->event.at, "leader changed from %s to %s%s",
+                           describe_leader(report, entry->before.leader), describe_leader(report, entry->after.leader),
+                           is_older ? " (older epoch: stale metadata or a recreated topic)" : "");
+
+    event->partition = entry->event.partition;
+    event->broker = entry->after.leader >= 0 ? entry->after.leader : entry->before.leader;
+}
+
+static const char *describe_isr(const struct kafka_finding_report *report, const struct kafka_leadership *state)
+{
+    wmem_strbuf_t *text = wmem_strbuf_new(report->scope, "[");
+
+    for (uint32_t i = 0; i < MIN(state->isr_count, MAX_LISTED_REPLICAS); i++) {
+        wmem_strbuf_append_printf(text, "%s%d", i > 0 ? ", " : "", state->isr[i]);
+    }
+    wmem_strbuf_append(text, state->isr_count > MAX_LISTED_REPLICAS ? ", ...]" : "]");
+    return wmem_strbuf_get_str(text);
+}
+
+/* Returns the first in-sync replica of `one` that `other` lacks, or NULL. */
+static const int32_t *find_extra_replica(const struct kafka_leadership *one, const struct kafka_leadership *other)
+{
+    for (uint32_t i = 0, j = 0; i < one->isr_count; i++) {
+        while (j < other->isr_count && other->isr[j] < one->isr[i]) {
+            j++;
+        }
+        if (j == other->isr_count || other->isr[j] != one->isr[i]) {
+            return &one->isr[i];
+        }
+    }
+    return NULL;
+}
+
+static void list_isr_change(struct kafka_finding_report *report, const struct entry *entry)
+{
+    const int32_t *removed = find_extra_replica(&entry->before, &entry->after);
+    const int32_t *changed = removed != NULL ? removed : find_extra_replica(&entry->after, &entry->before);
+
+    if (changed == NULL) {
+        return;
+    }
+    struct kafka_timeline_event *event = kafka_timeline_add(
+        report, removed != NULL ? KAFKA_TIMELINE_ISR_SHRUNK : KAFKA_TIMELINE_ISR_EXPANDED, &entry->event.at,
+        "ISR changed from %s to %s", describe_isr(report, &entry->before), describe_isr(report, &entry->after));
+    event->partition = entry->event.partition;
+    event->broker = *changed;
+}
+
+static void list_listing(struct kafka_finding_report *report, const struct kafka_event *change)
+{
+    bool is_back = change->kind == KAFKA_EVENT_BROKER_LISTED;
+    struct kafka_timeline_event *event =
+        kafka_timeline_add(report, is_back ? KAFKA_TIMELINE_BROKER_BACK : KAFKA_TIMELINE_BROKER_LOST, &change->at,
+                           "broker %d at %s %s Metadata", change->listing->id, change->listing->address,
+                           is_back ? "appeared in" : "disappeared from");
+
+    event->broker = change->listing->id;
+    event->address = change->listing->address;
+}
+
+static void list_move(struct kafka_finding_report *report, const struct entry *entry)
+{
+    const struct kafka_broker_peer *peer = &entry->event.connection->broker;
+    int32_t id = kafka_finding_broker_id(report, peer);
+
+    if (id >= 0 && id == kafka_finding_broker_id(report, entry->old_coordinator)) {
+        return;
+    }
+    struct kafka_timeline_event *event =
+        kafka_timeline_add(report, KAFKA_TIMELINE_COORDINATOR_MOVED, &entry->event.at,
+                           "coordinator of group %s moved from %s to %s", entry->event.group->id,
+                           kafka_describe_broker(report, entry->old_coordinator), kafka_describe_broker(report, peer));
+    event->group = entry->event.group;
+    event->broker = id;
+    event->address = kafka_format_endpoint(report->scope, &peer->endpoint);
+}
+
+static const char *describe_cause(const struct kafka_finding_report *report, const struct kafka_member_event *cause)
+{
+    const char *client = kafka_describe_client(report, cause->identity->client);
+    const char *action = cause->is_removal ? "removed a member" : cause->is_leave ? "left" : "joined or rejoined";
+
+    return cause->reason != NULL && *cause->reason != '\0'
+               ? wmem_strdup_printf(report->scope, "%s %s (\"%s\")", client, action, cause->reason)
+               : wmem_strdup_printf(report->scope, "%s %s", client, action);
+}
+
+static void list_rebalance(struct kafka_finding_report *report, const struct entry *entry)
+{
+    const struct kafka_member_event *cause = entry->event.rebalance.cause;
+    const struct kafka_client *client = cause != NULL ? cause->identity->client : NULL;
+    const char *text = cause != NULL ? describe_cause(report, cause) : "the cause is not in the capture";
+
+    if (entry->evicted != NULL && (cause == NULL || (!cause->is_leave && client == entry->evicted->client))) {
+        client = entry->evicted->client;
+        text = wmem_strdup_printf(report->scope, "%s had been evicted", kafka_describe_client(report, client));
+    }
+    struct kafka_timeline_event *event = kafka_timeline_add(
+        report, KAFKA_TIMELINE_REBALANCE, &entry->event.at, "group %s reached %s %" PRId64 ": %s",
+        entry->event.group->id, entry->event.group->type == KAFKA_GROUP_CLASSIC ? "generation" : "epoch",
+        entry->event.rebalance.epoch, text);
+    event->group = entry->event.group;
+    event->client = client;
+    event->duration = entry->event.rebalance.duration;
+}
+
+static void list_unfinished_rebalance(struct kafka_finding_report *report, const struct kafka_group *group)
+{
+    const struct kafka_member_event *request = kafka_rebalances_pending(group);
+
+    if (request == NULL) {
+        return;
+    }
+    struct kafka_timeline_event *event =
+        kafka_timeline_add(report, KAFKA_TIMELINE_REBALANCE, &request->at,
+                           "group %s: %s; no end of a rebalance follows", group->id, describe_cause(report, request));
+    event->group = group;
+    event->client = request->identity->client;
+    event->is_unfinished = true;
+}
+
+static void list_abort(struct kafka_finding_report *report, const struct kafka_transaction *transaction,
+                       const struct kafka_client *client)
+{
+    if (!kafka_transaction_has_ended(transaction) || kafka_transaction_commits(transaction) ||
+        transaction->is_outcome_unknown) {
+        return;
+    }
+    bool is_complete = kafka_transaction_is_complete(transaction);
+    const struct kafka_frame_time end = {transaction->end_frame, transaction->end_time};
+    struct kafka_timeline_event *event = kafka_timeline_add(
+        report, KAFKA_TIMELINE_TRANSACTION_ABORTED, &end, "transaction of %s %s", transaction->history->id,
+        is_complete                ? "was aborted"
+        : transaction->is_rejected ? "was to be aborted, but the request failed"
+                                   : "was to be aborted; no confirmation follows");
+    event->client = client;
+    event->is_unfinished = !is_complete;
+    if (!transaction->is_partial && !nstime_is_unset(&transaction->duration)) {
+        event->duration = kafka_time_between(&(nstime_t){0}, &transaction->duration);
+    }
+}
+
+static void list_events(const void *state, struct kafka_finding_report *report)
+{
+    const struct journal *journal = state;
+
+    for (uint32_t i = 0; i < kafka_list_count(journal->entries); i++) {
+        const struct entry *entry = wmem_array_index(journal->entries, i);
+        if (entry->old_coordinator != NULL) {
+            list_move(report, entry);
+        } else if (entry->event.kind == KAFKA_EVENT_LEADER_CHANGED) {
+            list_leader_change(report, entry);
+        } else if (entry->event.kind == KAFKA_EVENT_ISR_CHANGED) {
+            list_isr_change(report, entry);
+        } else if (entry->event.kind == KAFKA_EVENT_REBALANCE_COMPLETED) {
+            list_rebalance(report, entry);
+        } else {
+            list_listing(report, &entry->event);
+        }
+    }
+    for (const void *each = NULL; (each = kafka_lru_next(journal->groups, each)) != NULL;) {
+        list_unfinished_rebalance(report, kafka_lru_key(each)->group);
+    }
+    for (const void *each = NULL; (each = kafka_lru_next(journal->transactions, each)) != NULL;) {
+        list_abort(report, kafka_lru_key(each)->object, *(const struct kafka_client *const *)each);
+    }
+}
+
+const struct kafka_detector kafka_journal_detector = {
+    .create = create,
+    .on_event = on_event,
+    .on_message = on_message,
+    .list_events = list_events,
+};

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "findings/timeline.h"
+
+#include "containers/list.h"
+#include "findings/lru.h"
+#include "model/clusters.h"
+
+struct kafka_timeline_event *kafka_timeline_add(struct kafka_finding_report *report, enum kafka_timeline_kind kind,
+                                                const struct kafka_frame_time *at, const char *format, ...)
+{
+    struct kafka_timeline_event *event = wmem_new(report->scope, struct kafka_timeline_event);
+    va_list arguments;
+
+    va_start(arguments, format);
+    *event = (struct kafka_timeline_event){kind, *at, .duration = -1, .broker = -1,
+                                           .description = wmem_strdup_vprintf(report->scope, format, arguments)};
+    va_end(arguments);
+    kafka_list_add(&report->events, report->scope, (const void *)&event, sizeof(struct kafka_timeline_event *));
+    return event;
+}
+
+static int compare_events(const void *one, const void *other)
+{
+    const struct kafka_timeline_event *a = one;
+    const struct kafka_timeline_event *b = other;
+
+    return a->at.frame != b->at.frame ? (a->at.frame > b->at.frame) - (a->at.frame < b->at.frame)
+                                      : (int)a->kind - (int)b->kind;
+}
+
+/* Returns whether an event changes the state of its broker. `states` has the latest such event of each. */
+static bool is_transition(const struct kafka_model *model, struct kafka_lru *states, struct kafka_timeline_event *event)
+{
+    const struct kafka_listing *listing = kafka_clusters_find(model->clusters, event->broker, event->address);
+    const struct kafka_key key = {.number = event->broker,
+                                  .name = listing != NULL ? listing->cluster_id
+                                                          : kafka_model_intern(model, kafka_name_of(event->address))};
+    const struct kafka_timeline_event **last = (const struct kafka_timeline_event **)kafka_lru_get(states, &key);
+
+    if (*last != NULL && (*last)->kind == event->kind) {
+        return false;
+    }
+    if (*last != NULL && event->kind == KAFKA_TIMELINE_BROKER_BACK) {
+        event->duration = kafka_time_between(&(*last)->at.time, &event->at.time);
+    }
+    *last = event;
+    return true;
+}
+
+wmem_array_t *kafka_timeline_finish(const struct kafka_finding_report *report)
+{
+    wmem_array_t *events = wmem_array_new(report->scope, sizeof(struct kafka_timeline_event *));
+    struct kafka_lru *states = kafka_lru_new_totals(report->scope, sizeof(struct kafka_timeline_event *));
+    GSList *sorted = NULL;
+
+    for (uint32_t i = kafka_list_count(report->events); i-- > 0;) {
+        sorted = g_slist_prepend(sorted, kafka_timeline_at(report->events, i));
+    }
+    /* Unlike wmem_array_sort(), this sort is stable. */
+    for (sorted = g_slist_sort(sorted, compare_events); sorted != NULL; sorted = g_slist_delete_link(sorted, sorted)) {
+        struct kafka_timeline_event *event = sorted->data;
+        bool is_broker = event->kind == KAFKA_TIMELINE_BROKER_LOST || event->kind == KAFKA_TIMELINE_BROKER_BACK;
+        if (!is_broker || is_transition(report->history->model, states, event)) {
+            wmem_array_append(events, (const void *)&event, 1);
+        }
+    }
+    return events;
+}

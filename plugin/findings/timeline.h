@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The events that an operator cares about, whether or not they did harm. */
+#ifndef KAFKA_FINDINGS_TIMELINE_H
+#define KAFKA_FINDINGS_TIMELINE_H
+
+#include "findings/report.h"
+
+/* Events of one frame are listed in this order. */
+enum kafka_timeline_kind {
+    KAFKA_TIMELINE_BROKER_LOST,
+    KAFKA_TIMELINE_BROKER_BACK,
+    KAFKA_TIMELINE_LEADER_CHANGED,
+    KAFKA_TIMELINE_ISR_SHRUNK,
+    KAFKA_TIMELINE_ISR_EXPANDED,
+    KAFKA_TIMELINE_COORDINATOR_MOVED,
+    KAFKA_TIMELINE_REBALANCE,
+    KAFKA_TIMELINE_TRANSACTION_ABORTED,
+    KAFKA_TIMELINE_KINDS,
+};
+
+/* Whatever is unknown or does not apply is NULL or -1. */
+struct kafka_timeline_event {
+    enum kafka_timeline_kind kind;
+    struct kafka_frame_time at; /* when the capture shows it; for a rebalance or a transaction, its end */
+    int64_t duration;           /* nanoseconds */
+    int32_t broker;
+    const char *address; /* of the broker, with the port */
+    const struct kafka_partition *partition;
+    const struct kafka_group *group;
+    const struct kafka_client *client;
+    const char *description; /* a phrase that omits the partition; renderers escape it */
+    bool is_unfinished;      /* later packets may replace it */
+};
+
+/* Adds an event to report->events, and returns it for the caller to complete. */
+struct kafka_timeline_event *kafka_timeline_add(struct kafka_finding_report *report, enum kafka_timeline_kind kind,
+                                                const struct kafka_frame_time *at, const char *format, ...)
+    G_GNUC_PRINTF(4, 5);
+
+/*
+ * Returns the events as struct kafka_timeline_event *, in frame order. If both TCP and Metadata show that a broker was
+ * lost or is back, only the earlier event remains.
+ */
+wmem_array_t *kafka_timeline_finish(const struct kafka_finding_report *report);
+
+static inline struct kafka_timeline_event *kafka_timeline_at(wmem_array_t *events, uint32_t index)
+{
+    return *(struct kafka_timeline_event **)wmem_array_index(events, index);
+}
+
+#endif

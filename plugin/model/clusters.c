@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "model/clusters.h"
+
+#include "containers/hash.h"
+#include "containers/list.h"
+#include "model/contents.h"
+#include "model/events.h"
+
+struct kafka_clusters {
+    wmem_map_t *all;        /* set of struct kafka_listing */
+    wmem_map_t *by_address; /* these two prefer a listing with a cluster ID */
+    wmem_map_t *by_id;
+    struct kafka_listing *newest;
+};
+
+/* The value in by_id for an ID that several clusters have. */
+static const struct kafka_listing ambiguous;
+
+static unsigned hash_listing(const void *key)
+{
+    const struct kafka_listing *listing = key;
+
+    return KAFKA_HASH_WORDS((uintptr_t)listing->cluster_id, (uintptr_t)listing->address, (uint64_t)listing->id);
+}
+
+static gboolean listings_equal(const void *one, const void *other)
+{
+    const struct kafka_listing *a = one;
+    const struct kafka_listing *b = other;
+
+    return a->cluster_id == b->cluster_id && a->address == b->address && a->id == b->id;
+}
+
+struct kafka_clusters *kafka_clusters_new(wmem_allocator_t *scope)
+{
+    struct kafka_clusters *clusters = wmem_new0(scope, struct kafka_clusters);
+
+    clusters->all = wmem_map_new(scope, hash_listing, listings_equal);
+    clusters->by_address = wmem_map_new(scope, kafka_str_hash, g_str_equal);
+    clusters->by_id = wmem_map_new(scope, kafka_direct_hash, g_direct_equal);
+    return clusters;
+}
+
+static void index_listing(const struct kafka_clusters *clusters, const struct kafka_listing *listing)
+{
+    const struct kafka_listing *same_id = wmem_map_lookup(clusters->by_id, GINT_TO_POINTER(listing->id));
+
+    if (listing->cluster_id != NULL || !wmem_map_contains(clusters->by_address, listing->address)) {
+        wmem_map_insert(clusters->by_address, listing->address, (void *)listing);
+    }
+    if (same_id == NULL || (same_id != &ambiguous && same_id->cluster_id == NULL)) {
+        wmem_map_insert(clusters->by_id, GINT_TO_POINTER(listing->id), (void *)listing);
+    } else if (listing->cluster_id != NULL && listing->cluster_id != same_id->cluster_id) {
+        wmem_map_insert(clusters->by_id, GINT_TO_POINTER(listing->id), (void *)&ambiguous);
+    }
+}
+
+/* Returns NULL if the entry is invalid. */
+static struct kafka_listing *intern_listing(const struct kafka_model *model, const char *cluster_id,
+                                            const struct kafka_advertised_broker *broker)
+{
+    struct kafka_clusters *clusters = model->clusters;
+    const char *host = broker->id >= 0 ? kafka_model_intern(model, broker->host) : NULL;
+
+    if (host == NULL) {
+        return NULL;
+    }
+    char *address = g_strdup_printf(strchr(host, ':') != NULL ? "[%s]:%d" : "%s:%d", host, broker->port);
+    const struct kafka_listing key = {cluster_id, kafka_model_intern(model, kafka_name_of(address)), broker->id,
+                                      .older = clusters->newest};
+    struct kafka_listing *listing = wmem_map_lookup(clusters->all, &key);
+    g_free(address);
+    if (listing == NULL) {
+        listing = clusters->newest = wmem_memdup(model->scope, &key, sizeof key);
+        wmem_map_insert(clusters->all, listing, listing);
+        index_listing(clusters, listing);
+    }
+    return listing;
+}
+
+/* Dissolves the circular list that contains `listing`, and adds its members to `members`. */
+static void unlink_all(struct kafka_listing *listing, GPtrArray *members)
+{
+    while (listing->next != NULL) {
+        g_ptr_array_add(members, listing);
+        listing = g_steal_pointer(&listing->next);
+    }
+}
+
+static void publish(const struct kafka_model *model, struct kafka_listing *listing, const struct kafka_frame_time *now)
+{
+    const struct kafka_event event = {listing->is_listed ? KAFKA_EVENT_BROKER_LISTED : KAFKA_EVENT_BROKER_UNLISTED,
+                                      *now, .listing = listing};
+
+    kafka_events_publish(model, &event);
+}
+
+void kafka_clusters_update(const struct kafka_model *model, const char *cluster_id, wmem_array_t *brokers,
+                           const struct kafka_frame_time *now)
+{
+    GPtrArray *current = g_ptr_array_new();
+    GPtrArray *previous = g_ptr_array_new();
+    GHashTable *ids = g_hash_table_new(kafka_direct_hash, g_direct_equal);
+
+    for (uint32_t i = 0; i < kafka_list_count(brokers); i++) {
+        struct kafka_listing *listing = intern_listing(model, cluster_id, wmem_array_index(brokers, i));
+        if (listing != NULL && g_hash_table_add(ids, GINT_TO_POINTER(listing->id))) {
+            g_ptr_array_add(current, listing);
+            unlink_all(listing, previous);
+        }
+    }
+    for (unsigned i = 0; i < current->len; i++) {
+        struct kafka_listing *listing = current->pdata[i];
+        bool is_change = !listing->is_listed && previous->len > 0;
+        listing->next = current->pdata[(i + 1) % current->len];
+        listing->is_listed = true;
+        if (is_change) {
+            publish(model, listing, now);
+        }
+    }
+    for (unsigned i = 0; i < previous->len; i++) {
+        struct kafka_listing *listing = previous->pdata[i];
+        listing->is_listed = listing->next != NULL;
+        /* A broker that has moved to another address is still there. */
+        if (!g_hash_table_contains(ids, GINT_TO_POINTER(listing->id))) {
+            publish(model, listing, now);
+        }
+    }
+    g_hash_table_unref(ids);
+    g_ptr_array_unref(previous);
+    g_ptr_array_unref(current);
+}
+
+const struct kafka_listing *kafka_clusters_listings(const struct kafka_clusters *clusters)
+{
+    return clusters->newest;
+}
+
+const struct kafka_listing *kafka_clusters_find(const struct kafka_clusters *clusters, int32_t id, const char *address)
+{
+    const struct kafka_listing *listing = address != NULL ? wmem_map_lookup(clusters->by_address, address) : NULL;
+
+    if (listing == NULL || listing->id != id) {
+        listing = wmem_map_lookup(clusters->by_id, GINT_TO_POINTER(id));
+    }
+    return listing != &ambiguous ? listing : NULL;
+}

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The brokers that Metadata responses list. A response omits those that the cluster has fenced, and also those that
+ * lack the client's listener, so it is compared only with earlier responses that share an entry with it.
+ */
+#ifndef KAFKA_MODEL_CLUSTERS_H
+#define KAFKA_MODEL_CLUSTERS_H
+
+#include "model/model.h"
+#include "net/time.h"
+
+/* A broker under one advertised address. Strings are interned. */
+struct kafka_listing {
+    const char *cluster_id; /* NULL before Metadata v2 */
+    const char *address;    /* "host:port" or "[::1]:port" */
+    int32_t id;
+    bool is_listed;              /* by the latest response that could have listed it */
+    struct kafka_listing *older; /* the one that was first listed before it, or NULL */
+    /* Private: */
+    struct kafka_listing *next; /* circular list of the entries of that response; NULL unless it is listed */
+};
+
+struct kafka_clusters;
+
+/* Allocates empty state that lives as long as `scope`. */
+struct kafka_clusters *kafka_clusters_new(wmem_allocator_t *scope);
+
+/*
+ * Applies the struct kafka_advertised_broker of a complete Metadata response, and publishes the changes. `cluster_id`
+ * is interned or NULL. First pass only.
+ */
+void kafka_clusters_update(const struct kafka_model *model, const char *cluster_id, wmem_array_t *brokers,
+                           const struct kafka_frame_time *now);
+
+/* Returns the newest of all listings, or NULL. */
+const struct kafka_listing *kafka_clusters_listings(const struct kafka_clusters *clusters);
+
+/*
+ * Returns the listing of a broker: the latest one with its address (may be NULL) and ID, or else one with its ID if no
+ * other cluster has that ID. Otherwise returns NULL.
+ */
+const struct kafka_listing *kafka_clusters_find(const struct kafka_clusters *clusters, int32_t id, const char *address);
+
+#endif
