@@ -29,6 +29,7 @@ static struct {
     bool no_analysis;     /* nothing that is printed depends on the detectors */
     bool names_findings;  /* an -e field is one of the findings */
     bool reads_findings;  /* the read filter names one of them */
+    bool flags[128];      /* the short options without an argument, by letter */
     wmem_array_t *fields; /* struct printed_field; NULL until the command line is parsed */
 } printed;
 
@@ -137,7 +138,11 @@ static void parse_short_options(struct command_line *line, wmem_array_t *fields,
             parse_argument(line, fields, *letters, letters[1] != '\0' ? letters + 1 : next_argument(line));
             return;
         }
-        line->is_supported &= strchr(options_without_argument, *letters) != NULL;
+        if (strchr(options_without_argument, *letters) != NULL) {
+            printed.flags[(unsigned char)*letters] = true;
+        } else {
+            line->is_supported = false;
+        }
     }
 }
 
@@ -182,6 +187,12 @@ static void ensure_output_mode(void)
         parse_command_line(arguments, printed.fields);
         g_strfreev(arguments);
     }
+}
+
+bool kafka_has_flag(char letter)
+{
+    ensure_output_mode();
+    return printed.flags[(unsigned char)letter];
 }
 
 bool kafka_shows_hidden_items(void)

@@ -18,6 +18,9 @@
 bool kafka_hide_unprinted(const packet_info *pinfo, proto_tree *tree);
 void kafka_restore_unprinted(proto_tree *tree, bool is_changed);
 
+/* Returns whether the command line is known to have a short option without an argument, such as 'l' for -l. */
+bool kafka_has_flag(char letter);
+
 /* Returns whether hidden items in a visible tree can appear in the output. By default, "tshark -V" omits them. */
 bool kafka_shows_hidden_items(void);
 

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#define _GNU_SOURCE /* NOLINT(bugprone-reserved-identifier): for dladdr() */
+
 #include "host/process.h"
 
 #include <glib.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* The leading members of ws_info_t, whose header is epan/plugin_if.h before Wireshark 5.0 and uiqt/plugin_if.h since.
@@ -66,6 +69,19 @@ void kafka_set_binary_mode(FILE *file)
 
 void kafka_make_new_files_private(void)
 {
+}
+
+static bool stay_loaded(const void *address)
+{
+    HMODULE module;
+
+    return GetModuleHandleExW(GET_MODULE_HANDLE_EX_FLAG_PIN | GET_MODULE_HANDLE_EX_FLAG_FROM_ADDRESS, address, &module);
+}
+
+/* A DLL's exit handlers run inside ExitProcess(), which must not be called again. */
+static void terminate(int status)
+{
+    TerminateProcess(GetCurrentProcess(), (UINT)status);
 }
 
 #else
@@ -154,7 +170,36 @@ void kafka_make_new_files_private(void)
     umask(umask(others) | others);
 }
 
+static bool stay_loaded(const void *address)
+{
+    Dl_info info;
+
+    return dladdr(address, &info) != 0 && dlopen(info.dli_fname, RTLD_LAZY | RTLD_NODELETE) != NULL;
+}
+
+static void terminate(int status)
+{
+    _exit(status);
+}
+
 #endif
+
+static int exit_status;
+
+static void replace_exit_status(void)
+{
+    (void)fflush(NULL);
+    terminate(exit_status);
+}
+
+/* tshark unloads its plugins before it deletes the temporary file of a live capture, which holds credentials. */
+void kafka_set_exit_status(int status)
+{
+    exit_status = status;
+    if (!stay_loaded(&exit_status) || atexit(replace_exit_status) != 0) {
+        exit(status);
+    }
+}
 
 bool kafka_has_gui(void)
 {

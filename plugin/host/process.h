@@ -16,6 +16,9 @@ bool kafka_gui_frame_count(uint32_t *count);
 /* Returns the program and its arguments, or NULL if they are unavailable. Release the result with g_strfreev(). */
 char **kafka_command_line(void);
 
+/* Lets the program finish its work and clean up, and then replaces its exit status. Call at most once. */
+void kafka_set_exit_status(int status);
+
 /* Returns whether `file`, which is stdout or stderr, is a terminal or a Windows console. */
 bool kafka_is_terminal(FILE *file);
 

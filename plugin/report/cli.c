@@ -10,6 +10,7 @@
 #include <epan/tap.h>
 
 #include "history/coverage.h"
+#include "host/printed_fields.h"
 #include "host/process.h"
 #include "report/help.h"
 #include "report/names.h"
@@ -19,11 +20,14 @@
 /* The statuses that tshark uses for an invalid option and for an error while reading or printing packets. */
 enum { STATUS_USAGE = 1, STATUS_FAILED = 2 };
 
-static GSList *reports;
+/* For fail=, indexed by enum kafka_outcome. */
+static const int outcome_statuses[] = {[KAFKA_OUTCOME_UNREADABLE] = 21, [KAFKA_OUTCOME_FINDING] = 20};
+
+static GSList *reports; /* in the order given; without the finished ones */
 static struct kafka_report_period period = {.first_frame = 1};
 static bool has_reset;
 
-/* A tap listener has no other way to stop tshark or to set its exit status. */
+/* A tap listener has no other way to stop tshark. */
 static void exit_on_error(const struct kafka_report *report, int status)
 {
     int write_error = report->writer != NULL ? report->writer->error : 0;
@@ -86,19 +90,33 @@ static tap_packet_status on_frame(void *data _U_, packet_info *pinfo, epan_disse
         period.has_times = true;
     }
     kafka_progress_update(kafka_report_last_frame(&period));
+    for (const GSList *item = reports; item != NULL; item = item->next) {
+        struct kafka_report *report = item->data;
+        if (report->is_live) {
+            kafka_report_advance(report, pinfo);
+            exit_on_error(report, STATUS_FAILED);
+        }
+    }
     return TAP_PACKET_DONT_REDRAW;
 }
 
-static void on_draw(void *data)
+/* tshark draws its listeners in reverse order, so the first call finishes all reports. */
+static void on_draw(void *data _U_)
 {
-    struct kafka_report *report = data;
+    enum kafka_outcome outcome = KAFKA_OUTCOME_NONE;
 
-    reports = g_slist_remove(reports, report);
     kafka_progress_end();
-    kafka_report_finish(report, has_reset ? &period : NULL);
-    close_output(report);
-    kafka_warnings_print(&report->warnings, report->table->name);
-    exit_on_error(report, STATUS_FAILED);
+    for (; reports != NULL; reports = g_slist_delete_link(reports, reports)) {
+        struct kafka_report *report = reports->data;
+        kafka_report_finish(report, has_reset ? &period : NULL);
+        close_output(report);
+        kafka_warnings_print(&report->warnings, report->table->name);
+        exit_on_error(report, STATUS_FAILED);
+        outcome = MAX(outcome, report->outcome);
+    }
+    if (outcome != KAFKA_OUTCOME_NONE) {
+        kafka_set_exit_status(outcome_statuses[outcome]);
+    }
 }
 
 static void on_remove(void *report)
@@ -133,6 +151,22 @@ static void on_cleanup(void)
     has_reset = true;
 }
 
+/* Text tables that share standard output get titles. CSV and JSON must stay readable for programs. */
+static void add_titles(void)
+{
+    unsigned count = 0;
+
+    for (const GSList *item = reports; item != NULL; item = item->next) {
+        count += ((const struct kafka_report *)item->data)->output == NULL;
+    }
+    for (const GSList *item = reports; count > 1 && item != NULL; item = item->next) {
+        const struct kafka_report *report = item->data;
+        if (report->output == NULL && kafka_format_is_text(report->writer->format)) {
+            report->writer->title = report->table->name;
+        }
+    }
+}
+
 static void start_report(const char *argument, const struct kafka_table *table)
 {
     struct kafka_report *report = kafka_report_new(table, argument + strlen(table->name));
@@ -141,14 +175,15 @@ static void start_report(const char *argument, const struct kafka_table *table)
         GString *error = register_tap_listener("frame", &period, NULL, TL_REQUIRES_NOTHING, NULL, on_frame, NULL, NULL);
         g_assert(error == NULL);
     }
-    /* This is the order in which tshark draws them. */
-    reports = g_slist_prepend(reports, report);
+    reports = g_slist_append(reports, report);
     exit_on_error(report, STATUS_USAGE);
     if (g_strcmp0(report->arguments.filter, "help") == 0) {
         kafka_print_help(report, stdout);
         exit(EXIT_SUCCESS);
     }
+    report->is_live = table->lists_events && kafka_has_flag('l') && !kafka_has_flag('2');
     kafka_report_start(report, NULL, stdout);
+    add_titles();
     GString *error = register_tap_listener("kafka", report, report->arguments.filter, TL_REQUIRES_NOTHING, NULL,
                                            on_message, on_draw, on_remove);
     if (error != NULL) {
@@ -162,7 +197,8 @@ static void start_report(const char *argument, const struct kafka_table *table)
     } else {
         kafka_set_binary_mode(stdout);
     }
-    kafka_progress_begin(table->is_streaming && report->output == NULL && report->writer->format != &kafka_text_format);
+    kafka_progress_begin(report->output == NULL &&
+                         (report->is_live || (table->is_streaming && report->writer->format != &kafka_text_format)));
 }
 
 KAFKA_TABLE_CALLBACK(on_argument, start_report)

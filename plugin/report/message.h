@@ -82,6 +82,9 @@ typedef void kafka_error_cb(void *context, const struct kafka_response_error *er
 struct kafka_response_errors kafka_tapped_errors(const struct kafka_tapped *message, kafka_error_cb *callback,
                                                  void *context);
 
+/* Returns the number of its errors that have warning severity or are unknown, unlike routine ones. */
+uint32_t kafka_tapped_count_failures(const struct kafka_tapped *message);
+
 /* Returns the state of the message's exchange, or an empty one. Never NULL. */
 const struct kafka_exchange_state *kafka_tapped_state(const struct kafka_tapped *message);
 

@@ -52,8 +52,23 @@ static struct kafka_option_value *find_value(const struct kafka_arguments *argum
 bool kafka_arguments_contain(const struct kafka_arguments *arguments, const char *assignment)
 {
     const struct kafka_option_value *value = find_value(arguments, assignment);
+    const char *text = strchr(assignment, '=') + 1;
 
-    return value != NULL && g_strcmp0(value->text, strchr(assignment, '=') + 1) == 0;
+    return value != NULL && value->text != NULL && (*text == '\0' || strcmp(value->text, text) == 0);
+}
+
+void kafka_arguments_inherit(struct kafka_arguments *arguments, const struct kafka_arguments *other)
+{
+    arguments->filter = other->filter;
+    for (size_t i = 0; i < arguments->count; i++) {
+        for (size_t j = 0; j < other->count; j++) {
+            if (strcmp(arguments->options[i].name, other->options[j].name) == 0) {
+                g_free(arguments->values[i].text);
+                arguments->values[i] = other->values[j];
+                arguments->values[i].text = g_strdup(other->values[j].text);
+            }
+        }
+    }
 }
 
 static bool parse_integer(const char *text, int64_t min, int64_t max, int64_t *number)

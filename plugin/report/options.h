@@ -54,7 +54,10 @@ void kafka_arguments_clear(struct kafka_arguments *arguments);
  */
 char *kafka_arguments_parse(struct kafka_arguments *arguments, const char *text);
 
-/* Returns whether an option has a certain value. `assignment` has the form "name=value". */
+/* Takes over the filter of `other`, which must outlive `arguments`, and the values of the options that both have. */
+void kafka_arguments_inherit(struct kafka_arguments *arguments, const struct kafka_arguments *other);
+
+/* Returns whether an option has a certain value. `assignment` has the form "name=value", or "name=" for any value. */
 bool kafka_arguments_contain(const struct kafka_arguments *arguments, const char *assignment);
 
 /* Returns a placeholder for the option's value in usage messages, such as "N" or "no|yes". */

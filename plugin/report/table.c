@@ -6,6 +6,11 @@
 #include "report/inferences.h"
 #include "report/output/cell.h"
 
+#define DEFAULT_INTERVAL (1000 * KAFKA_MILLISECOND)
+
+/* At the default interval, updates take at most one part in this many of the time. */
+#define UPDATE_RATIO 10
+
 enum { PERIOD_FIRST_FRAME, PERIOD_LAST_FRAME, PERIOD_START, PERIOD_END, PERIOD_COLUMN_COUNT };
 
 /* These follow a table's own columns. Text output has a title instead. */
@@ -48,13 +53,39 @@ static const struct kafka_format *selected_format(const struct kafka_report *rep
     return report->table->text_format != NULL ? report->table->text_format : &kafka_text_format;
 }
 
-void kafka_report_start(struct kafka_report *report, const struct kafka_format *format, FILE *file)
+static void start_table(struct kafka_report *report)
 {
     const struct kafka_table *table = report->table;
 
     report->scope = wmem_allocator_new(WMEM_ALLOCATOR_BLOCK);
     report->state = g_malloc0(table->state_size);
     report->rows = g_ptr_array_new();
+    nstime_set_unset(&report->start);
+    nstime_set_unset(&report->interval_start);
+    if (table->reads_records) {
+        kafka_scan_count_table(true);
+    }
+    if (table->init != NULL) {
+        table->init(report);
+    }
+}
+
+static struct kafka_report *start_part(const struct kafka_report *report, const struct kafka_table *table)
+{
+    struct kafka_report *part = kafka_report_new(table, "");
+
+    kafka_arguments_inherit(&part->arguments, &report->arguments);
+    part->is_part = true;
+    part->is_live = report->is_live;
+    start_table(part);
+    return part;
+}
+
+void kafka_report_start(struct kafka_report *report, const struct kafka_format *format, FILE *file)
+{
+    const struct kafka_table *table = report->table;
+    GPtrArray *parts = g_ptr_array_new();
+
     report->writer = kafka_writer_new(format != NULL ? format : selected_format(report), file);
     for (size_t i = 0; i < table->column_count; i++) {
         const struct kafka_column *column = &table->columns[i];
@@ -62,12 +93,23 @@ void kafka_report_start(struct kafka_report *report, const struct kafka_format *
             kafka_writer_add_column(report->writer, column, i);
         }
     }
-    if (table->reads_records) {
-        kafka_scan_count_table(true);
+    for (size_t i = 0; table->parts != NULL && table->parts[i] != NULL; i++) {
+        g_ptr_array_add(parts, start_part(report, table->parts[i]));
     }
-    if (table->init != NULL) {
-        table->init(report);
+    g_ptr_array_add(parts, NULL);
+    report->parts = (struct kafka_report **)g_ptr_array_free(parts, FALSE);
+    start_table(report);
+}
+
+struct kafka_cell kafka_part_cell(const struct kafka_report *part, const struct kafka_cell *row, const char *column)
+{
+    size_t index = 0;
+
+    while (strcmp(part->table->columns[index].name, column) != 0) {
+        index++;
+        g_assert(index < part->table->column_count);
     }
+    return row[index];
 }
 
 /* Internal topics are exempt, because no directory has such a name by accident. */
@@ -80,26 +122,87 @@ static bool has_topic_from_path(const struct kafka_tapped *message)
            kafka_internal_topic_find(message->history->model->topic_ids, &set->ref.topic) == NULL;
 }
 
+static void deliver(struct kafka_report *report, const struct kafka_tapped *message)
+{
+    const struct kafka_table *table = report->table;
+
+    if (message->tls_failure != NULL && table->on_tls_failure != NULL) {
+        table->on_tls_failure(report, message->pinfo, message->tls_failure);
+    } else if (message->tls_failure == NULL && table->on_message != NULL) {
+        kafka_scan_begin(&report->scan, message);
+        table->on_message(report, message);
+    }
+}
+
 void kafka_report_feed(struct kafka_report *report, const struct kafka_tapped *message)
 {
     uint64_t row_count = report->writer->row_count;
 
-    for (; message != NULL; message = message->next) {
+    nstime_delta(&report->start, &message->pinfo->abs_ts, &message->pinfo->rel_ts);
+    for (; message != NULL && report->error == NULL && !report->writer->is_full; message = message->next) {
         report->has_topic_from_path = report->has_topic_from_path || has_topic_from_path(message);
-        if (message->tls_failure != NULL) {
-            if (report->table->on_tls_failure != NULL) {
-                report->table->on_tls_failure(report, message->pinfo, message->tls_failure);
-            }
-        } else if (message->stored != NULL && !report->table->supports_log_files) {
+        if (message->stored != NULL && !report->table->supports_log_files) {
             report->is_inapplicable = true;
-        } else if (report->error == NULL && !report->writer->is_full) {
-            kafka_scan_begin(&report->scan, message);
-            report->table->on_message(report, message);
+            continue;
         }
+        for (struct kafka_report **part = report->parts; *part != NULL; part++) {
+            deliver(*part, message);
+        }
+        deliver(report, message);
     }
-    /* libwireshark does not expose tshark's -l option, so always flush. */
     if (report->writer->row_count != row_count && report->output == NULL) {
         kafka_writer_flush(report->writer);
+    }
+}
+
+/* Returns whether `now` is the first time after an interval. A clock that jumps back starts a new one. */
+static bool ends_interval(struct kafka_report *report, const nstime_t *now)
+{
+    int64_t interval = report->interval > 0 ? report->interval : DEFAULT_INTERVAL;
+    int64_t elapsed =
+        nstime_is_unset(&report->interval_start) ? INT64_MIN : kafka_time_between(&report->interval_start, now);
+
+    if (elapsed <= -interval) {
+        report->interval_start = *now;
+    }
+    if (elapsed < interval || (report->interval == 0 && g_get_monotonic_time() < report->resume_at)) {
+        return false;
+    }
+    const int64_t second = 1000 * KAFKA_MILLISECOND;
+    const nstime_t excess = {(time_t)(elapsed % interval / second), (int)(elapsed % second)};
+    nstime_delta(&report->interval_start, now, &excess);
+    return true;
+}
+
+static void update(struct kafka_report *report)
+{
+    int64_t start = g_get_monotonic_time();
+
+    for (struct kafka_report **part = report->parts; *part != NULL; part++) {
+        if ((*part)->table->update != NULL) {
+            (*part)->now = report->now;
+            (*part)->table->update(*part);
+        }
+    }
+    report->table->update(report);
+    report->resume_at = start + (g_get_monotonic_time() - start) * UPDATE_RATIO;
+}
+
+void kafka_report_advance(struct kafka_report *report, const packet_info *pinfo)
+{
+    if (pinfo->fd->has_ts && !report->is_inapplicable) {
+        nstime_delta(&report->start, &pinfo->abs_ts, &pinfo->rel_ts);
+        report->now = pinfo->abs_ts;
+        if (report->table->update != NULL && ends_interval(report, &report->now)) {
+            update(report);
+        }
+    }
+    if (report->rows->len > 0 && report->error == NULL) {
+        for (unsigned i = 0; i < report->rows->len; i++) {
+            kafka_writer_add_row(report->writer, report->rows->pdata[i]);
+        }
+        g_ptr_array_set_size(report->rows, 0);
+        kafka_writer_finish(report->writer);
     }
 }
 
@@ -145,8 +248,7 @@ static void write_title(const struct kafka_report *report, const struct kafka_ce
 {
     struct kafka_writer *writer = report->writer;
 
-    g_string_append_printf(writer->line, "%s== %s: %s", writer->is_continuation ? "\n" : "", report->table->name,
-                           report->warnings.period);
+    g_string_append_printf(writer->line, "%s: %s", report->table->name, report->warnings.period);
     if (report->period->first_frame > 1) {
         g_string_append(writer->line, " (numbered from 1 below)");
     }
@@ -156,7 +258,7 @@ static void write_title(const struct kafka_report *report, const struct kafka_ce
         g_string_append(writer->line, " to ");
         kafka_cell_append_text(writer->line, &period[PERIOD_END], SIZE_MAX, false);
     }
-    kafka_writer_end_line(writer, "\n");
+    kafka_writer_end_title(writer);
 }
 
 /* Labels the warnings and the stored rows with the period. Sets `cells` to the values of period_columns. */
@@ -169,20 +271,30 @@ static void label_period(struct kafka_report *report, struct kafka_cell *cells)
     report->warnings.period = wmem_strdup_printf(report->scope, "frames %" PRIu64 " to %" PRIu64, period->first_frame,
                                                  kafka_report_last_frame(period));
     /* Streamed rows are written before their period ends. Only aligned text stores them. */
-    if (table->is_streaming && format != &kafka_text_format) {
+    if (report->is_live || (table->is_streaming && format != &kafka_text_format)) {
         return;
     }
     cells[PERIOD_FIRST_FRAME] = kafka_cell_integer((int64_t)period->first_frame);
     cells[PERIOD_LAST_FRAME] = kafka_cell_integer((int64_t)kafka_report_last_frame(period));
     cells[PERIOD_START] = kafka_cell_if(period->has_times, kafka_cell_time(&period->start));
     cells[PERIOD_END] = kafka_cell_if(period->has_times, kafka_cell_time(&period->end));
-    if (format != &kafka_csv_format && format != &kafka_json_format) {
+    if (kafka_format_is_text(format)) {
         write_title(report, cells);
         return;
     }
     for (size_t i = 0; i < PERIOD_COLUMN_COUNT; i++) {
         kafka_writer_add_column(report->writer, &period_columns[i], table->column_count + i);
     }
+}
+
+/* The warnings of a part become those of the report. */
+static void finish_part(struct kafka_report *report, struct kafka_report *part)
+{
+    part->period = report->period;
+    part->now = report->now;
+    part->table->finish(part);
+    kafka_scan_warn(&part->scan, &part->warnings);
+    kafka_warnings_merge(&report->warnings, &part->warnings);
 }
 
 static void finish_period(struct kafka_report *report)
@@ -193,6 +305,9 @@ static void finish_period(struct kafka_report *report)
 
     if (report->period != NULL) {
         label_period(report, &row[table->column_count]);
+    }
+    for (struct kafka_report **part = report->parts; report->error == NULL && *part != NULL; part++) {
+        finish_part(report, *part);
     }
     if (report->error == NULL && table->finish != NULL) {
         table->finish(report);
@@ -210,7 +325,7 @@ static void finish_period(struct kafka_report *report)
     if (report->has_topic_from_path) {
         kafka_warn(&report->warnings, KAFKA_NOTE_PREFIX "the topic and partition are inferred from the directory name");
     }
-    kafka_warn_about_inferences(&report->warnings, table->is_streaming);
+    kafka_warn_about_inferences(&report->warnings, table->is_streaming || report->is_live);
 }
 
 void kafka_report_finish(struct kafka_report *report, const struct kafka_report_period *period)
@@ -240,7 +355,7 @@ void kafka_report_finish(struct kafka_report *report, const struct kafka_report_
     }
 }
 
-static void stop(struct kafka_report *report)
+static void stop_table(struct kafka_report *report)
 {
     if (report->table->clear != NULL) {
         report->table->clear(report);
@@ -248,20 +363,41 @@ static void stop(struct kafka_report *report)
     if (report->table->reads_records) {
         kafka_scan_count_table(false);
     }
-    kafka_writer_free(report->writer);
     g_ptr_array_unref(report->rows);
     g_free(report->state);
     wmem_destroy_allocator(report->scope);
+}
+
+static void free_stopped(struct kafka_report *report)
+{
+    kafka_scan_clear(&report->scan);
+    kafka_warnings_clear(&report->warnings);
+    kafka_arguments_clear(&report->arguments);
+    g_free(report->error);
+    g_free(report);
+}
+
+static void stop(struct kafka_report *report)
+{
+    stop_table(report);
+    for (struct kafka_report **part = report->parts; *part != NULL; part++) {
+        stop_table(*part);
+        free_stopped(*part);
+    }
+    g_free((void *)report->parts);
+    kafka_writer_free(report->writer);
 }
 
 void kafka_report_restart(struct kafka_report *report)
 {
     const struct kafka_format *format = report->writer->format;
     FILE *file = report->writer->file;
+    const char *title = report->writer->title;
 
     stop(report);
     kafka_report_start(report, format, file);
     report->writer->is_continuation = true;
+    report->writer->title = title;
 }
 
 void kafka_report_free(struct kafka_report *report)
@@ -269,9 +405,5 @@ void kafka_report_free(struct kafka_report *report)
     if (report->writer != NULL) {
         stop(report);
     }
-    kafka_scan_clear(&report->scan);
-    kafka_warnings_clear(&report->warnings);
-    kafka_arguments_clear(&report->arguments);
-    g_free(report->error);
-    g_free(report);
+    free_stopped(report);
 }

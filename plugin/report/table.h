@@ -40,22 +40,32 @@ struct kafka_table {
     const char *dialog_order;               /* space-separated columns that the dialog shows first, or NULL */
     const char *default_format;             /* NULL for "text" */
     const struct kafka_format *text_format; /* NULL for aligned columns */
+    /* Tables whose results this one presents, or NULL. The array ends with NULL. Options of the same name are shared.
+     */
+    const struct kafka_table *const *parts;
+    bool lists_events; /* with tshark -l, the report is live */
     /* Rows are written at once, with the names known so far. Otherwise they are stored and resolved at the end. */
     bool is_streaming;
     bool reads_records;      /* calls kafka_scan_entries() */
     bool supports_log_files; /* otherwise the table receives no chunks, and a warning replaces its output */
     size_t state_size;
 
-    /* All callbacks but on_message are optional. init and clear must not access the capture state. */
+    /* All callbacks are optional, and are called for the parts first. init and clear must not access the capture state.
+     */
     void (*init)(struct kafka_report *report);
     void (*on_message)(struct kafka_report *report, const struct kafka_tapped *message);
     void (*on_tls_failure)(struct kafka_report *report, const packet_info *pinfo,
                            const struct kafka_tls_failure *failure);
+    /* Adds the rows that have become final. Called in a live report, at the first packet after each interval. */
+    void (*update)(struct kafka_report *report);
     /* Adds the remaining rows and warnings after the last packet of a period. The capture state is still valid. */
     void (*finish)(struct kafka_report *report);
     /* Frees what the state owns. May be called without finish. */
     void (*clear)(struct kafka_report *report);
 };
+
+/* What a script has asked to be told by the exit status, in ascending order of precedence. */
+enum kafka_outcome { KAFKA_OUTCOME_NONE, KAFKA_OUTCOME_UNREADABLE, KAFKA_OUTCOME_FINDING };
 
 struct kafka_report {
     /* For the table: */
@@ -65,6 +75,13 @@ struct kafka_report {
     struct kafka_warnings warnings;
     struct kafka_scan scan;                   /* its omissions become warnings */
     const struct kafka_report_period *period; /* set during finish, unless tshark never reset its state */
+    struct kafka_report **parts;              /* indexed like the table's; their rows are stored and never written */
+    bool is_part;
+    bool is_live;               /* stored rows are written after each packet, so add them as soon as they are final */
+    int64_t interval;           /* nanoseconds between updates; 0 for one second, or more if updates are slow */
+    nstime_t start;             /* of the capture; unset until a message or an update has shown it */
+    nstime_t now;               /* time of the latest packet, in a live report */
+    enum kafka_outcome outcome; /* may only be raised */
 
     /* For the code that runs it: */
     const struct kafka_table *table;
@@ -72,6 +89,8 @@ struct kafka_report {
     const char *output;          /* path from output=, or NULL */
     struct kafka_writer *writer; /* NULL until started */
     GPtrArray *rows;
+    nstime_t interval_start;
+    int64_t resume_at;        /* g_get_monotonic_time() before which there is no update */
     bool has_topic_from_path; /* a log file was named after its directory */
     bool is_inapplicable;
     char *error; /* why the report failed, or NULL; write errors are in writer->error */
@@ -82,6 +101,9 @@ struct kafka_report {
  * the report's copy, which may be modified until the report is finished, or NULL if the table is streaming.
  */
 struct kafka_cell *kafka_report_add_row(struct kafka_report *report, const struct kafka_cell *row);
+
+/* Returns the cell in the named column, which must exist, of one of part->rows. */
+struct kafka_cell kafka_part_cell(const struct kafka_report *part, const struct kafka_cell *row, const char *column);
 
 /* For finish: returns whether more packets follow, of which the table will know nothing. */
 static inline bool kafka_report_ends_with_reset(const struct kafka_report *report)
@@ -106,6 +128,9 @@ void kafka_report_start(struct kafka_report *report, const struct kafka_format *
 
 /* Passes the messages of a packet to a started report, and flushes the rows that it writes to standard output. */
 void kafka_report_feed(struct kafka_report *report, const struct kafka_tapped *message);
+
+/* Call for a live report after each packet, whether or not it has messages. Writes the rows that are final. */
+void kafka_report_advance(struct kafka_report *report, const packet_info *pinfo);
 
 /*
  * Writes the remaining rows and adds the warnings. `period` is NULL if the state was never reset. Afterwards, the

@@ -49,6 +49,15 @@ void kafka_warn(struct kafka_warnings *warnings, const char *format, ...)
     warnings->lines = g_slist_append(warnings->lines, g_string_free(line, FALSE));
 }
 
+void kafka_warnings_merge(struct kafka_warnings *warnings, const struct kafka_warnings *other)
+{
+    for (const GSList *line = other->lines; line != NULL; line = line->next) {
+        if (g_slist_find_custom(warnings->lines, line->data, (GCompareFunc)strcmp) == NULL) {
+            kafka_warn(warnings, "%s", (const char *)line->data);
+        }
+    }
+}
+
 void kafka_warn_about_input(struct kafka_warnings *warnings, enum kafka_extent extent)
 {
     char **lines = kafka_coverage_warnings(extent);

@@ -23,6 +23,9 @@ struct kafka_warnings {
  */
 void kafka_warn(struct kafka_warnings *warnings, const char *format, ...) G_GNUC_PRINTF(2, 3);
 
+/* Adds the lines of `other` that `warnings` does not have yet. */
+void kafka_warnings_merge(struct kafka_warnings *warnings, const struct kafka_warnings *other);
+
 /* Adds the warnings about the input, which concern every table and export. Call after its last packet. */
 void kafka_warn_about_input(struct kafka_warnings *warnings, enum kafka_extent extent);
 

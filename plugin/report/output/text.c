@@ -55,9 +55,11 @@ static bool is_shown(const struct kafka_output_column *output)
     return output->column->text == KAFKA_SHOW_ALWAYS || output->is_notable;
 }
 
-static void fit_columns(struct kafka_writer *writer)
+/* Returns the width of a line without its last cell, which is not 0. */
+static size_t fit_columns(struct kafka_writer *writer)
 {
     size_t width = 0;
+    size_t last_width = 0;
 
     for (size_t i = 0; i < writer->column_count; i++) {
         width += is_shown(&writer->columns[i]) ? writer->columns[i].width + COLUMN_GAP : 0;
@@ -69,6 +71,10 @@ static void fit_columns(struct kafka_writer *writer)
             width -= output->width + COLUMN_GAP;
         }
     }
+    for (size_t i = 0; i < writer->column_count; i++) {
+        last_width = is_shown(&writer->columns[i]) ? writer->columns[i].width : last_width;
+    }
+    return width - last_width;
 }
 
 /* Writes a stored row, or the column names if `texts` is NULL. */
@@ -93,13 +99,20 @@ static void write_line(struct kafka_writer *writer, void *const *texts)
     kafka_writer_end_line(writer, "\n");
 }
 
+/* If rows are written in several steps, the column names are repeated whenever the columns move. */
 static void write_table(struct kafka_writer *writer)
 {
-    fit_columns(writer);
-    write_line(writer, NULL);
-    for (size_t row = 0; row < writer->row_count; row++) {
-        write_line(writer, &writer->texts->pdata[row * writer->column_count]);
+    size_t width = fit_columns(writer);
+
+    if (width != writer->header_width) {
+        writer->header_width = width;
+        write_line(writer, NULL);
     }
+    for (size_t start = 0; start < writer->texts->len; start += writer->column_count) {
+        write_line(writer, &writer->texts->pdata[start]);
+    }
+    g_ptr_array_set_size(writer->texts, 0);
+    g_string_chunk_clear(writer->text_storage);
 }
 
 const struct kafka_format kafka_text_format = {drop_hidden_columns, store_row, write_table};

@@ -68,10 +68,33 @@ void kafka_writer_finish(struct kafka_writer *writer)
     kafka_writer_flush(writer);
 }
 
+/* The writer that last wrote to standard output, for comparison only; or NULL. */
+static const struct kafka_writer *last_writer;
+
+static void prepend_title(struct kafka_writer *writer, const char *text)
+{
+    char *title = g_strdup_printf(
+        "%s== %s", writer->is_continuation || (writer->file == stdout && last_writer != NULL) ? "\n" : "", text);
+
+    g_string_prepend(writer->line, title);
+    g_free(title);
+    last_writer = writer->file == stdout ? writer : last_writer;
+}
+
+void kafka_writer_end_title(struct kafka_writer *writer)
+{
+    prepend_title(writer, "");
+    kafka_writer_end_line(writer, "\n");
+}
+
 void kafka_writer_end_line(struct kafka_writer *writer, const char *terminator)
 {
     GString *line = g_string_append(writer->line, terminator);
 
+    if (writer->title != NULL && writer != last_writer) {
+        g_string_prepend_c(line, '\n');
+        prepend_title(writer, writer->title);
+    }
     if (writer->error == 0 && fwrite(line->str, 1, line->len, writer->file) != line->len) {
         writer->error = errno;
     }

@@ -13,7 +13,7 @@ struct kafka_writer;
 struct kafka_format {
     void (*begin)(struct kafka_writer *writer); /* optional; precedes the first row, and is also called without rows */
     void (*write_row)(struct kafka_writer *writer, const struct kafka_cell *row);
-    void (*end)(struct kafka_writer *writer); /* optional */
+    void (*end)(struct kafka_writer *writer); /* optional; writes the stored rows, and more rows may follow */
 };
 
 extern const struct kafka_format kafka_text_format; /* aligned columns, written at the end */
@@ -36,6 +36,8 @@ struct kafka_writer {
     GString *line;
     GPtrArray *texts; /* stored cells, row by row, for formats that align columns */
     GStringChunk *text_storage;
+    const char *title;    /* if set, precedes the lines that follow those of another table */
+    size_t header_width;  /* of the column names that aligned text has last written, or 0 */
     bool is_continuation; /* an earlier writer has written the same columns to the file */
     bool is_full;         /* the format dropped a row and accepts no more */
     int error;            /* errno of the first failed write, or 0 */
@@ -56,9 +58,18 @@ void kafka_writer_finish(struct kafka_writer *writer);
 /* For formats: writes writer->line and `terminator` to the file, and clears the line. */
 void kafka_writer_end_line(struct kafka_writer *writer, const char *terminator);
 
+/* Like kafka_writer_end_line(), for a line that introduces the following ones in place of writer->title. */
+void kafka_writer_end_title(struct kafka_writer *writer);
+
 /* For formats: appends a column's cell to writer->texts, shortened to about `width` characters. */
 void kafka_writer_store(struct kafka_writer *writer, struct kafka_output_column *output, const struct kafka_cell *row,
                         size_t width);
+
+/* Returns whether a format is meant for people. */
+static inline bool kafka_format_is_text(const struct kafka_format *format)
+{
+    return format != &kafka_csv_format && format != &kafka_json_format;
+}
 
 static inline bool kafka_column_is_numeric(const struct kafka_column *column)
 {

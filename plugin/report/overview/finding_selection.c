@@ -16,7 +16,8 @@ struct kafka_finding_selection {
     wmem_map_t *groups;  /* group → frames */
     wmem_map_t *topics;  /* struct kafka_topic → frames */
     wmem_map_t *names;   /* topic name → struct alias */
-    uint32_t frame;      /* the latest one */
+    wmem_allocator_t *names_scope;
+    uint32_t frame; /* the latest one */
 };
 
 /* A name can stand for several topics, because messages refer to it by name or by ID. */
@@ -34,7 +35,6 @@ struct kafka_finding_selection *kafka_finding_selection_new(void)
         .clients = wmem_map_new(scope, kafka_str_hash, g_str_equal),
         .groups = wmem_map_new(scope, kafka_str_hash, g_str_equal),
         .topics = wmem_map_new(scope, kafka_direct_hash, g_direct_equal),
-        .names = wmem_map_new(scope, kafka_str_hash, g_str_equal),
     };
 
     return wmem_memdup(scope, &selection, sizeof selection);
@@ -103,15 +103,17 @@ void kafka_finding_selection_add(struct kafka_finding_selection *selection, uint
 static void add_alias(void *key, void *frames, void *context)
 {
     const struct kafka_finding_selection *selection = context;
-    const struct kafka_finding_report report = {.scope = selection->scope, .history = selection->history};
+    const struct kafka_finding_report report = {.scope = selection->names_scope, .history = selection->history};
     const char *name = kafka_describe_topic(&report, key);
     const struct alias alias = {frames, wmem_map_lookup(selection->names, name)};
 
-    wmem_map_insert(selection->names, name, wmem_memdup(selection->scope, &alias, sizeof alias));
+    wmem_map_insert(selection->names, name, wmem_memdup(selection->names_scope, &alias, sizeof alias));
 }
 
-void kafka_finding_selection_finish(struct kafka_finding_selection *selection)
+void kafka_finding_selection_resolve(struct kafka_finding_selection *selection, wmem_allocator_t *scope)
 {
+    selection->names_scope = scope;
+    selection->names = wmem_map_new(scope, kafka_str_hash, g_str_equal);
     wmem_map_foreach(selection->topics, add_alias, selection);
 }
 
@@ -125,6 +127,11 @@ static bool has_frame(wmem_array_t *frames, uint32_t first, uint32_t last)
     return index < count && frame_at(frames, index) <= last;
 }
 
+bool kafka_frame_is_selected(const struct kafka_finding_selection *selection, uint32_t frame)
+{
+    return has_frame(selection->frames, frame, frame);
+}
+
 static bool matches(const struct kafka_finding_selection *selection, const struct kafka_finding *finding)
 {
     const struct kafka_evidence *evidence = &finding->evidence;
@@ -132,7 +139,7 @@ static bool matches(const struct kafka_finding_selection *selection, const struc
     uint32_t last = evidence->last.frame;
 
     for (uint32_t i = 0; i < evidence->count; i++) {
-        if (has_frame(selection->frames, evidence->frames[i], evidence->frames[i])) {
+        if (kafka_frame_is_selected(selection, evidence->frames[i])) {
             return true;
         }
     }

@@ -20,8 +20,11 @@ void kafka_finding_selection_free(struct kafka_finding_selection *selection);
 void kafka_finding_selection_add(struct kafka_finding_selection *selection, uint32_t frame,
                                  const struct kafka_tapped *message);
 
-/* Resolves topic IDs to names. Call once, after the last frame. */
-void kafka_finding_selection_finish(struct kafka_finding_selection *selection);
+/* Resolves topic IDs to names. Call after adding frames. `scope` must stay valid until the last lookup. */
+void kafka_finding_selection_resolve(struct kafka_finding_selection *selection, wmem_allocator_t *scope);
+
+/* Returns whether a frame has been added. */
+bool kafka_frame_is_selected(const struct kafka_finding_selection *selection, uint32_t frame);
 
 /* Returns whether the finding or one of its symptoms is selected. */
 bool kafka_finding_is_selected(const struct kafka_finding_selection *selection, const struct kafka_finding *finding);

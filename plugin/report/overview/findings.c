@@ -5,16 +5,16 @@
 #include "report/tables/tables.h"
 
 #include "containers/hash.h"
+#include "findings/backlog.h"
 #include "findings/checks.h"
 #include "findings/findings.h"
+#include "host/printed_fields.h"
 #include "host/process.h"
 #include "host/preferences.h"
 #include "report/coverage.h"
 #include "report/decode.h"
 #include "report/output/cell.h"
-#include "report/overview/finding_selection.h"
-#include "wire/schema/errors.h"
-#include "findings/backlog.h"
+#include "report/overview/findings.h"
 
 #define SUMMARY_WIDTH 1000
 #define LIST_WIDTH    500
@@ -42,6 +42,8 @@ enum {
     COLUMN_FILTER,
     COLUMN_SETTINGS,
     COLUMN_SYMPTOMS,
+    COLUMN_STATUS,
+    COLUMN_STATUS_TIME,
     COLUMN_OMITTED,
     COLUMN_PASSED,
     COLUMN_NOT_CHECKED,
@@ -69,11 +71,26 @@ static const struct kafka_column columns[COLUMNS] = {
     [COLUMN_FILTER] = {"filter", KAFKA_CELL_STRING, "Display filter for the evidence frames"},
     [COLUMN_SETTINGS] = {"settings", KAFKA_CELL_STRINGS, "Kafka settings to check"},
     [COLUMN_SYMPTOMS] = {"symptoms", KAFKA_CELL_STRINGS, "Kind and summary of the findings folded into this one"},
+    [COLUMN_STATUS] = {"status", KAFKA_CELL_STRING, "new, ended, withdrawn or ongoing", .only_with = "interval="},
+    [COLUMN_STATUS_TIME] = {"status_time", KAFKA_CELL_TIME, "Time of the packet at which the status was determined",
+                            .only_with = "interval="},
     [COLUMN_OMITTED] = {"omitted", KAFKA_CELL_STRING, "Number and subjects of similar findings",
                         KAFKA_SHOW_EXCLUSIVELY},
     [COLUMN_PASSED] = {"passed", KAFKA_CELL_STRING, "In the last row, the checks that passed", KAFKA_SHOW_EXCLUSIVELY},
     [COLUMN_NOT_CHECKED] = {"not_checked", KAFKA_CELL_STRING, "In the last row, what the checks could not cover",
                             KAFKA_SHOW_EXCLUSIVELY},
+};
+
+enum { OPTION_FAIL, OPTION_INTERVAL, OPTION_CONTENTS };
+
+static const struct kafka_option options[] = {
+    /* The choices are in the order of enum kafka_finding_severity. */
+    [OPTION_FAIL] = {"fail", KAFKA_OPTION_CHOICE,
+                     "Exit with 20 for a finding this severe or worse, or else with 21 for unreadable traffic",
+                     .choices = "error|warning|note"},
+    [OPTION_INTERVAL] = {"interval", KAFKA_OPTION_INTEGER, "Print new and ended findings every N seconds", .min = 1,
+                         .max = 86400},
+    [OPTION_CONTENTS] = KAFKA_CONTENTS_OPTION,
 };
 
 struct row {
@@ -83,8 +100,11 @@ struct row {
 };
 
 struct findings {
-    GArray *rows[KAFKA_FINDING_SEVERITIES * KAFKA_FINDING_KINDS]; /* struct row, by severity and kind */
-    struct kafka_finding_selection *selection;                    /* what passed the table's filter */
+    struct kafka_verdict verdict;
+    struct kafka_finding_selection *selection; /* what passed the table's filter */
+    struct kafka_watch watch;
+    wmem_allocator_t *scopes[2]; /* of the latest evaluation and the one before */
+    wmem_array_t *selected;      /* struct kafka_finding * that pass the filter */
     uint64_t tapped;
     uint64_t hidden; /* findings, by the filter */
     uint64_t errors;
@@ -112,7 +132,12 @@ static void append_checks(struct kafka_writer *writer, const char *prefix, const
 
 static void write_paragraph(struct kafka_writer *writer, const struct kafka_cell *row)
 {
-    append_cell(writer, writer->row_count > 0 ? "\n" : "", &row[COLUMN_SEVERITY]);
+    g_string_append(writer->line, writer->row_count > 0 ? "\n" : "");
+    if (row[COLUMN_STATUS].type != KAFKA_CELL_NULL) {
+        append_cell(writer, "", &row[COLUMN_STATUS_TIME]);
+        g_string_append_printf(writer->line, " %s ", row[COLUMN_STATUS].data);
+    }
+    append_cell(writer, "", &row[COLUMN_SEVERITY]);
     append_cell(writer, ": ", &row[COLUMN_KIND]);
     append_cell(writer, " (", &row[COLUMN_CONFIDENCE]);
     append_cell(writer, ")\n  ", &row[COLUMN_SUMMARY]);
@@ -198,13 +223,6 @@ static const char *find_subject(const struct kafka_finding *finding)
     return NULL;
 }
 
-static void count_error(void *count, const struct kafka_response_error *error)
-{
-    const struct kafka_error *type = kafka_error_find(error->code);
-
-    *(uint64_t *)count += type == NULL || kafka_error_severity(type, error->api_key) == KAFKA_SEVERITY_WARNING;
-}
-
 static void on_message(struct kafka_report *report, const struct kafka_tapped *message)
 {
     struct findings *state = report->state;
@@ -214,7 +232,7 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
     }
     state->is_log = message->stored != NULL;
     if (!state->is_log) {
-        kafka_tapped_errors(message, count_error, &state->errors);
+        state->errors += kafka_tapped_count_failures(message);
     }
     state->tapped += state->is_log || message->pdu->kind != KAFKA_PDU_SASL_TOKEN;
 }
@@ -238,25 +256,38 @@ static void count_unread(struct kafka_scan *scan, const struct kafka_examined *e
     }
 }
 
-/* Sorts the findings that pass the filter into state->rows. */
-static void collect(struct kafka_report *report, const struct kafka_history *history, wmem_array_t *findings)
+/* Sets state->selected and the verdict's findings. The detectors must be running. */
+static struct kafka_finding_report evaluate(struct kafka_report *report, const struct kafka_history *history,
+                                            bool is_last)
 {
     struct findings *state = report->state;
-    const struct kafka_examined *examined = kafka_findings_examined(history->findings);
+    wmem_allocator_t *scope = state->scopes[1];
     /* A dialog does not reveal its filter. */
-    bool is_filtered = kafka_has_gui() ? state->tapped < examined->messages : report->arguments.filter != NULL;
+    bool is_filtered = kafka_has_gui() ? state->tapped < kafka_findings_examined(history->findings)->messages
+                                       : report->arguments.filter != NULL;
 
-    kafka_finding_selection_finish(state->selection);
-    for (uint32_t i = 0; i < kafka_list_count(findings); i++) {
-        const struct kafka_finding *finding = kafka_finding_at(findings, i);
-        if (is_filtered && !kafka_finding_is_selected(state->selection, finding)) {
-            state->hidden++;
-        } else {
-            const struct row row = {make_row(report->scope, finding), find_subject(finding), finding->error};
-            g_array_append_val(state->rows[finding->severity * KAFKA_FINDING_KINDS + finding->kind], row);
+    wmem_free_all(scope);
+    state->scopes[1] = state->scopes[0];
+    state->scopes[0] = scope;
+    const struct kafka_finding_report result = kafka_findings_report(
+        history->findings, scope,
+        report->options[OPTION_CONTENTS].number != 0 ? KAFKA_WITH_CONTENTS : KAFKA_WITHOUT_CONTENTS);
+    kafka_finding_selection_resolve(state->selection, scope);
+    state->verdict.selection = is_filtered ? state->selection : NULL;
+    state->selected = NULL;
+    g_array_set_size(state->verdict.findings, 0);
+    for (uint32_t i = 0; i < kafka_list_count(result.findings); i++) {
+        const struct kafka_watched found = {.finding = kafka_finding_at(result.findings, i)};
+        if (!is_filtered || kafka_finding_is_selected(state->selection, found.finding)) {
+            kafka_list_add(&state->selected, scope, (const void *)&found.finding, sizeof(struct kafka_finding *));
+            g_array_append_vals(state->verdict.findings, &found, report->is_live ? 0 : 1);
         }
     }
-    count_unread(&report->scan, examined);
+    state->hidden = kafka_list_count(result.findings) - kafka_list_count(state->selected);
+    if (report->is_live) {
+        kafka_watch_step(&state->watch, scope, state->selected, &report->now, is_last, state->verdict.findings);
+    }
+    return result;
 }
 
 static void append_count(GString *list, uint64_t count, const char *noun, const char *plural)
@@ -268,8 +299,9 @@ static void append_count(GString *list, uint64_t count, const char *noun, const 
 }
 
 /* Lists what may hide a finding. The warnings give the reasons and remedies. */
-static void list_gaps(const struct kafka_report *report, const struct kafka_history *history, GString *list)
+static const char *list_gaps(const struct kafka_report *report, const struct kafka_history *history)
 {
+    GString *list = g_string_new(NULL);
     const struct kafka_omission *entries = report->scan.entries;
     const struct kafka_coverage coverage = kafka_coverage_counts(KAFKA_SINCE_RESET);
 
@@ -286,65 +318,77 @@ static void list_gaps(const struct kafka_report *report, const struct kafka_hist
     append_count(list, history->findings_unchecked.count, "unchecked payload", "s");
     append_count(list, kafka_backlogs_count_late_names(history), "late topic name", "s");
     append_count(list, history->findings_dropped, "untracked item", "s");
+    const char *text = list->len > 0 ? wmem_strdup(report->scope, list->str) : NULL;
+    g_string_free(list, TRUE);
+    return text;
 }
 
-static void describe_absence(const struct kafka_report *report, GString *line)
+static const char *describe_absence(const struct kafka_report *report, const struct kafka_examined *examined)
 {
     const struct findings *state = report->state;
-    const struct kafka_history *history = kafka_report_history();
-    const struct kafka_examined *examined =
-        history != NULL && history->findings != NULL ? kafka_findings_examined(history->findings) : NULL;
-    const char *period =
-        report->period != NULL ? wmem_strdup_printf(report->scope, " for %s", report->warnings.period) : "";
 
+    if (!kafka_wants_findings()) {
+        return "Findings are turned off";
+    }
     if (examined == NULL || examined->messages == 0) {
-        g_string_append_printf(line, "No Kafka messages could be read%s", period);
+        return "No Kafka messages could be read";
+    }
+    return wmem_strdup_printf(
+        report->scope, "No findings%s%s%s%s", report->period != NULL && !report->is_part ? " for " : "",
+        report->period != NULL && !report->is_part ? report->warnings.period : "",
+        state->hidden > 0 ? " match the filter" : "", state->verdict.gaps != NULL ? " in what could be read" : "");
+}
+
+static void append_absence(const struct kafka_report *report, const struct kafka_examined *examined, GString *line)
+{
+    const struct findings *state = report->state;
+    const char *gaps = state->verdict.gaps;
+
+    g_string_append(line, state->verdict.absence);
+    if (examined == NULL || examined->messages == 0) {
+        if (report->period != NULL) {
+            g_string_append_printf(line, " for %s", report->warnings.period);
+        }
         return;
     }
     GString *amounts = g_string_new(NULL);
-    GString *gaps = g_string_new(NULL);
     append_count(amounts, examined->messages, state->is_log ? "log file chunk" : "message", "s");
     append_count(amounts, examined->entries[KAFKA_READ_OK], "record batch", "es");
     if (!state->is_log) {
         int64_t duration = MAX(kafka_time_between(&examined->first.time, &examined->last.time), 0) / KAFKA_MILLISECOND;
         g_string_append_printf(amounts, ", %" PRId64 ".%03" PRId64 " s", duration / 1000, duration % 1000);
     }
-    list_gaps(report, history, gaps);
-    g_string_append_printf(line, "No findings%s%s%s (examined: %s%s%s)", period,
-                           state->hidden > 0 ? " match the filter" : "", gaps->len > 0 ? " in what could be read" : "",
-                           amounts->str, gaps->len > 0 ? "; gaps: " : "", gaps->str);
+    g_string_append_printf(line, " (examined: %s%s%s)", amounts->str, gaps != NULL ? "; gaps: " : "",
+                           gaps != NULL ? gaps : "");
     g_string_free(amounts, TRUE);
-    g_string_free(gaps, TRUE);
 }
 
 /* CSV and JSON just have no rows. */
-static void report_absence(struct kafka_report *report)
+static void report_absence(struct kafka_report *report, const struct kafka_examined *examined)
 {
-    if (!kafka_wants_findings()) {
-        kafka_warn(&report->warnings,
-                   "findings are turned off; set \"Detect findings\" (kafka.detect_findings) to auto");
-    } else if (report->writer->format == &paragraph_format) {
-        describe_absence(report, report->writer->line);
+    if (report->writer->format == &paragraph_format) {
+        g_string_append(report->writer->line, report->writer->row_count > 0 ? "\n" : "");
+        append_absence(report, examined, report->writer->line);
         kafka_writer_end_line(report->writer, "\n");
     } else if (kafka_has_gui()) {
         GString *line = g_string_new(KAFKA_NOTE_PREFIX);
-        describe_absence(report, line);
+        append_absence(report, examined, line);
         kafka_warn(&report->warnings, "%s", line->str);
         g_string_free(line, TRUE);
     }
 }
 
 /* Text output ends with these statements. Other formats have them as notes, so that their rows are all findings. */
-static void report_checks(struct kafka_report *report, const struct kafka_finding_report *result)
+static void report_checks(struct kafka_report *report)
 {
-    const char *passed = kafka_checks_describe_passed(result);
-    const char *limits = kafka_checks_describe_limits(result);
-    const struct kafka_cell cells[] = {kafka_cell_string(*passed != '\0' ? passed : NULL),
-                                       kafka_cell_string(*limits != '\0' ? limits : NULL)};
+    const struct kafka_verdict *verdict = kafka_verdict_of(report);
+    const struct kafka_cell cells[] = {kafka_cell_string(verdict->passed), kafka_cell_string(verdict->not_checked)};
+    bool has_passed = verdict->passed != NULL;
 
     if (report->writer->format != &paragraph_format) {
-        kafka_warn(&report->warnings, KAFKA_NOTE_PREFIX "%s%s%snot checked: %s", *passed != '\0' ? "passed: " : "",
-                   passed, *passed != '\0' ? "; " : "", *limits != '\0' ? limits : "nothing");
+        kafka_warn(&report->warnings, KAFKA_NOTE_PREFIX "%s%s%snot checked: %s", has_passed ? "passed: " : "",
+                   has_passed ? verdict->passed : "", has_passed ? "; " : "",
+                   verdict->not_checked != NULL ? verdict->not_checked : "nothing");
         return;
     }
     if (report->rows->len > 0) {
@@ -360,7 +404,7 @@ static void report_checks(struct kafka_report *report, const struct kafka_findin
 static void add_rows(struct kafka_report *report, const struct row *rows, unsigned count)
 {
     for (unsigned i = 0; i < count; i++) {
-        rows[i].cells[COLUMN_RANK] = kafka_cell_integer(report->rows->len + 1);
+        rows[i].cells[COLUMN_RANK] = kafka_cell_if(!report->is_live, kafka_cell_integer(report->rows->len + 1));
         kafka_report_add_row(report, rows[i].cells);
     }
 }
@@ -415,33 +459,51 @@ static void add_largest_rows(struct kafka_report *report, GArray *array)
     }
 }
 
-static void finish(struct kafka_report *report)
+static void add_findings(struct kafka_report *report)
 {
-    struct findings *state = report->state;
-    const struct kafka_history *history = kafka_report_history();
+    const struct findings *state = report->state;
+    const GArray *findings = state->verdict.findings;
+    GArray *rows = g_array_new(FALSE, FALSE, sizeof(struct row));
 
-    if (history == NULL || history->findings == NULL) {
-        report_absence(report);
-        return;
-    }
-    const struct kafka_finding_report result =
-        kafka_findings_report(history->findings, report->scope, KAFKA_WITH_CONTENTS);
-    collect(report, history, result.findings);
-    for (size_t i = 0; i < array_length(state->rows); i++) {
-        GArray *rows = state->rows[i];
+    for (unsigned i = 0; i < findings->len; i++) {
+        const struct kafka_watched *watched = &g_array_index(findings, struct kafka_watched, i);
+        const struct kafka_finding *finding = watched->finding;
+        const struct kafka_finding *next = i + 1 < findings->len ? watched[1].finding : NULL;
+        const struct row row = {make_row(state->scopes[0], finding), find_subject(finding), finding->error};
+        row.cells[COLUMN_STATUS] = kafka_cell_string(kafka_watch_status_name(watched->status));
+        row.cells[COLUMN_STATUS_TIME] = kafka_cell_if(report->is_live, kafka_cell_time(&report->now));
+        g_array_append_val(rows, row);
+        if (next != NULL && next->severity == finding->severity && next->kind == finding->kind &&
+            watched[1].status == watched->status) {
+            continue;
+        }
         if (report->writer->format == &paragraph_format && rows->len > MAX_SIMILAR) {
             add_largest_rows(report, rows);
         } else {
             add_rows(report, (const void *)rows->data, rows->len);
         }
+        g_array_set_size(rows, 0);
     }
-    if (report->rows->len == 0) {
-        report_absence(report);
+    g_array_unref(rows);
+}
+
+static void update(struct kafka_report *report)
+{
+    const struct kafka_history *history = kafka_report_history();
+
+    if (history != NULL && history->findings != NULL) {
+        (void)evaluate(report, history, false);
+        if (!report->is_part) {
+            add_findings(report);
+        }
     }
-    if (!state->is_log) {
-        report_checks(report, &result);
-    }
-    if (state->errors > 0) {
+}
+
+static void warn(struct kafka_report *report, const struct kafka_history *history)
+{
+    const struct findings *state = report->state;
+
+    if (state->errors > 0 && !report->is_part) {
         kafka_warn(&report->warnings,
                    KAFKA_NOTE_PREFIX
                    "brokers returned %" PRIu64
@@ -468,14 +530,86 @@ static void finish(struct kafka_report *report)
     }
 }
 
+static bool is_unreadable(void)
+{
+    const struct kafka_coverage coverage = kafka_coverage_counts(KAFKA_WHOLE_INPUT);
+    const struct kafka_omitted *omitted = coverage.omitted;
+
+    return !kafka_wants_findings() ||
+           coverage.messages <= omitted[KAFKA_OMITTED_UNKNOWN].count + omitted[KAFKA_OMITTED_UNIDENTIFIED].count ||
+           omitted[KAFKA_OMITTED_TLS_NO_KEYS].count > 0 || omitted[KAFKA_OMITTED_TLS_NO_HANDSHAKE].count > 0;
+}
+
+static void set_outcome(struct kafka_report *report)
+{
+    const struct findings *state = report->state;
+    const struct kafka_option_value *fail = &report->options[OPTION_FAIL];
+
+    if (fail->text == NULL) {
+        return;
+    }
+    if (state->selected != NULL && kafka_finding_at(state->selected, 0)->severity <= fail->number) {
+        report->outcome = KAFKA_OUTCOME_FINDING;
+    } else if (!kafka_report_ends_with_reset(report) && is_unreadable()) {
+        report->outcome = MAX(report->outcome, KAFKA_OUTCOME_UNREADABLE);
+    }
+}
+
+static const char *null_if_empty(const char *text)
+{
+    return *text != '\0' ? text : NULL;
+}
+
+static void finish(struct kafka_report *report)
+{
+    struct findings *state = report->state;
+    struct kafka_verdict *verdict = &state->verdict;
+    const struct kafka_history *history = kafka_report_history();
+    const struct kafka_examined *examined =
+        history != NULL && history->findings != NULL ? kafka_findings_examined(history->findings) : NULL;
+
+    if (examined != NULL) {
+        const struct kafka_finding_report result = evaluate(report, history, true);
+        count_unread(&report->scan, examined);
+        verdict->passed = null_if_empty(kafka_checks_describe_passed(&result));
+        verdict->not_checked = null_if_empty(kafka_checks_describe_limits(&result));
+    }
+    verdict->gaps = history != NULL ? list_gaps(report, history) : NULL;
+    verdict->absence = state->selected == NULL ? describe_absence(report, examined) : NULL;
+    set_outcome(report);
+    if (!kafka_wants_findings()) {
+        kafka_warn(&report->warnings,
+                   "findings are turned off; set \"Detect findings\" (kafka.detect_findings) to auto");
+    } else if (!report->is_part) {
+        add_findings(report);
+        if (verdict->absence != NULL && report->rows->len == 0) {
+            report_absence(report, examined);
+        }
+        if (examined != NULL && !state->is_log) {
+            report_checks(report);
+        }
+    }
+    if (examined != NULL) {
+        warn(report, history);
+    }
+}
+
 static void init(struct kafka_report *report)
 {
     struct findings *state = report->state;
+    const struct kafka_option_value *interval = &report->options[OPTION_INTERVAL];
 
     kafka_request_findings();
     state->selection = kafka_finding_selection_new();
-    for (size_t i = 0; i < array_length(state->rows); i++) {
-        state->rows[i] = g_array_new(FALSE, FALSE, sizeof(struct row));
+    state->verdict.findings = g_array_new(FALSE, FALSE, sizeof(struct kafka_watched));
+    for (size_t i = 0; i < array_length(state->scopes); i++) {
+        state->scopes[i] = wmem_allocator_new(WMEM_ALLOCATOR_BLOCK);
+    }
+    if (interval->text != NULL && kafka_has_flag('2')) {
+        kafka_report_fail(report, "interval= follows the first pass, so it does not work with -2");
+    } else if (interval->text != NULL) {
+        report->is_live = true;
+        report->interval = interval->number * 1000 * KAFKA_MILLISECOND;
     }
 }
 
@@ -484,9 +618,15 @@ static void clear(struct kafka_report *report)
     struct findings *state = report->state;
 
     kafka_finding_selection_free(state->selection);
-    for (size_t i = 0; i < array_length(state->rows); i++) {
-        g_array_unref(state->rows[i]);
+    g_array_unref(state->verdict.findings);
+    for (size_t i = 0; i < array_length(state->scopes); i++) {
+        wmem_destroy_allocator(state->scopes[i]);
     }
+}
+
+const struct kafka_verdict *kafka_verdict_of(const struct kafka_report *findings)
+{
+    return &((const struct findings *)findings->state)->verdict;
 }
 
 const struct kafka_table kafka_findings_table = {
@@ -494,12 +634,15 @@ const struct kafka_table kafka_findings_table = {
     .title = "Findings",
     .columns = columns,
     .column_count = array_length(columns),
+    .options = options,
+    .option_count = array_length(options),
     .text_format = &paragraph_format,
     .supports_log_files = true,
     .state_size = sizeof(struct findings),
     .init = init,
     .on_message = on_message,
     .on_tls_failure = on_tls_failure,
+    .update = update,
     .finish = finish,
     .clear = clear,
 };

@@ -50,6 +50,7 @@ struct change {
     struct kafka_cell *row;
     struct kafka_elements resources;
     const struct kafka_client *committer; /* if this is an OffsetCommit, otherwise NULL */
+    bool is_done;                         /* it has a row, or needs none */
 };
 
 struct changes {
@@ -212,6 +213,20 @@ static void set_result(struct change *change, const struct kafka_tapped *respons
     kafka_resources_set_previous(&change->resources, kafka_tapped_state(response)->offsets);
 }
 
+static void add_row(struct kafka_report *report, struct change *change)
+{
+    const struct changes *changes = report->state;
+
+    /* Consumers with manually assigned partitions commit without a member ID, just like an offset reset. */
+    if (!change->is_done &&
+        (change->committer == NULL || !g_hash_table_contains(changes->consumers, change->committer))) {
+        change->row[COLUMN_RESOURCES] =
+            kafka_cell_if(change->resources.array != NULL, kafka_cell_strings(&change->resources));
+        kafka_report_add_row(report, change->row);
+    }
+    change->is_done = true;
+}
+
 static void on_response(struct kafka_report *report, const struct kafka_tapped *message)
 {
     struct changes *changes = report->state;
@@ -228,11 +243,17 @@ static void on_response(struct kafka_report *report, const struct kafka_tapped *
         set_result(change, message);
         g_hash_table_remove(changes->pending, message->pdu->exchange);
     }
+    if (change != NULL && report->is_live) {
+        add_row(report, change);
+    }
     for (uint32_t i = 0; i < kafka_list_count(created); i++) {
         const struct kafka_created_topic *topic = wmem_array_index(created, i);
         change = add_change(report, message, (struct kafka_elements){0});
         kafka_elements_add(&change->resources, kafka_report_topic(topic->topic), "%s", "");
         change->row[COLUMN_RESULT] = kafka_cell_string("succeeded");
+        if (report->is_live) {
+            add_row(report, change);
+        }
     }
 }
 
@@ -268,13 +289,7 @@ static void finish(struct kafka_report *report)
         g_hash_table_foreach(changes->pending, mark_unanswered, NULL);
     }
     for (unsigned i = 0; i < changes->all->len; i++) {
-        const struct change *change = changes->all->pdata[i];
-        /* Consumers with manually assigned partitions commit without a member ID, just like an offset reset. */
-        if (change->committer == NULL || !g_hash_table_contains(changes->consumers, change->committer)) {
-            change->row[COLUMN_RESOURCES] =
-                kafka_cell_if(change->resources.array != NULL, kafka_cell_strings(&change->resources));
-            kafka_report_add_row(report, change->row);
-        }
+        add_row(report, changes->all->pdata[i]);
     }
 }
 
@@ -307,6 +322,7 @@ const struct kafka_table kafka_changes_table = {
     .dialog_order = "frame relative_time api result error user resources",
     .columns = columns,
     .column_count = array_length(columns),
+    .lists_events = true,
     .state_size = sizeof(struct changes),
     .init = init,
     .on_message = on_message,

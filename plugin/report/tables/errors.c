@@ -191,6 +191,7 @@ const struct kafka_table kafka_errors_table = {
     .dialog_order = "frame relative_time api error broker client_id topic partition group",
     .columns = columns,
     .column_count = array_length(columns),
+    .lists_events = true,
     .state_size = sizeof(struct unlisted),
     .on_message = on_message,
     .on_tls_failure = on_tls_failure,

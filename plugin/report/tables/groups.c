@@ -259,6 +259,7 @@ const struct kafka_table kafka_groups_table = {
     .dialog_order = "frame relative_time group event generation duration client_id error reason partitions",
     .columns = columns,
     .column_count = array_length(columns),
+    .lists_events = true,
     .state_size = sizeof(struct groups),
     .init = init,
     .on_message = on_message,

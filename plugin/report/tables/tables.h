@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The statistics tables. Each is a file in this directory, declared here and listed in tables.c. */
+/* The statistics tables. Each is a file in this directory or in overview/, declared here and listed in tables.c. */
 #ifndef KAFKA_REPORT_TABLES_TABLES_H
 #define KAFKA_REPORT_TABLES_TABLES_H
 
@@ -18,6 +18,7 @@ extern const struct kafka_table kafka_partitions_table;
 extern const struct kafka_table kafka_records_table;
 extern const struct kafka_table kafka_schemas_table;
 extern const struct kafka_table kafka_slow_table;
+extern const struct kafka_table kafka_timeline_table;
 extern const struct kafka_table kafka_topic_ids_table;
 extern const struct kafka_table kafka_topics_table;
 extern const struct kafka_table kafka_transactions_table;

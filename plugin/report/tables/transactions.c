@@ -74,12 +74,12 @@ struct row {
     struct kafka_totals totals;
     struct kafka_elements partitions;
     struct kafka_elements offsets;
+    bool is_added;
 };
 
 struct transactions {
     GPtrArray *rows;   /* struct row, in order of first appearance */
     GHashTable *index; /* transaction → struct row */
-    nstime_t start;    /* of the capture */
 };
 
 static void free_row(void *data)
@@ -157,28 +157,6 @@ static void on_chunk(struct kafka_report *report, const struct kafka_tapped *mes
     add_contents(report, message, row);
 }
 
-static void on_message(struct kafka_report *report, const struct kafka_tapped *message)
-{
-    struct transactions *transactions = report->state;
-    const struct kafka_exchange *exchange = message->pdu->kind == KAFKA_PDU_REQUEST ? message->pdu->exchange : NULL;
-    wmem_array_t *refs = exchange != NULL && exchange->state != NULL ? exchange->state->transactions.all : NULL;
-
-    nstime_delta(&transactions->start, &message->pinfo->abs_ts, &message->pinfo->rel_ts);
-    if (message->stored != NULL) {
-        on_chunk(report, message);
-    }
-    for (uint32_t i = 0; i < kafka_list_count(refs); i++) {
-        const struct kafka_transaction *captured = *(struct kafka_transaction **)wmem_array_index(refs, i);
-        struct row *row = ensure_row(transactions, captured);
-        row->captured = captured;
-        row->requests++;
-        /* Only requests between brokers combine transactions, and they repeat what the producers sent. */
-        if (kafka_list_count(refs) == 1) {
-            add_contents(report, message, row);
-        }
-    }
-}
-
 static const char *outcome_of(const struct kafka_transaction *transaction)
 {
     bool commits = kafka_transaction_commits(transaction);
@@ -243,25 +221,58 @@ static void set_logged(struct kafka_cell *cells, const struct row *row, const ns
     cells[COLUMN_MARKER_OFFSET] = kafka_cell_nonnegative(transaction->marker_offset);
 }
 
+static void add_row(void *data, void *context)
+{
+    struct kafka_report *report = context;
+    struct row *row = data;
+    struct kafka_cell cells[COLUMN_COUNT] = {[COLUMN_PARTITIONS] = kafka_cell_strings(&row->partitions)};
+
+    /* InitProducerId alone starts no transaction. */
+    if (row->is_added || (row->logged == NULL && row->captured->first_frame == 0)) {
+        return;
+    }
+    kafka_totals_settle(&row->totals);
+    cells[COLUMN_RECORDS] =
+        kafka_cell_integer(kafka_totals_records(&row->totals) + row->totals.records[KAFKA_STATUS_ABORTED]);
+    if (row->logged != NULL) {
+        set_logged(cells, row, &report->start);
+    } else {
+        set_captured(cells, row, &report->start);
+    }
+    kafka_report_add_row(report, cells);
+    row->is_added = true;
+}
+
+static void on_message(struct kafka_report *report, const struct kafka_tapped *message)
+{
+    const struct transactions *transactions = report->state;
+    wmem_array_t *refs = kafka_tapped_state(message)->transactions.all;
+
+    if (message->stored != NULL) {
+        on_chunk(report, message);
+    }
+    for (uint32_t i = 0; i < kafka_list_count(refs); i++) {
+        const struct kafka_transaction *captured = *(struct kafka_transaction **)wmem_array_index(refs, i);
+        if (message->pdu->kind == KAFKA_PDU_REQUEST) {
+            struct row *row = ensure_row(transactions, captured);
+            row->captured = captured;
+            row->requests++;
+            /* Only requests between brokers combine transactions, and they repeat what the producers sent. */
+            if (kafka_list_count(refs) == 1) {
+                add_contents(report, message, row);
+            }
+        } else if (report->is_live && kafka_transaction_is_complete(captured) &&
+                   g_hash_table_contains(transactions->index, captured)) {
+            add_row(ensure_row(transactions, captured), report);
+        }
+    }
+}
+
 static void finish(struct kafka_report *report)
 {
     const struct transactions *transactions = report->state;
 
-    for (unsigned i = 0; i < transactions->rows->len; i++) {
-        struct row *row = g_ptr_array_index(transactions->rows, i);
-        struct kafka_cell cells[COLUMN_COUNT] = {[COLUMN_PARTITIONS] = kafka_cell_strings(&row->partitions)};
-        kafka_totals_settle(&row->totals);
-        cells[COLUMN_RECORDS] =
-            kafka_cell_integer(kafka_totals_records(&row->totals) + row->totals.records[KAFKA_STATUS_ABORTED]);
-        if (row->logged != NULL) {
-            set_logged(cells, row, &transactions->start);
-        } else if (row->captured->first_frame != 0) {
-            set_captured(cells, row, &transactions->start);
-        } else {
-            continue; /* InitProducerId alone starts no transaction */
-        }
-        kafka_report_add_row(report, cells);
-    }
+    g_ptr_array_foreach(transactions->rows, add_row, report);
 }
 
 static void init(struct kafka_report *report)
@@ -288,6 +299,7 @@ const struct kafka_table kafka_transactions_table = {
     .column_count = array_length(columns),
     .reads_records = true,
     .supports_log_files = true,
+    .lists_events = true,
     .state_size = sizeof(struct transactions),
     .init = init,
     .on_message = on_message,

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* For tables that have kafka,findings as a part. Such a part has no rows. */
+#ifndef KAFKA_REPORT_OVERVIEW_FINDINGS_H
+#define KAFKA_REPORT_OVERVIEW_FINDINGS_H
+
+#include "report/overview/finding_selection.h"
+#include "report/overview/watch.h"
+#include "report/table.h"
+
+/* clang-format off */
+#define KAFKA_CONTENTS_OPTION {"contents", KAFKA_OPTION_CHOICE, "Let findings quote record keys and brokers' messages", \
+    .default_value = "yes", .choices = "no|yes"}
+/* clang-format on */
+
+/* The result of the latest update or finish. It is valid until the next one. */
+struct kafka_verdict {
+    GArray *findings; /* struct kafka_watched: those that pass the filter or, in a live report, the changes */
+    const struct kafka_finding_selection *selection; /* NULL if there is no filter */
+    /* Set by finish; NULL if there is nothing to state. */
+    const char *absence; /* why there are no findings, such as "No findings in what could be read" */
+    const char *gaps;    /* what may hide a finding, such as "2 unread messages" */
+    const char *passed;
+    const char *not_checked;
+};
+
+const struct kafka_verdict *kafka_verdict_of(const struct kafka_report *findings);
+
+#endif

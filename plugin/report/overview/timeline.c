@@ -1,0 +1,339 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* kafka,timeline: the journal of the detectors, the administrative changes and the findings, in order of time. */
+#include "compat.h"
+
+#include "report/tables/tables.h"
+
+#include "containers/hash.h"
+#include "findings/findings.h"
+#include "findings/timeline.h"
+#include "report/output/cell.h"
+#include "report/overview/findings.h"
+
+#define DESCRIPTION_WIDTH 1000
+#define PARTITIONS_WIDTH  32
+#define RESOURCES_WIDTH   200
+
+/* A finding with evidence this close to the end of the capture may not have ended. */
+#define MIN_AFTERMATH (5000 * KAFKA_MILLISECOND)
+
+enum {
+    COLUMN_FRAME,
+    COLUMN_TIME,
+    COLUMN_RELATIVE_TIME,
+    COLUMN_EVENT,
+    COLUMN_SEVERITY,
+    COLUMN_FINDING,
+    COLUMN_BROKER,
+    COLUMN_BROKER_ADDRESS,
+    COLUMN_GROUP,
+    COLUMN_TOPIC,
+    COLUMN_PARTITION,
+    COLUMN_CLIENT_ID,
+    COLUMN_DURATION,
+    COLUMN_DESCRIPTION,
+    COLUMN_COUNT
+};
+
+static const struct kafka_column columns[COLUMN_COUNT] = {
+    [COLUMN_FRAME] = {"frame", KAFKA_CELL_INTEGER, "Frame that shows the event", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_TIME] = {"time", KAFKA_CELL_TIME, "Time of that frame", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_RELATIVE_TIME] = KAFKA_RELATIVE_TIME_COLUMN(KAFKA_SHOW_NEVER),
+    [COLUMN_EVENT] = {"event", KAFKA_CELL_STRING, "Stable identifier, such as leader-changed",
+                      .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_SEVERITY] = {"severity", KAFKA_CELL_STRING, "Severity of a finding", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_FINDING] = {"finding", KAFKA_CELL_STRING, "Kind of a finding", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_BROKER] = {"broker", KAFKA_CELL_INTEGER, "ID of the broker concerned, such as the new leader",
+                       .text = KAFKA_SHOW_NEVER},
+    [COLUMN_BROKER_ADDRESS] = {"broker_address", KAFKA_CELL_STRING,
+                               "Host and port of a broker that was lost, is back or became coordinator",
+                               .text = KAFKA_SHOW_NEVER},
+    [COLUMN_GROUP] = {"group", KAFKA_CELL_STRING, "Group concerned", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_TOPIC] = {"topic", KAFKA_CELL_TOPIC, "Topic concerned", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_PARTITION] = {"partition", KAFKA_CELL_INTEGER, "Partition concerned", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_CLIENT_ID] = {"client_id", KAFKA_CELL_STRING, "Client that caused the event, or that a finding concerns",
+                          .text = KAFKA_SHOW_NEVER},
+    [COLUMN_DURATION] = {"duration", KAFKA_CELL_SECONDS,
+                         "Length of the outage, rebalance, transaction or finding that ends",
+                         .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_DESCRIPTION] = {"description", KAFKA_CELL_STRING, "What happened", .text = KAFKA_SHOW_ALWAYS,
+                            .text_width = DESCRIPTION_WIDTH},
+};
+
+static const char *const event_names[KAFKA_TIMELINE_KINDS] = {
+    [KAFKA_TIMELINE_BROKER_LOST] = "broker-lost",       [KAFKA_TIMELINE_BROKER_BACK] = "broker-back",
+    [KAFKA_TIMELINE_LEADER_CHANGED] = "leader-changed", [KAFKA_TIMELINE_ISR_SHRUNK] = "isr-shrunk",
+    [KAFKA_TIMELINE_ISR_EXPANDED] = "isr-expanded",     [KAFKA_TIMELINE_COORDINATOR_MOVED] = "coordinator-moved",
+    [KAFKA_TIMELINE_REBALANCE] = "rebalance",           [KAFKA_TIMELINE_TRANSACTION_ABORTED] = "transaction-aborted",
+};
+
+static const struct kafka_option options[] = {KAFKA_CONTENTS_OPTION};
+
+enum { PART_FINDINGS, PART_CHANGES };
+
+static const struct kafka_table *const parts[] = {
+    [PART_FINDINGS] = &kafka_findings_table, [PART_CHANGES] = &kafka_changes_table, NULL};
+
+struct timeline {
+    GHashTable *added; /* in a live report: frame and kind → number of such events that have a row */
+    unsigned changes;  /* number of that part's rows that have been added */
+    uint64_t hidden;   /* events, by the filter */
+};
+
+static void add_row(struct kafka_report *report, struct kafka_cell *row)
+{
+    const struct kafka_cell start = kafka_cell_time(&report->start);
+
+    if (row[COLUMN_TIME].type != KAFKA_CELL_NULL && start.type != KAFKA_CELL_NULL) {
+        row[COLUMN_RELATIVE_TIME] =
+            (struct kafka_cell){KAFKA_CELL_SECONDS, .integer = row[COLUMN_TIME].integer - start.integer};
+    }
+    kafka_report_add_row(report, row);
+}
+
+/* `description` replaces that of the event. */
+static void add_event(struct kafka_report *report, const struct kafka_timeline_event *event, const char *description)
+{
+    const struct kafka_partition *partition = event->partition;
+    struct kafka_cell row[COLUMN_COUNT] = {
+        [COLUMN_FRAME] = kafka_cell_integer(event->at.frame),
+        [COLUMN_TIME] = kafka_cell_time(&event->at.time),
+        [COLUMN_EVENT] = kafka_cell_string(event_names[event->kind]),
+        [COLUMN_BROKER] = kafka_cell_nonnegative(event->broker),
+        [COLUMN_BROKER_ADDRESS] = kafka_cell_string(event->address),
+        [COLUMN_GROUP] = kafka_cell_string(event->group != NULL ? event->group->id : NULL),
+        [COLUMN_TOPIC] = kafka_cell_topic(partition != NULL ? kafka_report_topic(partition->topic) : NULL),
+        [COLUMN_PARTITION] = kafka_cell_nonnegative(partition != NULL ? partition->index : -1),
+        [COLUMN_CLIENT_ID] = kafka_cell_string(event->client != NULL ? event->client->id : NULL),
+        [COLUMN_DURATION] = kafka_cell_if(event->duration >= 0, kafka_cell_nanoseconds(event->duration)),
+        [COLUMN_DESCRIPTION] = kafka_cell_string(description),
+    };
+
+    add_row(report, row);
+}
+
+/* The same change of several partitions in one frame. */
+struct bundle {
+    const struct kafka_timeline_event *first;
+    struct kafka_elements partitions;
+};
+
+static void add_bundle(void *data, void *report)
+{
+    struct bundle *bundle = data;
+    const struct kafka_cell partitions = kafka_cell_strings(&bundle->partitions);
+    GString *text = g_string_new(NULL);
+
+    kafka_cell_append_text(text, &partitions, PARTITIONS_WIDTH, false);
+    g_string_append_printf(text, ": %s", bundle->first->description);
+    add_event(report, bundle->first, text->str);
+    g_string_free(text, TRUE);
+    kafka_elements_clear(&bundle->partitions);
+}
+
+/* Returns whether a live report lacks an event. `seen` counts like timeline->added, for the events before it. */
+static bool is_new(const struct timeline *timeline, GHashTable *seen, const struct kafka_timeline_event *event)
+{
+    const int64_t key = (int64_t)event->at.frame * KAFKA_TIMELINE_KINDS + event->kind;
+    unsigned position = GPOINTER_TO_UINT(g_hash_table_lookup(seen, &key));
+
+    g_hash_table_insert(seen, g_memdup2(&key, sizeof key), GUINT_TO_POINTER(position + 1));
+    return position >= GPOINTER_TO_UINT(g_hash_table_lookup(timeline->added, &key));
+}
+
+static GHashTable *new_counts(void)
+{
+    return g_hash_table_new_full(kafka_int64_hash, g_int64_equal, g_free, NULL);
+}
+
+/* In text, partitions that change alike share a row. */
+static void add_events(struct kafka_report *report, wmem_allocator_t *scope, wmem_array_t *events, bool is_last)
+{
+    struct timeline *timeline = report->state;
+    const struct kafka_finding_selection *selection = kafka_verdict_of(report->parts[PART_FINDINGS])->selection;
+    wmem_map_t *by_change = wmem_map_new(scope, kafka_str_hash, g_str_equal);
+    GPtrArray *bundles = g_ptr_array_new();
+    GHashTable *seen = new_counts();
+
+    for (uint32_t i = 0; i < kafka_list_count(events); i++) {
+        const struct kafka_timeline_event *event = kafka_timeline_at(events, i);
+        if ((event->is_unfinished && !is_last) || !is_new(timeline, seen, event)) {
+            continue;
+        }
+        if (selection != NULL && !kafka_frame_is_selected(selection, event->at.frame)) {
+            timeline->hidden++;
+        } else if (event->partition == NULL || report->writer->format != &kafka_text_format) {
+            add_event(report, event, event->description);
+        } else {
+            char *change = wmem_strdup_printf(scope, "%u %s", event->at.frame, event->description);
+            struct bundle *bundle = wmem_map_lookup(by_change, change);
+            if (bundle == NULL) {
+                bundle = wmem_memdup(scope, &(struct bundle){.first = event}, sizeof *bundle);
+                wmem_map_insert(by_change, change, bundle);
+                g_ptr_array_add(bundles, bundle);
+            }
+            kafka_elements_add(&bundle->partitions, kafka_report_topic(event->partition->topic), "-%d",
+                               event->partition->index);
+        }
+    }
+    g_ptr_array_foreach(bundles, add_bundle, report);
+    g_ptr_array_unref(bundles);
+    g_hash_table_unref(timeline->added);
+    timeline->added = seen;
+}
+
+static void append_cell(GString *text, const char *prefix, struct kafka_cell cell)
+{
+    if (cell.type != KAFKA_CELL_NULL && cell.length > 0) {
+        g_string_append(text, prefix);
+        kafka_cell_append_text(text, &cell, RESOURCES_WIDTH, false);
+    }
+}
+
+static void add_change(struct kafka_report *report, const struct kafka_cell *change)
+{
+    const struct kafka_report *part = report->parts[PART_CHANGES];
+    GString *text = g_string_new(NULL);
+
+    append_cell(text, "", kafka_part_cell(part, change, "api"));
+    append_cell(text, " ", kafka_part_cell(part, change, "resources"));
+    append_cell(text, "; client ", kafka_part_cell(part, change, "client_id"));
+    append_cell(text, " from ", kafka_part_cell(part, change, "address"));
+    append_cell(text, " as ", kafka_part_cell(part, change, "user"));
+    append_cell(text, "; ", kafka_part_cell(part, change, "result"));
+    append_cell(text, " with ", kafka_part_cell(part, change, "error"));
+    g_string_append(text, kafka_part_cell(part, change, "assumed").integer != 0 ? " (API inferred)" : "");
+    struct kafka_cell row[COLUMN_COUNT] = {
+        [COLUMN_FRAME] = kafka_part_cell(part, change, "frame"),
+        [COLUMN_TIME] = kafka_part_cell(part, change, "time"),
+        [COLUMN_EVENT] = kafka_cell_string("admin-change"),
+        [COLUMN_CLIENT_ID] = kafka_part_cell(part, change, "client_id"),
+        [COLUMN_DESCRIPTION] = kafka_cell_string(text->str),
+    };
+    add_row(report, row);
+    g_string_free(text, TRUE);
+}
+
+static void add_finding_row(struct kafka_report *report, const struct kafka_finding *finding, bool is_end,
+                            const char *description)
+{
+    const struct kafka_frame_time *at = is_end ? &finding->evidence.last : &finding->evidence.first;
+    const char *severity = kafka_finding_severity_name(finding->severity);
+    const char *kind = kafka_finding_types[finding->kind].name;
+    char *text =
+        report->writer->format == &kafka_text_format
+            ? g_strdup_printf("%s %s%s: %s", severity, kind, finding->is_likely ? " (likely)" : "", description)
+            : g_strdup(description);
+    struct kafka_cell row[COLUMN_COUNT] = {
+        [COLUMN_FRAME] = kafka_cell_if(at->frame != 0, kafka_cell_integer(at->frame)),
+        [COLUMN_TIME] = kafka_cell_if(at->frame != 0, kafka_cell_time(&at->time)),
+        [COLUMN_EVENT] = kafka_cell_string(is_end ? "finding-ended" : "finding-started"),
+        [COLUMN_SEVERITY] = kafka_cell_string(severity),
+        [COLUMN_FINDING] = kafka_cell_string(kind),
+        [COLUMN_BROKER] = kafka_cell_nonnegative(finding->broker),
+        [COLUMN_GROUP] = kafka_cell_string(finding->group),
+        [COLUMN_TOPIC] = kafka_cell_topic(kafka_report_topic_of(&finding->topic_ref)),
+        [COLUMN_PARTITION] = kafka_cell_nonnegative(finding->partition),
+        [COLUMN_CLIENT_ID] = kafka_cell_string(finding->client_id),
+        [COLUMN_DURATION] = kafka_cell_if(is_end, kafka_cell_nanoseconds(kafka_evidence_duration(&finding->evidence))),
+        [COLUMN_DESCRIPTION] = kafka_cell_string(text),
+    };
+
+    add_row(report, row);
+    g_free(text);
+}
+
+static void add_finding(struct kafka_report *report, const struct kafka_watched *watched, bool is_last)
+{
+    const struct kafka_finding *finding = watched->finding;
+    bool is_start = watched->status == KAFKA_WATCH_NONE || watched->status == KAFKA_WATCH_NEW;
+    int64_t aftermath = kafka_time_between(&finding->evidence.last.time, &kafka_report_history()->tcp->last_time);
+
+    if (is_start) {
+        add_finding_row(report, finding, false, finding->summary);
+    }
+    if (watched->status == KAFKA_WATCH_WITHDRAWN) {
+        add_finding_row(report, finding, true, "withdrawn, because later packets do not support it");
+    } else if ((!is_start || is_last) && kafka_evidence_duration(&finding->evidence) > 0) {
+        add_finding_row(report, finding, true,
+                        aftermath < MIN_AFTERMATH ? "last evidence; it may continue after the capture"
+                                                  : "last evidence");
+    }
+}
+
+static int compare_rows(const void *one, const void *other)
+{
+    const struct kafka_cell *a = *(struct kafka_cell *const *)one;
+    const struct kafka_cell *b = *(struct kafka_cell *const *)other;
+    int column = a[COLUMN_TIME].integer != b[COLUMN_TIME].integer ? COLUMN_TIME : COLUMN_FRAME;
+
+    return (a[column].integer > b[column].integer) - (a[column].integer < b[column].integer);
+}
+
+static void add_rows(struct kafka_report *report, bool is_last)
+{
+    struct timeline *timeline = report->state;
+    const struct kafka_history *history = kafka_report_history();
+    const GPtrArray *changes = report->parts[PART_CHANGES]->rows;
+    const GArray *findings = kafka_verdict_of(report->parts[PART_FINDINGS])->findings;
+
+    for (; timeline->changes < changes->len; timeline->changes++) {
+        add_change(report, changes->pdata[timeline->changes]);
+    }
+    if (history != NULL && history->findings != NULL) {
+        wmem_allocator_t *scope = wmem_allocator_new(WMEM_ALLOCATOR_BLOCK);
+        add_events(report, scope, kafka_findings_timeline(history->findings, scope), is_last);
+        wmem_destroy_allocator(scope);
+    }
+    for (unsigned i = 0; i < findings->len; i++) {
+        add_finding(report, &g_array_index(findings, struct kafka_watched, i), is_last);
+    }
+    g_ptr_array_sort(report->rows, compare_rows);
+}
+
+static void update(struct kafka_report *report)
+{
+    add_rows(report, false);
+}
+
+static void finish(struct kafka_report *report)
+{
+    const struct timeline *timeline = report->state;
+
+    add_rows(report, true);
+    if (timeline->hidden > 0) {
+        kafka_warn(&report->warnings, KAFKA_NOTE_PREFIX "the filter hides %" PRIu64 " event%s", timeline->hidden,
+                   timeline->hidden == 1 ? "" : "s");
+    }
+}
+
+static void init(struct kafka_report *report)
+{
+    struct timeline *timeline = report->state;
+
+    timeline->added = new_counts();
+}
+
+static void clear(struct kafka_report *report)
+{
+    const struct timeline *timeline = report->state;
+
+    g_hash_table_unref(timeline->added);
+}
+
+const struct kafka_table kafka_timeline_table = {
+    .name = "kafka,timeline",
+    .title = "Timeline",
+    .dialog_order = "frame relative_time event duration finding topic partition description",
+    .columns = columns,
+    .column_count = array_length(columns),
+    .options = options,
+    .option_count = array_length(options),
+    .parts = parts,
+    .lists_events = true,
+    .state_size = sizeof(struct timeline),
+    .init = init,
+    .update = update,
+    .finish = finish,
+    .clear = clear,
+};
