@@ -21,6 +21,7 @@ struct entry {
 
 struct group {
     const struct kafka_member *evicted;          /* since the latest rebalance */
+    const struct kafka_member_event *leave;      /* likewise, the first one */
     const struct kafka_broker_peer *coordinator; /* that of the latest move */
 };
 
@@ -79,6 +80,31 @@ static void track_coordinator(struct journal *journal, const struct kafka_event 
     }
 }
 
+/* No rebalance follows if the only member in the capture leaves, so that gets an entry when the next one joins. */
+static void track_request(struct journal *journal, const struct kafka_event *event)
+{
+    struct group *group = get_group(journal, event->group);
+
+    if (event->request->is_leave) {
+        group->leave = group->leave != NULL ? group->leave : event->request;
+    } else if (group->leave != NULL && kafka_rebalances_pending(event->group) == event->request &&
+               group->leave->at.frame < event->request->at.frame) {
+        add_entry(journal,
+                  &(struct entry){.event = {KAFKA_EVENT_MEMBER_LEFT, .group = event->group, .request = group->leave}});
+        group->leave = NULL;
+    }
+}
+
+static void add_rebalance(struct journal *journal, const struct kafka_event *event)
+{
+    struct group *group = get_group(journal, event->group);
+    struct entry entry = {*event, .evicted = group->evicted};
+
+    entry.event.at = event->group->changed.frame != 0 ? event->group->changed : event->at;
+    add_entry(journal, &entry);
+    *group = (struct group){.coordinator = group->coordinator};
+}
+
 static void on_event(void *state, const struct kafka_event *event)
 {
     struct entry entry = {.event = *event};
@@ -98,13 +124,11 @@ static void on_event(void *state, const struct kafka_event *event)
         get_group(state, event->group)->evicted = event->member;
         break;
     case KAFKA_EVENT_REBALANCE_COMPLETED:
-        entry.event.at = event->group->changed.frame != 0 ? event->group->changed : event->at;
-        entry.evicted = g_steal_pointer(&get_group(state, event->group)->evicted);
-        add_entry(state, &entry);
+        add_rebalance(state, event);
         break;
     case KAFKA_EVENT_MEMBER_JOINED:
     case KAFKA_EVENT_MEMBER_LEFT:
-        (void)get_group(state, event->group);
+        track_request(state, event);
         break;
     case KAFKA_EVENT_OFFSET_COMMITTED:
         if (event->exchange->api_key == KAFKA_API_OFFSET_COMMIT) {
@@ -226,7 +250,8 @@ static const char *describe_cause(const struct kafka_finding_report *report, con
     const char *client = kafka_describe_client(report, cause->identity->client);
     const char *action = cause->is_removal ? "removed a member" : cause->is_leave ? "left" : "joined or rejoined";
 
-    return cause->reason != NULL && *cause->reason != '\0'
+    /* A first join is repeated with the member ID that the coordinator returns (KIP-394), which is no news. */
+    return cause->reason != NULL && *cause->reason != '\0' && !g_str_has_prefix(cause->reason, "need to re-join with")
                ? wmem_strdup_printf(report->scope, "%s %s (\"%s\")", client, action, cause->reason)
                : wmem_strdup_printf(report->scope, "%s %s", client, action);
 }
@@ -250,19 +275,16 @@ static void list_rebalance(struct kafka_finding_report *report, const struct ent
     event->duration = entry->event.rebalance.duration;
 }
 
-static void list_unfinished_rebalance(struct kafka_finding_report *report, const struct kafka_group *group)
+static struct kafka_timeline_event *list_request(struct kafka_finding_report *report, const struct kafka_group *group,
+                                                 const struct kafka_member_event *request, bool has_others)
 {
-    const struct kafka_member_event *request = kafka_rebalances_pending(group);
+    struct kafka_timeline_event *event = kafka_timeline_add(
+        report, KAFKA_TIMELINE_REBALANCE, &request->at, "group %s: %s; %s", group->id, describe_cause(report, request),
+        has_others ? "the capture does not show the end of the rebalance" : "the capture shows no remaining member");
 
-    if (request == NULL) {
-        return;
-    }
-    struct kafka_timeline_event *event =
-        kafka_timeline_add(report, KAFKA_TIMELINE_REBALANCE, &request->at,
-                           "group %s: %s; no end of a rebalance follows", group->id, describe_cause(report, request));
     event->group = group;
     event->client = request->identity->client;
-    event->is_unfinished = true;
+    return event;
 }
 
 static void list_abort(struct kafka_finding_report *report, const struct kafka_transaction *transaction,
@@ -300,12 +322,18 @@ static void list_events(const void *state, struct kafka_finding_report *report)
             list_isr_change(report, entry);
         } else if (entry->event.kind == KAFKA_EVENT_REBALANCE_COMPLETED) {
             list_rebalance(report, entry);
+        } else if (entry->event.kind == KAFKA_EVENT_MEMBER_LEFT) {
+            (void)list_request(report, entry->event.group, entry->event.request, false);
         } else {
             list_listing(report, &entry->event);
         }
     }
     for (const void *each = NULL; (each = kafka_lru_next(journal->groups, each)) != NULL;) {
-        list_unfinished_rebalance(report, kafka_lru_key(each)->group);
+        const struct kafka_group *group = kafka_lru_key(each)->group;
+        const struct kafka_member_event *request = kafka_rebalances_pending(group);
+        if (request != NULL) {
+            list_request(report, group, request, !request->is_leave || group->active.length > 0)->is_unfinished = true;
+        }
     }
     for (const void *each = NULL; (each = kafka_lru_next(journal->transactions, each)) != NULL;) {
         list_abort(report, kafka_lru_key(each)->object, *(const struct kafka_client *const *)each);
