@@ -75,6 +75,7 @@ static struct kafka_listing *intern_listing(const struct kafka_model *model, con
         wmem_map_insert(clusters->all, listing, listing);
         index_listing(clusters, listing);
     }
+    listing->rack = kafka_model_intern(model, broker->rack);
     return listing;
 }
 

@@ -14,6 +14,7 @@ struct kafka_listing {
     const char *cluster_id; /* NULL before Metadata v2 */
     const char *address;    /* "host:port" or "[::1]:port" */
     int32_t id;
+    const char *rack;            /* or NULL */
     bool is_listed;              /* by the latest response that could have listed it */
     struct kafka_listing *older; /* the one that was first listed before it, or NULL */
     /* Private: */

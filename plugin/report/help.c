@@ -9,6 +9,7 @@ static const char *const type_names[] = {
     [KAFKA_CELL_INTEGER] = "integer",
     [KAFKA_CELL_SECONDS] = "seconds",
     [KAFKA_CELL_TIME] = "Unix time",
+    [KAFKA_CELL_RATE] = "per second",
     [KAFKA_CELL_BOOLEAN] = "boolean",
     [KAFKA_CELL_STRING] = "string",
     [KAFKA_CELL_STRINGS] = "list of strings",

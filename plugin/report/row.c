@@ -63,6 +63,16 @@ struct kafka_cell kafka_cell_time(const nstime_t *time)
     return with_type(kafka_cell_seconds(time), KAFKA_CELL_TIME);
 }
 
+struct kafka_cell kafka_cell_rate(struct kafka_cell count, int64_t duration)
+{
+    double hundredths = (double)count.integer * 1e11 / (double)MAX(duration, 1) + 0.5;
+
+    if (count.type == KAFKA_CELL_NULL || duration <= 0 || hundredths < 0 || hundredths > 1e18) {
+        return (struct kafka_cell){0};
+    }
+    return (struct kafka_cell){KAFKA_CELL_RATE, .integer = (int64_t)hundredths};
+}
+
 static void clear_element(void *element)
 {
     g_free(((struct kafka_element *)element)->text);

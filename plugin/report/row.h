@@ -17,6 +17,7 @@ enum kafka_cell_type {
     KAFKA_CELL_INTEGER,
     KAFKA_CELL_SECONDS,
     KAFKA_CELL_TIME, /* seconds since the Unix epoch; ISO 8601 in text */
+    KAFKA_CELL_RATE, /* per second */
     KAFKA_CELL_BOOLEAN,
     KAFKA_CELL_STRING,
     KAFKA_CELL_STRINGS,
@@ -58,7 +59,7 @@ struct kafka_cell {
     enum kafka_cell_type type;
     uint32_t length; /* bytes in `data`, or number of `elements` */
     union {
-        int64_t integer; /* also Booleans, and times in microseconds */
+        int64_t integer; /* also Booleans, times in microseconds and rates in hundredths */
         const char *data;
         const struct kafka_element *elements;
         const struct kafka_topic *topic;
@@ -106,6 +107,9 @@ struct kafka_cell kafka_cell_nanoseconds(int64_t duration);
 
 /* Like kafka_cell_seconds(), for KAFKA_CELL_TIME. */
 struct kafka_cell kafka_cell_time(const nstime_t *time);
+
+/* Divides an integer cell by a duration in nanoseconds. Returns null if the cell is null or the duration is 0. */
+struct kafka_cell kafka_cell_rate(struct kafka_cell count, int64_t duration);
 
 /* Builds the value of a list cell. Must be zero-initialized, and freed with kafka_elements_clear(). */
 struct kafka_elements {

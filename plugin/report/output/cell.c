@@ -102,6 +102,9 @@ void kafka_cell_append_json(GString *out, const struct kafka_cell *cell)
     case KAFKA_CELL_TIME:
         append_decimal(out, cell->integer, 6);
         break;
+    case KAFKA_CELL_RATE:
+        append_decimal(out, cell->integer, 2);
+        break;
     case KAFKA_CELL_BOOLEAN:
         g_string_append(out, cell->integer != 0 ? "true" : "false");
         break;

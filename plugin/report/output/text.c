@@ -12,6 +12,7 @@ static bool is_notable(const struct kafka_cell *cell)
     switch (cell->type) {
     case KAFKA_CELL_INTEGER:
     case KAFKA_CELL_SECONDS:
+    case KAFKA_CELL_RATE:
     case KAFKA_CELL_BOOLEAN:
         return cell->integer != 0;
     case KAFKA_CELL_STRINGS:
@@ -55,7 +56,7 @@ static bool is_shown(const struct kafka_output_column *output)
     return output->column->text == KAFKA_SHOW_ALWAYS || output->is_notable;
 }
 
-/* Returns the width of a line without its last cell, which is not 0. */
+/* Returns the width of a line without its last cell, or 0 if there are no columns. */
 static size_t fit_columns(struct kafka_writer *writer)
 {
     size_t width = 0;

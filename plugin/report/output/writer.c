@@ -38,6 +38,12 @@ void kafka_writer_add_column(struct kafka_writer *writer, const struct kafka_col
         (struct kafka_output_column){column, index, .width = strlen(column->name)};
 }
 
+void kafka_writer_remove_columns(struct kafka_writer *writer)
+{
+    writer->column_count = 0;
+    writer->header_width = 0;
+}
+
 static void begin_if_empty(struct kafka_writer *writer)
 {
     if (writer->row_count == 0 && writer->format->begin != NULL) {

@@ -50,6 +50,9 @@ void kafka_writer_free(struct kafka_writer *writer);
 /* Appends a column whose cells are at `index` in each row, if the format has it. Call before the first row. */
 void kafka_writer_add_column(struct kafka_writer *writer, const struct kafka_column *column, size_t index);
 
+/* Removes all columns, so that aligned text can continue with another table. Call when no rows are stored. */
+void kafka_writer_remove_columns(struct kafka_writer *writer);
+
 /* These three set writer->error on failure. Finishing writes any stored rows and flushes the file. */
 void kafka_writer_add_row(struct kafka_writer *writer, const struct kafka_cell *row);
 void kafka_writer_flush(struct kafka_writer *writer);
@@ -73,7 +76,7 @@ static inline bool kafka_format_is_text(const struct kafka_format *format)
 
 static inline bool kafka_column_is_numeric(const struct kafka_column *column)
 {
-    return column->type == KAFKA_CELL_INTEGER || column->type == KAFKA_CELL_SECONDS;
+    return column->type == KAFKA_CELL_INTEGER || column->type == KAFKA_CELL_SECONDS || column->type == KAFKA_CELL_RATE;
 }
 
 #endif

@@ -18,6 +18,7 @@ extern const struct kafka_table kafka_partitions_table;
 extern const struct kafka_table kafka_records_table;
 extern const struct kafka_table kafka_schemas_table;
 extern const struct kafka_table kafka_slow_table;
+extern const struct kafka_table kafka_summary_table;
 extern const struct kafka_table kafka_timeline_table;
 extern const struct kafka_table kafka_topic_ids_table;
 extern const struct kafka_table kafka_topics_table;

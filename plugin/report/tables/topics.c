@@ -49,7 +49,7 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_TOPIC] = {"topic", KAFKA_CELL_TOPIC, "Topic name", .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_PARTITION] = {"partition", KAFKA_CELL_INTEGER, "Partition index", .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_API] = {"api", KAFKA_CELL_STRING, "API name; null in a log file", .text = KAFKA_SHOW_IF_NOTABLE},
-    [COLUMN_ADDRESS] = {"address", KAFKA_CELL_STRING, "IP address of the client", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_ADDRESS] = {"address", KAFKA_CELL_STRING, "IP address of the client", .text = KAFKA_SHOW_IF_NOTABLE},
     [COLUMN_CLIENT_ID] = {"client_id", KAFKA_CELL_STRING, "Client ID", .text = KAFKA_SHOW_IF_NOTABLE},
     [COLUMN_GROUP] = {"group", KAFKA_CELL_STRINGS, "Groups that the client may be consuming for; null if over 100",
                       .text = KAFKA_SHOW_IF_ROOM},

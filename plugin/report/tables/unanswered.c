@@ -32,6 +32,13 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
                                .text = KAFKA_SHOW_IF_NOTABLE},
 };
 
+enum { OPTION_POLLS };
+
+static const struct kafka_option options[] = {
+    [OPTION_POLLS] = {"polls", KAFKA_OPTION_CHOICE, "Include long polls that were still within their maximum wait",
+                      .default_value = "no", .choices = "no|yes"},
+};
+
 /* A request that may still get its response. */
 struct request {
     const struct kafka_exchange *exchange;
@@ -117,16 +124,34 @@ static const char *find_reason(wmem_allocator_t *scope, const struct request *re
     return request->exchange->awaits_followers ? "waiting for this broker or a follower (acks=all)" : NULL;
 }
 
+/* Returns whether the capture or the client ended while the broker was entitled to wait for data. */
+static bool is_long_poll(const struct request *request, const char *reason, int64_t age)
+{
+    const struct kafka_exchange *exchange = request->exchange;
+    const struct kafka_close_info closed = kafka_tcp_close_info(request->connection);
+    bool is_abandoned =
+        exchange->partial_response == NULL &&
+        kafka_find_unanswered_reason(exchange, request->connection, &closed) == KAFKA_UNANSWERED_CLOSED_BY_CLIENT;
+
+    return (exchange->api_key == KAFKA_API_FETCH || exchange->api_key == KAFKA_API_SHARE_FETCH) &&
+           (reason == NULL || is_abandoned) && age >= 0 && age <= exchange->timeout_ms * KAFKA_MILLISECOND;
+}
+
 static void finish(struct kafka_report *report)
 {
     const struct unanswered *unanswered = report->state;
     const char *default_reason = kafka_report_ends_with_reset(report) ? "in flight at a state reset (-M)" : NULL;
+    unsigned polls = 0;
 
     drop_answered(unanswered->requests);
     for (unsigned i = 0; i < unanswered->requests->len; i++) {
         struct request *request = &g_array_index(unanswered->requests, struct request, i);
         const char *reason = find_reason(report->scope, request);
         int64_t age = kafka_unanswered_age(request->exchange, request->connection);
+        if (report->options[OPTION_POLLS].number == 0 && is_long_poll(request, reason, age)) {
+            polls++;
+            continue;
+        }
         const struct kafka_delivery delivery = kafka_unanswered_delivery(request->exchange, request->connection);
         const struct kafka_cell row[COLUMN_COUNT] = {
             [COLUMN_FRAME] = kafka_cell_integer(request->exchange->request_frame),
@@ -139,6 +164,11 @@ static void finish(struct kafka_report *report)
             [COLUMN_UNACKNOWLEDGED] = kafka_cell_boolean(delivery.is_unacknowledged),
         };
         kafka_report_add_row(report, row);
+    }
+    if (polls > 0) {
+        kafka_warn(&report->warnings,
+                   KAFKA_NOTE_PREFIX "omitted %u long poll%s within the maximum wait; polls=yes lists them", polls,
+                   polls == 1 ? "" : "s");
     }
 }
 
@@ -161,6 +191,8 @@ const struct kafka_table kafka_unanswered_table = {
     .title = "Unanswered Requests",
     .columns = columns,
     .column_count = array_length(columns),
+    .options = options,
+    .option_count = array_length(options),
     .state_size = sizeof(struct unanswered),
     .init = init,
     .on_message = on_message,

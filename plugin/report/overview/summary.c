@@ -1,0 +1,512 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* kafka,summary: who is in the capture, with the totals of kafka,clients and kafka,topics, and the findings. */
+#include "compat.h"
+
+#include "report/overview/summary.h"
+
+#include "containers/hash.h"
+#include "findings/findings.h"
+#include "findings/lru.h"
+#include "findings/timeline.h"
+#include "model/clusters.h"
+#include "report/inferences.h"
+#include "report/overview/findings.h"
+#include "report/tables/tables.h"
+
+#define NAME_WIDTH 40
+
+static const struct kafka_column columns[KAFKA_SUMMARY_COLUMNS] = {
+    [KAFKA_SUMMARY_SECTION] = {"section", KAFKA_CELL_STRING,
+                               "capture, cluster, broker, client, topic, group or finding", .text = KAFKA_SHOW_NEVER},
+    [KAFKA_SUMMARY_CLUSTER_ID] = {"cluster_id", KAFKA_CELL_STRING, "Cluster ID", .text_width = NAME_WIDTH},
+    [KAFKA_SUMMARY_BROKER] = {"broker", KAFKA_CELL_INTEGER, "Broker ID", .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_SUMMARY_CLIENT_ID] = {"client_id", KAFKA_CELL_STRING, "Client ID", .text_width = NAME_WIDTH},
+    [KAFKA_SUMMARY_ADDRESS] = {"address", KAFKA_CELL_STRING,
+                               "Address of a client or broker; the advertised one for a broker without traffic",
+                               .text_width = 2 * NAME_WIDTH},
+    [KAFKA_SUMMARY_TOPIC] = {"topic", KAFKA_CELL_TOPIC, "Topic name", .text_width = NAME_WIDTH},
+    [KAFKA_SUMMARY_GROUP] = {"group", KAFKA_CELL_STRING, "Group ID", .text_width = NAME_WIDTH},
+    [KAFKA_SUMMARY_RACK] = {"rack", KAFKA_CELL_STRING, "Rack of a broker", .text = KAFKA_SHOW_IF_ROOM},
+    [KAFKA_SUMMARY_UNLISTED] = {"unlisted", KAFKA_CELL_BOOLEAN, "The latest Metadata no longer lists the broker",
+                                .text = KAFKA_SHOW_IF_NOTABLE},
+    [KAFKA_SUMMARY_SOFTWARE] = {"software", KAFKA_CELL_STRING, "Name of the client library",
+                                .text = KAFKA_SHOW_IF_ROOM},
+    [KAFKA_SUMMARY_VERSION] = {"version", KAFKA_CELL_STRING, "Version of the client library",
+                               .text = KAFKA_SHOW_IF_ROOM},
+    [KAFKA_SUMMARY_PROTOCOL] = {"protocol", KAFKA_CELL_STRING, "Group protocol: classic, consumer, share or streams",
+                                .text = KAFKA_SHOW_IF_NOTABLE},
+    [KAFKA_SUMMARY_BROKERS] = {"brokers", KAFKA_CELL_INTEGER, "Brokers that the cluster has listed at any time",
+                               .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_SUMMARY_PARTITIONS] = {"partitions", KAFKA_CELL_INTEGER,
+                                  "Partitions of a topic or group that have a row in kafka,topics",
+                                  .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_SUMMARY_MEMBERS] = {"members", KAFKA_CELL_INTEGER, "Members in the capture that are active at its end",
+                               .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_SUMMARY_REBALANCES] = {"rebalances", KAFKA_CELL_INTEGER, "Rebalances in kafka,timeline",
+                                  .text = KAFKA_SHOW_IF_NOTABLE},
+    [KAFKA_SUMMARY_REQUESTS] = {"requests", KAFKA_CELL_INTEGER, "Number of requests", .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_SUMMARY_REQUEST_RATE] = {"request_rate", KAFKA_CELL_RATE, "The same, averaged over the capture",
+                                    .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_SUMMARY_ERRORS] = {"errors", KAFKA_CELL_INTEGER, "Errors in responses, except routine ones",
+                              .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_SUMMARY_PRODUCED] = {"produced", KAFKA_CELL_INTEGER, "Records acknowledged or sent with acks=0",
+                                .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_SUMMARY_PRODUCE_RATE] = {"produce_rate", KAFKA_CELL_RATE, "The same, averaged over the capture",
+                                    .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_SUMMARY_PRODUCED_BYTES] = {"produced_bytes", KAFKA_CELL_INTEGER,
+                                      "Size of the batches sent, including retries", .text = KAFKA_SHOW_NEVER,
+                                      .unit = "bytes"},
+    [KAFKA_SUMMARY_FAILED] = {"failed", KAFKA_CELL_INTEGER, "Produced records that got an error, counting each attempt",
+                              .text = KAFKA_SHOW_IF_NOTABLE},
+    [KAFKA_SUMMARY_UNACKNOWLEDGED] = {"unacknowledged", KAFKA_CELL_INTEGER,
+                                      "Produced records whose expected response is not in the capture",
+                                      .text = KAFKA_SHOW_IF_NOTABLE},
+    [KAFKA_SUMMARY_CONSUMED] = {"consumed", KAFKA_CELL_INTEGER, "Records delivered to consumers",
+                                .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_SUMMARY_CONSUME_RATE] = {"consume_rate", KAFKA_CELL_RATE, "The same, averaged over the capture",
+                                    .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_SUMMARY_CONSUMED_BYTES] = {"consumed_bytes", KAFKA_CELL_INTEGER, "Size of the batches fetched by consumers",
+                                      .text = KAFKA_SHOW_NEVER, .unit = "bytes"},
+    [KAFKA_SUMMARY_END_LAG] = {"end_lag", KAFKA_CELL_INTEGER,
+                               "Committed lag of a group at the end, summed over its partitions",
+                               .text = KAFKA_SHOW_ALWAYS, .unit = "offsets"},
+    [KAFKA_SUMMARY_LAG_UNKNOWN] = {"lag_unknown", KAFKA_CELL_INTEGER, "Partitions that are missing from that sum",
+                                   .text = KAFKA_SHOW_IF_NOTABLE},
+    [KAFKA_SUMMARY_FIRST_TIME] = {"first_time", KAFKA_CELL_TIME, "Start of the capture or finding",
+                                  .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_SUMMARY_LAST_TIME] = {"last_time", KAFKA_CELL_TIME, "End of the capture or finding",
+                                 .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_SUMMARY_DURATION] = {"duration", KAFKA_CELL_SECONDS,
+                                "Length of the capture's TCP traffic, or of the messages that pass the filter",
+                                .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_SUMMARY_GAPS] = {"gaps", KAFKA_CELL_STRING, "What could not be read or checked", .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_SUMMARY_PASSED] = {"passed", KAFKA_CELL_STRING, "The checks that passed", .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_SUMMARY_NOT_CHECKED] = {"not_checked", KAFKA_CELL_STRING, "What the checks could not cover",
+                                   .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_SUMMARY_SEVERITY] = {"severity", KAFKA_CELL_STRING, "Severity of a finding", .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_SUMMARY_KIND] = {"kind", KAFKA_CELL_STRING, "Kind of a finding", .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_SUMMARY_CONFIDENCE] = {"confidence", KAFKA_CELL_STRING, "certain or likely", .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_SUMMARY_SUMMARY] = {"summary", KAFKA_CELL_STRING,
+                               "What a finding shows; for the capture, that there are no findings",
+                               .text = KAFKA_SHOW_ALWAYS},
+};
+
+static const struct kafka_option options[] = {KAFKA_CONTENTS_OPTION};
+
+enum { PART_FINDINGS, PART_CLIENTS, PART_TOPICS };
+
+static const struct kafka_table *const parts[] = {[PART_FINDINGS] = &kafka_findings_table,
+                                                  [PART_CLIENTS] = &kafka_clients_table,
+                                                  [PART_TOPICS] = &kafka_topics_table,
+                                                  NULL};
+
+enum section { CAPTURE, CLUSTER, BROKER, CLIENT, TOPIC, GROUP, FINDING, SECTIONS };
+
+static const char *const section_names[SECTIONS] = {"capture", "cluster", "broker", "client",
+                                                    "topic",   "group",   "finding"};
+
+/* A row under construction. Its cells are null until something is added to them. */
+struct subject {
+    struct kafka_cell cells[KAFKA_SUMMARY_COLUMNS];
+    bool is_unknown[KAFKA_SUMMARY_COLUMNS]; /* a term of the sum is null */
+    const struct kafka_group *group;        /* NULL unless a message has named it */
+};
+
+struct traffic {
+    int64_t requests;
+    int64_t errors;
+};
+
+struct summary {
+    struct kafka_lru *subjects[SECTIONS];
+    struct kafka_lru *brokers; /* struct kafka_broker → struct traffic */
+    struct kafka_lru *clients; /* client → struct traffic */
+    struct kafka_lru *counted; /* set of what has been counted for a subject, such as a partition */
+    nstime_t first;            /* of the messages */
+    nstime_t last;
+};
+
+/* Strings in the key must be interned. */
+static struct subject *get_subject(const struct kafka_report *report, enum section section, struct kafka_key key)
+{
+    const struct summary *summary = report->state;
+
+    return kafka_lru_get(summary->subjects[section], &key);
+}
+
+static const char *intern(struct kafka_cell cell)
+{
+    return kafka_model_intern(kafka_report_history()->model,
+                              (struct kafka_name){(const uint8_t *)cell.data, cell.length});
+}
+
+static void add(struct subject *subject, int column, struct kafka_cell term)
+{
+    subject->is_unknown[column] |= term.type == KAFKA_CELL_NULL;
+    subject->cells[column] = kafka_cell_if(
+        !subject->is_unknown[column], kafka_cell_integer(kafka_add64(subject->cells[column].integer, term.integer)));
+}
+
+static void add_traffic(struct subject *subject, const struct traffic *traffic)
+{
+    add(subject, KAFKA_SUMMARY_REQUESTS, kafka_cell_integer(traffic->requests));
+    add(subject, KAFKA_SUMMARY_ERRORS, kafka_cell_integer(traffic->errors));
+}
+
+/* Returns whether an item, which is a number and optionally an object, is new for the subject. */
+static bool is_first(const struct kafka_report *report, const struct subject *subject, const void *object,
+                     int64_t number)
+{
+    const struct summary *summary = report->state;
+
+    return kafka_lru_add(summary->counted, &(struct kafka_key){.object = subject, .name = object, .number = number});
+}
+
+static struct subject *get_group(const struct kafka_report *report, const char *id)
+{
+    struct subject *subject = get_subject(report, GROUP, (struct kafka_key){.name = id});
+
+    subject->cells[KAFKA_SUMMARY_GROUP] = kafka_cell_string(id);
+    return subject;
+}
+
+static struct subject *get_client(const struct kafka_report *report, struct kafka_cell address, struct kafka_cell id)
+{
+    struct subject *subject =
+        get_subject(report, CLIENT, (struct kafka_key){.address = intern(address), .name = intern(id)});
+
+    subject->cells[KAFKA_SUMMARY_ADDRESS] = address;
+    subject->cells[KAFKA_SUMMARY_CLIENT_ID] = id;
+    return subject;
+}
+
+static void on_message(struct kafka_report *report, const struct kafka_tapped *message)
+{
+    struct summary *summary = report->state;
+    const struct kafka_identity *sender = message->decoded->sender;
+    const nstime_t *now = &message->pinfo->abs_ts;
+    struct traffic *totals[] = {
+        kafka_lru_get(summary->brokers,
+                      &(struct kafka_key){.object = kafka_report_broker(&message->connection->broker)}),
+        message->pdu->exchange != NULL ? kafka_lru_get(summary->clients, &(struct kafka_key){.client = sender->client})
+                                       : NULL};
+    uint32_t errors = kafka_tapped_count_failures(message);
+
+    for (size_t i = 0; i < array_length(totals) && totals[i] != NULL; i++) {
+        totals[i]->requests += message->pdu->kind == KAFKA_PDU_REQUEST && message->pdu->exchange != NULL;
+        totals[i]->errors += errors;
+    }
+    if (sender->group != NULL && sender->member != NULL) {
+        get_group(report, sender->group->id)->group = sender->group;
+    }
+    summary->first = nstime_is_unset(&summary->first) || nstime_cmp(now, &summary->first) < 0 ? *now : summary->first;
+    summary->last = nstime_is_unset(&summary->last) || nstime_cmp(now, &summary->last) > 0 ? *now : summary->last;
+}
+
+/* `listing` may be NULL. */
+static struct subject *get_broker(const struct kafka_report *report, int32_t id, const char *address,
+                                  const struct kafka_listing *listing)
+{
+    const char *cluster_id = listing != NULL ? listing->cluster_id : NULL;
+    struct subject *subject = get_subject(
+        report, BROKER,
+        (struct kafka_key){.address = intern(kafka_cell_string(address)), .name = cluster_id, .number = id});
+
+    subject->cells[KAFKA_SUMMARY_BROKER] = kafka_cell_nonnegative(id);
+    subject->cells[KAFKA_SUMMARY_ADDRESS] = kafka_cell_string(address);
+    subject->cells[KAFKA_SUMMARY_CLUSTER_ID] = kafka_cell_string(cluster_id);
+    subject->cells[KAFKA_SUMMARY_RACK] = kafka_cell_string(listing != NULL ? listing->rack : NULL);
+    subject->cells[KAFKA_SUMMARY_UNLISTED] =
+        kafka_cell_if(listing != NULL, kafka_cell_boolean(listing != NULL && !listing->is_listed));
+    return subject;
+}
+
+/* With a filter, only the clusters of the brokers that pass it are listed. */
+static void collect_brokers(const struct kafka_report *report, const struct kafka_model *model, struct subject *capture)
+{
+    const struct summary *summary = report->state;
+
+    for (const struct traffic *each = NULL; (each = kafka_lru_next(summary->brokers, each)) != NULL;) {
+        const struct kafka_broker *broker = kafka_broker_resolve(model->brokers, kafka_lru_key(each)->object);
+        const struct kafka_listing *listing = kafka_clusters_find(model->clusters, broker->id, broker->address);
+        add_traffic(get_broker(report, broker->id, broker->address, listing), each);
+        add_traffic(capture, each);
+        if (listing != NULL) {
+            (void)is_first(report, NULL, listing->cluster_id, broker->id);
+            (void)get_subject(report, CLUSTER, (struct kafka_key){.name = listing->cluster_id});
+        }
+    }
+    for (const struct kafka_listing *each = kafka_clusters_listings(model->clusters); each != NULL;
+         each = each->older) {
+        const struct kafka_key key = {.name = each->cluster_id};
+        if (kafka_clusters_find(model->clusters, each->id, each->address) != each && each->cluster_id == NULL) {
+            continue; /* another response has the cluster ID */
+        }
+        if (report->arguments.filter != NULL && kafka_lru_find(summary->subjects[CLUSTER], &key) == NULL) {
+            continue;
+        }
+        struct subject *cluster = get_subject(report, CLUSTER, key);
+        cluster->cells[KAFKA_SUMMARY_CLUSTER_ID] = kafka_cell_string(each->cluster_id);
+        add(cluster, KAFKA_SUMMARY_BROKERS, kafka_cell_integer(is_first(report, cluster, NULL, each->id)));
+        if (is_first(report, NULL, each->cluster_id, each->id)) {
+            add_traffic(get_broker(report, each->id, each->address, each), &(struct traffic){0});
+        }
+    }
+}
+
+static void collect_clients(const struct kafka_report *report)
+{
+    const struct summary *summary = report->state;
+    const struct kafka_report *part = report->parts[PART_CLIENTS];
+
+    for (const struct traffic *each = NULL; (each = kafka_lru_next(summary->clients, each)) != NULL;) {
+        const struct kafka_client *client = kafka_lru_key(each)->client;
+        add_traffic(get_client(report, kafka_cell_string(kafka_client_address(client)), kafka_cell_string(client->id)),
+                    each);
+    }
+    for (unsigned i = 0; i < part->rows->len; i++) {
+        const struct kafka_cell *row = part->rows->pdata[i];
+        struct subject *client =
+            get_client(report, kafka_part_cell(part, row, "address"), kafka_part_cell(part, row, "client_id"));
+        client->cells[KAFKA_SUMMARY_SOFTWARE] = kafka_part_cell(part, row, "software");
+        client->cells[KAFKA_SUMMARY_VERSION] = kafka_part_cell(part, row, "version");
+    }
+}
+
+/* Adds a row of kafka,topics. A row of commits has no bytes. */
+static void add_records(struct subject *subject, const struct kafka_report *topics, const struct kafka_cell *row)
+{
+    const struct kafka_cell failed = kafka_part_cell(topics, row, "failed");
+    const struct kafka_cell bytes = kafka_part_cell(topics, row, "bytes");
+    bool is_produce = failed.type != KAFKA_CELL_NULL;
+
+    if (bytes.type != KAFKA_CELL_NULL) {
+        add(subject, is_produce ? KAFKA_SUMMARY_PRODUCED : KAFKA_SUMMARY_CONSUMED,
+            kafka_part_cell(topics, row, "records"));
+        add(subject, is_produce ? KAFKA_SUMMARY_PRODUCED_BYTES : KAFKA_SUMMARY_CONSUMED_BYTES, bytes);
+    }
+    if (is_produce) {
+        add(subject, KAFKA_SUMMARY_FAILED, failed);
+        add(subject, KAFKA_SUMMARY_UNACKNOWLEDGED, kafka_part_cell(topics, row, "unacknowledged"));
+    }
+}
+
+/* The lag of a partition is the same in the rows of all members. */
+static void add_to_groups(const struct kafka_report *report, const struct kafka_cell *row, const void *topic,
+                          int64_t partition)
+{
+    const struct kafka_report *topics = report->parts[PART_TOPICS];
+    const struct kafka_cell groups = kafka_part_cell(topics, row, "group");
+    const struct kafka_cell lag = kafka_part_cell(topics, row, "end_lag");
+
+    for (uint32_t i = 0; i < groups.length; i++) {
+        struct subject *group = get_group(report, intern(kafka_cell_string(groups.elements[i].text)));
+        if (groups.length > 1) { /* it is unknown for which of them the client has fetched */
+            add(group, KAFKA_SUMMARY_CONSUMED, (struct kafka_cell){0});
+            add(group, KAFKA_SUMMARY_CONSUMED_BYTES, (struct kafka_cell){0});
+        } else {
+            add_records(group, topics, row);
+        }
+        bool is_new = is_first(report, group, topic, partition);
+        bool is_new_lag = lag.type != KAFKA_CELL_NULL && is_first(report, group, topic, -2 - partition);
+        add(group, KAFKA_SUMMARY_PARTITIONS, kafka_cell_integer(is_new));
+        add(group, KAFKA_SUMMARY_LAG_UNKNOWN, kafka_cell_integer((int)is_new - (int)is_new_lag));
+        if (is_new_lag) {
+            add(group, KAFKA_SUMMARY_END_LAG, lag);
+        }
+    }
+}
+
+static void collect_records(const struct kafka_report *report, struct subject *capture)
+{
+    const struct kafka_report *topics = report->parts[PART_TOPICS];
+
+    for (unsigned i = 0; i < topics->rows->len; i++) {
+        const struct kafka_cell *row = topics->rows->pdata[i];
+        const struct kafka_cell name = kafka_part_cell(topics, row, "topic");
+        const struct kafka_topic *named = kafka_use_topic_name(name.topic);
+        int64_t partition = kafka_part_cell(topics, row, "partition").integer;
+        struct subject *topic = get_subject(report, TOPIC, (struct kafka_key){.object = named});
+        topic->cells[KAFKA_SUMMARY_TOPIC] = name;
+        add(topic, KAFKA_SUMMARY_PARTITIONS, kafka_cell_integer(is_first(report, topic, NULL, partition)));
+        add_records(topic, topics, row);
+        add_records(capture, topics, row);
+        add_records(
+            get_client(report, kafka_part_cell(topics, row, "address"), kafka_part_cell(topics, row, "client_id")),
+            topics, row);
+        add_to_groups(report, row, named, partition);
+    }
+}
+
+static void complete_groups(const struct kafka_report *report, const struct kafka_history *history)
+{
+    static const char *const protocols[] = {[KAFKA_GROUP_CLASSIC] = "classic",
+                                            [KAFKA_GROUP_CONSUMER] = "consumer",
+                                            [KAFKA_GROUP_SHARE] = "share",
+                                            [KAFKA_GROUP_STREAMS] = "streams"};
+    const struct summary *summary = report->state;
+    const struct kafka_finding_selection *selection = kafka_verdict_of(report->parts[PART_FINDINGS])->selection;
+    wmem_array_t *events = history->findings != NULL ? kafka_findings_timeline(history->findings, report->scope) : NULL;
+
+    for (uint32_t i = 0; i < kafka_list_count(events); i++) {
+        const struct kafka_timeline_event *event = kafka_timeline_at(events, i);
+        if (event->kind == KAFKA_TIMELINE_REBALANCE &&
+            (selection == NULL || kafka_frame_is_selected(selection, event->at.frame))) {
+            add(get_group(report, event->group->id), KAFKA_SUMMARY_REBALANCES, kafka_cell_integer(1));
+        }
+    }
+    for (struct subject *each = NULL; (each = kafka_lru_next(summary->subjects[GROUP], each)) != NULL;) {
+        const struct kafka_group *group = each->group;
+        if (group != NULL && group->type != KAFKA_GROUP_UNKNOWN) {
+            each->cells[KAFKA_SUMMARY_PROTOCOL] = kafka_cell_string(protocols[group->type]);
+            each->cells[KAFKA_SUMMARY_MEMBERS] = kafka_cell_integer(group->active.length);
+            add(each, KAFKA_SUMMARY_REBALANCES, kafka_cell_if(events != NULL, kafka_cell_integer(0)));
+        }
+    }
+}
+
+static void collect_findings(const struct kafka_report *report, struct subject *capture)
+{
+    const struct kafka_verdict *verdict = kafka_verdict_of(report->parts[PART_FINDINGS]);
+
+    capture->cells[KAFKA_SUMMARY_SUMMARY] = kafka_cell_string(verdict->absence);
+    capture->cells[KAFKA_SUMMARY_GAPS] = kafka_cell_string(verdict->gaps);
+    capture->cells[KAFKA_SUMMARY_PASSED] = kafka_cell_string(verdict->passed);
+    capture->cells[KAFKA_SUMMARY_NOT_CHECKED] = kafka_cell_string(verdict->not_checked);
+    for (unsigned i = 0; i < verdict->findings->len; i++) {
+        const struct kafka_finding *finding = g_array_index(verdict->findings, struct kafka_watched, i).finding;
+        const struct kafka_evidence *evidence = &finding->evidence;
+        struct kafka_cell *cells = get_subject(report, FINDING, (struct kafka_key){.number = i})->cells;
+        cells[KAFKA_SUMMARY_BROKER] = kafka_cell_nonnegative(finding->broker);
+        cells[KAFKA_SUMMARY_CLIENT_ID] = kafka_cell_string(finding->client_id);
+        cells[KAFKA_SUMMARY_TOPIC] = kafka_cell_topic(kafka_report_topic_of(&finding->topic_ref));
+        cells[KAFKA_SUMMARY_GROUP] = kafka_cell_string(finding->group);
+        cells[KAFKA_SUMMARY_FIRST_TIME] =
+            kafka_cell_if(evidence->first.frame != 0, kafka_cell_time(&evidence->first.time));
+        cells[KAFKA_SUMMARY_LAST_TIME] =
+            kafka_cell_if(evidence->last.frame != 0, kafka_cell_time(&evidence->last.time));
+        cells[KAFKA_SUMMARY_SEVERITY] = kafka_cell_string(kafka_finding_severity_name(finding->severity));
+        cells[KAFKA_SUMMARY_KIND] = kafka_cell_string(kafka_finding_types[finding->kind].name);
+        cells[KAFKA_SUMMARY_CONFIDENCE] = kafka_cell_string(finding->is_likely ? "likely" : "certain");
+        cells[KAFKA_SUMMARY_SUMMARY] = kafka_cell_string(finding->summary);
+    }
+}
+
+/* Returns the length of the period in nanoseconds, or 0. Time in which no broker responded is part of it. */
+static int64_t set_period(const struct kafka_report *report, const struct kafka_history *history,
+                          struct subject *capture)
+{
+    const struct summary *summary = report->state;
+    nstime_t first = summary->first;
+    nstime_t last = summary->last;
+
+    if (history != NULL && history->tcp->newest != NULL && report->arguments.filter == NULL) {
+        first = nstime_is_unset(&first) || nstime_cmp(&history->tcp->first_time, &first) < 0 ? history->tcp->first_time
+                                                                                             : first;
+        last =
+            nstime_is_unset(&last) || nstime_cmp(&history->tcp->last_time, &last) > 0 ? history->tcp->last_time : last;
+    }
+    if (nstime_is_unset(&first)) {
+        return 0;
+    }
+    int64_t duration = MAX(kafka_time_between(&first, &last), 0);
+    capture->cells[KAFKA_SUMMARY_FIRST_TIME] = kafka_cell_time(&first);
+    capture->cells[KAFKA_SUMMARY_LAST_TIME] = kafka_cell_time(&last);
+    capture->cells[KAFKA_SUMMARY_DURATION] = kafka_cell_nanoseconds(duration);
+    return duration;
+}
+
+static int compare_counts(int64_t one, int64_t other)
+{
+    return (one < other) - (one > other);
+}
+
+/* A lost broker comes first, followed by the subjects with the most lag, records and requests. */
+static int compare_subjects(const void *one, const void *other)
+{
+    const struct kafka_cell *a = (*(struct subject *const *)one)->cells;
+    const struct kafka_cell *b = (*(struct subject *const *)other)->cells;
+    int order = compare_counts(a[KAFKA_SUMMARY_UNLISTED].integer, b[KAFKA_SUMMARY_UNLISTED].integer);
+
+    order = order != 0 ? order : compare_counts(a[KAFKA_SUMMARY_END_LAG].integer, b[KAFKA_SUMMARY_END_LAG].integer);
+    order = order != 0
+                ? order
+                : compare_counts(kafka_add64(a[KAFKA_SUMMARY_PRODUCED].integer, a[KAFKA_SUMMARY_CONSUMED].integer),
+                                 kafka_add64(b[KAFKA_SUMMARY_PRODUCED].integer, b[KAFKA_SUMMARY_CONSUMED].integer));
+    order = order != 0 ? order : compare_counts(a[KAFKA_SUMMARY_REQUESTS].integer, b[KAFKA_SUMMARY_REQUESTS].integer);
+    return order != 0 ? order : compare_counts(b[KAFKA_SUMMARY_BROKER].integer, a[KAFKA_SUMMARY_BROKER].integer);
+}
+
+static void add_section(struct kafka_report *report, enum section section, int64_t duration)
+{
+    const struct summary *summary = report->state;
+    GPtrArray *subjects = g_ptr_array_new();
+
+    for (void *each = NULL; (each = kafka_lru_next(summary->subjects[section], each)) != NULL;) {
+        g_ptr_array_add(subjects, each);
+    }
+    if (section != FINDING) {
+        g_ptr_array_sort(subjects, compare_subjects);
+    }
+    for (unsigned i = 0; i < subjects->len; i++) {
+        struct kafka_cell *cells = ((struct subject *)subjects->pdata[i])->cells;
+        cells[KAFKA_SUMMARY_SECTION] = kafka_cell_string(section_names[section]);
+        cells[KAFKA_SUMMARY_REQUEST_RATE] = kafka_cell_rate(cells[KAFKA_SUMMARY_REQUESTS], duration);
+        cells[KAFKA_SUMMARY_PRODUCE_RATE] = kafka_cell_rate(cells[KAFKA_SUMMARY_PRODUCED], duration);
+        cells[KAFKA_SUMMARY_CONSUME_RATE] = kafka_cell_rate(cells[KAFKA_SUMMARY_CONSUMED], duration);
+        if (section != CLUSTER || cells[KAFKA_SUMMARY_CLUSTER_ID].type != KAFKA_CELL_NULL) {
+            kafka_report_add_row(report, cells);
+        }
+    }
+    g_ptr_array_unref(subjects);
+}
+
+static void finish(struct kafka_report *report)
+{
+    const struct kafka_history *history = kafka_report_history();
+    struct subject *capture = get_subject(report, CAPTURE, (struct kafka_key){0});
+    int64_t duration = set_period(report, history, capture);
+
+    add_traffic(capture, &(struct traffic){0});
+    if (history != NULL) {
+        collect_brokers(report, history->model, capture);
+        collect_clients(report);
+        collect_records(report, capture);
+        complete_groups(report, history);
+    }
+    collect_findings(report, capture);
+    for (enum section section = CAPTURE; section < SECTIONS; section++) {
+        add_section(report, section, duration);
+    }
+    if (report->writer->format == &kafka_text_format) {
+        kafka_summary_write_text(report);
+    }
+}
+
+static void init(struct kafka_report *report)
+{
+    struct summary *summary = report->state;
+
+    for (enum section section = CAPTURE; section < SECTIONS; section++) {
+        summary->subjects[section] = kafka_lru_new_totals(report->scope, sizeof(struct subject));
+    }
+    summary->brokers = kafka_lru_new_totals(report->scope, sizeof(struct traffic));
+    summary->clients = kafka_lru_new_totals(report->scope, sizeof(struct traffic));
+    summary->counted = kafka_lru_new_totals(report->scope, 0);
+    nstime_set_unset(&summary->first);
+    nstime_set_unset(&summary->last);
+}
+
+const struct kafka_table kafka_summary_table = {
+    .name = "kafka,summary",
+    .title = "Summary",
+    .columns = columns,
+    .column_count = array_length(columns),
+    .options = options,
+    .option_count = array_length(options),
+    .parts = parts,
+    .state_size = sizeof(struct summary),
+    .init = init,
+    .on_message = on_message,
+    .finish = finish,
+};

@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The text layout of kafka,summary. */
+#include "compat.h"
+
+#include "report/overview/summary.h"
+
+#include "report/output/cell.h"
+
+#define NAME_WIDTH   60
+#define TEXT_WIDTH   2000
+#define MAX_CLUSTERS 3
+#define MAX_BROKERS  6
+#define MAX_FINDINGS 8
+#define MAX_ROWS     5
+
+/* Ends a list of columns. */
+#define END KAFKA_SUMMARY_COLUMNS
+
+static const int broker_columns[] = {KAFKA_SUMMARY_BROKER,   KAFKA_SUMMARY_ADDRESS,      KAFKA_SUMMARY_RACK,
+                                     KAFKA_SUMMARY_REQUESTS, KAFKA_SUMMARY_REQUEST_RATE, KAFKA_SUMMARY_ERRORS,
+                                     KAFKA_SUMMARY_UNLISTED, KAFKA_SUMMARY_CLUSTER_ID,   END};
+static const int client_columns[] = {KAFKA_SUMMARY_CLIENT_ID, KAFKA_SUMMARY_ADDRESS,      KAFKA_SUMMARY_REQUEST_RATE,
+                                     KAFKA_SUMMARY_ERRORS,    KAFKA_SUMMARY_PRODUCE_RATE, KAFKA_SUMMARY_CONSUME_RATE,
+                                     KAFKA_SUMMARY_SOFTWARE,  KAFKA_SUMMARY_VERSION,      END};
+static const int topic_columns[] = {
+    KAFKA_SUMMARY_TOPIC,        KAFKA_SUMMARY_PARTITIONS,   KAFKA_SUMMARY_PRODUCED,
+    KAFKA_SUMMARY_PRODUCE_RATE, KAFKA_SUMMARY_FAILED,       KAFKA_SUMMARY_UNACKNOWLEDGED,
+    KAFKA_SUMMARY_CONSUMED,     KAFKA_SUMMARY_CONSUME_RATE, END};
+static const int group_columns[] = {KAFKA_SUMMARY_GROUP,      KAFKA_SUMMARY_PROTOCOL,    KAFKA_SUMMARY_MEMBERS,
+                                    KAFKA_SUMMARY_REBALANCES, KAFKA_SUMMARY_PARTITIONS,  KAFKA_SUMMARY_CONSUME_RATE,
+                                    KAFKA_SUMMARY_END_LAG,    KAFKA_SUMMARY_LAG_UNKNOWN, END};
+
+/* Consecutive rows of the report. */
+struct section {
+    struct kafka_cell **rows;
+    unsigned count;
+};
+
+static struct section find_section(const struct kafka_report *report, const char *name)
+{
+    struct section section = {0};
+
+    for (unsigned i = 0; i < report->rows->len; i++) {
+        struct kafka_cell **row = (struct kafka_cell **)&report->rows->pdata[i];
+        const struct kafka_cell *cell = &(*row)[KAFKA_SUMMARY_SECTION];
+        if (cell->length == strlen(name) && memcmp(cell->data, name, cell->length) == 0 && section.count++ == 0) {
+            section.rows = row;
+        }
+    }
+    return section;
+}
+
+static void append(struct kafka_writer *writer, const char *prefix, const struct kafka_cell *cell, size_t width)
+{
+    if (cell->type != KAFKA_CELL_NULL) {
+        g_string_append(writer->line, prefix);
+        kafka_cell_append_text(writer->line, cell, width, false);
+    }
+}
+
+static void write_statement(struct kafka_writer *writer, const char *prefix, const struct kafka_cell *cell)
+{
+    if (cell->type != KAFKA_CELL_NULL) {
+        append(writer, prefix, cell, TEXT_WIDTH);
+        kafka_writer_end_line(writer, "\n");
+    }
+}
+
+static void write_omitted(struct kafka_writer *writer, unsigned count, unsigned shown, const char *remedy)
+{
+    if (count > shown) {
+        g_string_append_printf(writer->line, "and %u more; see %s", count - shown, remedy);
+        kafka_writer_end_line(writer, "\n");
+    }
+}
+
+static void write_capture(struct kafka_writer *writer, const struct kafka_cell *row, struct section clusters)
+{
+    if (row[KAFKA_SUMMARY_DURATION].type != KAFKA_CELL_NULL) {
+        int64_t tenths = (row[KAFKA_SUMMARY_DURATION].integer + 50000) / 100000;
+        append(writer, "Period:   ", &row[KAFKA_SUMMARY_FIRST_TIME], TEXT_WIDTH);
+        append(writer, " to ", &row[KAFKA_SUMMARY_LAST_TIME], TEXT_WIDTH);
+        g_string_append_printf(writer->line, " (%" PRId64 ".%d s; rates are per second)", tenths / 10,
+                               (int)(tenths % 10));
+        kafka_writer_end_line(writer, "\n");
+    }
+    int64_t requests = row[KAFKA_SUMMARY_REQUESTS].integer;
+    g_string_append_printf(writer->line, "Coverage: %" PRId64 " request%s", requests, requests == 1 ? "" : "s");
+    append(writer, "; gaps: ", &row[KAFKA_SUMMARY_GAPS], TEXT_WIDTH);
+    kafka_writer_end_line(writer,
+                          row[KAFKA_SUMMARY_GAPS].type == KAFKA_CELL_NULL && requests > 0 ? "; no gaps\n" : "\n");
+    for (unsigned i = 0; i < MIN(clusters.count, MAX_CLUSTERS); i++) {
+        int64_t brokers = clusters.rows[i][KAFKA_SUMMARY_BROKERS].integer;
+        append(writer, "Cluster:  ", &clusters.rows[i][KAFKA_SUMMARY_CLUSTER_ID], NAME_WIDTH);
+        g_string_append_printf(writer->line, " (%" PRId64 " broker%s)", brokers, brokers == 1 ? "" : "s");
+        kafka_writer_end_line(writer, "\n");
+    }
+    write_omitted(writer, clusters.count, MAX_CLUSTERS, "format=json");
+}
+
+static void write_table(struct kafka_report *report, struct section section, const int *columns, unsigned limit,
+                        bool has_clusters)
+{
+    struct kafka_writer *writer = report->writer;
+
+    if (section.count == 0) {
+        return;
+    }
+    kafka_writer_end_line(writer, "\n");
+    kafka_writer_remove_columns(writer);
+    for (; *columns != END; columns++) {
+        if (*columns != KAFKA_SUMMARY_CLUSTER_ID || has_clusters) {
+            kafka_writer_add_column(writer, &report->table->columns[*columns], (size_t)*columns);
+        }
+    }
+    for (unsigned i = 0; i < MIN(section.count, limit); i++) {
+        kafka_writer_add_row(writer, section.rows[i]);
+    }
+    kafka_writer_finish(writer);
+    write_omitted(writer, section.count, limit, "format=json");
+}
+
+static void write_finding(struct kafka_writer *writer, const struct kafka_cell *row)
+{
+    append(writer, "", &row[KAFKA_SUMMARY_SEVERITY], NAME_WIDTH);
+    append(writer, ": ", &row[KAFKA_SUMMARY_KIND], NAME_WIDTH);
+    append(writer, " (", &row[KAFKA_SUMMARY_CONFIDENCE], NAME_WIDTH);
+    append(writer, "): ", &row[KAFKA_SUMMARY_SUMMARY], TEXT_WIDTH);
+    kafka_writer_end_line(writer, "\n");
+}
+
+void kafka_summary_write_text(struct kafka_report *report)
+{
+    struct kafka_writer *writer = report->writer;
+    const struct kafka_cell *capture = report->rows->pdata[0];
+    const struct section clusters = find_section(report, "cluster");
+    const struct section findings = find_section(report, "finding");
+
+    write_capture(writer, capture, clusters);
+    write_table(report, find_section(report, "broker"), broker_columns, MAX_BROKERS, clusters.count > 1);
+    write_table(report, find_section(report, "client"), client_columns, MAX_ROWS, false);
+    write_table(report, find_section(report, "topic"), topic_columns, MAX_ROWS, false);
+    write_table(report, find_section(report, "group"), group_columns, MAX_ROWS, false);
+    kafka_writer_end_line(writer, "\n");
+    for (unsigned i = 0; i < MIN(findings.count, MAX_FINDINGS); i++) {
+        write_finding(writer, findings.rows[i]);
+    }
+    write_omitted(writer, findings.count, MAX_FINDINGS, "kafka,findings");
+    write_statement(writer, "", &capture[KAFKA_SUMMARY_SUMMARY]);
+    write_statement(writer, "Passed:      ", &capture[KAFKA_SUMMARY_PASSED]);
+    write_statement(writer, "Not checked: ", &capture[KAFKA_SUMMARY_NOT_CHECKED]);
+    kafka_writer_remove_columns(writer);
+    g_ptr_array_set_size(report->rows, 0);
+}
