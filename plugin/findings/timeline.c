@@ -31,7 +31,7 @@ static int compare_events(const void *one, const void *other)
 /* Returns whether an event changes the state of its broker. `states` has the latest such event of each. */
 static bool is_transition(const struct kafka_model *model, struct kafka_lru *states, struct kafka_timeline_event *event)
 {
-    const struct kafka_listing *listing = kafka_clusters_find(model->clusters, event->broker, event->address);
+    const struct kafka_listing *listing = kafka_clusters_find(model, event->broker, event->address);
     const struct kafka_key key = {.number = event->broker,
                                   .name = listing != NULL ? listing->cluster_id
                                                           : kafka_model_intern(model, kafka_name_of(event->address))};

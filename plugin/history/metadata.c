@@ -92,7 +92,7 @@ static bool track_addresses(const struct kafka_decoded *response)
 static void track_cluster(const struct kafka_decoded *response)
 {
     const struct kafka_contents *contents = kafka_contents(response);
-    const struct kafka_model *model = response->history->model;
+    struct kafka_model *model = response->history->model;
 
     if (contents->result == KAFKA_WALK_COMPLETE) {
         kafka_clusters_update(model, kafka_model_intern(model, contents->cluster_id), contents->brokers,

@@ -31,7 +31,7 @@ static gboolean listings_equal(const void *one, const void *other)
     return a->cluster_id == b->cluster_id && a->address == b->address && a->id == b->id;
 }
 
-struct kafka_clusters *kafka_clusters_new(wmem_allocator_t *scope)
+static struct kafka_clusters *new_clusters(wmem_allocator_t *scope)
 {
     struct kafka_clusters *clusters = wmem_new0(scope, struct kafka_clusters);
 
@@ -88,21 +88,23 @@ static void unlink_all(struct kafka_listing *listing, GPtrArray *members)
     }
 }
 
-static void publish(const struct kafka_model *model, struct kafka_listing *listing, const struct kafka_frame_time *now)
+static void publish(const struct kafka_model *model, const struct kafka_listing *listing,
+                    const struct kafka_frame_time *now)
 {
-    const struct kafka_event event = {listing->is_listed ? KAFKA_EVENT_BROKER_LISTED : KAFKA_EVENT_BROKER_UNLISTED,
+    const struct kafka_event event = {listing->next != NULL ? KAFKA_EVENT_BROKER_LISTED : KAFKA_EVENT_BROKER_UNLISTED,
                                       *now, .listing = listing};
 
     kafka_events_publish(model, &event);
 }
 
-void kafka_clusters_update(const struct kafka_model *model, const char *cluster_id, wmem_array_t *brokers,
+void kafka_clusters_update(struct kafka_model *model, const char *cluster_id, wmem_array_t *brokers,
                            const struct kafka_frame_time *now)
 {
     GPtrArray *current = g_ptr_array_new();
     GPtrArray *previous = g_ptr_array_new();
     GHashTable *ids = g_hash_table_new(kafka_direct_hash, g_direct_equal);
 
+    model->clusters = model->clusters != NULL ? model->clusters : new_clusters(model->scope);
     for (uint32_t i = 0; i < kafka_list_count(brokers); i++) {
         struct kafka_listing *listing = intern_listing(model, cluster_id, wmem_array_index(brokers, i));
         if (listing != NULL && g_hash_table_add(ids, GINT_TO_POINTER(listing->id))) {
@@ -112,18 +114,18 @@ void kafka_clusters_update(const struct kafka_model *model, const char *cluster_
     }
     for (unsigned i = 0; i < current->len; i++) {
         struct kafka_listing *listing = current->pdata[i];
-        bool is_change = !listing->is_listed && previous->len > 0;
         listing->next = current->pdata[(i + 1) % current->len];
-        listing->is_listed = true;
-        if (is_change) {
+    }
+    /* Only IDs are compared: a broker that has moved to another address is still there. */
+    for (unsigned i = 0; i < previous->len; i++) {
+        const struct kafka_listing *listing = previous->pdata[i];
+        if (!g_hash_table_remove(ids, GINT_TO_POINTER(listing->id)) && listing->next == NULL) {
             publish(model, listing, now);
         }
     }
-    for (unsigned i = 0; i < previous->len; i++) {
-        struct kafka_listing *listing = previous->pdata[i];
-        listing->is_listed = listing->next != NULL;
-        /* A broker that has moved to another address is still there. */
-        if (!g_hash_table_contains(ids, GINT_TO_POINTER(listing->id))) {
+    for (unsigned i = 0; previous->len > 0 && i < current->len; i++) {
+        const struct kafka_listing *listing = current->pdata[i];
+        if (g_hash_table_contains(ids, GINT_TO_POINTER(listing->id))) {
             publish(model, listing, now);
         }
     }
@@ -132,15 +134,19 @@ void kafka_clusters_update(const struct kafka_model *model, const char *cluster_
     g_ptr_array_unref(current);
 }
 
-const struct kafka_listing *kafka_clusters_listings(const struct kafka_clusters *clusters)
+const struct kafka_listing *kafka_clusters_listings(const struct kafka_model *model)
 {
-    return clusters->newest;
+    return model->clusters != NULL ? model->clusters->newest : NULL;
 }
 
-const struct kafka_listing *kafka_clusters_find(const struct kafka_clusters *clusters, int32_t id, const char *address)
+const struct kafka_listing *kafka_clusters_find(const struct kafka_model *model, int32_t id, const char *address)
 {
-    const struct kafka_listing *listing = address != NULL ? wmem_map_lookup(clusters->by_address, address) : NULL;
+    const struct kafka_clusters *clusters = model->clusters;
 
+    if (clusters == NULL) {
+        return NULL;
+    }
+    const struct kafka_listing *listing = address != NULL ? wmem_map_lookup(clusters->by_address, address) : NULL;
     if (listing == NULL || listing->id != id) {
         listing = wmem_map_lookup(clusters->by_id, GINT_TO_POINTER(id));
     }

@@ -15,31 +15,25 @@ struct kafka_listing {
     const char *address;    /* "host:port" or "[::1]:port" */
     int32_t id;
     const char *rack;            /* or NULL */
-    bool is_listed;              /* by the latest response that could have listed it */
     struct kafka_listing *older; /* the one that was first listed before it, or NULL */
-    /* Private: */
-    struct kafka_listing *next; /* circular list of the entries of that response; NULL unless it is listed */
+    /* Circular list of the entries of the latest response that could have listed it; NULL if that one did not. */
+    struct kafka_listing *next;
 };
-
-struct kafka_clusters;
-
-/* Allocates empty state that lives as long as `scope`. */
-struct kafka_clusters *kafka_clusters_new(wmem_allocator_t *scope);
 
 /*
  * Applies the struct kafka_advertised_broker of a complete Metadata response, and publishes the changes. `cluster_id`
  * is interned or NULL. First pass only.
  */
-void kafka_clusters_update(const struct kafka_model *model, const char *cluster_id, wmem_array_t *brokers,
+void kafka_clusters_update(struct kafka_model *model, const char *cluster_id, wmem_array_t *brokers,
                            const struct kafka_frame_time *now);
 
 /* Returns the newest of all listings, or NULL. */
-const struct kafka_listing *kafka_clusters_listings(const struct kafka_clusters *clusters);
+const struct kafka_listing *kafka_clusters_listings(const struct kafka_model *model);
 
 /*
  * Returns the listing of a broker: the latest one with its address (may be NULL) and ID, or else one with its ID if no
  * other cluster has that ID. Otherwise returns NULL.
  */
-const struct kafka_listing *kafka_clusters_find(const struct kafka_clusters *clusters, int32_t id, const char *address);
+const struct kafka_listing *kafka_clusters_find(const struct kafka_model *model, int32_t id, const char *address);
 
 #endif

@@ -3,7 +3,6 @@
 
 #include "containers/hash.h"
 #include "model/brokers.h"
-#include "model/clusters.h"
 
 struct kafka_model *kafka_model_new(wmem_allocator_t *scope)
 {
@@ -13,7 +12,6 @@ struct kafka_model *kafka_model_new(wmem_allocator_t *scope)
     model->topic_ids = kafka_topic_ids_new(scope);
     model->topics = kafka_topics_new(scope, model->topic_ids);
     model->brokers = kafka_brokers_new(scope);
-    model->clusters = kafka_clusters_new(scope);
     model->strings = wmem_map_new(scope, kafka_str_hash, g_str_equal);
     return model;
 }

@@ -16,7 +16,7 @@ struct kafka_model {
     struct kafka_topic_ids *topic_ids;
     struct kafka_topics *topics;
     struct kafka_brokers *brokers;
-    struct kafka_clusters *clusters;
+    struct kafka_clusters *clusters; /* private to clusters.c; NULL until needed */
 
     wmem_map_t *strings;       /* set for kafka_model_intern() */
     wmem_map_t *clients;       /* set of struct kafka_client, or NULL */

@@ -151,19 +151,20 @@ static void on_cleanup(void)
     has_reset = true;
 }
 
-/* Text tables that share standard output get titles. CSV and JSON must stay readable for programs. */
-static void add_titles(void)
+/* Tables that share standard output get titles, unless one is CSV or JSON, which a program will read. */
+static void update_titles(void)
 {
     unsigned count = 0;
+    bool is_text = true;
 
     for (const GSList *item = reports; item != NULL; item = item->next) {
-        count += ((const struct kafka_report *)item->data)->output == NULL;
-    }
-    for (const GSList *item = reports; count > 1 && item != NULL; item = item->next) {
         const struct kafka_report *report = item->data;
-        if (report->output == NULL && kafka_format_is_text(report->writer->format)) {
-            report->writer->title = report->table->name;
-        }
+        count += report->output == NULL;
+        is_text = is_text && (report->output != NULL || kafka_format_is_text(report->writer->format));
+    }
+    for (const GSList *item = reports; item != NULL; item = item->next) {
+        const struct kafka_report *report = item->data;
+        report->writer->title = count > 1 && is_text && report->output == NULL ? report->table->name : NULL;
     }
 }
 
@@ -183,7 +184,7 @@ static void start_report(const char *argument, const struct kafka_table *table)
     }
     report->is_live = table->lists_events && kafka_has_flag('l') && !kafka_has_flag('2');
     kafka_report_start(report, NULL, stdout);
-    add_titles();
+    update_titles();
     GString *error = register_tap_listener("kafka", report, report->arguments.filter, TL_REQUIRES_NOTHING, NULL,
                                            on_message, on_draw, on_remove);
     if (error != NULL) {

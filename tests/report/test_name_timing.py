@@ -466,7 +466,7 @@ def table_by_columns() -> dict[tuple[str, ...], str]:
     """Rows do not name their table, but its first four columns identify it."""
     empty = Traffic().write(scratch_dir() / "empty.pcap")
     headers = {name: run_table(empty, name, (), "csv", check_stderr=False).text.strip() for name in TABLES}
-    return {tuple(header.split(",")[:4]): name for name, header in headers.items()}
+    return {tuple(header.split(",")[:5]): name for name, header in headers.items()}
 
 
 @functools.cache
@@ -474,7 +474,7 @@ def tables(style: str, timing: str, passes: int) -> dict[str, list[dict]]:
     options = ["-q", *["-2"] * (passes - 1), *(word for name in TABLES for word in z_option(name))]
     found = {name: [] for name in TABLES}
     for row in parse_rows(Tshark().read(variant(style, timing).path, options, check_stderr=False)):
-        found[table_by_columns()[tuple(row)[:4]]].append(row)
+        found[table_by_columns()[tuple(row)[:5]]].append(row)
     return found
 
 
@@ -569,6 +569,10 @@ def test_a_missing_name_causes_no_other_kind_of_finding(style: str) -> None:
 )
 def test_tables(name: str, style: str, timing: str, passes: int) -> None:
     expected, rows = (tables(style, each, passes)[name] for each in ("early", timing))
+    if name in ("summary", "timeline"):  # test_findings compares their findings
+        expected, rows = (
+            [row for row in each if not row["severity"] and row.get("section") != "capture"] for each in (expected, rows)
+        )
     if timing == "never" or passes == 1:
         rows = [with_names(row) if timing == "never" or "frame" in row else row for row in rows]
     if style == "mixed" and passes == 1:

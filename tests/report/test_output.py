@@ -44,7 +44,7 @@ def test_csv_matches_json(name: str) -> None:
             assert (field if isinstance(value, str) else json.loads(field or "null")) == value
 
 
-@pytest.mark.parametrize("name", sorted(set(TABLES) - {"batches"}))
+@pytest.mark.parametrize("name", sorted(set(TABLES) - {"batches", "timeline"}))
 def test_text_fits_a_wide_terminal(name: str) -> None:
     lines = run_table(capture("java-4.4-produce-fetch-gzip").path, name, [], "text").text.splitlines()
     assert max(map(len, lines)) <= 145

@@ -217,7 +217,7 @@ static struct subject *get_broker(const struct kafka_report *report, int32_t id,
     subject->cells[KAFKA_SUMMARY_CLUSTER_ID] = kafka_cell_string(cluster_id);
     subject->cells[KAFKA_SUMMARY_RACK] = kafka_cell_string(listing != NULL ? listing->rack : NULL);
     subject->cells[KAFKA_SUMMARY_UNLISTED] =
-        kafka_cell_if(listing != NULL, kafka_cell_boolean(listing != NULL && !listing->is_listed));
+        kafka_cell_if(listing != NULL, kafka_cell_boolean(listing != NULL && listing->next == NULL));
     return subject;
 }
 
@@ -228,7 +228,7 @@ static void collect_brokers(const struct kafka_report *report, const struct kafk
 
     for (const struct traffic *each = NULL; (each = kafka_lru_next(summary->brokers, each)) != NULL;) {
         const struct kafka_broker *broker = kafka_broker_resolve(model->brokers, kafka_lru_key(each)->object);
-        const struct kafka_listing *listing = kafka_clusters_find(model->clusters, broker->id, broker->address);
+        const struct kafka_listing *listing = kafka_clusters_find(model, broker->id, broker->address);
         add_traffic(get_broker(report, broker->id, broker->address, listing), each);
         add_traffic(capture, each);
         if (listing != NULL) {
@@ -236,10 +236,9 @@ static void collect_brokers(const struct kafka_report *report, const struct kafk
             (void)get_subject(report, CLUSTER, (struct kafka_key){.name = listing->cluster_id});
         }
     }
-    for (const struct kafka_listing *each = kafka_clusters_listings(model->clusters); each != NULL;
-         each = each->older) {
+    for (const struct kafka_listing *each = kafka_clusters_listings(model); each != NULL; each = each->older) {
         const struct kafka_key key = {.name = each->cluster_id};
-        if (kafka_clusters_find(model->clusters, each->id, each->address) != each && each->cluster_id == NULL) {
+        if (kafka_clusters_find(model, each->id, each->address) != each && each->cluster_id == NULL) {
             continue; /* another response has the cluster ID */
         }
         if (report->arguments.filter != NULL && kafka_lru_find(summary->subjects[CLUSTER], &key) == NULL) {

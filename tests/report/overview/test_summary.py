@@ -1,0 +1,91 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""kafka,summary presents the numbers of the other tables."""
+
+from collections import Counter
+from pathlib import Path
+
+import pytest
+
+from tests.common.cases import case
+from tests.common.marks import PASSES
+from tests.common.tables import pick, run_table, table
+from tests.common.traffic import Client, Topic, Traffic
+
+
+def section(rows: list[dict], name: str, *columns: str) -> list[tuple]:
+    return [pick(row, *columns) for row in rows if row["section"] == name]
+
+
+@PASSES
+@pytest.mark.parametrize("name", ["incidents/broker-killed", "drills/slow-consumer-long", "drills/healthy-connect"])
+def test_totals_equal_those_of_the_tables(name: str, passes: tuple[str, ...]) -> None:
+    summary, clients, topics, findings = (
+        table(case(name), spec, passes, check_stderr=False) for spec in ("summary", "clients", "topics", "findings")
+    )
+    columns = "address", "client_id", "software", "requests"
+    assert Counter(section(summary, "client", *columns)) == Counter(pick(row, *columns) for row in clients)
+    assert sum(count for (count,) in section(summary, "broker", "requests")) == summary[0]["requests"]
+    assert summary[0]["requests"] == sum(row["requests"] for row in clients)
+    for api, column in ("Produce", "produced"), ("Fetch", "consumed"):
+        expected = Counter()
+        for row in topics:
+            expected[row["topic"] or row["topic_id"]] += row["records"] if row["api"] == api else 0
+        found = section(summary, "topic", "topic", "topic_id", column)
+        assert {topic or topic_id: count or 0 for topic, topic_id, count in found} == expected
+    for group, lag in section(summary, "group", "group", "end_lag"):
+        lags = {pick(row, "topic", "topic_id", "partition", "end_lag") for row in topics if row["group"] == [group]}
+        assert (lag or 0) == sum(row[-1] or 0 for row in lags)
+    assert section(summary, "finding", "kind", "summary") == [pick(row, "kind", "summary") for row in findings]
+
+
+def test_rates_and_lag(scratch: Path) -> None:
+    traffic = Traffic()
+    Client(traffic, "writer").produce(traffic.batch(25), 0)
+    for name in "ab":  # the second member takes the partition over
+        reader = Client(traffic, name, member=name)
+        reader.fetch(0, traffic.batch(5), watermark=25)
+        reader.commit(5, 0)
+    traffic.wait(10000)
+    reader.heartbeat()
+    rows = table(traffic.write(scratch / "rates.pcap"), "summary")
+    assert pick(rows[0], "duration", "requests", "request_rate") == (10, 6, 0.6)
+    assert section(rows, "topic", "produced", "produce_rate", "consumed", "consume_rate") == [(25, 2.5, 10, 1)]
+    assert section(rows, "group", "group", "partitions", "end_lag", "lag_unknown") == [("group", 2, 20, 1)]
+
+
+def test_clusters_with_equal_broker_ids(scratch: Path) -> None:
+    traffic = Traffic()
+    east, west = Client(traffic, broker=1), Client(traffic, broker=5)
+    east.metadata({1: "10.0.1.1", 2: "10.0.1.2", 3: "east-3"}, cluster_id="east")
+    east.metadata({1: "10.0.1.1", 2: "10.0.1.2"}, cluster_id="east")
+    west.metadata({1: "10.0.1.5"}, cluster_id="west")
+    rows = table(traffic.write(scratch / "clusters.pcap"), "summary")
+    assert sorted(section(rows, "cluster", "cluster_id", "brokers")) == [("east", 3), ("west", 1)]
+    assert section(rows, "broker", "cluster_id", "broker", "address", "rack", "requests", "unlisted") == [
+        ("east", 3, "east-3:9092", "r3", 0, True),
+        ("east", 1, "10.0.1.1:9092", "r1", 2, False),
+        ("west", 1, "10.0.1.5:9092", "r1", 1, False),
+        ("east", 2, "10.0.1.2:9092", "r2", 0, False),
+    ]
+
+
+def test_text_fits_a_screen_and_json_is_complete(scratch: Path) -> None:
+    traffic = Traffic()
+    for number in range(1, 201):
+        client = Client(traffic, f"client-{number}", number, topic=Topic(f"topic-{number}"), group=f"group-{number}")
+        client.produce(traffic.batch(number), 0)
+        client.commit(0)
+    path = traffic.write(scratch / "many.pcap")
+    assert Counter(row["section"] for row in table(path, "summary")) == {
+        "capture": 1,
+        **dict.fromkeys(["broker", "client", "topic", "group"], 200),
+    }
+    lines = run_table(path, "summary", output_format="text").text.splitlines()
+    assert len(lines) <= 45 and lines.count("and 195 more; see format=json") == 3
+    assert [line.split()[0] for line in lines if line.startswith("client-")] == [f"client-{200 - i}" for i in range(5)]
+
+
+def test_encrypted_capture_does_not_look_healthy() -> None:
+    text = run_table(case("drills/healthy-tls-long-polls"), "summary", output_format="text", check_stderr=False).text
+    assert "encrypted connection" in text and "No Kafka messages could be read" in text
+    assert "No findings" not in text and "no gaps" not in text

@@ -1,0 +1,161 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""kafka,timeline, on generated traffic and on real incidents."""
+
+from pathlib import Path
+
+import pytest
+
+from tests.common.cases import case
+from tests.common.manifest import capture
+from tests.common.marks import PASSES
+from tests.common.tables import pick, run_table, table
+from tests.common.traffic import Client, Traffic
+
+
+def events(path: Path, *kinds: str, options: tuple[str, ...] = ()) -> list[dict]:
+    return [row for row in table(path, "timeline", options, check_stderr=False) if row["event"].startswith(kinds)]
+
+
+def listings(scratch: Path, *responses: dict) -> list[tuple]:
+    """Returns the broker events for Metadata responses that are a second apart."""
+    client = Client(Traffic())
+    for arguments in responses:
+        client.metadata(**arguments)
+        client.traffic.wait(1000)
+    rows = events(client.traffic.write(scratch / "listings.pcap"), "broker-")
+    return [pick(row, "event", "broker", "relative_time", "duration") for row in rows]
+
+
+@PASSES
+def test_leader_and_isr_changes(scratch: Path, passes: tuple[str, ...]) -> None:
+    client = Client(Traffic())
+    for replicas in [[1, 2], [1, 2], [3]], [[2], [2], [3]], [[2, 1], [2], [-1]]:
+        client.metadata([1, 2, 3], replicas)
+        client.traffic.wait(1000)
+    path = client.traffic.write(scratch / "leaders.pcap")
+    rows = events(path, "leader", "isr", options=passes)
+    assert [pick(row, "relative_time", "event", "partition", "broker", "description") for row in rows[:5]] == [
+        (1, "leader-changed", 0, 2, "leader changed from broker 1 to broker 2"),
+        (1, "leader-changed", 1, 2, "leader changed from broker 1 to broker 2"),
+        (1, "isr-shrunk", 0, 1, "ISR changed from [1, 2] to [2]"),
+        (1, "isr-shrunk", 1, 1, "ISR changed from [1, 2] to [2]"),
+        (2, "leader-changed", 2, 3, "leader changed from broker 3 to none"),
+    ]
+    assert pick(rows[-1], "event", "topic", "partition", "broker") == ("isr-expanded", "orders", 0, 1)
+    text = run_table(path, "timeline", passes, "text").text
+    assert text.count("from broker 1 to broker 2") == text.count("orders-0, orders-1: leader changed") == 1
+
+
+def test_broker_leaves_and_returns(scratch: Path) -> None:
+    views = [1, 2, 3], [1, 3], [1, 3], [1, 2, 3], [1, 2, 3, 4]
+    assert listings(scratch, *({"brokers": view} for view in views)) == [
+        ("broker-lost", 2, 1, None),
+        ("broker-back", 2, 3, 2),
+        ("broker-back", 4, 4, None),
+    ]
+
+
+@pytest.mark.parametrize(
+    "other",
+    [
+        {"brokers": {1: "public-1"}},
+        {"brokers": [1], "cluster_id": "other"},
+        {"brokers": []},
+        {"brokers": {1: "10.0.1.1", 2: "moved"}},
+    ],
+    ids=["listener", "cluster", "empty", "moved"],
+)
+def test_other_views_lose_no_broker(scratch: Path, other: dict) -> None:
+    assert listings(scratch, {"brokers": [1, 2]}, other, {"brokers": [1, 2]}, other) == []
+
+
+def test_coordinator_moves_once_for_all_members(scratch: Path) -> None:
+    traffic = Traffic()
+    for broker in 1, 1, 2:
+        for name in "ab":
+            Client(traffic, name, broker, member=name).commit(5)
+    rows = events(traffic.write(scratch / "move.pcap"), "coordinator")
+    assert [pick(row, "group", "broker_address") for row in rows] == [("group", "10.0.1.2:9092")]
+
+
+def test_equal_group_names_in_two_clusters_are_no_move(scratch: Path) -> None:
+    traffic = Traffic()
+    clients = Client(traffic, "east", 1), Client(traffic, "west", 2)
+    for client in clients * 3:
+        client.commit(5)
+    assert events(traffic.write(scratch / "clusters.pcap"), "coordinator") == []
+
+
+def test_orderly_restart() -> None:
+    rows = events(case("drills/healthy-broker-restart"), "broker", "coordinator", "finding")
+    assert [pick(row, "event", "broker") for row in rows] == [
+        ("coordinator-moved", 3),
+        ("broker-lost", 2),
+        ("broker-back", 2),
+        ("coordinator-moved", 2),
+    ]
+    assert rows[2]["duration"] == pytest.approx(rows[2]["time"] - rows[1]["time"], abs=1e-5)
+
+
+def test_killed_broker_is_lost_once_when_tcp_fails() -> None:
+    path = case("incidents/broker-killed")
+    (finding,) = table(path, "findings", check_stderr=False)
+    lost, start, end = events(path, "broker", "finding")
+    assert pick(lost, "event", "broker", "time") == ("broker-lost", 2, finding["first_time"])
+    assert pick(start, "time", "finding", "severity", "description") == pick(
+        finding, "first_time", "kind", "severity", "summary"
+    )
+    assert pick(end, "event", "time") == ("finding-ended", finding["last_time"])
+
+
+def test_rebalances_agree_with_the_groups_table() -> None:
+    path = capture("java-4.4-classic-two-members").path
+    synced = {row["generation"]: row for row in table(path, "groups") if row["event"] == "synced"}
+    rows = events(path, "rebalance")
+    assert [pick(row, "frame", "client_id") for row in rows] == [(synced[1]["frame"], "m0"), (synced[2]["frame"], "m1")]
+    assert [row["duration"] for row in rows] == [row["duration"] for row in synced.values()]
+
+
+def test_only_member_leaves_with_its_reason() -> None:
+    texts = [row["description"] for row in events(case("drills/poll-timeout"), "rebalance")]
+    assert ['left ("consumer poll timeout has expired.")' in text for text in texts] == [True, False, True, False]
+
+
+def test_aborts_and_changes_agree_with_their_tables() -> None:
+    path = case("incidents/healthy-rolling-restart")
+    aborts = [pick(row, "end_frame", "duration") for row in table(path, "transactions") if row["outcome"] == "ABORT"]
+    assert [pick(row, "frame", "duration") for row in events(path, "transaction")] == aborts != []
+    changes = [pick(row, "frame", "time", "client_id") for row in table(path, "changes")]
+    assert [pick(row, "frame", "time", "client_id") for row in events(path, "admin")] == changes != []
+    times = [row["time"] for row in table(path, "timeline")]
+    assert times == sorted(times)
+
+
+def test_filter_counts_what_it_hides() -> None:
+    path = case("incidents/healthy-rolling-restart")
+    result = run_table(path, 'timeline,kafka.group == "analytics"')
+    assert result.text.count("\n") == result.text.count('"group":"analytics"') == 2
+    hidden = len(events(path, "rebalance", "transaction")) - 2
+    assert f"the filter hides {hidden} events" in result.stderr
+
+
+def test_findings_turned_off_is_stated() -> None:
+    options = ["-o", "kafka.detect_findings:off"]
+    for name in "timeline", "summary":
+        result = run_table(case("incidents/broker-killed"), name, options, "text", check_stderr=False)
+        assert "findings are turned off" in result.stderr and "No findings" not in result.text
+
+
+@pytest.mark.parametrize("name", ["findings", "timeline", "summary"])
+def test_contents_can_be_withheld(scratch: Path, name: str) -> None:
+    client = Client(Traffic())
+    for number in range(2000):
+        client.produce(client.traffic.batch(5, key=b"secret-key"), number * 5)
+        if number % 100 == 0:
+            client.produce(client.traffic.batch(), number // 100, partition=[1, 2, 3])
+        client.traffic.wait(20)
+    client.produce(client.traffic.batch(), error=87, message="secret-value is invalid")
+    path = client.traffic.write(scratch / "contents.pcap")
+    full, masked = (run_table(path, name + option).text for option in ("", ",contents=no"))
+    assert "secret-key" in full and "secret-value" in full
+    assert "secret" not in masked and masked.count("\n") == full.count("\n")
