@@ -9,7 +9,6 @@
 #include "history/records/log_transactions.h"
 #include "host/registration.h"
 #include "containers/list.h"
-#include "wire/schema/errors.h"
 
 /* Key of the packet's last tapped message in its protocol data. */
 #define LAST_MESSAGE_KEY UINT32_MAX
@@ -130,19 +129,25 @@ struct kafka_response_errors kafka_tapped_errors(const struct kafka_tapped *mess
     return *errors;
 }
 
-static void count_failure(void *count, const struct kafka_response_error *error)
+struct error_count {
+    enum kafka_severity severity;
+    uint32_t count;
+};
+
+static void count_error(void *context, const struct kafka_response_error *error)
 {
+    struct error_count *errors = context;
     const struct kafka_error *type = kafka_error_find(error->code);
 
-    *(uint32_t *)count += type == NULL || kafka_error_severity(type, error->api_key) == KAFKA_SEVERITY_WARNING;
+    errors->count += type == NULL || kafka_error_severity(type, error->api_key) >= errors->severity;
 }
 
-uint32_t kafka_tapped_count_failures(const struct kafka_tapped *message)
+uint32_t kafka_tapped_count_errors(const struct kafka_tapped *message, enum kafka_severity severity)
 {
-    uint32_t count = 0;
+    struct error_count errors = {severity, 0};
 
-    (void)kafka_tapped_errors(message, count_failure, &count);
-    return count;
+    (void)kafka_tapped_errors(message, count_error, &errors);
+    return errors.count;
 }
 
 const struct kafka_exchange_state *kafka_tapped_state(const struct kafka_tapped *message)

@@ -12,6 +12,7 @@
 #include "history/history.h"
 #include "wire/body.h"
 #include "wire/partitions.h"
+#include "wire/schema/errors.h"
 #include "wire/segment/pseudo_header.h"
 #include "history/inference.h"
 #include "history/errors.h"
@@ -82,8 +83,8 @@ typedef void kafka_error_cb(void *context, const struct kafka_response_error *er
 struct kafka_response_errors kafka_tapped_errors(const struct kafka_tapped *message, kafka_error_cb *callback,
                                                  void *context);
 
-/* Returns the number of its errors that have warning severity or are unknown, unlike routine ones. */
-uint32_t kafka_tapped_count_failures(const struct kafka_tapped *message);
+/* Returns the number of its errors that have at least this severity, or are unknown. */
+uint32_t kafka_tapped_count_errors(const struct kafka_tapped *message, enum kafka_severity severity);
 
 /* Returns the state of the message's exchange, or an empty one. Never NULL. */
 const struct kafka_exchange_state *kafka_tapped_state(const struct kafka_tapped *message);

@@ -40,7 +40,11 @@ def parse_omissions(text: str) -> dict[str, int]:
 def omissions(tshark: Tshark, path: Path, options: Sequence[str] = (), table: str = "latency") -> dict[str, int]:
     """Runs a table and returns its parsed warnings. Fails on any other output to stderr, except about -M."""
     stderr = tshark.read(path, ["-q", *options, "-z", f"kafka,{table}"], check_stderr=False).stderr
-    lines = [line for line in stderr.splitlines() if not re.search(r"reset|\(in frames |later periods|note: min to max", line)]
+    lines = [
+        line
+        for line in stderr.splitlines()
+        if not re.search(r"reset|\(in frames |later periods|note: min to max", line)
+    ]
     found = parse_omissions("\n".join(lines))
     assert len(found) == len(lines), stderr
     return found

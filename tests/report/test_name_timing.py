@@ -571,7 +571,8 @@ def test_tables(name: str, style: str, timing: str, passes: int) -> None:
     expected, rows = (tables(style, each, passes)[name] for each in ("early", timing))
     if name in ("summary", "timeline"):  # test_findings compares their findings
         expected, rows = (
-            [row for row in each if not row["severity"] and row.get("section") != "capture"] for each in (expected, rows)
+            [row for row in each if not row["severity"] and row.get("section") != "capture"]
+            for each in (expected, rows)
         )
     if timing == "never" or passes == 1:
         rows = [with_names(row) if timing == "never" or "frame" in row else row for row in rows]

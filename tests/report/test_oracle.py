@@ -59,7 +59,7 @@ def record_row(record: dict) -> oracle.Row:
 
 
 def run_tables(path: Path, options: list[str]) -> Report:
-    extras = {"topics": ",decompress=yes,followers=yes", "records": ",followers=yes"}
+    extras = {"topics": ",decompress=yes,followers=yes", "records": ",followers=yes", "unanswered": ",polls=yes"}
     specs = [name + extras.get(name, "") for name in ("records", *TABLE_BY_COLUMN.values())]
     tables = ["-z", "kafka,batches", *(word for spec in specs for word in z_option(spec))]
     actual = Report(tables={name: [] for name in TABLE_BY_COLUMN.values()})

@@ -15,21 +15,21 @@ struct entry {
     struct kafka_event event;
     struct kafka_leadership before;
     struct kafka_leadership after;
-    const struct kafka_member *evicted;              /* before this rebalance */
-    const struct kafka_broker_peer *old_coordinator; /* if set, event.connection leads to the new one */
+    const struct kafka_member *evicted;         /* before this rebalance */
+    const struct kafka_broker_peer *old_broker; /* if set, event.connection leads to the new one */
 };
 
 struct group {
-    const struct kafka_member *evicted;          /* since the latest rebalance */
-    const struct kafka_member_event *leave;      /* likewise, the first one */
-    const struct kafka_broker_peer *coordinator; /* that of the latest move */
+    const struct kafka_member *evicted;     /* since the latest rebalance */
+    const struct kafka_member_event *leave; /* likewise, the first one */
 };
 
 struct journal {
     wmem_allocator_t *scope;
     wmem_array_t *entries;
     struct kafka_lru *groups;
-    struct kafka_lru *coordinators; /* group and client → the struct kafka_broker_peer * that last accepted it */
+    /* A group or partition, with or without a client → the struct kafka_broker_peer * that last served it. */
+    struct kafka_lru *servers;
     struct kafka_lru *transactions; /* struct kafka_transaction → the struct kafka_client * that started it */
 };
 
@@ -39,7 +39,7 @@ static void *create(struct kafka_history *history)
 
     journal->scope = history->scope;
     journal->groups = kafka_lru_new(history, sizeof(struct group), KAFKA_LRU_LIMIT);
-    journal->coordinators = kafka_lru_new(history, sizeof(struct kafka_broker_peer *), KAFKA_LRU_LIMIT);
+    journal->servers = kafka_lru_new_window(history, sizeof(struct kafka_broker_peer *), KAFKA_LRU_LIMIT);
     journal->transactions = kafka_lru_new_totals(history->scope, sizeof(struct kafka_client *));
     return journal;
 }
@@ -60,23 +60,54 @@ static bool is_same_broker(const struct kafka_broker_peer *one, const struct kaf
            (one->frame != 0 && other->frame != 0 && one->id >= 0 && one->id == other->id);
 }
 
-/* Clients are followed separately, because they may use different listeners or clusters. */
-static void track_coordinator(struct journal *journal, const struct kafka_event *accepted)
+/* Returns the broker that served the key before, or NULL if there was none or it was the same. */
+static const struct kafka_broker_peer *replace_server(const struct journal *journal, const struct kafka_key *key,
+                                                      const struct kafka_broker_peer *now)
 {
-    const struct kafka_key key = {.group = accepted->group, .client = accepted->sender->client};
-    const struct kafka_broker_peer **last =
-        (const struct kafka_broker_peer **)kafka_lru_get(journal->coordinators, &key);
+    const struct kafka_broker_peer **last = (const struct kafka_broker_peer **)kafka_lru_get(journal->servers, key);
     const struct kafka_broker_peer *before = *last;
-    const struct kafka_broker_peer *now = &accepted->connection->broker;
 
     *last = now;
-    if (before == NULL || is_same_broker(before, now)) {
+    return before != NULL && !is_same_broker(before, now) ? before : NULL;
+}
+
+/* Clients are followed separately, because they may use different listeners or clusters. The first to move counts. */
+static void track_server(struct journal *journal, const struct kafka_key *key, const struct kafka_event *served)
+{
+    const struct kafka_broker_peer *now = &served->connection->broker;
+    const struct kafka_broker_peer *before = replace_server(journal, key, now);
+    const struct kafka_key subject = {.group = key->group, .partition = key->partition};
+
+    if (before == NULL) {
         return;
     }
-    struct group *group = get_group(journal, accepted->group);
-    if (group->coordinator == NULL || !is_same_broker(group->coordinator, now)) {
-        group->coordinator = now;
-        add_entry(journal, &(struct entry){*accepted, .old_coordinator = before});
+    bool is_first = kafka_lru_find(journal->servers, &subject) == NULL;
+    if (replace_server(journal, &subject, now) != NULL || is_first) {
+        const struct kafka_event move = {
+            .at = served->at, .partition = key->partition, .group = key->group, .connection = served->connection};
+        add_entry(journal, &(struct entry){move, .old_broker = before});
+    }
+}
+
+static void track_coordinator(struct journal *journal, const struct kafka_event *accepted)
+{
+    track_server(journal, &(struct kafka_key){.group = accepted->group, .client = accepted->sender->client}, accepted);
+}
+
+/* A capture that starts late lacks the Metadata that named the old leader, so the model reports no change. */
+static void track_leader(struct journal *journal, const struct kafka_event *served)
+{
+    const struct kafka_key key = {
+        .partition = served->partition, .client = served->sender->client, .api_key = served->exchange->api_key};
+    const struct kafka_leadership *known = kafka_partition_leadership(served->partition);
+
+    if (known->leader == KAFKA_LEADER_UNKNOWN) {
+        track_server(journal, &key, served);
+    } else if (kafka_lru_find(journal->servers, &key) != NULL) {
+        if (known->leader_frame == 0) {
+            track_server(journal, &key, served);
+        }
+        kafka_lru_remove(journal->servers, kafka_lru_find(journal->servers, &key));
     }
 }
 
@@ -102,7 +133,7 @@ static void add_rebalance(struct journal *journal, const struct kafka_event *eve
 
     entry.event.at = event->group->changed.frame != 0 ? event->group->changed : event->at;
     add_entry(journal, &entry);
-    *group = (struct group){.coordinator = group->coordinator};
+    *group = (struct group){0};
 }
 
 static void on_event(void *state, const struct kafka_event *event)
@@ -130,6 +161,9 @@ static void on_event(void *state, const struct kafka_event *event)
     case KAFKA_EVENT_MEMBER_LEFT:
         track_request(state, event);
         break;
+    case KAFKA_EVENT_WRITE_ACKNOWLEDGED:
+        track_leader(state, event);
+        break;
     case KAFKA_EVENT_OFFSET_COMMITTED:
         if (event->exchange->api_key == KAFKA_API_OFFSET_COMMIT) {
             track_coordinator(state, event);
@@ -156,6 +190,19 @@ static void on_message(void *state, const struct kafka_decoded *message)
         const struct kafka_key key = {.object = *(struct kafka_transaction **)wmem_array_index(transactions, i)};
         const struct kafka_client **client = (const struct kafka_client **)kafka_lru_get(journal->transactions, &key);
         *client = *client != NULL ? *client : message->sender->client;
+    }
+}
+
+/* A consumer that has a rack may read from a follower (KIP-392). */
+static void on_set(void *state, const struct kafka_decoded *message, const struct kafka_record_set *set)
+{
+    if (set->origin == KAFKA_SET_FETCH && set->error == 0 && !set->is_replication &&
+        message->sender->client->rack == NULL) {
+        track_leader(state, &(struct kafka_event){.at = message->info.at,
+                                                  .partition = set->partition,
+                                                  .sender = message->sender,
+                                                  .connection = message->connection,
+                                                  .exchange = message->exchange});
     }
 }
 
@@ -233,13 +280,19 @@ static void list_move(struct kafka_finding_report *report, const struct entry *e
     const struct kafka_broker_peer *peer = &entry->event.connection->broker;
     int32_t id = kafka_finding_broker_id(report, peer);
 
-    if (id >= 0 && id == kafka_finding_broker_id(report, entry->old_coordinator)) {
+    if (id >= 0 && id == kafka_finding_broker_id(report, entry->old_broker)) {
         return;
     }
+    const char *from = kafka_describe_broker(report, entry->old_broker);
+    const char *to = kafka_describe_broker(report, peer);
+    const struct kafka_partition *partition = entry->event.partition;
     struct kafka_timeline_event *event =
-        kafka_timeline_add(report, KAFKA_TIMELINE_COORDINATOR_MOVED, &entry->event.at,
-                           "coordinator of group %s moved from %s to %s", entry->event.group->id,
-                           kafka_describe_broker(report, entry->old_coordinator), kafka_describe_broker(report, peer));
+        partition != NULL
+            ? kafka_timeline_add(report, KAFKA_TIMELINE_LEADER_CHANGED, &entry->event.at,
+                                 "leader changed from %s to %s (inferred from the traffic)", from, to)
+            : kafka_timeline_add(report, KAFKA_TIMELINE_COORDINATOR_MOVED, &entry->event.at,
+                                 "coordinator of group %s moved from %s to %s", entry->event.group->id, from, to);
+    event->partition = partition;
     event->group = entry->event.group;
     event->broker = id;
     event->address = kafka_format_endpoint(report->scope, &peer->endpoint);
@@ -314,7 +367,7 @@ static void list_events(const void *state, struct kafka_finding_report *report)
 
     for (uint32_t i = 0; i < kafka_list_count(journal->entries); i++) {
         const struct entry *entry = wmem_array_index(journal->entries, i);
-        if (entry->old_coordinator != NULL) {
+        if (entry->old_broker != NULL) {
             list_move(report, entry);
         } else if (entry->event.kind == KAFKA_EVENT_LEADER_CHANGED) {
             list_leader_change(report, entry);
@@ -344,5 +397,6 @@ const struct kafka_detector kafka_journal_detector = {
     .create = create,
     .on_event = on_event,
     .on_message = on_message,
+    .on_set = on_set,
     .list_events = list_events,
 };

@@ -232,7 +232,7 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
     }
     state->is_log = message->stored != NULL;
     if (!state->is_log) {
-        state->errors += kafka_tapped_count_failures(message);
+        state->errors += kafka_tapped_count_errors(message, KAFKA_SEVERITY_WARNING);
     }
     state->tapped += state->is_log || message->pdu->kind != KAFKA_PDU_SASL_TOKEN;
 }

@@ -47,7 +47,7 @@ static const struct kafka_column columns[KAFKA_SUMMARY_COLUMNS] = {
     [KAFKA_SUMMARY_REQUESTS] = {"requests", KAFKA_CELL_INTEGER, "Number of requests", .text = KAFKA_SHOW_ALWAYS},
     [KAFKA_SUMMARY_REQUEST_RATE] = {"request_rate", KAFKA_CELL_RATE, "The same, averaged over the capture",
                                     .text = KAFKA_SHOW_ALWAYS},
-    [KAFKA_SUMMARY_ERRORS] = {"errors", KAFKA_CELL_INTEGER, "Errors in responses, except routine ones",
+    [KAFKA_SUMMARY_ERRORS] = {"errors", KAFKA_CELL_INTEGER, "Error codes, except those that healthy clients receive",
                               .text = KAFKA_SHOW_ALWAYS},
     [KAFKA_SUMMARY_PRODUCED] = {"produced", KAFKA_CELL_INTEGER, "Records acknowledged or sent with acks=0",
                                 .text = KAFKA_SHOW_ALWAYS},
@@ -190,7 +190,7 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
                       &(struct kafka_key){.object = kafka_report_broker(&message->connection->broker)}),
         message->pdu->exchange != NULL ? kafka_lru_get(summary->clients, &(struct kafka_key){.client = sender->client})
                                        : NULL};
-    uint32_t errors = kafka_tapped_count_failures(message);
+    uint32_t errors = kafka_tapped_count_errors(message, KAFKA_SEVERITY_NOTE);
 
     for (size_t i = 0; i < array_length(totals) && totals[i] != NULL; i++) {
         totals[i]->requests += message->pdu->kind == KAFKA_PDU_REQUEST && message->pdu->exchange != NULL;

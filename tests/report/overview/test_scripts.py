@@ -120,7 +120,9 @@ def test_rows_appear_while_the_input_is_open(scratch: Path, spec: str, expected:
 @pytest.mark.parametrize("name", ["errors", "groups", "changes", "transactions", "timeline"])
 def test_streaming_changes_no_row(name: str) -> None:
     path = case("incidents/healthy-rolling-restart")
-    streamed, stored = (sorted(run_table(path, name, flags, check_stderr=False).text.splitlines()) for flags in (["-l"], []))
+    streamed, stored = (
+        sorted(run_table(path, name, flags, check_stderr=False).text.splitlines()) for flags in (["-l"], [])
+    )
     # The name of a topic ID or the ID of a broker may follow the row, as may a transaction's WriteTxnMarkers.
     late = "topic", "topic_id", "broker", "partitions", "offsets", "requests"
     rows = [[{**json.loads(line), **dict.fromkeys(late)} for line in lines] for lines in (streamed, stored)]

@@ -46,6 +46,25 @@ def test_leader_and_isr_changes(scratch: Path, passes: tuple[str, ...]) -> None:
     assert text.count("from broker 1 to broker 2") == text.count("orders-0, orders-1: leader changed") == 1
 
 
+@pytest.mark.parametrize("has_metadata", [False, True])
+@pytest.mark.parametrize("rack", ["", "east"])
+def test_leader_change_in_a_capture_that_starts_late(scratch: Path, has_metadata: bool, rack: str) -> None:
+    """Writes show the change of partition 0, and reads that of partition 1, unless they may be from a follower."""
+    traffic = Traffic()
+    for broker in 1, 2, 2:
+        if broker == 2 and has_metadata:
+            Client(traffic).metadata([1, 2], [[2], [2]])
+        for name in "ab":
+            client = Client(traffic, name, broker, rack=rack)
+            client.produce(traffic.batch(), traffic.batches)
+            client.fetch(0, partition=1)
+    rows = events(traffic.write(scratch / "late.pcap"), "leader")
+    assert [pick(row, "partition", "broker_address") for row in rows] == [
+        (partition, "10.0.1.2:9092") for partition in range(1 if rack else 2)
+    ]
+    assert all("inferred" in row["description"] for row in rows)
+
+
 def test_broker_leaves_and_returns(scratch: Path) -> None:
     views = [1, 2, 3], [1, 3], [1, 3], [1, 2, 3], [1, 2, 3, 4]
     assert listings(scratch, *({"brokers": view} for view in views)) == [
@@ -110,10 +129,10 @@ def test_killed_broker_is_lost_once_when_tcp_fails() -> None:
 
 def test_rebalances_agree_with_the_groups_table() -> None:
     path = capture("java-4.4-classic-two-members").path
-    synced = {row["generation"]: row for row in table(path, "groups") if row["event"] == "synced"}
+    synced = {row["generation"]: row for row in reversed(table(path, "groups")) if row["event"] == "synced"}
     rows = events(path, "rebalance")
     assert [pick(row, "frame", "client_id") for row in rows] == [(synced[1]["frame"], "m0"), (synced[2]["frame"], "m1")]
-    assert [row["duration"] for row in rows] == [row["duration"] for row in synced.values()]
+    assert [row["duration"] for row in rows] == [synced[1]["duration"], synced[2]["duration"]]
 
 
 def test_only_member_leaves_with_its_reason() -> None:
