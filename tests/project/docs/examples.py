@@ -86,11 +86,13 @@ def _is_complete(text: str) -> bool:
 def commands() -> list[Command]:
     found = []
     for page in PAGES:
-        lines = enumerate(page.read_text(encoding="utf-8").splitlines())
+        # A blank line is part of the output if more of it follows.
+        text = re.sub(rf"\n\n(?={INDENT}[^$#])", f"\n{INDENT}\n", page.read_text(encoding="utf-8"))
+        lines = enumerate(text.splitlines())
         output: list[str] | None = None
         for index, line in lines:
             code = line.removeprefix(INDENT)
-            if not line.startswith(INDENT) or not code.strip():
+            if not line.startswith(INDENT):
                 output = None
             elif output is not None:
                 output.append(code)

@@ -14,12 +14,12 @@ def main() -> None:
         output = command.run()
         if command.output is None:
             expected[command.text] = output
-        elif not output or not all(line.strip() for line in output):
-            raise SystemExit(f"{command.page.name}: cannot show empty output or blank lines: {command.text}")
+        elif not output:
+            raise SystemExit(f"{command.page.name}: cannot show empty output: {command.text}")
         elif output != command.output:
             lines = command.page.read_text(encoding="utf-8").splitlines()
             start = command.output_start
-            lines[start : start + len(command.output)] = [INDENT + line for line in output]
+            lines[start : start + len(command.output)] = [(INDENT + line).rstrip() for line in output]
             command.page.write_text("\n".join(lines) + "\n", encoding="utf-8")
     lines = [line for text, output in sorted(expected.items()) for line in (f"$ {text}", *output)]
     EXPECTED_OUTPUT.write_text("\n".join(lines) + "\n", encoding="utf-8")
