@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Installs missing packages, builds and installs the plugin, and verifies it on a sample capture.
+# Installs missing packages, builds, installs and verifies the plugin, and adds kafka-pcap.
 # Code that runs without apt must also suit macOS: bash 3.2 (no mapfile or empty arrays) and BSD tools.
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
 set -euo pipefail
@@ -17,9 +17,12 @@ Builds the Kafka plugin and installs it, along with a Wireshark profile. Missing
 installed with apt-get; on systems without it, they are listed. Rerun this script after upgrading Wireshark or
 updating the plugin.
 
+kafka-pcap is installed too, in its own Python environment under /usr/local or ~/.local. This needs Python 3.11 and
+access to PyPI; the plugin works without it. KAFKA_SKIP_PCAP=1 skips it.
+
   --user      install for the current user only (~/.local/lib/wireshark/plugins); the default on macOS
   --package   build a .deb for machines with the same Wireshark version instead of installing the plugin
-  --remove    uninstall the plugin and profile, and offer to remove the packages this script installed
+  --remove    uninstall the plugin, profile and kafka-pcap, and offer to remove the packages this script installed
   --help      show this help
 END
 }
@@ -43,7 +46,9 @@ user_home=$HOME
 if [ "$(id -u)" = 0 ] && [ -n "${SUDO_USER:-}" ]; then
     user_home=$(getent passwd "$SUDO_USER" 2>/dev/null | cut -d: -f6) || user_home=$HOME
 fi
-user_plugins=$user_home/.local/lib/wireshark/plugins
+system_prefix=/usr/local
+user_prefix=$user_home/.local
+user_plugins=$user_prefix/lib/wireshark/plugins
 # Wireshark uses ~/.wireshark only while the newer directory does not exist, so creating that would hide its settings.
 user_config=${XDG_CONFIG_HOME:-$user_home/.config}/wireshark
 [ -d "$user_config" ] || [ ! -d "$user_home/.wireshark" ] || user_config=$user_home/.wireshark
@@ -175,6 +180,42 @@ remove_file() {
     echo "Removed $1"
 }
 
+# kafka_pcap ACTION PREFIX: installs or removes kafka-pcap, as root unless PREFIX is the user's.
+kafka_pcap() {
+    local as=as_root
+    [ "$2" != "$user_prefix" ] || as='command'
+    ($as scripts/kafka-pcap-environment.sh "$@")
+}
+
+remove_kafka_pcap() {
+    if [ -d "$1/lib/kafka-pcap" ] && kafka_pcap remove "$1"; then
+        echo "Removed kafka-pcap from $1"
+    fi
+}
+
+# Sets kafka_pcap_command, or explains why it could not be installed. A failure does not end the script.
+install_kafka_pcap() {
+    local target=$system_prefix
+    [ $mode != user ] || target=$user_prefix
+    if has_apt && ! python3 -c 'import ensurepip' 2>/dev/null; then
+        (step "Installing packages: python3-venv" install_and_record python3-venv) || true
+    fi
+    echo "Installing kafka-pcap into $target"
+    printf '\n######## kafka-pcap\n' >>"$log"
+    if ! kafka_pcap install "$target" >>"$log" 2>&1; then
+        printf 'kafka-pcap was not installed: %s.\n' "$(tail -n 1 "$log")" >&2
+        echo "The plugin works without it. Full log: $log" >&2
+        return
+    fi
+    [ $mode = user ] || remove_kafka_pcap "$user_prefix" # it would come first in PATH
+    kafka_pcap_command=$target/bin/kafka-pcap
+    if [ "$(command -v kafka-pcap)" -ef "$kafka_pcap_command" ]; then
+        kafka_pcap_command=kafka-pcap
+    else
+        echo "To run it as kafka-pcap, add $target/bin to the start of PATH."
+    fi
+}
+
 remove() {
     local plugins=(/usr/lib*/wireshark/plugins /usr/lib/*/wireshark/plugins) profile=/usr/share/wireshark/profiles/Kafka
     local user_profile=$user_config/profiles/Kafka files file packaged='' preference_warnings
@@ -199,6 +240,8 @@ remove() {
             remove_file "$file"
         fi
     done <<<"$files"
+    remove_kafka_pcap "$user_prefix"
+    remove_kafka_pcap $system_prefix
     [ -z "$packaged" ] || echo "The plugin is installed by a package. To remove it: $remove_package"
     preference_warnings=$(preference_warnings)
     if [ -n "$preference_warnings" ]; then
@@ -321,6 +364,9 @@ lines=$(wc -l <<<"$messages")
 head -n 4 <<<"$messages" | cut -c1-120
 echo "… and $((lines - 4)) more lines"
 
+kafka_pcap_command=''
+[ "${KAFKA_SKIP_PCAP:-}" = 1 ] || install_kafka_pcap
+
 printf '\nThe Kafka plugin is installed: %s\n\nNow you can\n' "$installed"
 if command -v wireshark >/dev/null; then
     echo "  - open the sample:                wireshark -C Kafka $sample"
@@ -329,6 +375,7 @@ elif has_apt; then
     echo "  - install the GUI:                apt-get install wireshark"
 fi
 capture_hint
+[ -z "$kafka_pcap_command" ] || echo "  - analyze large captures:         $kafka_pcap_command --help"
 cat <<END
   - find out what is wrong:         tshark -r captures/findings/lost-records.pcap.gz -q -z kafka,findings
   - see the errors in a capture:    tshark -r captures/java-4.4-errors.pcapng -Y 'kafka.error !== 0'

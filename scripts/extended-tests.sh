@@ -92,8 +92,9 @@ run_check() {
             ;;
         bookworm)
             install_packages "${BOOTSTRAP_PACKAGES[@]}"
-            scripts/run-in-chroot.sh bookworm ./install.sh "./test.sh -L unit" \
-                "./install.sh --remove && ! find /usr -iname 'kafka*' | grep ." tests/project/install-with-sudo.sh
+            scripts/run-in-chroot.sh bookworm "KAFKA_SKIP_PCAP=0 ./install.sh && kafka-pcap --help" \
+                "./test.sh -L unit" "./install.sh --remove && ! find /usr -iname 'kafka*' | grep ." \
+                tests/project/install-with-sudo.sh
             ;;
         trixie | forky)
             install_packages "${BOOTSTRAP_PACKAGES[@]}"

@@ -44,7 +44,7 @@ copy_tree "$root/src"
 for command in "$@"; do
     announce "$suite: $command"
     # A private mount namespace ensures that no mounts outlive the command.
-    # The tests of kafka-pcap need PyPI, so they run only if the command sets KAFKA_SKIP_PCAP=0.
+    # kafka-pcap needs PyPI, so it is installed and tested only if the command sets KAFKA_SKIP_PCAP=0.
     unshare --mount bash -euc '
         mount --rbind /proc "$1/proc"
         mount --rbind /dev "$1/dev"

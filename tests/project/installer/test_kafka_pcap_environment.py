@@ -1,0 +1,62 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The part of install.sh that manages kafka-pcap, without a network. The extended tests install it from PyPI."""
+
+import os
+import shlex
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from tests.common.tshark import REPO
+
+
+@pytest.fixture
+def prefix(tmp_path: Path) -> Path:
+    path = tmp_path / "home directory" / ".local"
+    (path / "bin").mkdir(parents=True)
+    return path
+
+
+def script(path: Path, text: str) -> Path:
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(f"#!/bin/sh\n{text}\n")
+    path.chmod(0o755)
+    return path
+
+
+def manage(action: str, prefix: Path, path: str = os.environ["PATH"]) -> tuple[int, str]:
+    """Returns the exit status and the last line of the diagnostics."""
+    environment = {"PATH": path, "PIP_NO_INDEX": "1", "PIP_CONFIG_FILE": os.devnull, "HOME": str(prefix.parent.parent)}
+    command = [REPO / "scripts/kafka-pcap-environment.sh", action, prefix]
+    result = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
+    return result.returncode, "".join(result.stderr.splitlines()[-1:])
+
+
+def test_a_failed_installation_says_why_and_leaves_nothing(prefix: Path) -> None:
+    status, reason = manage("install", prefix)
+    assert status == 1
+    assert "connection to PyPI" in reason or "python3-venv" in reason
+    assert list(prefix.glob("*/*")) == []
+
+
+def test_a_failed_upgrade_keeps_the_earlier_version_until_it_is_removed(prefix: Path, tmp_path: Path) -> None:
+    launcher = prefix / "bin/kafka-pcap"
+    launcher.symlink_to(script(prefix / "lib/kafka-pcap/bin/kafka-pcap", "true"))
+    old = f'exec {shlex.quote(sys.executable)} -c "import sys; sys.version_info = (3, 10, 4); $2"'
+    python = script(tmp_path / "old/python3", f'[ "$1" = -c ] && {old}; echo Python 3.10.4')
+    assert manage("install", prefix, f"{python.parent}:{os.environ['PATH']}") == (
+        1,
+        "it needs Python 3.11 or later, and python3 is Python 3.10.4; the version installed earlier remains",
+    )
+    assert launcher.exists()
+    assert manage("remove", prefix) == (0, "")
+    assert list(prefix.glob("*/*")) == []
+
+
+def test_another_launcher_is_left_alone(prefix: Path) -> None:
+    launcher = script(prefix / "bin/kafka-pcap", "echo pipx")
+    assert manage("install", prefix) == (1, f"{launcher} was installed in another way; remove it first")
+    assert manage("remove", prefix) == (0, "")
+    assert "pipx" in launcher.read_text()
