@@ -55,6 +55,7 @@ class Span:
     packets: int = 1 << 32
     checksum: int | None = None
     copy: Path | None = None  # A file with only these bytes, compressed.
+    times: tuple[float, ...] = ()  # The earliest and the latest packet's Unix time, if known.
 
     @property
     def is_read_by_path(self) -> bool:
@@ -206,24 +207,24 @@ def _blocks(capture: Capture) -> Iterator[Block]:
         capture.error = f"corrupt ({error})"
 
 
-def _runs(capture: Capture, cost: int) -> Iterator[tuple[bytes, int, bytearray, int]]:
-    """Joins adjacent blocks up to a cost. Yields the header, offset, content and number of packets."""
-    header, start, run, packets, previous = b"", 0, bytearray(), 0, math.inf
+def _runs(capture: Capture, cost: int) -> Iterator[tuple[bytes, int, bytearray, list[float]]]:
+    """Joins adjacent blocks up to a cost. Yields the header, offset, content and the time of each packet."""
+    header, start, run, times, previous = b"", 0, bytearray(), [], math.inf
     for block_header, offset, data, is_packet in _blocks(capture):
-        if offset != start + len(run) or len(run) + packets * PACKET_COST >= cost:
+        if offset != start + len(run) or len(run) + len(times) * PACKET_COST >= cost:
             if run:
-                yield header, start, run, packets
-            header, start, run, packets = block_header, offset, bytearray(), 0
+                yield header, start, run, times
+            header, start, run, times = block_header, offset, bytearray(), []
         run += data
-        packets += is_packet
         if is_packet:
+            times.append(capture.end)
             if capture.start is None:
                 capture.start = capture.end
             if capture.end - previous > capture.longest_pause:
                 capture.longest_pause = capture.end - previous
             previous = capture.end
     if run:
-        yield header, start, run, packets
+        yield header, start, run, times
 
 
 def _version(path: Path) -> tuple[int, int]:
@@ -246,14 +247,16 @@ def index(path: Path, scratch: Path, chunk_size: int, overlap: int) -> Capture:
         return Capture(path, error=error.strerror)
     capture, frame = Capture(path), 1
     try:
-        for header, offset, data, packets in _runs(capture, min(chunk_size, overlap or chunk_size, 64 << 20) // 8):
+        for header, offset, data, times in _runs(capture, min(chunk_size, overlap or chunk_size, 64 << 20) // 8):
             copy = None
             if compressed and offset > chunk_size:
                 scratch.mkdir(parents=True, exist_ok=True)
                 copy = scratch / f"{uuid.uuid4().hex}.zst"
                 copy.write_bytes(zstd.compress(data, 1))
-            capture.spans.append(Span(path, version, header, offset, len(data), frame, packets, zlib.crc32(data), copy))
-            frame += packets
+            period = (min(times), max(times)) if times else ()
+            span = Span(path, version, header, offset, len(data), frame, len(times), zlib.crc32(data), copy, period)
+            capture.spans.append(span)
+            frame += len(times)
     except UnknownFraming:
         # The indexes of a log file affect its rows.
         indexes = sorted(path.parent.glob(glob.escape(path.name.partition(".")[0]) + ".*index*"))

@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Divides captures into overlapping chunks, each small enough for one run of tshark.
 
+The detectors need more time than a chunk covers, so a ring of several chunks is also divided into longer windows.
 Sizes are estimates of tshark's memory in bytes: see Span.cost.
 """
 
+import bisect
 import hashlib
 import itertools
 import zlib
@@ -16,6 +18,7 @@ from kafka_pcap.rings import describe, find_holes, find_rings
 
 CHUNK_SIZE = 640 << 20
 OVERLAP = 128 << 20
+WINDOW_OVERLAP = 1 / 4  # An incident that takes up to this part of a window is entirely inside one.
 
 
 @dataclass(frozen=True)
@@ -26,6 +29,8 @@ class Chunk:
     body: tuple[Span, ...]
     is_first: bool  # Of its ring.
     is_last: bool
+    is_window: bool = False  # It is read only for findings and events, and its overlap is part of `body`.
+    topic_names: tuple[tuple[str, str], ...] = ()  # IDs with their names, which a window may lack otherwise.
 
     @property
     def id(self) -> str:
@@ -34,7 +39,24 @@ class Chunk:
             (str(span.path), span.header, span.first_frame, span.size, span.checksum or span.version)
             for span in self.overlap + self.body
         ]
-        return hashlib.sha256(ascii((spans, len(self.overlap), self.is_first, self.is_last)).encode()).hexdigest()[:24]
+        role = len(self.overlap), self.is_first, self.is_last, self.is_window, self.topic_names
+        return hashlib.sha256(ascii((spans, role)).encode()).hexdigest()[:24]
+
+    @property
+    def is_whole(self) -> bool:
+        """Whether it has all packets of its ring."""
+        return self.is_first and self.is_last
+
+    @property
+    def is_examined(self) -> bool:
+        """Whether the detectors run on it."""
+        return self.is_window or self.is_whole
+
+    @property
+    def period(self) -> tuple[float, float] | tuple[None, None]:
+        """The earliest and the latest Unix time in the body. They are unknown if only tshark can read the file."""
+        times = [time for span in self.body for time in span.times]
+        return (min(times), max(times)) if times else (None, None)
 
     @property
     def files(self) -> list[Path]:
@@ -58,6 +80,11 @@ class Chunk:
             starts.setdefault(span.path, (frame, span.path, span.first_frame))
             frame += span.packets
         return list(starts.values())
+
+    def locate(self, frame: int) -> tuple[Path, int]:
+        """Returns the file of one of this chunk's frames, and its number in that file."""
+        start, path, first = next(entry for entry in reversed(self.frame_map()) if entry[0] <= frame)
+        return path, frame - start + first
 
     def read(self) -> Iterator[bytes]:
         """Yields the input for `tshark -r -`. Raises OSError if a file is unreadable or has changed since index()."""
@@ -115,3 +142,26 @@ def plan(
         chunks.append(Chunk((), tuple(spans), True, True))
         notes.append(f"{name}: processed whole, so memory grows with its size; {reason}")
     return chunks, notes, warnings
+
+
+def by_ring(chunks: list[Chunk]) -> list[list[Chunk]]:
+    """Groups the chunks from plan(), or the windows from plan_windows()."""
+    starts = [index for index, chunk in enumerate(chunks) if chunk.is_first]
+    return [chunks[start:end] for start, end in itertools.pairwise([*starts, len(chunks)])]
+
+
+def _windows(spans: list[Span], size: int) -> Iterator[Chunk]:
+    costs = [0, *itertools.accumulate(span.cost for span in spans)]
+    start = end = 0
+    while end < len(spans):
+        end = max(end + 1, bisect.bisect_right(costs, costs[start] + size) - 1)
+        if end == len(spans):  # The last window is as long as the others.
+            start = min(start, bisect.bisect_left(costs, costs[end] - size))
+        yield Chunk((), tuple(spans[start:end]), start == 0, end == len(spans), is_window=True)
+        start = max(start + 1, bisect.bisect_right(costs, costs[end] - size * WINDOW_OVERLAP) - 1)
+
+
+def plan_windows(chunks: list[Chunk], size: int) -> list[Chunk]:
+    """Returns overlapping windows of up to `size` for each ring that plan() divided. The last one may overlap more."""
+    divided = ([span for chunk in ring for span in chunk.body] for ring in by_ring(chunks) if len(ring) > 1)
+    return [window for spans in divided for window in _windows(spans, size)]

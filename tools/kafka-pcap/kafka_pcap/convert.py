@@ -10,6 +10,7 @@ import subprocess
 import uuid
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 import duckdb
 
@@ -20,6 +21,9 @@ from kafka_pcap.rings import describe
 
 # Status 2 has other causes too, such as a full disk. These do not go away in a second attempt.
 BAD_CAPTURE = re.compile(r"cut short|damaged or corrupt|isn't a capture file|doesn't support|from a pipe")
+CHECKS = re.compile(r"kafka,findings: note: (?:passed: (.*?); )?not checked: (?:nothing|(.*))")
+# A cheap table. What it warns about in a window concerns the packets, so the chunks have reported it.
+BASELINE = "topic_ids"
 
 
 @dataclass(frozen=True)
@@ -30,12 +34,28 @@ class Job:
     scratch: Path  # On the same file system.
     tshark: str
     arguments: tuple[str, ...]
-    tables: dict[str, list[plugin.Column]]
+    tables: dict[str, list[plugin.Column]]  # All that any chunk or window needs.
     fingerprint: str  # Of everything besides the packets that affects the rows.
 
     def folder(self, chunk: Chunk) -> Path:
         """Where the chunk's results are. The folder is either complete or absent."""
         return self.directory / "chunks" / f"{chunk.id}-{self.fingerprint}"
+
+    def report(self, chunk: Chunk) -> dict[str, Any] | None:
+        """Returns the chunk's `files`, `warnings`, `errors` and `checks`, or None if it has not been converted."""
+        path = self.folder(chunk) / "chunk.json"
+        return json.loads(path.read_bytes()) if path.exists() else None
+
+    def tables_of(self, chunk: Chunk) -> list[str]:
+        """The tables that tshark writes for a chunk."""
+        if chunk.is_window:
+            return [*plugin.EXAMINATIONS, BASELINE]
+        return [table for table in self.tables if chunk.is_examined or table not in plugin.EXAMINATIONS]
+
+    def options(self, table: str) -> str:
+        if table in plugin.EXAMINATIONS:
+            return "" if "records" in self.tables else ",contents=no"
+        return plugin.TABLES[table]
 
 
 def _run_tshark(job: Job, chunk: Chunk, work: Path) -> tuple[int, list[str]]:
@@ -45,9 +65,11 @@ def _run_tshark(job: Job, chunk: Chunk, work: Path) -> tuple[int, list[str]]:
     if by_path and ".log" in chunk.files[0].name:
         command.append("-2")  # A transaction's outcome follows its records.
     command += ["-o", f"kafka.overlap_frames:{chunk.overlap_frames}"]
-    for table in job.tables:
+    for topic_id, name in chunk.topic_names:
+        command += ["-o", f'uat:kafka_topic_ids:"{topic_id}","{name}"']
+    for table in job.tables_of(chunk):
         output = re.sub(r'["\\]', r"\\\g<0>", str(work / f"{table}.csv"))
-        command += ["-z", f'kafka,{table}{plugin.TABLES[table]},format=csv,output="{output}"']
+        command += ["-z", f'kafka,{table}{job.options(table)},format=csv,output="{output}"']
     log = work / "tshark.log"
     with log.open("wb") as file:
         process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=file, stderr=file)
@@ -92,6 +114,8 @@ def to_parquet(source: Path, columns: list[plugin.Column], chunk: Chunk) -> None
         for name in names
         if name == "frame" or name.endswith("_frame")
     ]
+    # A table of names lists each only once, which may be in the overlap.
+    overlap = 0 if source.stem == "topic_ids" else chunk.overlap_frames
     starts = chunk.frame_map()
     ends = [start - 1 for start, _, _ in starts[1:]] + [1 << 32]
     with duckdb.connect(config={"threads": 1, "temp_directory": str(source.parent / "spill")}) as db:
@@ -105,33 +129,35 @@ def to_parquet(source: Path, columns: list[plugin.Column], chunk: Chunk) -> None
                 FROM read_csv($source, columns = $columns, header = true, auto_detect = false, quote = '"',
                     escape = '"', new_line = '\\r\\n', allow_quoted_nulls = false, hive_partitioning = false,
                     parallel = false, max_line_size = $line, buffer_size = $line * 2) csv
-                {" ".join(joins)} WHERE $overlap = 0 OR csv.frame::BIGINT > $overlap
+                {" ".join(joins)} {f"WHERE csv.frame::BIGINT > {overlap}" if overlap else ""}
             ) TO $target (FORMAT parquet, COMPRESSION zstd, ROW_GROUP_SIZE_BYTES '32MB')""",
             {
                 "source": glob.escape(str(source)),
                 "target": str(source.with_suffix(".parquet")),
                 "columns": dict.fromkeys(names, "VARCHAR"),
                 "line": longest + (2 << 20),
-                # A table of names lists each only once, which may be in the overlap.
-                "overlap": 0 if source.stem == "topic_ids" else chunk.overlap_frames,
             },
         )
     source.unlink()
 
 
-def _report(chunk: Chunk, status: int, lines: list[str]) -> dict[str, list[str]]:
+def _report(chunk: Chunk, status: int, lines: list[str]) -> dict[str, Any]:
     def original_frame(match: re.Match[str]) -> str:
-        start, path, frame = max(entry for entry in chunk.frame_map() if entry[0] <= int(match[1]))
-        return f"in frame {int(match[1]) - start + frame} of {path.name}"
+        path, frame = chunk.locate(int(match[1]))
+        return f"in frame {frame} of {path.name}"
 
-    warnings, errors = {}, []
+    warnings, errors, checks = {}, [], {"passed": None, "not_checked": "all checks"}
     for line in lines:
         text = re.sub(r"^(kafka,\w+|tshark): ", "", line)
         if status != 0 and not line.startswith("kafka,"):
             errors.append(f"{describe(chunk.files)}: {text.replace('The standard input', 'the file')}")
+        elif match := CHECKS.fullmatch(line):
+            checks = dict(zip(checks, match.groups(), strict=True))
+        elif chunk.is_window and f"kafka,{BASELINE}: {text}" in lines:
+            continue
         elif not text.startswith(("note: ", "this table does not apply to log files")):
             warnings[re.sub(r"in frame ([1-9]\d*)", original_frame, text)] = None  # Every table repeats them.
-    return {"files": list(map(str, chunk.files)), "warnings": list(warnings), "errors": errors}
+    return {"files": list(map(str, chunk.files)), "warnings": list(warnings), "errors": errors, "checks": checks}
 
 
 def _publish(work: Path, folder: Path) -> None:
@@ -157,6 +183,7 @@ def convert(job: Job, chunk: Chunk) -> str | None:
         return None
     work = job.scratch / uuid.uuid4().hex
     work.mkdir()
+    failure = f"{describe(chunk.files)}: {'not examined for findings' if chunk.is_window else 'not read'}"
     try:
         status, lines = _run_tshark(job, chunk, work)
         if status != 0:
@@ -165,13 +192,14 @@ def convert(job: Job, chunk: Chunk) -> str | None:
             reason = reason.replace("tshark: The standard input", "the file")
             if status < 0 or not BAD_CAPTURE.search(reason) or "-z " in reason or not any(work.glob("*.csv")):
                 hint = "if memory ran out, use fewer --workers or a smaller --chunk-size"
-                return f"{describe(chunk.files)}: not read; tshark ended with status {status}: {reason or hint}"
-        for table, columns in job.tables.items():
-            to_parquet(work / f"{table}.csv", columns, chunk)
+                hint = "if memory ran out, use a smaller --window-size" if chunk.is_window else hint
+                return f"{failure}; tshark ended with status {status}: {reason or hint}"
+        for table in job.tables_of(chunk):
+            to_parquet(work / f"{table}.csv", job.tables[table], chunk)
         (work / "chunk.json").write_text(json.dumps(_report(chunk, status, lines)), encoding="utf-8")
         _publish(work, job.folder(chunk))
     except (OSError, duckdb.Error) as error:
-        return f"{describe(chunk.files)}: not read: {str(error).splitlines()[0]}"  # Further lines may quote records.
+        return f"{failure}: {str(error).splitlines()[0]}"  # Further lines may quote records.
     finally:
         shutil.rmtree(work, ignore_errors=True)
     return None

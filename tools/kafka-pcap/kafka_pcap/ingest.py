@@ -6,26 +6,40 @@ import hashlib
 import json
 import os
 import re
+import shlex
 import shutil
 import uuid
 from collections.abc import Iterator
 from concurrent.futures import Executor, ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
+from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
 
 import filelock
 
 from kafka_pcap import captures, plugin, workers
-from kafka_pcap.chunks import CHUNK_SIZE, OVERLAP, Chunk, plan
+from kafka_pcap.chunks import CHUNK_SIZE, OVERLAP, Chunk, by_ring, plan, plan_windows
 from kafka_pcap.console import Error, log
 from kafka_pcap.convert import Job, convert
-from kafka_pcap.merge import UNFINISHED, check_path, merge
+from kafka_pcap.merge import ERROR, UNFINISHED, certain_topic_names, check_path, merge
 from kafka_pcap.rings import describe
 from kafka_pcap.summary import summarize
 
-FORMAT = 1  # Increment this to invalidate the chunks of earlier versions.
+FORMAT = 2  # Increment this to invalidate the chunks of earlier versions.
 MARKER = ".kafka-pcap"
+
+
+@dataclass
+class Problems:
+    """Sentences for the user. An error means that a part of the input was not read or examined."""
+
+    warnings: list[str] = field(default_factory=list)
+    errors: list[str] = field(default_factory=list)
+
+    def add(self, other: "Problems") -> None:
+        self.warnings += [text for text in other.warnings if text not in self.warnings]
+        self.errors += other.errors
 
 
 def _size(text: str) -> int:
@@ -43,9 +57,16 @@ def _count(text: str) -> int:
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.description = "Replaces the tables in DIR with those of the given captures, reusing finished work."
     add = parser.add_argument
-    add("captures", nargs="+", type=Path, metavar="CAPTURE", help="a capture, possibly compressed, or a folder of them")
     add("-o", "--output", required=True, type=Path, metavar="DIR", help="folder for the tables")
     add("--records", action="store_true", help="also store the keys, values and headers of records")
+    add_options(parser)
+
+
+def add_options(parser: argparse.ArgumentParser) -> None:
+    """Adds the arguments that ingest() needs. Record contents are omitted unless the caller sets `records`."""
+    parser.set_defaults(records=False)
+    add = parser.add_argument
+    add("captures", nargs="+", type=Path, metavar="CAPTURE", help="a capture, possibly compressed, or a folder of them")
     add("--ports", help="the brokers' TCP ports, such as 9092,19092-19094")
     add("--keylog", type=Path, metavar="FILE", help="TLS key log; each capture or ring is then processed whole")
     add("--pref", action="append", default=[], metavar="NAME:VALUE", help="a Wireshark preference, like tshark -o")
@@ -53,6 +74,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     size = partial(add, type=_size, metavar="SIZE")
     size("--chunk-size", default=f"{CHUNK_SIZE >> 20}M", help="chunk size, with 1K added per packet (%(default)s)")
     size("--overlap", default=f"{OVERLAP >> 20}M", help="how much is read before each chunk (%(default)s)")
+    size("--window-size", help="how much is examined for findings at once (what fits in the memory of all workers)")
     where = parser.add_mutually_exclusive_group().add_argument
     where("--workers", type=_count, metavar="N", help="parallel runs of tshark (one per core, if each has 1.5 GB)")
     where("--scheduler", metavar="ADDRESS", help="run on a Dask cluster whose workers see the same paths")
@@ -63,7 +85,7 @@ def _keylog(args: argparse.Namespace) -> Path | None:
     return Path(os.path.realpath(path)) if path else None
 
 
-def _job(args: argparse.Namespace) -> Job:
+def _job(args: argparse.Namespace, output: Path) -> Job:
     """Checks the installation and the options."""
     preferences, digest = list(args.pref), hashlib.sha256()
     if args.ports:
@@ -72,14 +94,14 @@ def _job(args: argparse.Namespace) -> Job:
         preferences.append(f"tls.keylog_file:{keylog}")
         digest.update(keylog.read_bytes())
     arguments = tuple(word for preference in preferences for word in ("-o", preference))
-    names = [name for name in plugin.TABLES if name != "records" or args.records]
+    names = [name for name in (*plugin.TABLES, *plugin.EXAMINATIONS) if name != "records" or args.records]
     with ThreadPoolExecutor() as threads:
         columns = threads.map(lambda name: plugin.columns(args.tshark, name, arguments), names)
         for path in filter(Path.is_file, plugin.installed_files(args.tshark)):
             digest.update(path.read_bytes())
         tables = dict(zip(names, columns, strict=True))
     digest.update(ascii((FORMAT, arguments, tables)).encode())
-    directory = check_path(args.output)
+    directory = check_path(output)
     scratch = directory / "scratch" / uuid.uuid4().hex  # The Dask tasks of a killed run may still use the previous one.
     return Job(directory, scratch, args.tshark, arguments, tables, digest.hexdigest()[:12])
 
@@ -106,35 +128,68 @@ def _claim(job: Job) -> Iterator[None]:
             shutil.rmtree(job.scratch.parent, ignore_errors=True)
 
 
-def _convert_all(
-    pool: Executor, job: Job, paths: list[Path], args: argparse.Namespace
-) -> tuple[list[Chunk], list[str], list[str]]:
-    """Returns all chunks, and the warnings and errors that are not stored with a chunk."""
-    index = partial(captures.index, scratch=job.scratch, chunk_size=args.chunk_size, overlap=args.overlap)
-    indexed = workers.run(pool, "Indexing", index, paths, [p.stat().st_size if p.exists() else 0 for p in paths])
-    chunks, notes, warnings = plan(indexed, args.chunk_size, args.overlap, _keylog(args) is not None)
-    for note in notes:
-        log(note)
+def _pool(args: argparse.Namespace, count: int) -> AbstractContextManager[Executor]:
+    return workers.cluster(args.scheduler) if args.scheduler else workers.local(count)
+
+
+def _convert_missing(pool: Executor, title: str, job: Job, chunks: list[Chunk]) -> list[str]:
+    """Returns the errors that are not stored with a chunk."""
     missing = [chunk for chunk in chunks if not job.folder(chunk).exists()]
-    log(f"files: {len(paths)}, chunks: {len(chunks)}, already done: {len(chunks) - len(missing)}")
-    failures = workers.run(pool, "Decoding", partial(convert, job), missing, [chunk.size for chunk in missing])
-    errors = [f"{capture.path}: {capture.error}" for capture in indexed if capture.error]
-    return chunks, warnings, errors + list(dict.fromkeys(filter(None, failures)))
+    failures = workers.run(pool, title, partial(convert, job), missing, [chunk.size for chunk in missing])
+    return list(dict.fromkeys(filter(None, failures)))
 
 
-def _problems(job: Job, chunks: list[Chunk]) -> tuple[list[str], list[str]]:
-    """Returns the warnings and errors stored with the chunks, which are in the order of plan()."""
-    warnings, errors, files, ring = [], [], [], []
-    for chunk in chunks:
-        files += chunk.files
-        if job.folder(chunk).exists():
-            report = json.loads((job.folder(chunk) / "chunk.json").read_bytes())
-            ring.append(report["warnings"])
-            errors += report["errors"]
-        if chunk.is_last:
-            warnings += [f"{describe(files)}: {warning}" for warning in summarize(ring)]
-            files, ring = [], []
-    return warnings, errors
+def _count_done(job: Job, chunks: list[Chunk]) -> int:
+    return sum(job.folder(chunk).exists() for chunk in chunks)
+
+
+def _decode(job: Job, paths: list[Path], args: argparse.Namespace, count: int) -> tuple[list[Chunk], Problems]:
+    """Returns all chunks, and the problems that are not stored with one. `count` is the number of workers."""
+    index = partial(captures.index, scratch=job.scratch, chunk_size=args.chunk_size, overlap=args.overlap)
+    with _pool(args, count) as pool:
+        indexed = workers.run(pool, "Indexing", index, paths, [p.stat().st_size if p.exists() else 0 for p in paths])
+        chunks, notes, warnings = plan(indexed, args.chunk_size, args.overlap, _keylog(args) is not None)
+        for note in notes:
+            log(note)
+        log(f"files: {len(paths)}, chunks: {len(chunks)}, already done: {_count_done(job, chunks)}")
+        errors = [f"{capture.path}: {capture.error}" for capture in indexed if capture.error]
+        return chunks, Problems(warnings, errors + _convert_missing(pool, "Decoding", job, chunks))
+
+
+def _describe_windows(ring: list[Chunk], size: int) -> str:
+    shortest = min((end - start for start, end in (window.period for window in ring) if start is not None), default=0)
+    return (
+        f"{_name(ring)}: findings come from {len(ring)} overlapping windows of {shortest:.1f} s or more, so slower "
+        f"problems may be missed; with enough memory, use more than --window-size {size >> 20}M"
+    )
+
+
+def _examine(job: Job, chunks: list[Chunk], args: argparse.Namespace, count: int) -> tuple[list[Chunk], Problems]:
+    """Like _decode(), for the windows of the rings that have several chunks."""
+    chunk_cost = args.chunk_size + args.overlap
+    size = args.window_size or workers.window_size(count, chunk_cost)
+    if not (windows := plan_windows(chunks, size)):
+        return [], Problems()
+    names = certain_topic_names(job, chunks)
+    windows = [replace(window, topic_names=names) for window in windows]
+    log(f"windows for findings: {len(windows)}, already done: {_count_done(job, windows)}")
+    warnings = [_describe_windows(ring, size) for ring in by_ring(windows) if len(ring) > 1]
+    largest = max(sum(span.cost for span in window.body) for window in windows)
+    with _pool(args, workers.window_count(count, chunk_cost, largest)) as pool:
+        return windows, Problems(warnings, _convert_missing(pool, "Examining", job, windows))
+
+
+def _name(ring: list[Chunk]) -> str:
+    return describe([ring[0].files[0], ring[-1].files[-1]])
+
+
+def _stored_problems(job: Job, chunks: list[Chunk]) -> Problems:
+    problems = Problems()
+    for ring in by_ring(chunks):
+        reports = list(filter(None, map(job.report, ring)))
+        problems.warnings += [f"{_name(ring)}: {text}" for text in summarize([each["warnings"] for each in reports])]
+        problems.errors += [text for report in reports for text in report["errors"]]
+    return problems
 
 
 def _prune(job: Job, current: list[Path], paths: list[Path]) -> None:
@@ -147,29 +202,36 @@ def _prune(job: Job, current: list[Path], paths: list[Path]) -> None:
         log(f"captures of an earlier run that are no longer in the tables: {len(dropped)}, such as {min(dropped)}")
 
 
-def run(args: argparse.Namespace) -> int:
-    paths, skipped = captures.discover(args.captures, exclude=args.output)
+def ingest(args: argparse.Namespace, output: Path) -> Problems:
+    """Replaces `output`/tables, given the options of add_options(). Logs its progress and the problems that it returns.
+
+    With errors, the tables lack a part of the input. Raises Error or OSError if no tables could be written.
+    """
+    paths, skipped = captures.discover(args.captures, exclude=output)
     warnings = [f"skipped files that are not captures: {len(skipped)}, such as {skipped[0]}"] if skipped else []
     if logs := [path for path in skipped if path.suffix == ".log" and path.stem.isdigit()]:
         warnings.append(f"log segments are read only if named individually, as in {logs[0].parent / '*.log'}")
     if not paths:
         raise Error("; ".join(["no captures were found", *warnings]))
-    job = _job(args)
-    count = args.workers or workers.default_count(args.chunk_size + args.overlap)
+    job, problems = _job(args, output), Problems(warnings)
+    # Nothing is known about the memory of a cluster, except that each of its workers can hold a chunk.
+    count = 1 if args.scheduler else args.workers or workers.default_count(args.chunk_size + args.overlap)
     with _claim(job):
-        with workers.cluster(args.scheduler) if args.scheduler else workers.local(count) as pool:
-            chunks, file_warnings, errors = _convert_all(pool, job, paths, args)
-        stored_warnings, stored_errors = _problems(job, chunks)
-        warnings += file_warnings + stored_warnings
-        errors += stored_errors
+        chunks, decoding = _decode(job, paths, args, count)
+        windows, examining = _examine(job, chunks, args, count)
+        chunks += windows
+        for more in decoding, examining, _stored_problems(job, chunks):
+            problems.add(more)
         try:
-            folders = [folder for folder in map(job.folder, chunks) if folder.exists()]
-            if not folders:
-                raise Error("no packets were read, so no tables were written")
-            warnings += merge(job.directory, folders, errors + warnings, job.scratch)
-            _prune(job, folders, paths)
-            log(f"wrote {', '.join(job.tables)} to {args.output}")
+            problems.warnings += merge(job, chunks, [ERROR + text for text in problems.errors] + problems.warnings)
+            _prune(job, list(map(job.folder, chunks)), paths)
         finally:
-            for line in [f"warning: {text}" for text in warnings] + [f"error: {text}" for text in errors]:
+            for line in [f"warning: {text}" for text in problems.warnings] + [ERROR + text for text in problems.errors]:
                 log(line)
-    return 1 if errors else 0
+    return problems
+
+
+def run(args: argparse.Namespace) -> int:
+    problems = ingest(args, args.output)
+    log(f"wrote the tables; start with: kafka-pcap sql {shlex.quote(str(args.output))} findings")
+    return 1 if problems.errors else 0

@@ -13,9 +13,15 @@ from pathlib import Path
 
 import duckdb
 
+from kafka_pcap import findings
+from kafka_pcap.chunks import Chunk
 from kafka_pcap.console import Error
+from kafka_pcap.convert import Job
 
 UNFINISHED = ".unfinished"  # A file that exists from the start of an ingest until its tables are published.
+ERROR = "error: "  # Begins the errors in warnings.json.
+COMMAND_LINE = 24_000 if os.name == "nt" else 200_000  # Characters for topic names.
+NAME_OVERHEAD = 60  # Characters for the option and the ID.
 CONNECTION = "client_address, client_port, broker_address"
 # The tables with several rows per message, each with a measure of how completely a copy of the message was decoded.
 DETAILS = {
@@ -147,43 +153,62 @@ def read_parquet(*paths: Path) -> str:
     return f"read_parquet([{', '.join(quoted)}], hive_partitioning = false)"
 
 
-def _write_tables(db: duckdb.DuckDBPyConnection, chunks: list[Path], output: Path) -> None:
+def certain_topic_names(job: Job, chunks: list[Chunk]) -> tuple[tuple[str, str], ...]:
+    """Returns the topic IDs that have one valid name in the chunks, with that name, as far as a command line allows."""
+    if not (paths := [job.folder(chunk) / "topic_ids.parquet" for chunk in chunks if job.folder(chunk).exists()]):
+        return ()
+    query = f"""
+    SELECT topic_id, min(topic) AS name FROM {read_parquet(*paths)} WHERE NOT inferred GROUP BY topic_id
+    HAVING name = max(topic) AND regexp_full_match(name, '[\\w.-]+')
+    QUALIFY sum(length(name) + {NAME_OVERHEAD}) OVER (ORDER BY topic_id) <= {COMMAND_LINE} ORDER BY topic_id
+    """
+    with duckdb.connect() as db:
+        return tuple(db.execute(query).fetchall())
+
+
+def _write_tables(
+    db: duckdb.DuckDBPyConnection, job: Job, chunks: list[Path], examined: list[Chunk], output: Path
+) -> None:
     queries = {"topic_ids": "SELECT * EXCLUDE (chunk, chunk_row) FROM topics", "messages": MESSAGES}
-    queries |= {table: _details(table) for table in DETAILS if (chunks[0] / f"{table}.parquet").exists()}
+    queries |= {table: _details(table) for table in DETAILS if table in job.tables}
     for table in queries:
         source = read_parquet(*(chunk / f"{table}.parquet" for chunk in chunks))
         db.execute(f"CREATE VIEW chunk_{table} AS SELECT *, file_index chunk, file_row_number chunk_row FROM {source}")
     db.execute(PREPARE)
-    for table, query in queries.items():
+    findings.create_tables(db, job, examined, output.parent)
+    for table, query in (queries | findings.QUERIES).items():
         path = output / f"{table}.parquet"
         db.execute(f"COPY ({query}) TO ? (FORMAT parquet, COMPRESSION zstd, ROW_GROUP_SIZE_BYTES '32MB')", [str(path)])
         db.execute(f"CREATE VIEW {table} AS FROM {read_parquet(path)}")
 
 
-def merge(directory: Path, chunks: list[Path], warnings: list[str], scratch: Path) -> list[str]:
-    """Replaces the folder `directory`/tables, which is always either complete or absent. Raises Error or OSError.
+def merge(job: Job, chunks: list[Chunk], problems: list[str]) -> list[str]:
+    """Replaces the folder job.directory/tables, which is always either complete or absent. Raises Error or OSError.
 
-    `chunks` are the folders of at least one chunk, and `scratch` is a folder on the same file system. Returns the
-    counts of unknown values as sentences, and stores them after `warnings` for `kafka-pcap sql` to repeat.
+    `chunks` includes the windows and whatever failed. Returns the counts of unknown values as sentences, and stores
+    them after `problems` in warnings.json.
     """
-    with tempfile.TemporaryDirectory(dir=scratch) as work:
-        output, tables = Path(work, "new"), directory / "tables"
+    folders = [job.folder(chunk) for chunk in chunks if not chunk.is_window and job.folder(chunk).exists()]
+    if not folders:
+        raise Error("no packets were read, so no tables were written")
+    with tempfile.TemporaryDirectory(dir=job.scratch) as work:
+        output, tables = Path(work, "new"), job.directory / "tables"
         output.mkdir()
         config = {"memory_limit": "900MB", "threads": 2, "temp_directory": str(Path(work, "spill"))}
         try:
             with duckdb.connect(config=config) as db:
-                db.execute("SET enable_progress_bar = false; SET preserve_insertion_order = false")
-                _write_tables(db, chunks, output)
+                db.execute("SET enable_progress_bar = false; SET preserve_insertion_order = false; SET TimeZone = 'UTC'")
+                _write_tables(db, job, folders, [chunk for chunk in chunks if chunk.is_examined], output)
                 counts = {text: db.execute(f"SELECT count(*) FROM {rows}").fetchone()[0] for text, rows in GAPS.items()}
         except duckdb.Error as error:
             raise Error(f"cannot merge the chunks: {str(error).splitlines()[0]}") from error
         gaps = [f"{text}: {count}" for text, count in counts.items() if count]
-        (output / "warnings.json").write_text(json.dumps(warnings + gaps, indent=2), encoding="utf-8")
+        (output / "warnings.json").write_text(json.dumps(problems + gaps, indent=2), encoding="utf-8")
         for path in output.iterdir():
             with path.open("r+b") as file:
                 os.fsync(file.fileno())
         if tables.exists():
             tables.rename(Path(work, "old"))
         output.rename(tables)
-    (directory / UNFINISHED).unlink(missing_ok=True)
+    (job.directory / UNFINISHED).unlink(missing_ok=True)
     return gaps

@@ -14,6 +14,8 @@ from kafka_pcap.console import Error
 
 # Each table with the options that make it complete.
 TABLES = {"messages": "", "partitions": "", "batches": "", "topic_ids": "", "records": ",followers=yes,source=yes"}
+# The tables that need the detectors.
+EXAMINATIONS = ("findings",)
 SQL_TYPES = {
     "integer": "BIGINT",
     "seconds": "DOUBLE",

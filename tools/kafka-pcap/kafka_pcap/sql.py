@@ -5,6 +5,7 @@ import argparse
 import itertools
 import json
 import re
+import shlex
 import sys
 import tempfile
 from collections.abc import Iterator
@@ -13,13 +14,17 @@ from pathlib import Path
 import duckdb
 
 from kafka_pcap.console import Error, log, printable
-from kafka_pcap.merge import UNFINISHED, check_path, read_parquet
+from kafka_pcap.merge import ERROR, UNFINISHED, check_path, read_parquet
 
 QUERIES = {path.stem: path for path in sorted(Path(__file__).with_name("queries").glob("*.sql"))}
-MAX_WARNINGS = 8
 MAX_PADDING = 100
 NUMERIC_TYPE = re.compile(r"\w*INT(EGER)?|DOUBLE|FLOAT|DECIMAL\(.*\)")
 NEEDS_QUOTES = re.compile(r'^$|[",\r\n]')
+WARNINGS = """
+CREATE TABLE warnings AS SELECT if(starts_with(text, $error), 'error', 'warning') AS severity,
+    if(starts_with(text, $error), text[length($error) + 1:], text) AS message
+FROM unnest($texts::VARCHAR[]) problems(text)
+"""
 
 
 def summary(name: str) -> str:
@@ -81,29 +86,37 @@ def _query_text(query: str) -> str:
     return query
 
 
-def _warn(directory: Path) -> None:
+def _problems(directory: Path) -> list[str]:
+    """Returns the errors and warnings of the ingest."""
     path = directory / "tables" / "warnings.json"
     if not path.is_file():
         raise Error(f"{directory} has no tables; run kafka-pcap ingest to create them or to resume")
     if (directory / UNFINISHED).exists():
         log("warning: the latest ingest has not finished, so these tables are from an earlier one")
-    warnings = json.loads(path.read_bytes())
-    for warning in warnings[:MAX_WARNINGS]:
-        log(f"warning: {warning}")
-    if len(warnings) > MAX_WARNINGS:
-        log(f"{len(warnings) - MAX_WARNINGS} more in {path}")
+    return json.loads(path.read_bytes())
+
+
+def _mention(problems: list[str], directory: Path) -> None:
+    command = f"kafka-pcap sql {shlex.quote(str(directory))} warnings"
+    if any(text.startswith(ERROR) for text in problems):
+        log(f"warning: the ingest had errors, so rows and findings may be missing; see: {command}")
+    elif problems:
+        log(f"the ingest had {len(problems)} warning{'s' * (len(problems) > 1)}; see: {command}")
 
 
 def run(args: argparse.Namespace) -> int:
     """Prints the result of the query's last statement and returns the exit status. Raises Error or OSError."""
     query = _query_text(args.query)
     directory = check_path(args.directory)
-    _warn(directory)
+    problems = _problems(directory)
+    if args.query != "warnings":
+        _mention(problems, args.directory)
     sys.stdout.reconfigure(encoding="utf-8", newline="\n")
     check_path(Path(tempfile.gettempdir()))
     with tempfile.TemporaryDirectory() as spill, duckdb.connect(config={"temp_directory": spill}) as db:
         try:
             db.execute("SET enable_progress_bar = false; SET TimeZone = 'UTC'")
+            db.execute(WARNINGS, {"texts": [printable(text) for text in problems], "error": ERROR})
             for path in (directory / "tables").glob("*.parquet"):
                 if path.stem.isidentifier():
                     db.execute(f'CREATE VIEW "{path.stem}" AS FROM {read_parquet(path)}')

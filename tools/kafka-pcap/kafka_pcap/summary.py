@@ -10,7 +10,13 @@ ADDITIVE = re.compile(r"(at least )?(\d+) (message|response|packet|byte)s? (?:wa
 # What varies between warnings of one kind.
 DETAILS = re.compile(r"\(first in frame .*\)| and others|\d+|\bwas\b|\bwere\b|e?s?\b")
 # The plugin's remedies are written for tshark's command line.
-REMEDIES = {"-o tls.keylog_file:FILE": "--keylog FILE", "kafka.tcp.ports": "--ports", " -o ": " --pref "}
+REMEDIES = {
+    r"-o tls\.keylog_file:FILE": "--keylog FILE",
+    r"kafka\.tcp\.ports": "--ports",
+    r" -o ": " --pref ",
+    r"; use -2\b.*": "",  # tshark cannot read a pipe twice.
+    r"(?<=[ (])(?=-[Yz] )": "tshark ",
+}
 
 
 def summarize(chunks: list[list[str]]) -> list[str]:
@@ -35,6 +41,6 @@ def summarize(chunks: list[list[str]]) -> list[str]:
             text = max(warnings, key=lambda warning: int(COUNTED.match(warning)[1]))
             text = re.sub(r"(at least )?(?=\d)", "at least ", text, count=1)
         for theirs, ours in REMEDIES.items():
-            text = text.replace(theirs, ours)
+            text = re.sub(theirs, ours, text)
         summary.append(text)
     return summary

@@ -45,6 +45,16 @@ def default_count(chunk_cost: int) -> int:
     return max(1, min(cores, memory // (BASE_MEMORY + chunk_cost)))
 
 
+def window_size(count: int, chunk_cost: int) -> int:
+    """Returns the size of a window that needs as much memory as `count` workers with chunks. Sizes are in bytes."""
+    return count * (BASE_MEMORY + chunk_cost) - BASE_MEMORY
+
+
+def window_count(count: int, chunk_cost: int, window_cost: int) -> int:
+    """Returns how many windows may be examined at once in the memory of `count` workers with chunks."""
+    return max(1, min(count, count * (BASE_MEMORY + chunk_cost) // (BASE_MEMORY + window_cost)))
+
+
 @contextmanager
 def local(count: int) -> Iterator[Executor]:
     """Provides `count` processes."""
