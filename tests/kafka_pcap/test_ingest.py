@@ -24,6 +24,7 @@ from tests.common.tshark import REPO
 
 CAPTURE = REPO / "captures" / "java-4.4-produce-fetch-gzip.pcapng"
 TLS = REPO / "captures" / "go-franz-4.4-tls13.pcapng"
+ABORTS = CASES / "drills" / "aborted-records-delivered.pcapng.xz"
 
 
 @pytest.fixture
@@ -111,8 +112,19 @@ def test_files_without_rows_are_named_by_both_commands(ingest, scratch, out, cap
         (folder / name).write_bytes(data)
     stderr = ingest(folder)
     assert main(["sql", str(out), "FROM messages"]) == 0
-    for text in stderr, capsys.readouterr().err:
-        assert all(re.search(f"warning: .*{name}", text) for name in files)
+    (line,) = capsys.readouterr().err.splitlines()
+    assert f"had {stderr.count('warning: ')} warnings; see: kafka-pcap sql " in line
+    assert main(shlex.split(line.partition("see: kafka-pcap")[2])) == 0
+    for text in stderr, capsys.readouterr().out:
+        assert all(re.search(f"warning.*{name}", text) for name in files)
+
+
+def test_warnings_do_not_advise_options_of_tshark(ingest) -> None:
+    assert re.search(r"aborted transactions? were treated as stored$", ingest(ABORTS, "--records"), re.M)
+    assert summarize([["x; inspect with -Y kafka.request_missing", "y (-z expert), or use -o a:b"]]) == [
+        "x; inspect with tshark -Y kafka.request_missing",
+        "y (tshark -z expert), or use --pref a:b",
+    ]
 
 
 def test_everything_is_private(ingest, query, scratch, out, monkeypatch) -> None:

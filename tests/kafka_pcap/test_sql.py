@@ -59,13 +59,17 @@ def sql(tables, capsys):
 EXPECTED = {
     "errors": ("api, error, client_id, responses", ["Produce,REQUEST_TIMED_OUT,shop,1"]),
     "fetch-lag": ("topic, partition, max_fetch_lag, last_fetch_lag", ["orders,0,48,48"]),
+    "findings": ("count(*)", ["0"]),
     "lag": ("count(*)", ["0"]),
     "latency": ("api, responses, p50::INT, p99::INT", ["Fetch,1,0,0", "Produce,2,0,2"]),
     "old-versions": ("client_id, api, api_version, min_version, requests", ["legacy,OffsetFetch,0,1,1"]),
     "retries": ("topic, producer_id, base_sequence, attempts", ["orders,7,0,2"]),
     "slow": ("first(latency)::INT, parse_filename(first(file)), first(frame)", ["2,broker.pcapng,5"]),
+    "timeline": ("count(*)", ["0"]),
     "top-consumers": ("topic, records, bytes", [f"orders,2,{len(BATCH)}"]),
     "top-producers": ("client_id, topic, records, bytes", [f"shop,orders,4,{2 * len(BATCH)}"]),
+    "warnings": ("DISTINCT severity", ["warning"]),
+    "windows": ("file, duration::INT, whole", ["application.pcapng,3,true", "broker.pcapng,2,true"]),
 }
 
 
@@ -107,8 +111,7 @@ def test_a_request_is_joined_to_its_response_in_another_chunk(sql, scratch, caps
     assert main(["ingest", str(path), "-o", str(out), "--chunk-size=20K", "--overlap=4K"]) == 0
     query = "SELECT status, client_id, request_frame, frame FROM messages WHERE latency IS NULL ORDER BY frame"
     assert sql(query, directory=out)[1:] == ["answered,shop,7,28", "unanswered,shop,29,29"]
-    assert main(["sql", str(out), "latency"]) == 0
-    assert re.search(r"precedes the overlap.*: 1$", capsys.readouterr().err, re.M)
+    assert any(re.search(r'precedes the overlap.*: 1"$', line) for line in sql("warnings", directory=out))
 
 
 @pytest.mark.parametrize(
@@ -126,7 +129,7 @@ def test_formats(sql, output: str, lines: list[str]) -> None:
 def test_errors(tables, tmp_path, capsys) -> None:
     for directory, query, message in [
         (tmp_path, "lag", "has no tables"),
-        (tables, "lags", "one of errors, fetch-lag, lag,"),
+        (tables, "lags", "one of errors, fetch-lag, findings, lag,"),
         (tables, "SELECT (chr(27) || 'x')::INT", r"\x1bx"),
     ]:
         assert main(["sql", str(directory), query]) == 1

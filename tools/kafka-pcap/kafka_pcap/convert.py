@@ -52,7 +52,12 @@ class Job:
             return [*plugin.EXAMINATIONS, BASELINE]
         return [table for table in self.tables if chunk.is_examined or table not in plugin.EXAMINATIONS]
 
+    def sql_types(self, table: str) -> dict[str, str]:
+        """The plugin's columns with their SQL types."""
+        return {column.name: plugin.SQL_TYPES[column.type] for column in self.tables[table]}
+
     def options(self, table: str) -> str:
+        """The plugin's options for a table, each after a comma."""
         if table in plugin.EXAMINATIONS:
             return "" if "records" in self.tables else ",contents=no"
         return plugin.TABLES[table]

@@ -5,8 +5,6 @@ Two findings are copies if they have the same kind, their periods touch, and all
 subject is also true of the other. Findings from the same window are never copies: the plugin has kept them apart.
 """
 
-import glob
-import json
 import re
 from collections import defaultdict
 from dataclasses import dataclass
@@ -15,17 +13,17 @@ from typing import Any
 
 import duckdb
 
-from kafka_pcap import plugin
 from kafka_pcap.chunks import Chunk
 from kafka_pcap.console import printable
 from kafka_pcap.convert import Job
+from kafka_pcap.parquet import Row, create_table, read_parquet
 
 SEVERITIES = ["error", "warning", "note"]
 MAX_GAP = 5_000_000  # Microseconds between the periods of copies, which allows for the clocks of different hosts.
 SUBJECT = ("topic", "partition", "group", "client_id", "broker")
-# The parts of a subject that only the summary has: error names, addresses and topic IDs.
+# The parts of a subject that only the summary has: error names, IPv4 and IPv6 addresses, and ports.
 IDENTIFIER = re.compile(
-    r"\b[A-Z]+(?:_[A-Z]+)+\b|\b\d+(?:\.\d+){3}(?::\d+)?|\[?\b[\da-f]*(?::[\da-f]*){2,7}(?:\]:\d+)?|\bport \d+"
+    r"\b[A-Z]+(?:_[A-Z]+)+\b|\b\d+(?:\.\d+){3}(?::\d+)?|(?<=[ (])\[?[\da-f]*(?::[\da-f]*){2,7}(?:\]:\d+)?|\bport \d+"
 )
 AMOUNT = re.compile(r"(?<=[ (])\d+(\.\d+)?(?![\w.])")
 TEXT_ONLY = ("omitted", "passed", "not_checked")
@@ -35,8 +33,6 @@ QUERIES = {
     "findings": "FROM merged_findings ORDER BY rank",
     "windows": "FROM examined_windows ORDER BY file, start_time",
 }
-
-Row = dict[str, Any]  # Times are in microseconds since the Unix epoch.
 
 
 @dataclass
@@ -70,7 +66,7 @@ class Finding:
         return -SEVERITIES.index(row["severity"]), row["confidence"] == "certain", row["count"] or 0, duration
 
 
-def _facts(row: Row, brokers: dict[str, int]) -> set[tuple[str, Any]]:
+def subject_facts(row: Row, brokers: dict[str, int]) -> set[tuple[str, Any]]:
     """Returns what is known about the subject. `brokers` has the ID for each address and port."""
     facts = {(name, row[name]) for name in SUBJECT if row[name] is not None}
     if row["topic"] is None and row["topic_id"] is not None:
@@ -122,7 +118,7 @@ def _filter(frames: list[int]) -> str | None:
     return f"frame.number in {{{', '.join(map(str, frames))}}}" if frames else None
 
 
-def _combine(copies: list[Finding]) -> Row:
+def combine(copies: list[Finding]) -> Row:
     """Returns the weightiest copy with the period and symptoms of all. Counts may overlap, so they are not added."""
     best, *others = copies = sorted(copies, key=lambda copy: copy.weight, reverse=True)
     (file, frames), *_ = best.evidence
@@ -141,26 +137,13 @@ def _combine(copies: list[Finding]) -> Row:
 def _read(db: duckdb.DuckDBPyConnection, job: Job, window: Chunk) -> list[Row]:
     """Returns a window's findings, with the topic names of all captures."""
     result = db.execute(
-        """SELECT t.* REPLACE (epoch_us(first_time) AS first_time, epoch_us(last_time) AS last_time,
+        f"""SELECT t.* REPLACE (epoch_us(first_time) AS first_time, epoch_us(last_time) AS last_time,
             coalesce(names.topic, t.topic) AS topic, if(NOT names.inferred, NULL, t.topic_id) AS topic_id)
-        FROM read_parquet(?, hive_partitioning = false) t LEFT JOIN names USING (topic_id) ORDER BY rank""",
-        [glob.escape(str(job.folder(window) / "findings.parquet"))],
+        FROM {read_parquet(job.folder(window) / "findings.parquet")} t
+        LEFT JOIN names USING (topic_id) ORDER BY rank"""
     )
     names = [column[0] for column in result.description]
     return [dict(zip(names, values, strict=True)) for values in result.fetchall()]
-
-
-def _create(db: duckdb.DuckDBPyConnection, table: str, types: dict[str, str], rows: list[Row], scratch: Path) -> None:
-    """Passes the rows in a file, which is much faster than inserting them."""
-    path = scratch / f"{table}.json"
-    path.write_text("".join(json.dumps(row) + "\n" for row in rows), encoding="utf-8")
-    times = [name for name, kind in types.items() if kind == "TIMESTAMPTZ"]
-    db.execute(
-        f"""CREATE TABLE {table} AS
-        SELECT * REPLACE ({", ".join(f"try(make_timestamptz({name}::BIGINT)) AS {name}" for name in times)})
-        FROM read_ndjson(?, columns = ?, hive_partitioning = false)""",
-        [glob.escape(str(path)), types | dict.fromkeys(times, "HUGEINT")],
-    )
 
 
 def _window_row(job: Job, window: Chunk) -> Row:
@@ -175,13 +158,13 @@ def create_tables(db: duckdb.DuckDBPyConnection, job: Job, windows: list[Chunk],
     """Creates what QUERIES read, given all windows, including failed ones. Needs merge.py's `names` and `brokers`."""
     brokers = dict(db.execute("SELECT broker_address, id FROM brokers").fetchall())
     examined = sorted(filter(job.report, windows), key=lambda window: window.period[0] or 0)
-    found = [[Finding(window, row, _facts(row, brokers)) for row in _read(db, job, window)] for window in examined]
-    rows = sorted(map(_combine, group_copies(found)), key=lambda row: (SEVERITIES.index(row["severity"]), row["rank"]))
+    found = [[Finding(window, row, subject_facts(row, brokers)) for row in _read(db, job, window)] for window in examined]
+    rows = sorted(map(combine, group_copies(found)), key=lambda row: (SEVERITIES.index(row["severity"]), row["rank"]))
     for rank, row in enumerate(rows, 1):
         row["rank"] = rank
-    types = {each.name: plugin.SQL_TYPES[each.type] for each in job.tables["findings"] if each.name not in TEXT_ONLY}
-    _create(db, "merged_findings", types | {"file": "VARCHAR", "other_evidence": EVIDENCE}, rows, scratch)
+    types = {name: kind for name, kind in job.sql_types("findings").items() if name not in TEXT_ONLY}
+    create_table(db, "merged_findings", types | {"file": "VARCHAR", "other_evidence": EVIDENCE}, rows, scratch)
 
     types = {"file": "VARCHAR", "start_time": "TIMESTAMPTZ", "end_time": "TIMESTAMPTZ", "whole": "BOOLEAN"}
     types |= {"passed": "VARCHAR", "not_checked": "VARCHAR"}
-    _create(db, "examined_windows", types, [_window_row(job, window) for window in windows], scratch)
+    create_table(db, "examined_windows", types, [_window_row(job, window) for window in windows], scratch)

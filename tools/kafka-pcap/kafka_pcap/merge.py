@@ -4,7 +4,6 @@
 The queries use only operations that DuckDB can spill to disk.
 """
 
-import glob
 import json
 import os
 import re
@@ -13,10 +12,11 @@ from pathlib import Path
 
 import duckdb
 
-from kafka_pcap import findings
+from kafka_pcap import findings, timeline
 from kafka_pcap.chunks import Chunk
 from kafka_pcap.console import Error
 from kafka_pcap.convert import Job
+from kafka_pcap.parquet import read_parquet
 
 UNFINISHED = ".unfinished"  # A file that exists from the start of an ingest until its tables are published.
 ERROR = "error: "  # Begins the errors in warnings.json.
@@ -147,12 +147,6 @@ def check_path(folder: Path) -> Path:
     return path
 
 
-def read_parquet(*paths: Path) -> str:
-    """Returns the SQL for reading files, whatever characters their paths contain."""
-    quoted = ("'" + glob.escape(str(path.absolute())).replace("'", "''") + "'" for path in paths)
-    return f"read_parquet([{', '.join(quoted)}], hive_partitioning = false)"
-
-
 def certain_topic_names(job: Job, chunks: list[Chunk]) -> tuple[tuple[str, str], ...]:
     """Returns the topic IDs that have one valid name in the chunks, with that name, as far as a command line allows."""
     if not (paths := [job.folder(chunk) / "topic_ids.parquet" for chunk in chunks if job.folder(chunk).exists()]):
@@ -176,7 +170,8 @@ def _write_tables(
         db.execute(f"CREATE VIEW chunk_{table} AS SELECT *, file_index chunk, file_row_number chunk_row FROM {source}")
     db.execute(PREPARE)
     findings.create_tables(db, job, examined, output.parent)
-    for table, query in (queries | findings.QUERIES).items():
+    timeline.create_tables(db, job, examined, output.parent)
+    for table, query in (queries | findings.QUERIES | {"timeline": timeline.QUERY}).items():
         path = output / f"{table}.parquet"
         db.execute(f"COPY ({query}) TO ? (FORMAT parquet, COMPRESSION zstd, ROW_GROUP_SIZE_BYTES '32MB')", [str(path)])
         db.execute(f"CREATE VIEW {table} AS FROM {read_parquet(path)}")

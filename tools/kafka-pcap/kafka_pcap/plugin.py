@@ -15,7 +15,7 @@ from kafka_pcap.console import Error
 # Each table with the options that make it complete.
 TABLES = {"messages": "", "partitions": "", "batches": "", "topic_ids": "", "records": ",followers=yes,source=yes"}
 # The tables that need the detectors.
-EXAMINATIONS = ("findings",)
+EXAMINATIONS = ("findings", "timeline")
 SQL_TYPES = {
     "integer": "BIGINT",
     "seconds": "DOUBLE",

@@ -14,7 +14,8 @@ from pathlib import Path
 import duckdb
 
 from kafka_pcap.console import Error, log, printable
-from kafka_pcap.merge import ERROR, UNFINISHED, check_path, read_parquet
+from kafka_pcap.merge import ERROR, UNFINISHED, check_path
+from kafka_pcap.parquet import read_parquet
 
 QUERIES = {path.stem: path for path in sorted(Path(__file__).with_name("queries").glob("*.sql"))}
 MAX_PADDING = 100

@@ -1,0 +1,222 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The tables findings, timeline and windows, however the traffic is divided into hosts, files and windows."""
+
+import contextlib
+import io
+import itertools
+import json
+import lzma
+import re
+import subprocess
+from datetime import datetime
+from pathlib import Path
+
+import pytest
+
+from kafka_pcap import workers
+from kafka_pcap.captures import Span, index
+from kafka_pcap.chunks import WINDOW_OVERLAP, Chunk, plan_windows
+from kafka_pcap.cli import main
+from kafka_pcap.findings import Finding, combine, group_copies, subject_facts
+from tests.common.cases import CASES
+from tests.common.pcap_reader import frames
+from tests.common.tables import table_with_warnings
+from tests.common.tshark import scratch_dir
+
+pytestmark = pytest.mark.usefixtures("installed")
+
+
+def drill(name: str, folder: Path, target: str = "") -> Path:
+    path = folder / f"{target or name}.pcapng"
+    path.write_bytes(lzma.decompress((CASES / "drills" / f"{name}.pcapng.xz").read_bytes()))
+    return path.resolve()
+
+
+def in_windows(path: Path) -> list[str]:
+    """Returns the options for two chunks and three windows."""
+    cost = sum(span.cost for span in index(path, path.parent, 1 << 30, 1 << 20).spans) >> 10
+    return [f"--chunk-size={cost * 6 // 10}K", f"--overlap={cost // 10}K", f"--window-size={cost * 45 // 100}K"]
+
+
+def ingest(*arguments: str | Path, out: Path | None = None, status: int = 0) -> Path:
+    out = out or scratch_dir()
+    assert main(["ingest", "-o", str(out), "--workers=2", *map(str, arguments)]) == status
+    return out
+
+
+def rows(out: Path, query: str) -> list[dict]:
+    """Times are Unix times, as in the plugin's tables."""
+    with contextlib.redirect_stdout(io.TextIOWrapper(io.BytesIO())) as stdout:
+        assert main(["sql", "--format=json", str(out), query]) == 0
+    result = [json.loads(line) for line in stdout.buffer.getvalue().splitlines()]
+    for row in result:
+        for name in row:
+            if name.endswith("time") and row[name]:
+                row[name] = datetime.fromisoformat(row[name]).timestamp()
+    return result
+
+
+def plugin_rows(path: Path, name: str) -> list[dict]:
+    found = table_with_warnings(path, f"{name},contents=no")[0]
+    return [{column: row[column] for column in row if column != "relative_time"} for row in found]
+
+
+@pytest.mark.parametrize("name", ["broker-killed-below-min-isr", "offsets-topic-below-min-isr", "healthy-burst"])
+def test_a_whole_capture_equals_the_plugin(scratch, name) -> None:
+    path = drill(name, scratch)
+    expected = plugin_rows(path, "findings")
+    for options, runs in ([], 1), (in_windows(path)[:2], 3):
+        out = ingest(path, *options)
+        assert len(list(out.glob("chunks/*"))) == runs
+        assert rows(out, "FROM findings") == [row | {"file": str(path), "other_evidence": []} for row in expected]
+        assert rows(out, "FROM timeline") == [row | {"file": str(path)} for row in plugin_rows(path, "timeline")]
+        (window,) = rows(out, "FROM windows")
+        times = [frame.time_ns / 1e9 for frame in frames(path)]
+        assert (window["file"], window["whole"]) == (str(path), True)
+        assert [window["start_time"], window["end_time"]] == pytest.approx([min(times), max(times)], abs=2e-6)
+        passed = f"passed: {window['passed']}; " if window["passed"] else ""
+        statement = f"kafka,findings: note: {passed}not checked: {window['not_checked'] or 'nothing'}"
+        assert statement in table_with_warnings(path, "findings")[1]
+    assert bool(expected) != name.startswith("healthy")
+
+
+def test_record_contents_need_the_option(scratch) -> None:
+    path = drill("timestamps-rejected", scratch)
+    (complete,) = table_with_warnings(path, "findings")[0]
+    assert [row["summary"] for row in rows(ingest(path, "--records"), "FROM findings")] == [complete["summary"]]
+    assert [row["summary"] for row in rows(ingest(path), "FROM findings")] != [complete["summary"]]
+
+
+def test_findings_that_span_windows_are_listed_once(scratch, capsys) -> None:
+    """One host has two errors at the same time."""
+    path = drill("acls-missing", scratch)
+    out = ingest(path, *in_windows(path))
+    assert re.search(r"findings come from 3 overlapping windows of [\d.]+ s", capsys.readouterr().err)
+    found, whole = rows(out, "FROM findings ORDER BY client_id"), plugin_rows(path, "findings")
+    for row, expected in zip(found, sorted(whole, key=lambda row: row["client_id"]), strict=True):
+        assert all(row[name] == expected[name] for name in ("kind", "topic", "group", "first_time", "last_time"))
+        assert row["count"] < expected["count"] and row["summary"].startswith(f"{row['count']} ")
+        assert row["summary"].endswith("not the whole capture") and len(row["other_evidence"]) == 2
+    events = rows(out, "SELECT time, event FROM timeline WHERE finding IS NOT NULL")
+    assert sorted((row["event"], row["time"]) for row in events) == sorted(
+        [("finding-started", row["first_time"]) for row in found] + [("finding-ended", row["last_time"]) for row in found]
+    )
+    windows = rows(out, "FROM windows")
+    assert [row["whole"] for row in windows] == [False] * 3
+    assert all(after["start_time"] < before["end_time"] for before, after in itertools.pairwise(windows))
+
+
+def test_evidence_leads_to_the_files_of_a_ring(scratch) -> None:
+    path, ring = drill("broker-killed-below-min-isr", scratch), scratch_dir()
+    subprocess.run(["editcap", "-c", "200", path, ring / "ring.pcapng"], check=True)
+    files = sorted(str(file.resolve()) for file in ring.iterdir())
+
+    def original(file: str, frame: int | str) -> int:
+        return files.index(file) * 200 + int(frame)
+
+    def evidence(row: dict) -> list[int]:
+        assert row["filter"] == f"frame.number in {{{', '.join(map(str, row['frames']))}}}"
+        parts = row, *row["other_evidence"]
+        return sorted(original(part["file"], n) for part in parts for n in re.findall(r"\d+", part["filter"]))
+
+    found = rows(ingest(ring), "FROM findings")
+    assert any(row["other_evidence"] for row in found)
+    assert list(map(evidence, found)) == [row["frames"] for row in plugin_rows(path, "findings")]
+
+    out, times = ingest(ring, *in_windows(path)), [frame.time_ns / 1e9 for frame in frames(path)]
+    found, events = rows(out, "FROM findings"), rows(out, "FROM timeline")
+    assert found and events
+    for row in found:
+        assert pytest.approx(row["last_time"], abs=2e-6) in [times[frame - 1] for frame in evidence(row)]
+    for row in events:
+        assert row["time"] == pytest.approx(times[original(row["file"], row["frame"]) - 1], abs=2e-6)
+
+
+def test_two_hosts(scratch) -> None:
+    paths = [drill(f"no-controller-at-{host}", scratch) for host in ("broker", "client")]
+    stalled, failing = rows(ingest(*paths), "FROM findings ORDER BY kind DESC")
+    assert (stalled["kind"], stalled["count"], failing["kind"]) == ("request-stalled", 1, "connection-failing")
+    assert sorted(each["file"] for each in [stalled, *stalled["other_evidence"]]) == list(map(str, paths))
+
+
+def test_a_failed_window_is_reported_and_resumed(installed, scratch, capsys) -> None:
+    path, script = drill("wrong-password", scratch), scratch / "tshark"
+    script.write_text(f"""#!/bin/sh
+        case $* in *findings.csv*) mkdir '{scratch}/failed' 2>/dev/null && kill -KILL $$; esac
+        exec '{installed}' "$@"
+    """)
+    script.chmod(0o755)
+    arguments = path, *in_windows(path), f"--tshark={script}"
+    out = ingest(*arguments, status=1)
+    assert "not examined for findings; tshark ended with status -9" in capsys.readouterr().err
+    assert len(rows(out, "FROM windows WHERE passed IS NULL AND not_checked LIKE 'everything%'")) == 1
+    assert "errors, so rows and findings may be missing" in capsys.readouterr().err
+    ingest(*arguments, out=out)
+    assert "windows for findings: 3, already done: 2" in capsys.readouterr().err
+    assert rows(out, "FROM findings") == rows(ingest(*arguments), "FROM findings")
+
+
+@pytest.mark.parametrize("size", [1, 10_000, 25_000, 99_000, 100_000])
+def test_windows_are_full_and_overlap(size: int) -> None:
+    spans = [Span(Path("a"), (0, 0), b"header", n * 1000, 1000, packets=0) for n in range(100)]
+    chunks = [Chunk((), tuple(spans[:60]), True, False), Chunk(tuple(spans[50:60]), tuple(spans[60:]), False, True)]
+    windows = [[span.offset for span in window.body] for window in plan_windows(chunks, size)]
+    assert {len(window) for window in windows} == {max(1, size // 1000)}
+    assert (windows[0][0], windows[-1][-1]) == (0, 99_000)
+    for before, after in itertools.pairwise(windows):
+        assert before[0] < after[0] <= before[-1] + 1000 - (size > 1) * size * WINDOW_OVERLAP
+
+
+@pytest.mark.parametrize("count", [1, 2, 16])
+def test_windows_fit_in_the_memory_of_the_workers(count: int) -> None:
+    chunk = 768 << 20
+    for window in 1, 2 * chunk, workers.window_size(count, chunk):
+        at_once = workers.window_count(count, chunk, window)
+        assert at_once == 1 or at_once * (workers.BASE_MEMORY + window) <= count * (workers.BASE_MEMORY + chunk)
+    assert workers.window_count(count, chunk, workers.window_size(count, chunk)) == 1
+    assert workers.window_count(count, chunk, chunk) == count
+
+
+def finding(summary: str = "", start: int = 0, end: int = 10, **columns) -> Finding:
+    row = dict.fromkeys(("topic", "topic_id", "partition", "group", "client_id", "broker", "count", "symptoms"))
+    row |= {"kind": "k", "severity": "warning", "confidence": "certain", "summary": summary, "frames": [1]}
+    row |= {"first_time": start * 10**6, "last_time": end * 10**6} | columns
+    window = Chunk((), (Span(Path("a"), (0, 0), times=(0, 100)),), True, True)
+    return Finding(window, row, subject_facts(row, {"10.0.0.1:9092": 1}))
+
+
+@pytest.mark.parametrize(
+    ("one", "other", "are_copies"),
+    [
+        (finding("3 failed", topic="t"), finding("5 failed", 12, 20, topic="t", group="g"), True),
+        (finding("broker 1", broker=1), finding("broker 10.0.0.1:9092"), True),
+        (finding(), finding("", 16, 20), False),
+        (finding(), finding(kind="other"), False),
+        (finding(topic="t"), finding(group="g"), False),
+        (finding(topic_id="A"), finding(topic_id="B"), False),
+        (finding(partition=0), finding(partition=1), False),
+        (finding("failed with INVALID_RECORD"), finding("failed with MESSAGE_TOO_LARGE"), False),
+        (finding("from 10.0.0.7"), finding("from 10.0.0.8"), False),
+        (finding("to [fd00::1]:9092"), finding("to [fd00::2]:9092"), False),
+        (finding("from ::1"), finding("from ::2"), False),
+        (finding("to port 9093"), finding("to port 9094"), False),
+    ],
+)
+def test_only_copies_are_merged(one: Finding, other: Finding, are_copies: bool) -> None:
+    assert len(group_copies([[one], [other]])) == (1 if are_copies else 2)
+    assert len(group_copies([[one, other]])) == 2
+
+
+def test_a_vague_finding_does_not_join_distinct_ones() -> None:
+    vague, one, other = finding(), finding(topic="a"), finding(topic="b")
+    assert group_copies([[vague], [one], [other]]) == [[vague, one], [other]]
+    assert group_copies([[one], [vague, one]]) == [[one, one], [vague]]
+
+
+def test_the_most_severe_copy_gets_the_period_and_symptoms_of_all() -> None:
+    mild = finding("mild", 0, 10, count=9, symptoms=["lag of t-0 grew by 5", "lag of t-1 grew by 5"])
+    severe = finding("severe", 8, 30, count=2, severity="error", symptoms=["lag of t-0 grew by 70"])
+    row = combine([mild, severe])
+    assert (row["summary"], row["count"], row["first_time"], row["last_time"]) == ("severe", 2, 0, 30 * 10**6)
+    assert row["symptoms"] == ["lag of t-0 grew by 70", "lag of t-1 grew by 5"]
+    assert [each["summary"] for each in row["other_evidence"]] == ["mild"]
