@@ -30,7 +30,7 @@ SQL_WINDOWS = """\
 | `passed` | string | The checks that found nothing; null if there is an error or a warning |
 | `not_checked` | string | What the checks could not cover |
 """
-NOT_IN_SQL = re.compile(r"\(with decode=|\(only in text output|`relative_time`")
+NOT_IN_SQL = re.compile(r"\(with (decode|interval)=|\(only in text output|`relative_time`")
 INTRODUCTION = """\
 # Table options and columns
 

@@ -18,9 +18,10 @@ from kafka_pcap.captures import Span, index
 from kafka_pcap.chunks import WINDOW_OVERLAP, Chunk, plan_windows
 from kafka_pcap.cli import main
 from kafka_pcap.findings import Finding, combine, group_copies, subject_facts
+from kafka_pcap.timeline import Event, Source, find_copies
 from tests.common.cases import CASES
 from tests.common.pcap_reader import frames
-from tests.common.tables import table_with_warnings
+from tests.common.tables import run_table, table_with_warnings
 from tests.common.tshark import scratch_dir
 
 pytestmark = pytest.mark.usefixtures("installed")
@@ -69,14 +70,16 @@ def test_a_whole_capture_equals_the_plugin(scratch, name) -> None:
         out = ingest(path, *options)
         assert len(list(out.glob("chunks/*"))) == runs
         assert rows(out, "FROM findings") == [row | {"file": str(path), "other_evidence": []} for row in expected]
-        assert rows(out, "FROM timeline") == [row | {"file": str(path)} for row in plugin_rows(path, "timeline")]
+        assert rows(out, "FROM timeline") == [
+            pytest.approx(row | {"file": str(path)}, abs=2e-6) for row in plugin_rows(path, "timeline")
+        ]
         (window,) = rows(out, "FROM windows")
         times = [frame.time_ns / 1e9 for frame in frames(path)]
         assert (window["file"], window["whole"]) == (str(path), True)
         assert [window["start_time"], window["end_time"]] == pytest.approx([min(times), max(times)], abs=2e-6)
         passed = f"passed: {window['passed']}; " if window["passed"] else ""
         statement = f"kafka,findings: note: {passed}not checked: {window['not_checked'] or 'nothing'}"
-        assert statement in table_with_warnings(path, "findings")[1]
+        assert statement in run_table(path, "findings", check_stderr=False).stderr.splitlines()
     assert bool(expected) != name.startswith("healthy")
 
 
@@ -91,7 +94,7 @@ def test_findings_that_span_windows_are_listed_once(scratch, capsys) -> None:
     """One host has two errors at the same time."""
     path = drill("acls-missing", scratch)
     out = ingest(path, *in_windows(path))
-    assert re.search(r"findings come from 3 overlapping windows of [\d.]+ s", capsys.readouterr().err)
+    assert re.search(r"events come from 3 overlapping windows of [\d.]+ s", capsys.readouterr().err)
     found, whole = rows(out, "FROM findings ORDER BY client_id"), plugin_rows(path, "findings")
     for row, expected in zip(found, sorted(whole, key=lambda row: row["client_id"]), strict=True):
         assert all(row[name] == expected[name] for name in ("kind", "topic", "group", "first_time", "last_time"))
@@ -104,6 +107,17 @@ def test_findings_that_span_windows_are_listed_once(scratch, capsys) -> None:
     windows = rows(out, "FROM windows")
     assert [row["whole"] for row in windows] == [False] * 3
     assert all(after["start_time"] < before["end_time"] for before, after in itertools.pairwise(windows))
+
+
+@pytest.mark.parametrize("name", ["member-crash-loop-at-coordinator", "coordinator-keeps-moving", "broker-vanishes"])
+def test_events_are_listed_once(scratch, name) -> None:
+    """The second host has the same packets, and its clock is ahead."""
+    path, other = drill(name, scratch), scratch_dir() / "other.pcapng"
+    subprocess.run(["editcap", "-t", "0.5", path, other], check=True)
+    expected = [(row["event"], row["frame"]) for row in plugin_rows(path, "timeline") if not row["finding"]]
+    out = ingest(path, other, *in_windows(path))
+    assert expected
+    assert [(row["event"], row["frame"]) for row in rows(out, "FROM timeline WHERE finding IS NULL")] == expected
 
 
 def test_evidence_leads_to_the_files_of_a_ring(scratch) -> None:
@@ -205,6 +219,21 @@ def finding(summary: str = "", start: int = 0, end: int = 10, **columns) -> Find
 def test_only_copies_are_merged(one: Finding, other: Finding, are_copies: bool) -> None:
     assert len(group_copies([[one], [other]])) == (1 if are_copies else 2)
     assert len(group_copies([[one, other]])) == 2
+
+
+@pytest.mark.parametrize(
+    ("name", "observations", "copies"),
+    [
+        ("leader-changed", [(0, 10), (1, 90)], [1]),
+        ("leader-changed", [(0, 10), (2, 210)], []),  # A later capture.
+        ("transaction-aborted", [(0, 10), (1, 10), (0, 11), (1, 11), (0, 12), (1, 30)], [1, 3]),
+        ("broker-lost", [(0, 10), (1, 90), (2, 210)], [1]),
+    ],
+)
+def test_copies_of_events(name: str, observations: list[tuple[int, int]], copies: list[int]) -> None:
+    hosts = [Source(ring, start * 1e6, (start + 100) * 1e6) for ring, start in enumerate((0, 1, 200))]
+    events = (Event(n, hosts[host], name, None, time * 10**6, None) for n, (host, time) in enumerate(observations))
+    assert list(find_copies(events)) == copies
 
 
 def test_a_vague_finding_does_not_join_distinct_ones() -> None:

@@ -53,8 +53,8 @@ class Job:
         return [table for table in self.tables if chunk.is_examined or table not in plugin.EXAMINATIONS]
 
     def sql_types(self, table: str) -> dict[str, str]:
-        """The plugin's columns with their SQL types."""
-        return {column.name: plugin.SQL_TYPES[column.type] for column in self.tables[table]}
+        """The columns that a table has in CSV by default, with their SQL types."""
+        return {column.name: plugin.SQL_TYPES[column.type] for column in self.tables[table] if not column.is_optional}
 
     def options(self, table: str) -> str:
         """The plugin's options for a table, each after a comma."""

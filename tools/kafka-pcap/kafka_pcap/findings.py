@@ -26,7 +26,6 @@ IDENTIFIER = re.compile(
     r"\b[A-Z]+(?:_[A-Z]+)+\b|\b\d+(?:\.\d+){3}(?::\d+)?|(?<=[ (])\[?[\da-f]*(?::[\da-f]*){2,7}(?:\]:\d+)?|\bport \d+"
 )
 AMOUNT = re.compile(r"(?<=[ (])\d+(\.\d+)?(?![\w.])")
-TEXT_ONLY = ("omitted", "passed", "not_checked")
 EVIDENCE = "STRUCT(file VARCHAR, filter VARCHAR, summary VARCHAR)[]"
 
 QUERIES = {
@@ -162,8 +161,8 @@ def create_tables(db: duckdb.DuckDBPyConnection, job: Job, windows: list[Chunk],
     rows = sorted(map(combine, group_copies(found)), key=lambda row: (SEVERITIES.index(row["severity"]), row["rank"]))
     for rank, row in enumerate(rows, 1):
         row["rank"] = rank
-    types = {name: kind for name, kind in job.sql_types("findings").items() if name not in TEXT_ONLY}
-    create_table(db, "merged_findings", types | {"file": "VARCHAR", "other_evidence": EVIDENCE}, rows, scratch)
+    types = job.sql_types("findings") | {"file": "VARCHAR", "other_evidence": EVIDENCE}
+    create_table(db, "merged_findings", types, rows, scratch)
 
     types = {"file": "VARCHAR", "start_time": "TIMESTAMPTZ", "end_time": "TIMESTAMPTZ", "whole": "BOOLEAN"}
     types |= {"passed": "VARCHAR", "not_checked": "VARCHAR"}

@@ -158,9 +158,10 @@ def _decode(job: Job, paths: list[Path], args: argparse.Namespace, count: int) -
 
 def _describe_windows(ring: list[Chunk], size: int) -> str:
     shortest = min((end - start for start, end in (window.period for window in ring) if start is not None), default=0)
+    option = f"{size >> 10}K" if size % (1 << 20) else f"{size >> 20}M"
     return (
-        f"{_name(ring)}: findings come from {len(ring)} overlapping windows of {shortest:.1f} s or more, so slower "
-        f"problems may be missed; with enough memory, use more than --window-size {size >> 20}M"
+        f"{_name(ring)}: findings and events come from {len(ring)} overlapping windows of {shortest:.1f} s or more, so "
+        f"what takes longer to show may be missed; if memory allows, raise --window-size (now {option})"
     )
 
 

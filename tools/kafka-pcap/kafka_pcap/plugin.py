@@ -38,6 +38,11 @@ class Column:
     unit: str  # may be empty
     description: str
 
+    @property
+    def is_optional(self) -> bool:
+        """Whether only text output or an option adds it."""
+        return bool(re.search(r"\((only in text output|with \w+=\w*)\)", self.description))
+
 
 def find_tshark(name: str) -> str:
     path = shutil.which(name) or shutil.which(name, path=INSTALL_FOLDER)

@@ -36,7 +36,7 @@ WHERE (finding IS NULL AND t.description LIKE '% follows' AND time >= next_start
 
 -- Of the windows that list events of one type in a frame, use the one that knows the most, and then the latest.
 CREATE VIEW frame_events AS FROM window_events SEMI JOIN (
-    SELECT file, frame, event, source FROM window_events WHERE finding IS NULL GROUP BY ALL
+    SELECT file, frame, event, source FROM window_events WHERE finding IS NULL GROUP BY file, frame, event, source
     QUALIFY row_number() OVER (
         PARTITION BY file, frame, event ORDER BY count(*) DESC, count(duration) DESC, source DESC) = 1
 ) USING (file, frame, event, source);
