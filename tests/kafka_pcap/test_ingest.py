@@ -24,7 +24,6 @@ from tests.common.tshark import REPO
 
 CAPTURE = REPO / "captures" / "java-4.4-produce-fetch-gzip.pcapng"
 TLS = REPO / "captures" / "go-franz-4.4-tls13.pcapng"
-ABORTS = CASES / "drills" / "aborted-records-delivered.pcapng.xz"
 
 
 @pytest.fixture
@@ -119,12 +118,13 @@ def test_files_without_rows_are_named_by_both_commands(ingest, scratch, out, cap
         assert all(re.search(f"warning.*{name}", text) for name in files)
 
 
-def test_warnings_do_not_advise_options_of_tshark(ingest) -> None:
-    assert re.search(r"aborted transactions? were treated as stored$", ingest(ABORTS, "--records"), re.M)
-    assert summarize([["x; inspect with -Y kafka.request_missing", "y (-z expert), or use -o a:b"]]) == [
-        "x; inspect with tshark -Y kafka.request_missing",
-        "y (tshark -z expert), or use --pref a:b",
-    ]
+def test_warnings_do_not_advise_options_of_tshark() -> None:
+    sources = "".join(path.read_text(encoding="utf-8") for path in (REPO / "plugin" / "report").rglob("*.c"))
+    texts = re.findall(r'"([^"\n]*; [^"\n]*)"', re.sub(r'"\s+(PRI\w+\s+)?"', "", sources))
+    options = re.compile(r"(?<!tshark)(use|with|see|check|;) -[2oYz]\b|\(-z")
+    advice = [text for text in texts if options.search(text) and "known only with -2" not in text]
+    assert len(advice) > 10
+    assert [text for text in advice if options.search(summarize([[text]])[0])] == []
 
 
 def test_everything_is_private(ingest, query, scratch, out, monkeypatch) -> None:

@@ -45,6 +45,7 @@ def arguments(out: Path, *more: str) -> list[str]:
         str(out),
         "--chunk-size=4M",
         "--overlap=1M",
+        "--window-size=64M",
         *more,
     ]
 

@@ -14,6 +14,7 @@ REMEDIES = {
     r"-o tls\.keylog_file:FILE": "--keylog FILE",
     r"kafka\.tcp\.ports": "--ports",
     r" -o ": " --pref ",
+    r"(?<=may be wrong; )use -2": "add the names to the kafka.topic_ids preference",
     r"; use -2\b.*": "",  # tshark cannot read a pipe twice.
     r"(?<=[ (])(?=-[Yz] )": "tshark ",
 }
