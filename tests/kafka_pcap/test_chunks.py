@@ -47,7 +47,7 @@ def test_chunks_cover_a_ring_and_lead_back_to_its_frames(tmp_path, order):
     assert notes == errors == []
     assert list(map(content, chunks)) == [pcap(range(*ends), order) for ends in ((0, 17), (12, 34), (29, 40))]
     assert [chunk.overlap_frames for chunk in chunks] == [0, 5, 5]
-    assert chunks[1].frame_map() == [(1, tmp_path / "a.pcap", 13), (9, tmp_path / "a.pcap1", 1)]
+    assert chunks[1].frame_map == [(1, tmp_path / "a.pcap", 13), (9, tmp_path / "a.pcap1", 1)]
 
 
 @pytest.mark.parametrize("codec", CODECS.values(), ids=lambda codec: codec.__name__)

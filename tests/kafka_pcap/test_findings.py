@@ -102,7 +102,8 @@ def test_findings_that_span_windows_are_listed_once(scratch, capsys) -> None:
         assert row["summary"].endswith("not the whole capture") and len(row["other_evidence"]) == 2
     events = rows(out, "SELECT time, event FROM timeline WHERE finding IS NOT NULL")
     assert sorted((row["event"], row["time"]) for row in events) == sorted(
-        [("finding-started", row["first_time"]) for row in found] + [("finding-ended", row["last_time"]) for row in found]
+        [("finding-started", row["first_time"]) for row in found]
+        + [("finding-ended", row["last_time"]) for row in found]
     )
     windows = rows(out, "FROM windows")
     assert [row["whole"] for row in windows] == [False] * 3
@@ -252,3 +253,5 @@ def test_the_most_severe_copy_gets_the_period_and_symptoms_of_all() -> None:
     assert (row["summary"], row["count"], row["first_time"], row["last_time"]) == ("severe", 2, 0, 30 * 10**6)
     assert row["symptoms"] == ["lag of t-0 grew by 70", "lag of t-1 grew by 5"]
     assert [each["summary"] for each in row["other_evidence"]] == ["mild"]
+    row = combine([finding("", 5, 5), finding("", 6, 6)])
+    assert row["first_time"] == row["last_time"]

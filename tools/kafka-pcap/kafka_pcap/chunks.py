@@ -11,6 +11,7 @@ import itertools
 import zlib
 from collections.abc import Iterator
 from dataclasses import dataclass
+from functools import cached_property
 from pathlib import Path
 
 from kafka_pcap.captures import READ_ERRORS, Capture, Span, open_capture, zstd
@@ -52,7 +53,7 @@ class Chunk:
         """Whether the detectors run on it."""
         return self.is_window or self.is_whole
 
-    @property
+    @cached_property
     def period(self) -> tuple[float, float] | tuple[None, None]:
         """The earliest and the latest Unix time in the body. They are unknown if only tshark can read the file."""
         times = [time for span in self.body for time in span.times]
@@ -73,8 +74,9 @@ class Chunk:
         """The frames up to this number belong to earlier chunks."""
         return sum(span.packets for span in self.overlap)
 
+    @cached_property
     def frame_map(self) -> list[tuple[int, Path, int]]:
-        """Returns for each file its first frame number in this chunk, its path, and that frame's number in the file."""
+        """For each file, its first frame number in this chunk, its path, and that frame's number in the file."""
         starts, frame = {}, 1
         for span in self.overlap + self.body:
             starts.setdefault(span.path, (frame, span.path, span.first_frame))
@@ -83,7 +85,7 @@ class Chunk:
 
     def locate(self, frame: int) -> tuple[Path, int]:
         """Returns the file of one of this chunk's frames, and its number in that file."""
-        start, path, first = next(entry for entry in reversed(self.frame_map()) if entry[0] <= frame)
+        start, path, first = self.frame_map[bisect.bisect_right(self.frame_map, frame, key=lambda item: item[0]) - 1]
         return path, frame - start + first
 
     def read(self) -> Iterator[bytes]:

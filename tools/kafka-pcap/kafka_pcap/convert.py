@@ -121,7 +121,7 @@ def to_parquet(source: Path, columns: list[plugin.Column], chunk: Chunk) -> None
     ]
     # A table of names lists each only once, which may be in the overlap.
     overlap = 0 if source.stem == "topic_ids" else chunk.overlap_frames
-    starts = chunk.frame_map()
+    starts = chunk.frame_map
     ends = [start - 1 for start, _, _ in starts[1:]] + [1 << 32]
     with duckdb.connect(config={"threads": 1, "temp_directory": str(source.parent / "spill")}) as db:
         db.execute("SET enable_progress_bar = false; SET preserve_insertion_order = false")

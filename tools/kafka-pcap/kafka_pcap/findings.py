@@ -58,11 +58,14 @@ class Finding:
         return f"{self.row['summary']}; this describes a window of {end - start:.1f} s, not the whole capture"
 
     @property
+    def duration(self) -> int:
+        return (self.row["last_time"] or 0) - (self.row["first_time"] or 0)
+
+    @property
     def weight(self) -> tuple[int, bool, int, int]:
         """Of several copies, the one with the highest weight is shown."""
         row = self.row
-        duration = (row["last_time"] or 0) - (row["first_time"] or 0)
-        return -SEVERITIES.index(row["severity"]), row["confidence"] == "certain", row["count"] or 0, duration
+        return -SEVERITIES.index(row["severity"]), row["confidence"] == "certain", row["count"] or 0, self.duration
 
 
 def subject_facts(row: Row, brokers: dict[str, int]) -> set[tuple[str, Any]]:
@@ -85,6 +88,10 @@ def _distance(finding: Finding, copies: list[Finding]) -> int | None:
     return min(len(finding.facts ^ copy.facts) for copy in copies)
 
 
+def _end(copies: list[Finding]) -> int:
+    return max(copy.row["last_time"] for copy in copies)
+
+
 def group_copies(windows: list[list[Finding]]) -> list[list[Finding]]:
     """Given the findings of each window in order of time, returns the copies of each distinct finding."""
     groups, candidates = [], defaultdict(list)
@@ -95,6 +102,9 @@ def group_copies(windows: list[list[Finding]]) -> list[list[Finding]]:
             for index, finding in enumerate(findings)
             if None not in (finding.window.period[0], finding.row["first_time"], finding.row["last_time"])
         }
+        for key in set(timed.values()):
+            start = findings[0].window.period[0] * 1e6 - MAX_GAP
+            candidates[key] = [each for each in candidates[key] if _end(groups[each]) >= start]
         matches = sorted(
             (distance, index, group)
             for index, key in timed.items()
@@ -124,9 +134,10 @@ def combine(copies: list[Finding]) -> Row:
     evidence = dict.fromkeys((path, _filter(found), copy.summary) for copy in copies for path, found in copy.evidence)
     row = best.row | {"summary": best.summary, "file": file, "frames": frames or None, "filter": _filter(frames)}
     row["other_evidence"] = [dict(zip(("file", "filter", "summary"), item, strict=True)) for item in evidence][1:]
+    if others and any(copy.duration for copy in copies):  # An instant must not become a period between two clocks.
+        row["first_time"] = min(copy.row["first_time"] for copy in copies)
+        row["last_time"] = max(copy.row["last_time"] for copy in copies)
     for copy in others:
-        row["first_time"] = min(row["first_time"], copy.row["first_time"])
-        row["last_time"] = max(row["last_time"], copy.row["last_time"])
         known = {AMOUNT.sub("", text) for text in row["symptoms"] or []}
         if new := [text for text in copy.row["symptoms"] or [] if AMOUNT.sub("", text) not in known]:
             row["symptoms"] = (row["symptoms"] or []) + new
@@ -157,7 +168,9 @@ def create_tables(db: duckdb.DuckDBPyConnection, job: Job, windows: list[Chunk],
     """Creates what QUERIES read, given all windows, including failed ones. Needs merge.py's `names` and `brokers`."""
     brokers = dict(db.execute("SELECT broker_address, id FROM brokers").fetchall())
     examined = sorted(filter(job.report, windows), key=lambda window: window.period[0] or 0)
-    found = [[Finding(window, row, subject_facts(row, brokers)) for row in _read(db, job, window)] for window in examined]
+    found = [
+        [Finding(window, row, subject_facts(row, brokers)) for row in _read(db, job, window)] for window in examined
+    ]
     rows = sorted(map(combine, group_copies(found)), key=lambda row: (SEVERITIES.index(row["severity"]), row["rank"]))
     for rank, row in enumerate(rows, 1):
         row["rank"] = rank

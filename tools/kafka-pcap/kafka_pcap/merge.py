@@ -192,7 +192,7 @@ def merge(job: Job, chunks: list[Chunk], problems: list[str]) -> list[str]:
         config = {"memory_limit": "900MB", "threads": 2, "temp_directory": str(Path(work, "spill"))}
         try:
             with duckdb.connect(config=config) as db:
-                db.execute("SET enable_progress_bar = false; SET preserve_insertion_order = false; SET TimeZone = 'UTC'")
+                db.execute("SET enable_progress_bar = false; SET preserve_insertion_order = false")
                 _write_tables(db, job, folders, [chunk for chunk in chunks if chunk.is_examined], output)
                 counts = {text: db.execute(f"SELECT count(*) FROM {rows}").fetchone()[0] for text, rows in GAPS.items()}
         except duckdb.Error as error:

@@ -28,6 +28,7 @@ def create_table(
     times = [column for column, kind in types.items() if kind == "TIMESTAMPTZ"]
     values = (f"try(make_timestamptz({each}::BIGINT)) AS {each}" if each in times else f'"{each}"' for each in types)
     db.execute(
-        f"CREATE TABLE {name} AS SELECT {', '.join(values)} FROM read_ndjson(?, columns = ?, hive_partitioning = false)",
+        f"CREATE TABLE {name} AS SELECT {', '.join(values)} "
+        "FROM read_ndjson(?, columns = ?, hive_partitioning = false)",
         [glob.escape(str(path)), types | dict.fromkeys(times, "HUGEINT")],
     )

@@ -67,7 +67,8 @@ WITH kept AS (
 ), limits AS (
     SELECT *, 'finding-started' AS event, first_time AS time, NULL AS duration FROM merged_findings
     UNION ALL
-    SELECT *, 'finding-ended', last_time, epoch(last_time - first_time) FROM merged_findings WHERE last_time > first_time
+    SELECT *, 'finding-ended', last_time, epoch(last_time - first_time) FROM merged_findings
+    WHERE last_time > first_time
 ), marks AS (
     SELECT t.file, t.frame, t.event_id, f.time, f.event, f.severity, f.kind AS finding, f.broker, f."group", f.topic,
         f.topic_id, f.partition, f.client_id, f.duration, f.rank,
