@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The tables findings, timeline and windows, however the traffic is divided into hosts, files and windows."""
 
+import base64
 import contextlib
 import io
 import itertools
@@ -20,7 +21,9 @@ from kafka_pcap.cli import main
 from kafka_pcap.findings import Finding, combine, group_copies, subject_facts
 from kafka_pcap.timeline import Event, Source, find_copies
 from tests.common.cases import CASES
+from tests.common.messages import METADATA, compact, compact_array, int16, int32, request, response
 from tests.common.pcap_reader import frames
+from tests.common.pcap_writer import Capture, Connection
 from tests.common.tables import run_table, table_with_warnings
 from tests.common.tshark import scratch_dir
 
@@ -147,6 +150,18 @@ def test_evidence_leads_to_the_files_of_a_ring(scratch) -> None:
         assert pytest.approx(row["last_time"], abs=2e-6) in [times[frame - 1] for frame in evidence(row)]
     for row in events:
         assert row["time"] == pytest.approx(times[original(row["file"], row["frame"]) - 1], abs=2e-6)
+
+
+def test_windows_get_the_topic_names_of_all_captures(scratch) -> None:
+    path = drill("share-lock-expires", scratch)
+    (unnamed,) = plugin_rows(path, "findings")
+    topic = int16(0) + compact(b"jobs") + base64.urlsafe_b64decode(unnamed["topic_id"] + "==") + b"\0\1" + int32(0)
+    capture = Capture()
+    client = Connection(capture).open()
+    client.request(request(METADATA, 12, 1, bytes(4), tags=b"\0"))
+    client.response(response(1, int32(0) + b"\1\0" + int32(1) + compact_array([topic + b"\0"]) + b"\0", b"\0"))
+    out = ingest(path, capture.write(scratch / "other.pcap"), *in_windows(path)[:2])
+    assert "jobs-0" in rows(out, "FROM findings")[0]["summary"]
 
 
 def test_two_hosts(scratch) -> None:

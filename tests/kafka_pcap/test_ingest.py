@@ -73,9 +73,11 @@ def test_reruns_follow_the_inputs_and_options(ingest, query, scratch, out) -> No
     assert query("SELECT sum(records) FROM batches WHERE api = 'Produce'") == "40"
 
 
-def test_tls(ingest, query) -> None:
+def test_tls(ingest, query, out, capsys) -> None:
     assert ingest(TLS).count("--keylog FILE") == 1
     assert query("SELECT count(*) FROM messages") == "0"
+    assert main(["sql", str(out), "findings"]) == 0
+    assert re.search("not checked: .*requests", capsys.readouterr().err)
     stderr = ingest(TLS, "--keylog", TLS.with_suffix(".keylog"))
     assert "processed whole" in stderr
     assert "not decrypted" not in stderr

@@ -105,6 +105,13 @@ def _mention(problems: list[str], directory: Path) -> None:
         log(f"the ingest had {len(problems)} warning{'s' * (len(problems) > 1)}; see: {command}")
 
 
+def _state_limits(db: duckdb.DuckDBPyConnection) -> None:
+    """Keeps an empty list of findings from being mistaken for a healthy capture."""
+    query = "SELECT DISTINCT not_checked FROM windows WHERE not_checked IS NOT NULL ORDER BY 1"
+    if limits := db.execute(query).fetchall():
+        log(f"not checked: {limits[0][0]}" if len(limits) == 1 else "some checks were limited; see the query windows")
+
+
 def run(args: argparse.Namespace) -> int:
     """Prints the result of the query's last statement and returns the exit status. Raises Error or OSError."""
     query = _query_text(args.query)
@@ -121,6 +128,8 @@ def run(args: argparse.Namespace) -> int:
             for path in (directory / "tables").glob("*.parquet"):
                 if path.stem.isidentifier():
                     db.execute(f'CREATE VIEW "{path.stem}" AS FROM {read_parquet(path)}')
+            if args.query == "findings":
+                _state_limits(db)
             if (result := db.sql(query)) is not None:
                 sys.stdout.writelines(line + "\n" for line in FORMATS[args.format](result))
         except duckdb.Error as error:
