@@ -203,9 +203,9 @@ def test_windows_are_full_and_overlap(size: int) -> None:
 @pytest.mark.parametrize("count", [1, 2, 16])
 def test_windows_fit_in_the_memory_of_the_workers(count: int) -> None:
     chunk = 768 << 20
-    for window in 1, 2 * chunk, workers.window_size(count, chunk):
+    for window in (workers.window_size(share, chunk) for share in range(1, count + 1)):
         at_once = workers.window_count(count, chunk, window)
-        assert at_once == 1 or at_once * (workers.BASE_MEMORY + window) <= count * (workers.BASE_MEMORY + chunk)
+        assert at_once * (workers.BASE_MEMORY + window) <= count * (workers.BASE_MEMORY + chunk)
     assert workers.window_count(count, chunk, workers.window_size(count, chunk)) == 1
     assert workers.window_count(count, chunk, chunk) == count
 

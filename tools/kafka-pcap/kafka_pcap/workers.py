@@ -21,6 +21,7 @@ from tqdm import tqdm
 from kafka_pcap.console import Error, log
 
 BASE_MEMORY = 700 << 20  # Bytes to allow for Python, DuckDB and tshark, in addition to a chunk.
+WINDOW_SHARE = 0.85  # Of each further worker's memory. The rest covers the error in the estimate of a large window.
 CONTAINER_LIMITS = ("/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes")
 WINDOWS_MAX = 61  # The limit of ProcessPoolExecutor.
 
@@ -46,13 +47,14 @@ def default_count(chunk_cost: int) -> int:
 
 
 def window_size(count: int, chunk_cost: int) -> int:
-    """Returns the size of a window that needs as much memory as `count` workers with chunks. Sizes are in bytes."""
-    return count * (BASE_MEMORY + chunk_cost) - BASE_MEMORY
+    """Returns the size of a window that fits in the memory of `count` workers with chunks. Sizes are in bytes."""
+    megabytes = int((BASE_MEMORY + chunk_cost) * WINDOW_SHARE) >> 20
+    return chunk_cost + (count - 1) * (megabytes << 20)
 
 
 def window_count(count: int, chunk_cost: int, window_cost: int) -> int:
     """Returns how many windows may be examined at once in the memory of `count` workers with chunks."""
-    return max(1, min(count, count * (BASE_MEMORY + chunk_cost) // (BASE_MEMORY + window_cost)))
+    return max((n for n in range(1, count + 1) if window_size(count // n, chunk_cost) >= window_cost), default=1)
 
 
 @contextmanager
