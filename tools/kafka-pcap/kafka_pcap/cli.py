@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Converts Kafka packet captures to Parquet tables and queries them with SQL."""
+"""Turns Kafka packet captures into a report, or into Parquet tables for SQL."""
 
 import argparse
 import os
@@ -9,13 +9,20 @@ import duckdb
 
 from kafka_pcap import ingest, sql
 from kafka_pcap.console import Error, log
+from kafka_pcap.report import command as report
+
+COMMANDS = (
+    ("report", report, "write an HTML report"),
+    ("ingest", ingest, "convert captures to tables"),
+    ("sql", sql, "query the tables"),
+)
 
 
 def main(argv: list[str] | None = None) -> int:
     """Returns the exit status: 0, 1 after an error, 2 for invalid arguments, or 130 after Ctrl-C."""
     parser = argparse.ArgumentParser(prog="kafka-pcap", description=__doc__)
     commands = parser.add_subparsers(required=True, metavar="COMMAND")
-    for name, module, summary in ("ingest", ingest, "convert captures to tables"), ("sql", sql, "query the tables"):
+    for name, module, summary in COMMANDS:
         command = commands.add_parser(name, help=summary)
         command.set_defaults(run=module.run)
         module.add_arguments(command)

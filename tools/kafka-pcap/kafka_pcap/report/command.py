@@ -1,0 +1,106 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The report command: ingests captures into a temporary folder, and writes the page for its tables."""
+
+import argparse
+import json
+import os
+import signal
+import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+import duckdb
+
+from kafka_pcap import ingest
+from kafka_pcap.console import Error, log
+from kafka_pcap.merge import ERROR, UNFINISHED, check_path
+from kafka_pcap.report import page
+from kafka_pcap.report.data import TABLES, Tables
+
+# How the counts of unknown values begin that healthy captures have too. Any other warning makes a result incomplete.
+REMARKS = (
+    "responses without a request",
+    "responses with null processing time",
+    "fetched partitions with null fetch_offset",
+    "rows of partitions with a topic_id but null topic",
+)
+
+
+def add_arguments(parser: argparse.ArgumentParser) -> None:
+    parser.description = (
+        "Writes findings, a timeline and charts to one HTML file that works offline and has no record contents. "
+        "Instead of captures, give the folder that kafka-pcap ingest wrote."
+    )
+    parser.add_argument("-o", "--output", required=True, type=Path, metavar="FILE", help="the HTML file to write")
+    ingest.add_options(parser)
+
+
+def _check_output(output: Path) -> Path:
+    """Returns the real path. Raises Error before the long work begins, and if a slip would overwrite a capture."""
+    path = Path(os.path.realpath(output))
+    if not path.parent.is_dir() or not os.access(path.parent, os.W_OK):
+        raise Error(f"cannot write to the folder {path.parent}")
+    if path.exists() and not (path.is_file() and path.suffix.lower() in (".html", ".htm")):
+        raise Error(f"{output} exists and is not an HTML file; choose another name")
+    return path
+
+
+def _check_tables(directory: Path) -> Path:
+    """Returns the folder with the tables of an ingest. Raises Error unless they are current and without contents."""
+    folder = directory / "tables"
+    if (directory / UNFINISHED).exists() or not all((folder / f"{name}.parquet").is_file() for name in TABLES):
+        raise Error(f"the tables in {directory} are unfinished or outdated; run kafka-pcap ingest again")
+    if (folder / "records.parquet").exists():
+        raise Error(f"{directory} was ingested with --records, so its findings may quote records; give the captures")
+    return folder
+
+
+@contextmanager
+def _workspace() -> Iterator[Path]:
+    """Provides a private folder. It will hold copies of packets, so it is also removed after SIGTERM and SIGHUP."""
+    numbers = [getattr(signal, name) for name in ("SIGTERM", "SIGHUP") if hasattr(signal, name)]
+    numbers = [number for number in numbers if signal.getsignal(number) == signal.SIG_DFL]  # Respects nohup.
+    try:
+        for number in numbers:
+            signal.signal(number, signal.default_int_handler)
+        with tempfile.TemporaryDirectory(prefix="kafka-pcap-") as folder:
+            yield check_path(Path(folder))
+    finally:
+        for number in numbers:
+            signal.signal(number, signal.SIG_DFL)
+
+
+def _write(path: Path, document: str) -> None:
+    """Replaces the file at once, with one that only the user can read."""
+    with tempfile.TemporaryDirectory(prefix=".kafka-pcap-", dir=path.parent) as folder:
+        draft = Path(folder, "report.html")
+        with draft.open("wb") as file:
+            file.write(document.encode())
+            file.flush()
+            os.fsync(file.fileno())
+        draft.replace(path)
+
+
+def run(args: argparse.Namespace) -> int:
+    """Writes the report. Returns 1 if a part of the input could not be read, else 0. Raises Error or OSError."""
+    output = _check_output(args.output)
+    ingested = [path for path in args.captures if (path / ingest.MARKER).exists()]
+    if ingested and len(args.captures) > 1:
+        raise Error(f"{ingested[0]} was written by kafka-pcap ingest, so it must be the only input")
+    with _workspace() as workspace:
+        directory = check_path(ingested[0]) if ingested else workspace / "ingest"
+        if not ingested:
+            ingest.ingest(args, directory)
+        folder = _check_tables(directory)
+        warnings = json.loads((folder / "warnings.json").read_bytes())
+        earlier_report = f"skipped files that are not captures: 1, such as {output}"
+        problems = [warning for warning in warnings if not warning.startswith(REMARKS) and warning != earlier_report]
+        remarks = [warning for warning in warnings if warning.startswith(REMARKS)]
+        log("writing the report")
+        config = {"memory_limit": "900MB", "threads": 2, "temp_directory": str(workspace / "spill")}
+        with duckdb.connect(config=config) as db:
+            db.execute("SET enable_progress_bar = false; SET TimeZone = 'UTC'")
+            _write(output, page.render(Tables(db, folder), problems, remarks))
+    log(f"wrote {args.output}")
+    return 1 if any(problem.startswith(ERROR) for problem in problems) else 0
