@@ -40,6 +40,7 @@ enum { DETECT_AUTO, DETECT_ON, DETECT_OFF };
 static const enum_val_t detect_choices[] = {
     {"auto", "Auto", DETECT_AUTO}, {"on", "On", DETECT_ON}, {"off", "Off", DETECT_OFF}, {NULL, NULL, 0}};
 
+static const char *schema_folder = "";
 static kafka_pref_bool use_builtin;
 static kafka_pref_bool verify_checksums = true;
 static kafka_pref_bool decode_payloads = true;
@@ -142,6 +143,36 @@ void kafka_preferences_register(void)
     if (module == NULL) {
         module = prefs_register_protocol(proto_kafka, NULL);
     }
+    /* The dialog keeps this order: common settings first, then limits, then internal ones. */
+    prefs_register_directory_preference(
+        module, "schema_path", "Schema folder",
+        "Schemas for decoding keys and values: files such as 7.avsc and 8.proto, a registry's response to "
+        "GET /schemas as a .json file, or log segments of the _schemas topic",
+        &schema_folder);
+    kafka_payload_rules_register(module);
+    kafka_custom_fields_register(module);
+    register_topic_ids(module);
+    prefs_register_bool_preference(module, "decode_payloads", "Decode keys and values",
+                                   "Show the contents of Avro, Protobuf and JSON in the packet details. Filters, "
+                                   "columns, tables and findings decode what they need regardless.",
+                                   &decode_payloads);
+    prefs_register_enum_preference(module, "detect_findings", "Detect findings",
+                                   "Look for incidents while a capture loads, which reads its records. Auto means "
+                                   "always, except that tshark needs -2 or the Findings table.",
+                                   &detect_findings, detect_choices, false);
+    prefs_register_uint_preference(
+        module, "slow_response", "Slow response threshold (ms)",
+        "Show the cause in the Info column when a response takes at least this long, excluding time spent waiting for "
+        "data or for other group members. Set to 0 to disable.",
+        10, &slow_response);
+    prefs_register_bool_preference(module, "show_passwords", "Show passwords",
+                                   "Do not mask passwords, tokens, other secrets, or undecoded bytes that may contain "
+                                   "them. The packet bytes are never masked.",
+                                   &show_passwords);
+    prefs_register_bool_preference(module, "verify_checksums", "Verify record batch checksums",
+                                   "Verify the CRC-32C of record batches and the CRC-32 of legacy records when the "
+                                   "result is displayed or filtered on",
+                                   &verify_checksums);
     prefs_register_bool_preference(module, "use_builtin", "Use the built-in Kafka dissector",
                                    "Dissect Kafka ports with Wireshark's built-in dissector instead of this plugin",
                                    &use_builtin);
@@ -151,27 +182,11 @@ void kafka_preferences_register(void)
         &max_request_size);
     prefs_register_uint_preference(module, "max_response_size", "Maximum response size (bytes)",
                                    "Larger responses are treated as malformed", 10, &max_response_size);
-    prefs_register_uint_preference(module, "max_items", "Maximum fields per packet",
-                                   "Fields beyond this limit are omitted, with an expert info", 10, &max_items);
-    prefs_register_bool_preference(module, "verify_checksums", "Verify record batch checksums",
-                                   "Verify the CRC-32C of record batches and the CRC-32 of legacy records when the "
-                                   "result is displayed or filtered on",
-                                   &verify_checksums);
-    prefs_register_bool_preference(module, "decode_payloads", "Decode keys and values",
-                                   "Show the contents of Avro, Protobuf and JSON in the packet details. Filters, "
-                                   "columns, tables and findings decode what they need regardless.",
-                                   &decode_payloads);
-    prefs_register_enum_preference(module, "detect_findings", "Detect findings",
-                                   "Look for incidents while a capture loads, which reads its records. Auto means "
-                                   "always, except that tshark needs -2 or the Findings table.",
-                                   &detect_findings, detect_choices, false);
-    prefs_register_bool_preference(module, "show_passwords", "Show passwords",
-                                   "Do not mask passwords, tokens, other secrets, or undecoded bytes that may contain "
-                                   "them. The packet bytes are never masked.",
-                                   &show_passwords);
     prefs_register_uint_preference(module, "max_records", "Maximum records per packet",
                                    "Records beyond this limit are validated but omitted, with an expert info", 10,
                                    &max_records);
+    prefs_register_uint_preference(module, "max_items", "Maximum fields per packet",
+                                   "Fields beyond this limit are omitted, with an expert info", 10, &max_items);
     prefs_register_uint_preference(module, "max_decompressed_batch", "Maximum decompressed size per batch (bytes)",
                                    "A batch that would expand beyond this size is not decompressed", 10,
                                    &max_decompressed_batch);
@@ -182,18 +197,10 @@ void kafka_preferences_register(void)
                                    "Limits the work on keys, values and schemas, however far they are compressed", 10,
                                    &max_payload_work);
     prefs_register_uint_preference(
-        module, "slow_response", "Slow response threshold (ms)",
-        "Show the cause in the Info column when a response takes at least this long, excluding time spent waiting for "
-        "data or for other group members. Set to 0 to disable.",
-        10, &slow_response);
-    prefs_register_uint_preference(
-        module, "overlap_frames", "Frames shared with the previous chunk",
+        module, "overlap_frames", "Internal: frames shared with the previous chunk",
         "Set by kafka-pcap. Warnings about unread traffic skip this many frames, and include "
         "later messages that began before the first frame.",
         10, &overlap_frames);
-    register_topic_ids(module);
-    kafka_payload_rules_register(module);
-    kafka_custom_fields_register(module);
     string_lengths = prefs_find_preference(module, "show_string_bytes_lengths");
     relative_sequence_numbers = find_preference("tcp", "relative_sequence_numbers");
 }
@@ -232,6 +239,11 @@ uint32_t kafka_hard_item_limit(void)
 uint32_t kafka_overlap_frames(void)
 {
     return overlap_frames;
+}
+
+const char *kafka_schema_folder(void)
+{
+    return schema_folder;
 }
 
 bool kafka_decodes_payloads(void)

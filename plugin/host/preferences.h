@@ -27,6 +27,9 @@ uint32_t kafka_hard_item_limit(void);
  */
 bool kafka_shows_string_lengths(void);
 
+/* Returns kafka.schema_path, which is empty if unset. It is valid until the preferences change. */
+const char *kafka_schema_folder(void);
+
 /* Returns whether a visible tree shows decoded keys and values that nothing references: kafka.decode_payloads. */
 bool kafka_decodes_payloads(void);
 

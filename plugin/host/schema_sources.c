@@ -5,7 +5,6 @@
 
 #include <epan/conversation.h>
 #include <epan/dissectors/packet-http.h>
-#include <epan/prefs.h>
 #include <epan/proto_data.h>
 #include <wsutil/report_message.h>
 
@@ -32,7 +31,6 @@ struct http_connection {
     bool is_pipelined; /* a request has followed an unanswered one */
 };
 
-static const char *folder = "";
 static struct kafka_schemas *schemas;
 static wmem_map_t *connections; /* http_conv_t → struct http_connection */
 static dissector_handle_t json_handle;
@@ -188,6 +186,7 @@ static int dissect_registry_json(tvbuff_t *tvb, packet_info *pinfo, proto_tree *
 void kafka_schema_sources_begin(struct kafka_history *history)
 {
     const struct kafka_options options = kafka_options();
+    const char *folder = kafka_schema_folder();
 
     if (schemas == NULL || kafka_has_gui() || strcmp(schemas->folder, folder) != 0) {
         struct kafka_schemas *old = schemas;
@@ -212,11 +211,6 @@ static void free_store(void)
 
 void kafka_schema_sources_handoff(void)
 {
-    prefs_register_directory_preference(
-        prefs_find_module("kafka"), "schema_path", "Schema folder",
-        "Schemas for decoding keys and values: files such as 7.avsc and 8.proto, a registry's response to "
-        "GET /schemas as a .json file, or log segments of the _schemas topic",
-        &folder);
     register_shutdown_routine(free_store);
     proto_http = proto_get_id_by_filter_name("http");
     kafka_tcp_hook_on_dissected(track_requests);

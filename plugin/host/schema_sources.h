@@ -5,7 +5,7 @@
 
 #include "history/history.h"
 
-/* Call once, during handoff, after kafka_preferences_register(). */
+/* Call once, during handoff. */
 void kafka_schema_sources_handoff(void);
 
 /* Sets history->schemas. Call with each new history. */

@@ -85,6 +85,12 @@ def kafka_prefs(tshark: Tshark) -> dict[str, str]:
     return prefs
 
 
+def test_common_preferences_come_first(tshark: Tshark) -> None:
+    names = [name.removeprefix("kafka.") for name in kafka_prefs(tshark)]
+    assert "schema_path" in names[:3]  # after those of the built-in dissector
+    assert names[-1] == "overlap_frames"
+
+
 def test_builtin_preferences_are_preserved(tshark: Tshark, builtin: Tshark) -> None:
     before, after = kafka_prefs(builtin), kafka_prefs(tshark)
     assert {name: after.get(name) for name in before} == before
