@@ -8,10 +8,11 @@
 /* Registers a NULL-terminated array of tables as -z arguments of tshark (cli.c). */
 void kafka_cli_register(const struct kafka_table *const *tables);
 
-/* Registers a NULL-terminated array of tables in Wireshark's Tools → Kafka menu (dialogs.c). */
-void kafka_dialogs_register(const struct kafka_table *const *tables);
+/* Fills Wireshark's Tools → Kafka menu (gui/menu.c). */
+void kafka_menu_register(void);
 
-/* Registers Wireshark's standard statistics: Service Response Time and Kafka → Overview (statistics.c). */
+/* Registers Wireshark's standard statistics: Service Response Time and Kafka → API Versions and Errors (statistics.c).
+ */
 void kafka_statistics_register(int proto);
 
 /* Registers File → Export Objects → Kafka, which saves record values as files (export.c). */

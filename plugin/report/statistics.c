@@ -74,7 +74,7 @@ enum root { ROOT_REQUESTS, ROOT_RESPONSES, ROOT_ERRORS, ROOT_COUNT };
 static const char *const roots[ROOT_COUNT] = {"Requests", "Responses", "Errors"};
 static int root_nodes[ROOT_COUNT];
 
-static void init_overview(stats_tree *tree)
+static void init_counts(stats_tree *tree)
 {
     warn_at_end();
     for (size_t i = 0; i < ROOT_COUNT; i++) {
@@ -120,6 +120,6 @@ static tap_packet_status count_packet(stats_tree *tree, packet_info *pinfo _U_, 
 void kafka_statistics_register(int proto)
 {
     register_srt_table(proto, "kafka", 1, add_time, init_times, NULL);
-    stats_tree_register_plugin("kafka", "kafka", "Kafka" KAFKA_MENU_SEPARATOR "Overview", 0, count_packet,
-                               init_overview, NULL);
+    stats_tree_register_plugin("kafka", "kafka", "Kafka" KAFKA_MENU_SEPARATOR "API Versions and Errors", 0,
+                               count_packet, init_counts, NULL);
 }

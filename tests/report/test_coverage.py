@@ -13,6 +13,7 @@ import pytest
 
 from tests.common.cases import case
 from tests.common.coverage import OUT_OF_ORDER, omissions, parse_omissions
+from tests.common.gui import wireshark
 from tests.common.manifest import SampleCapture, capture, captures
 from tests.common.messages import (
     heartbeat_request,
@@ -25,7 +26,7 @@ from tests.common.messages import (
 from tests.common.pcap_writer import ACK, CLIENT, RST, SERVER, Capture, Connection
 from tests.common.tables import TABLES
 from tests.common.tls import Tls
-from tests.common.tshark import Tshark, plugin_dir
+from tests.common.tshark import Tshark
 
 INCOMPLETE_SAMPLES = {
     "hard-loss2pct": {"lost": 2},
@@ -100,8 +101,7 @@ def test_export_warns(tshark: Tshark, scratch: Path) -> None:
     options = ["-q", "--export-objects", f"kafka,{scratch}/values"]
     for name, kinds in (("segment-not-captured", {"lost"}), ("tls-without-keys", {"no Kafka", "no keys"})):
         assert set(parse_omissions(tshark.read(case(name), options, check_stderr=False).stderr)) == kinds
-    wireshark = Tshark(preload=(plugin_dir().parent / "tests" / "gui_stub.so",))
-    wireshark.read(case("segment-not-captured"), ["-2", *options])
+    wireshark(0).read(case("segment-not-captured"), ["-2", *options])
     assert parse_omissions(next(scratch.glob("values/WARNING*")).read_text()) == {"lost": 1}
 
 

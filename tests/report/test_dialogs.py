@@ -3,6 +3,7 @@
 
 import json
 import re
+from collections.abc import Sequence
 from datetime import datetime
 from pathlib import Path
 
@@ -10,46 +11,48 @@ import pytest
 
 from tests.common.cases import case
 from tests.common.coverage import parse_omissions
+from tests.common.gui import MENU, wireshark
 from tests.common.manifest import capture
 from tests.common.messages import produce_request
 from tests.common.pcap_reader import frames
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import Batch, Record
-from tests.common.tables import TABLES, table
-from tests.common.tshark import REPO, Tshark, plugin_dir
+from tests.common.tables import table
+from tests.common.tshark import REPO
 
 
-def dialog(path: Path, name: str, *extra_libraries: str) -> tuple[list[dict[str, str]], list[str]]:
+def dialog(
+    path: Path, name: str, *extra_libraries: str, options: Sequence[str] = ()
+) -> tuple[list[dict[str, str]], list[str]]:
     """Returns the rows and warnings of a dialog. A log file must consist of one chunk."""
-    libraries = tuple(plugin_dir().parent / "tests" / f"{library}.so" for library in ("gui_stub", *extra_libraries))
     count = 1 if path.suffix == ".log" else len(list(frames(path)))
-    wireshark = Tshark(extra_env=(("CAPTURE_FRAMES", str(count)),), preload=libraries)
-    text = wireshark.read(path, ["-q", "-z", f"kafka,{name}"]).text
+    text = wireshark(count, *extra_libraries).read(path, ["-q", *options, "-z", f"kafka,{name}"]).text
+    assert f"Kafka/{list(MENU).index(name) + 1} {MENU[name]}:" in text
     names, *rows = [[cell.strip() for cell in line.split(" |")[:-1]] for line in text.splitlines() if " |" in line]
     return [dict(zip(names, row, strict=True)) for row in rows], re.findall("Warning: (.*)", text)
 
 
-@pytest.mark.parametrize("name", TABLES)
+def test_menu() -> None:
+    """Each menu item has a -z argument."""
+    listed = wireshark(0).run(["-z", "help"], check_stderr=False).stderr
+    assert set(re.findall(r"kafka,(\w+)", listed)) == {*MENU, "srt", "tree"}
+
+
+@pytest.mark.parametrize("name", list(MENU)[2:])
 def test_dialog_matches_json(name: str) -> None:
-    samples = {"changes": "java-4.4-admin", "unanswered": "broker-0.11.0-kcat", "findings": "raw-4.4-slow-responses"}
-    path = capture(samples.get(name, "java-4.4-transactions")).path
+    path = case("drills/broker-frozen") if name == "timeline" else capture("java-4.4-transactions").path
     shown, warnings = dialog(path, name)
     assert shown and not warnings
-    source = (REPO / f"plugin/report/tables/{name}.c").read_text(encoding="utf-8")
-    leading = "".join(re.findall(r'\.dialog_order =\s+"(.*)"', source)).split()
+    (source,) = (REPO / "plugin/report").glob(f"*/{name}.c")
+    leading = "".join(re.findall(r'\.dialog_order =\s+"(.*)"', source.read_text(encoding="utf-8"))).split()
     assert list(shown[0])[: len(leading)] == leading
-    for cells, row in zip(shown, table(path, name.replace("topics", "topics,decompress=yes")), strict=True):
-        if name in ("records", "batches", "messages", "partitions"):
+    spec = {"topics": "topics,decompress=yes", "records": "records,decode=yes"}.get(name, name)
+    for cells, row in zip(shown, table(path, spec), strict=True):
+        if "time" in cells:
             assert datetime.fromisoformat(cells.pop("time")).timestamp() == row["time"]
-        if name == "messages":
-            assert datetime.fromisoformat(cells.pop("request_time")).timestamp() == row["request_time"]
-            if row["broker"] is None:
-                assert cells.pop("broker") == row["broker_address"]
         if name == "records":
-            assert json.loads(cells.pop("headers")) == row["headers"]
-        if name == "findings":
-            for column in ("first_time", "last_time"):
-                assert datetime.fromisoformat(cells.pop(column)).timestamp() == row[column]
+            for column in ("key", "payload", "headers"):
+                assert row[column] is None or json.loads(cells.pop(column)) == row[column]
         if name == "latency":
             assert cells.pop("broker") == f"{row['broker']} ({row['broker_address']})"
         for column, cell in cells.items():
@@ -58,6 +61,15 @@ def test_dialog_matches_json(name: str) -> None:
                 assert cell == ", ".join(map(str, value or "-"))
             else:
                 assert (cell if isinstance(value, str) else json.loads(cell)) == value
+
+
+def test_records_are_decoded() -> None:
+    path = REPO / "captures/payloads/shop.pcap.gz"
+    rows, _ = dialog(path, "records", options=["-o", f"kafka.schema_path:{path.parent / 'schemas'}"])
+    assert json.loads(rows[0]["key"]) == {"name": "alice"}
+    assert not [row for row in rows if "base64:" in row["key"] + row["payload"]]
+    rows, _ = dialog(path, "records")
+    assert rows[0]["key"].startswith("base64:") and "the schema is unknown" in rows[0]["decode_error"]
 
 
 def test_warning_without_rows(scratch: Path) -> None:

@@ -13,6 +13,7 @@ struct kafka_writer *kafka_writer_new(const struct kafka_format *format, FILE *f
 
     writer->format = format;
     writer->file = file;
+    writer->output = g_string_new(NULL);
     writer->line = g_string_new(NULL);
     writer->texts = g_ptr_array_new();
     writer->text_storage = g_string_chunk_new(4096);
@@ -22,6 +23,7 @@ struct kafka_writer *kafka_writer_new(const struct kafka_format *format, FILE *f
 void kafka_writer_free(struct kafka_writer *writer)
 {
     g_free(writer->columns);
+    g_string_free(writer->output, TRUE);
     g_string_free(writer->line, TRUE);
     g_ptr_array_unref(writer->texts);
     g_string_chunk_free(writer->text_storage);
@@ -101,7 +103,9 @@ void kafka_writer_end_line(struct kafka_writer *writer, const char *terminator)
         g_string_prepend_c(line, '\n');
         prepend_title(writer, writer->title);
     }
-    if (writer->error == 0 && fwrite(line->str, 1, line->len, writer->file) != line->len) {
+    if (writer->file == NULL) {
+        g_string_append_len(writer->output, line->str, (gssize)line->len);
+    } else if (writer->error == 0 && fwrite(line->str, 1, line->len, writer->file) != line->len) {
         writer->error = errno;
     }
     g_string_truncate(line, 0);

@@ -30,6 +30,7 @@ struct kafka_output_column {
 struct kafka_writer {
     const struct kafka_format *format;
     FILE *file;
+    GString *output; /* receives the lines if there is no file */
     struct kafka_output_column *columns;
     size_t column_count;
     uint64_t row_count;
@@ -43,7 +44,7 @@ struct kafka_writer {
     int error;            /* errno of the first failed write, or 0 */
 };
 
-/* Creates a writer without columns. The caller retains ownership of `file`, which is NULL for a window. */
+/* Creates a writer without columns. The caller retains ownership of `file`, which may be NULL. */
 struct kafka_writer *kafka_writer_new(const struct kafka_format *format, FILE *file);
 void kafka_writer_free(struct kafka_writer *writer);
 
@@ -58,7 +59,7 @@ void kafka_writer_add_row(struct kafka_writer *writer, const struct kafka_cell *
 void kafka_writer_flush(struct kafka_writer *writer);
 void kafka_writer_finish(struct kafka_writer *writer);
 
-/* For formats: writes writer->line and `terminator` to the file, and clears the line. */
+/* For formats: writes writer->line and `terminator` to the file or writer->output, and clears the line. */
 void kafka_writer_end_line(struct kafka_writer *writer, const char *terminator);
 
 /* Like kafka_writer_end_line(), for a line that introduces the following ones in place of writer->title. */

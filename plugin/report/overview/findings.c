@@ -137,7 +137,11 @@ static void write_paragraph(struct kafka_writer *writer, const struct kafka_cell
         append_cell(writer, "", &row[COLUMN_STATUS_TIME]);
         g_string_append_printf(writer->line, " %s ", row[COLUMN_STATUS].data);
     }
-    append_cell(writer, "", &row[COLUMN_SEVERITY]);
+    /* The buttons of the window refer to the rank. */
+    if (kafka_has_gui()) {
+        append_cell(writer, "#", &row[COLUMN_RANK]);
+    }
+    append_cell(writer, kafka_has_gui() ? " " : "", &row[COLUMN_SEVERITY]);
     append_cell(writer, ": ", &row[COLUMN_KIND]);
     append_cell(writer, " (", &row[COLUMN_CONFIDENCE]);
     append_cell(writer, ")\n  ", &row[COLUMN_SUMMARY]);
@@ -211,6 +215,19 @@ static struct kafka_cell *make_row(wmem_allocator_t *scope, const struct kafka_f
     return copy;
 }
 
+void kafka_findings_add_filters(const struct kafka_report *findings, GPtrArray *filters, unsigned limit)
+{
+    const GArray *watched = kafka_verdict_of(findings)->findings;
+
+    for (unsigned i = 0; i < MIN(findings->is_part ? watched->len : findings->rows->len, limit); i++) {
+        const struct kafka_cell *row =
+            findings->is_part ? make_row(findings->scope, g_array_index(watched, struct kafka_watched, i).finding)
+                              : findings->rows->pdata[i];
+        const struct kafka_cell *filter = &row[COLUMN_FILTER];
+        g_ptr_array_add(filters, filter->type != KAFKA_CELL_NULL ? g_strndup(filter->data, filter->length) : NULL);
+    }
+}
+
 static const char *find_subject(const struct kafka_finding *finding)
 {
     const char *names[] = {finding->address, finding->group, finding->topic, finding->client_id};
@@ -262,9 +279,10 @@ static struct kafka_finding_report evaluate(struct kafka_report *report, const s
 {
     struct findings *state = report->state;
     wmem_allocator_t *scope = state->scopes[1];
-    /* A dialog does not reveal its filter. */
-    bool is_filtered = kafka_has_gui() ? state->tapped < kafka_findings_examined(history->findings)->messages
-                                       : report->arguments.filter != NULL;
+    /* A dialog, such as the timeline's, does not reveal its filter. */
+    bool is_filtered = kafka_has_gui() && report->is_part
+                           ? state->tapped < kafka_findings_examined(history->findings)->messages
+                           : report->arguments.filter != NULL;
 
     wmem_free_all(scope);
     state->scopes[1] = state->scopes[0];
@@ -370,11 +388,6 @@ static void report_absence(struct kafka_report *report, const struct kafka_exami
         g_string_append(report->writer->line, report->writer->row_count > 0 ? "\n" : "");
         append_absence(report, examined, report->writer->line);
         kafka_writer_end_line(report->writer, "\n");
-    } else if (kafka_has_gui()) {
-        GString *line = g_string_new(KAFKA_NOTE_PREFIX);
-        append_absence(report, examined, line);
-        kafka_warn(&report->warnings, "%s", line->str);
-        g_string_free(line, TRUE);
     }
 }
 
@@ -424,7 +437,8 @@ static const char *describe_omitted(wmem_allocator_t *scope, const struct row *r
     if (g_hash_table_size(subjects) > MAX_SUBJECTS) {
         wmem_strbuf_append_printf(text, " and %u more", g_hash_table_size(subjects) - MAX_SUBJECTS);
     }
-    wmem_strbuf_append(text, "; use format=json or format=csv");
+    wmem_strbuf_append(text, kafka_has_gui() ? "; see tshark -z kafka,findings,format=csv"
+                                             : "; use format=json or format=csv");
     g_hash_table_unref(subjects);
     return wmem_strbuf_get_str(text);
 }

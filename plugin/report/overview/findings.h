@@ -25,4 +25,10 @@ struct kafka_verdict {
 
 const struct kafka_verdict *kafka_verdict_of(const struct kafka_report *findings);
 
+/*
+ * Appends the evidence filters of the first `limit` findings of a finished report or part, in the order of the output.
+ * Each is NULL if there is no evidence, or else must be released with g_free().
+ */
+void kafka_findings_add_filters(const struct kafka_report *findings, GPtrArray *filters, unsigned limit);
+
 #endif

@@ -4,6 +4,7 @@
 
 #include "report/overview/summary.h"
 
+#include "host/process.h"
 #include "report/output/cell.h"
 
 #define NAME_WIDTH   60
@@ -12,6 +13,8 @@
 #define MAX_BROKERS  6
 #define MAX_FINDINGS 8
 #define MAX_ROWS     5
+
+#define FULL_OUTPUT (kafka_has_gui() ? "tshark -z kafka,summary,format=json" : "format=json")
 
 /* Ends a list of columns. */
 #define END KAFKA_SUMMARY_COLUMNS
@@ -95,7 +98,7 @@ static void write_capture(struct kafka_writer *writer, const struct kafka_cell *
         g_string_append_printf(writer->line, " (%" PRId64 " broker%s)", brokers, brokers == 1 ? "" : "s");
         kafka_writer_end_line(writer, "\n");
     }
-    write_omitted(writer, clusters.count, MAX_CLUSTERS, "format=json");
+    write_omitted(writer, clusters.count, MAX_CLUSTERS, FULL_OUTPUT);
 }
 
 static void write_table(struct kafka_report *report, struct section section, const int *columns, unsigned limit,
@@ -117,7 +120,7 @@ static void write_table(struct kafka_report *report, struct section section, con
         kafka_writer_add_row(writer, section.rows[i]);
     }
     kafka_writer_finish(writer);
-    write_omitted(writer, section.count, limit, "format=json");
+    write_omitted(writer, section.count, limit, FULL_OUTPUT);
 }
 
 static void write_finding(struct kafka_writer *writer, const struct kafka_cell *row)
@@ -143,6 +146,10 @@ void kafka_summary_write_text(struct kafka_report *report)
     write_table(report, find_section(report, "group"), group_columns, MAX_ROWS, false);
     kafka_writer_end_line(writer, "\n");
     for (unsigned i = 0; i < MIN(findings.count, MAX_FINDINGS); i++) {
+        /* The buttons of the window refer to the rank. */
+        if (kafka_has_gui()) {
+            g_string_append_printf(writer->line, "#%u ", i + 1);
+        }
         write_finding(writer, findings.rows[i]);
     }
     write_omitted(writer, findings.count, MAX_FINDINGS, "kafka,findings");

@@ -187,7 +187,6 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
 const struct kafka_table kafka_batches_table = {
     .name = "kafka,batches",
     .title = "Batches",
-    .dialog_order = "frame topic partition base_offset last_offset records bytes codec valid problem",
     .columns = columns,
     .column_count = array_length(columns),
     .options = options,

@@ -319,7 +319,6 @@ static void clear(struct kafka_report *report)
 const struct kafka_table kafka_changes_table = {
     .name = "kafka,changes",
     .title = "Changes",
-    .dialog_order = "frame relative_time api result error user resources",
     .columns = columns,
     .column_count = array_length(columns),
     .lists_events = true,

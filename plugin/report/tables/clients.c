@@ -309,7 +309,6 @@ static void clear(struct kafka_report *report)
 const struct kafka_table kafka_clients_table = {
     .name = "kafka,clients",
     .title = "Clients",
-    .dialog_order = "address client_id software version connections requests peak_rate bytes",
     .columns = columns,
     .column_count = array_length(columns),
     .state_size = sizeof(struct clients),

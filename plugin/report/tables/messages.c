@@ -265,7 +265,6 @@ static void clear(struct kafka_report *report)
 const struct kafka_table kafka_messages_table = {
     .name = "kafka,messages",
     .title = "Messages",
-    .dialog_order = "frame api client_id broker status latency error",
     .columns = columns,
     .column_count = array_length(columns),
     .default_format = "json",

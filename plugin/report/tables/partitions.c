@@ -186,7 +186,6 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
 const struct kafka_table kafka_partitions_table = {
     .name = "kafka,partitions",
     .title = "Partitions",
-    .dialog_order = "frame api direction client_id topic partition records bytes fetch_lag lag error",
     .columns = columns,
     .column_count = array_length(columns),
     .default_format = "json",

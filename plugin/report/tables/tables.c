@@ -31,7 +31,7 @@ static const struct kafka_table *const tables[] = {
 void kafka_tables_register(void)
 {
     if (kafka_has_gui()) {
-        kafka_dialogs_register(tables);
+        kafka_menu_register();
     } else {
         kafka_cli_register(tables);
     }

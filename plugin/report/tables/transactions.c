@@ -294,7 +294,6 @@ static void clear(struct kafka_report *report)
 const struct kafka_table kafka_transactions_table = {
     .name = "kafka,transactions",
     .title = "Transactions",
-    .dialog_order = "transactional_id frame relative_time outcome partial duration records failed partitions",
     .columns = columns,
     .column_count = array_length(columns),
     .reads_records = true,

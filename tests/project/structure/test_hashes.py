@@ -30,6 +30,6 @@ def test_no_table_is_hidden_in_a_library() -> None:
     uses = {(file, name) for file, code in SOURCES.items() for name in HIDDEN_TABLE.findall(code)}
     assert uses == {
         (HEADER, "wmem_strong_hash"),
-        ("report/dialogs.c", "g_intern_string"),  # titles of tables
+        ("report/gui/dialogs.c", "g_intern_string"),  # titles of tables
         ("report/names.c", "g_intern_string"),  # a prefix and a 16-bit number
     }

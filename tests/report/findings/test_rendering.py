@@ -4,7 +4,7 @@
 from tests.common.cases import case
 from tests.common.manifest import capture
 from tests.common.tables import run_table, table, table_with_warnings
-from tests.common.tshark import Tshark, plugin_dir
+from tests.common.tshark import Tshark
 from tests.common.work_counters import count_work
 
 
@@ -40,13 +40,3 @@ def test_tshark_runs_detectors_only_on_request() -> None:
     path = capture("java-4.4-produce-fetch-gzip").path
     assert count_work(path, "-q", "-Y", "kafka.api_key == 0")["examined"] == 0
     assert count_work(path, "-q", "-z", "kafka,findings")["examined"] > 0
-
-
-def test_preference_in_the_gui(tshark: Tshark) -> None:
-    path, off = case("reset-skips-records"), ["-o", "kafka.detect_findings:off"]
-    frames = str(len(tshark.columns(path)))
-    gui = Tshark(extra_env=(("CAPTURE_FRAMES", frames),), preload=(plugin_dir().parent / "tests" / "gui_stub.so",))
-    options = ["-q", "-z", "kafka,findings"]
-    assert "offset-reset" in gui.read(path, options).text
-    text = gui.read(path, options + off).text
-    assert "findings are turned off" in text and "offset-reset" not in text

@@ -6,7 +6,7 @@
  */
 #include "compat.h"
 
-#include "report/frontends.h"
+#include "report/gui/dialogs.h"
 
 #include "host/process.h"
 #include "containers/hash.h"
@@ -177,29 +177,29 @@ static void declare_columns(struct menu_item *item)
     discard_report(item);
 }
 
-void kafka_dialogs_register(const struct kafka_table *const *tables)
+void kafka_dialog_register(const struct kafka_table *table, const char *path)
 {
     static tap_param filter = {PARAM_FILTER, "filter", "Filter", NULL, true};
+    struct menu_item *item = g_new0(struct menu_item, 1);
 
-    register_cleanup_routine(on_cleanup);
-    for (; *tables != NULL; tables++) {
-        struct menu_item *item = g_new0(struct menu_item, 1);
-        item->table = *tables;
-        item->retained = g_hash_table_new_full(kafka_direct_hash, g_direct_equal, NULL, kafka_window_table_free);
-        item->ui = (stat_tap_table_ui){
-            .group = REGISTER_TOOLS_GROUP_UNSORTED, /* the Statistics menu has no submenus for such dialogs */
-            .title = g_strconcat("Kafka/", item->table->title, NULL),
-            .tap_name = "kafka",
-            .cli_string = item->table->name,
-            .stat_tap_init_cb = on_fill,
-            .packet_func = on_message,
-            .stat_tap_free_table_item_cb = kafka_window_cell_free,
-            .nparams = 1,
-            .params = &filter,
-            .tables = g_array_new(FALSE, TRUE, sizeof(stat_tap_table *)),
-        };
-        declare_columns(item);
-        register_stat_tap_table_ui(&item->ui);
-        menu_items = g_slist_prepend(menu_items, item);
+    item->table = table;
+    item->retained = g_hash_table_new_full(kafka_direct_hash, g_direct_equal, NULL, kafka_window_table_free);
+    item->ui = (stat_tap_table_ui){
+        .group = REGISTER_TOOLS_GROUP_UNSORTED, /* the Statistics menu has no submenus for such dialogs */
+        .title = path,
+        .tap_name = "kafka",
+        .cli_string = table->name,
+        .stat_tap_init_cb = on_fill,
+        .packet_func = on_message,
+        .stat_tap_free_table_item_cb = kafka_window_cell_free,
+        .nparams = 1,
+        .params = &filter,
+        .tables = g_array_new(FALSE, TRUE, sizeof(stat_tap_table *)),
+    };
+    declare_columns(item);
+    register_stat_tap_table_ui(&item->ui);
+    if (menu_items == NULL) {
+        register_cleanup_routine(on_cleanup);
     }
+    menu_items = g_slist_prepend(menu_items, item);
 }
