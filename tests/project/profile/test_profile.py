@@ -4,12 +4,15 @@
 import csv
 import re
 import shutil
+from collections import defaultdict
 from pathlib import Path
 
 import pytest
 
 from tests.common.cases import case
+from tests.common.gui import MENU
 from tests.common.manifest import capture
+from tests.common.tables import table
 from tests.common.tshark import REPO, Tshark
 
 PROFILE = REPO / "profile" / "Kafka"
@@ -32,6 +35,11 @@ def buttons() -> dict[str, str]:
     return {label: expression.replace(r"\x22", '"') for enabled, label, expression, _ in rows if enabled == "TRUE"}
 
 
+def graphs() -> list[list[str]]:
+    """Returns the rows of the I/O graphs: state, name, filter, color, style, Y axis, Y field, smoothing and factor."""
+    return [[cell.replace(r"\x22", '"') for cell in row] for row in csv.reader(lines("io_graphs"))]
+
+
 def columns() -> list[str]:
     """Returns the expression of each custom column: field names joined by "or"."""
     return re.findall(r'"%Cus:([^:"]*)', (PROFILE / "preferences").read_text(encoding="utf-8"))
@@ -40,8 +48,36 @@ def columns() -> list[str]:
 def test_filters_are_valid(tshark: Tshark) -> None:
     """tshark rejects unknown field names and warns about deprecated syntax."""
     assert len(rules()) == len(lines("colorfilters")) and len(buttons()) == 12
-    expressions = [*rules().values(), *buttons().values(), *columns()]
+    expressions = [*rules().values(), *buttons().values(), *columns(), *(row[2] for row in graphs() if row[2])]
     tshark.read(SAMPLE.path, ["-2", "-Y", " || ".join(f"({expression})" for expression in expressions)])
+
+
+def test_graphs_use_only_what_wireshark_4_0_knows() -> None:
+    """Later versions supply defaults for their additional columns."""
+    styles = {"Line", "Impulse", "Bar", "Dot", "Square", "Diamond", "Cross", "Circle", "Plus"}
+    for state, _, _, color, style, axis, field, smoothing, factor in graphs():
+        assert state in ("Enabled", "Disabled") and re.fullmatch("#[0-9A-F]{6}", color) and style in styles
+        assert axis in (("SUM(Y Field)", "MAX(Y Field)") if field else ("Packets",))
+        assert smoothing == "None" and factor.isdigit()
+
+
+@pytest.mark.parametrize("graph", graphs(), ids=lambda row: row[1])
+def test_graph_has_data(tshark: Tshark, graph: list[str]) -> None:
+    expression = " && ".join(f"({part})" for part in (graph[2], graph[6]) if part)
+    assert tshark.read(case("drills/broker-frozen"), ["-2", "-Y", expression]).text
+
+
+def test_window_sizes() -> None:
+    """A window opens in full screen unless `maximized` is given."""
+    windows = defaultdict(dict)
+    for name, key, value in re.findall(r"^gui\.geom\.(.*)\.(\w+): (.*)", "\n".join(lines("recent")), re.MULTILINE):
+        windows[name][key] = value
+    menu = [f"Kafka/{number} {title}" for number, title in enumerate(MENU.values(), 1)]
+    assert list(windows) == ["Funnel Kafka Summary", "Funnel Kafka Findings", *menu[2:], "IOGraphDialog"]
+    for window in windows.values():
+        assert int(window.get("x", 0)) + int(window["width"]) <= 1440
+        assert int(window.get("y", 0)) + int(window["height"]) <= 900
+        assert window["maximized"] == "FALSE"
 
 
 def test_columns(tshark: Tshark) -> None:
@@ -68,7 +104,7 @@ def frame_colors(tshark: Tshark, name: str) -> dict[int, str]:
     """Maps the number of each frame that a Kafka rule colors to the name of the rule."""
     sample = capture(name)
     rows = tshark.fields(
-        sample.path, ["frame.number", "frame.coloring_rule.name"], ["-C", "Kafka", "--color", *sample.options]
+        sample.path, ["frame.number", "frame.coloring_rule.name"], ["-2", "-C", "Kafka", "--color", *sample.options]
     )
     return {
         int(row["frame.number"][0]): row["frame.coloring_rule.name"][0]
@@ -112,14 +148,24 @@ def test_problems_are_colored(profile_tshark: Tshark, name: str, expected: dict[
     assert frame_colors(profile_tshark, name) == expected
 
 
+def test_evidence_is_colored(profile_tshark: Tshark) -> None:
+    path = REPO / "captures/findings/lost-records.pcap.gz"
+    (finding,) = table(path, "findings", check_stderr=False)
+    rows = profile_tshark.fields(path, ["frame.number", "frame.coloring_rule.name"], ["-2", "-C", "Kafka", "--color"])
+    colored = [row for row in rows if row["frame.coloring_rule.name"] == ["Kafka: evidence for a finding"]]
+    assert [int(row["frame.number"][0]) for row in colored] == finding["frames"]
+
+
 def test_bad_checksum_is_colored(profile_tshark: Tshark) -> None:
-    rows = profile_tshark.fields(case("bad-crc"), ["frame.coloring_rule.name"], ["-C", "Kafka", "--color"])
+    rows = profile_tshark.fields(case("bad-crc"), ["frame.coloring_rule.name"], ["-2", "-C", "Kafka", "--color"])
     assert sum(row["frame.coloring_rule.name"] == [MALFORMED] for row in rows) == 1
 
 
 def test_dying_broker_is_colored(profile_tshark: Tshark) -> None:
     fields = ["frame.number", "frame.coloring_rule.name", "tcp.connection.rst"]
-    rows = profile_tshark.fields(case("incidents/broker-killed"), fields, ["-C", "Kafka", "--color", "-c", "3500"])
+    rows = profile_tshark.fields(
+        case("incidents/broker-killed"), fields, ["-2", "-C", "Kafka", "--color", "-c", "3500"]
+    )
     colors = {int(row["frame.number"][0]): "".join(row["frame.coloring_rule.name"]) for row in rows}
     assert (colors[3103], colors[3105]) == ("Bad TCP", "TCP SYN/FIN")
     assert {row["frame.coloring_rule.name"][0] for row in rows if row["tcp.connection.rst"]} == {"TCP RST"}
