@@ -6,7 +6,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/system.sh
 
-all_names=(screenshot errors payloads segments records slow-responses)
+all_names=(screenshot errors payloads segments records slow-responses findings graphs)
 plugins=build/plugins
 
 usage() {
@@ -79,12 +79,20 @@ case $name in
         columns='"No.", "%m", "Time", "%t", "Source", "%us", "Info", "%i"'
         ;;
     records)
-        capture=captures/java-4.4-produce-fetch-gzip.pcapng table=kafka,records
-        height=420
+        capture=captures/payloads/shop.pcap.gz schemas=captures/payloads/schemas table=kafka,records
+        height=300
         ;;
     slow-responses)
         capture=captures/raw-4.4-slow-responses.pcapng table=kafka,slow
         width=900 height=420
+        ;;
+    findings)
+        capture=captures/findings/lost-records.pcap.gz
+        height=560
+        ;;
+    graphs)
+        capture=captures/findings/lost-records.pcap.gz
+        width=1100 height=640
         ;;
     *) usage >&2 && exit 2 ;;
 esac
@@ -196,7 +204,19 @@ start_wireshark() {
     settle
 }
 
-if [ -n "$table" ]; then
+if [ "$name" = findings ]; then
+    start_wireshark 'Kafka Findings' -z kafka,findings
+    # Move the window below the packet list, and click its first button.
+    xdotool windowmove "$window" 0 $((height - 270)) windowsize "$window" "$width" 270 windowraise "$window"
+    settle
+    xdotool mousemove $((width / 2 - 100)) $((height - 23)) click 1
+elif [ "$name" = graphs ]; then
+    start_wireshark "^$(basename "$capture")"
+    xdotool windowfocus --sync "$window" key --delay 500 alt+s i
+    window=$(timeout 60 xdotool search --sync --onlyvisible --limit 1 --name 'Wireshark.*I/O Graphs') ||
+        fail "the I/O graphs did not open."
+    xdotool windowmove "$window" 0 0 windowsize "$window" "$width" "$height" windowraise "$window"
+elif [ -n "$table" ]; then
     start_wireshark 'Wireshark.*Kafka/' -z "$table"
     xdotool windowmove "$window" 0 0 windowsize "$window" "$width" "$height" windowraise "$window"
 else
