@@ -427,3 +427,12 @@ void kafka_readers_on_set(void *state, const struct kafka_decoded *message, cons
     }
     add(state, input);
 }
+
+const struct kafka_reader_state *kafka_readers_next(const struct kafka_readers *state,
+                                                    const struct kafka_reader_state *reader)
+{
+    do {
+        reader = kafka_lru_next(state->readers, reader);
+    } while (reader != NULL && kafka_lru_find(state->readers, kafka_lru_key(reader)) != reader);
+    return reader;
+}

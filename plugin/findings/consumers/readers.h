@@ -128,4 +128,11 @@ struct kafka_key kafka_consumer_key(const struct kafka_reader_state *reader);
 /* Returns "Group g" or "Consumer c at 10.0.0.5". The report owns the text. */
 const char *kafka_describe_consumer(const struct kafka_finding_report *report, const struct kafka_key *consumer);
 
+/*
+ * Iterates like kafka_lru_next(). If a topic's name came too late for the backlog, a reader has state under both forms.
+ * Only one is still updated, and the other is skipped.
+ */
+const struct kafka_reader_state *kafka_readers_next(const struct kafka_readers *state,
+                                                    const struct kafka_reader_state *reader);
+
 #endif

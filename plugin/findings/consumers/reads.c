@@ -162,7 +162,7 @@ static void report_topics(const struct kafka_readers *state, struct kafka_findin
 {
     struct kafka_lru *topics = kafka_lru_new_totals(report->scope, sizeof(struct topic));
 
-    for (const struct kafka_reader_state *each = NULL; (each = kafka_lru_next(state->readers, each)) != NULL;) {
+    for (const struct kafka_reader_state *each = NULL; (each = kafka_readers_next(state, each)) != NULL;) {
         struct kafka_key key = kafka_consumer_key(each);
         key.topic = each->partition->topic;
         if (each->client == NULL) {
@@ -190,7 +190,7 @@ static void report_topics(const struct kafka_readers *state, struct kafka_findin
 static void report_trailing(const struct kafka_readers *state, struct kafka_finding_report *report,
                             struct kafka_lru *reported)
 {
-    for (const struct kafka_reader_state *each = NULL; (each = kafka_lru_next(state->readers, each)) != NULL;) {
+    for (const struct kafka_reader_state *each = NULL; (each = kafka_readers_next(state, each)) != NULL;) {
         const struct kafka_key key = kafka_consumer_key(each);
         const struct kafka_frame_time written = kafka_log_find_growth(
             kafka_lru_find(state->logs, &(struct kafka_key){.partition = each->partition}), each->committed.offset, 0);

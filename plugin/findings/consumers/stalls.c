@@ -435,14 +435,14 @@ void kafka_stalls_report(const struct kafka_readers *state, struct kafka_finding
     uint32_t without_commits = 0;
     uint32_t unnamed = 0;
 
-    for (const struct kafka_reader_state *each = NULL; (each = kafka_lru_next(state->readers, each)) != NULL;) {
+    for (const struct kafka_reader_state *each = NULL; (each = kafka_readers_next(state, each)) != NULL;) {
         if (each->client != NULL) {
             (void)kafka_lru_add(
                 sources, &(struct kafka_key){.client = each->client,
                                              .number = kafka_finding_broker_id(report, &each->connection->broker)});
         }
     }
-    for (const struct kafka_reader_state *each = NULL; (each = kafka_lru_next(state->readers, each)) != NULL;) {
+    for (const struct kafka_reader_state *each = NULL; (each = kafka_readers_next(state, each)) != NULL;) {
         const struct kafka_key key = kafka_consumer_key(each);
         struct context context = {state,
                                   report,

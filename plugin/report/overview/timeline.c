@@ -74,9 +74,10 @@ static const struct kafka_table *const parts[] = {
     [PART_FINDINGS] = &kafka_findings_table, [PART_CHANGES] = &kafka_changes_table, NULL};
 
 struct timeline {
-    GHashTable *added; /* in a live report: frame and kind → number of such events that have a row */
-    unsigned changes;  /* number of that part's rows that have been added */
-    uint64_t hidden;   /* events, by the filter */
+    GHashTable *added;    /* in a live report: frame and kind → number of such events that have a row */
+    wmem_map_t *unpaired; /* description of a change → number of its direct requests minus that of its forwarded ones */
+    unsigned changes;     /* number of that part's rows that have been added */
+    uint64_t hidden;      /* events, by the filter */
 };
 
 static void add_row(struct kafka_report *report, struct kafka_cell *row)
@@ -189,6 +190,17 @@ static void append_cell(GString *text, const char *prefix, struct kafka_cell cel
     }
 }
 
+/* A capture at a broker has a change twice: as the client's request, and as forwarded to the controller. */
+static bool is_copy(const struct kafka_report *report, const char *change, bool is_forwarded)
+{
+    const struct timeline *timeline = report->state;
+    int balance = GPOINTER_TO_INT(wmem_map_lookup(timeline->unpaired, change));
+
+    wmem_map_insert(timeline->unpaired, wmem_strdup(report->scope, change),
+                    GINT_TO_POINTER(balance + (is_forwarded ? -1 : 1)));
+    return is_forwarded ? balance > 0 : balance < 0;
+}
+
 static void add_change(struct kafka_report *report, const struct kafka_cell *change)
 {
     const struct kafka_report *part = report->parts[PART_CHANGES];
@@ -198,6 +210,10 @@ static void add_change(struct kafka_report *report, const struct kafka_cell *cha
     append_cell(text, " ", kafka_part_cell(part, change, "resources"));
     append_cell(text, "; client ", kafka_part_cell(part, change, "client_id"));
     append_cell(text, " from ", kafka_part_cell(part, change, "address"));
+    if (is_copy(report, text->str, kafka_part_cell(part, change, "forwarded").integer != 0)) {
+        g_string_free(text, TRUE);
+        return;
+    }
     append_cell(text, " as ", kafka_part_cell(part, change, "user"));
     append_cell(text, "; ", kafka_part_cell(part, change, "result"));
     append_cell(text, " with ", kafka_part_cell(part, change, "error"));
@@ -311,6 +327,7 @@ static void init(struct kafka_report *report)
     struct timeline *timeline = report->state;
 
     timeline->added = new_counts();
+    timeline->unpaired = wmem_map_new(report->scope, kafka_str_hash, g_str_equal);
 }
 
 static void clear(struct kafka_report *report)

@@ -111,7 +111,8 @@ def test_rows_appear_while_the_input_is_open(scratch: Path, spec: str, expected:
         tshark.stdin.write(data[:30000])
         tshark.stdin.flush()
         while expected not in output and select.select([tshark.stdout], [], [], 60)[0]:
-            assert (block := os.read(tshark.stdout.fileno(), 4096))
+            block = os.read(tshark.stdout.fileno(), 4096)
+            assert block
             output += block
         tshark.communicate(data[30000:])
     assert expected in output

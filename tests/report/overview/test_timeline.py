@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """kafka,timeline, on generated traffic and on real incidents."""
 
+import itertools
 from pathlib import Path
 
 import pytest
@@ -148,6 +149,16 @@ def test_aborts_and_changes_agree_with_their_tables() -> None:
     assert [pick(row, "frame", "time", "client_id") for row in events(path, "admin")] == changes != []
     times = [row["time"] for row in table(path, "timeline")]
     assert times == sorted(times)
+
+
+def test_forwarded_change_is_listed_once() -> None:
+    path = case("drills/healthy-maintenance-at-broker")
+    frames = {row["frame"] for row in events(path, "admin")}
+    changes = table(path, "changes", check_stderr=False)
+    assert frames >= {row["frame"] for row in changes if not row["forwarded"]}
+    pairs = [(a, b) for a, b in itertools.pairwise(changes) if b["forwarded"] and not a["forwarded"]]
+    copies = {b["frame"] for a, b in pairs if pick(a, "api", "resources") == pick(b, "api", "resources")}
+    assert copies and not copies & frames
 
 
 def test_filter_counts_what_it_hides() -> None:
