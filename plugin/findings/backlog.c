@@ -5,6 +5,8 @@
 
 #include "findings/lru.h"
 
+#define MAX_DELAY (30000 * KAFKA_MILLISECOND)
+
 struct kafka_backlog {
     struct kafka_backlog *next;
     struct kafka_lru *unlinked; /* shared set of the topics that were examined without their other form */
@@ -16,6 +18,8 @@ struct kafka_backlog {
     size_t capacity;
     size_t first;
     size_t count;
+    bool allows_delay;
+    bool has_unlinked[2]; /* it has processed an unlinked name, or ID */
 };
 
 static const struct kafka_partition *pin(const struct kafka_partition *partition)
@@ -49,6 +53,11 @@ struct kafka_backlog *kafka_backlog_new(struct kafka_history *history, size_t in
     return history->findings_backlogs;
 }
 
+void kafka_backlog_allow_delay(struct kafka_backlog *backlog)
+{
+    backlog->allows_delay = true;
+}
+
 static bool is_linked(const struct kafka_topic *topic)
 {
     return kafka_topic_named(topic) != topic || kafka_topic_forms(topic).count > 1;
@@ -66,13 +75,27 @@ void kafka_backlogs_note_topic(const struct kafka_history *history, const struct
     note_topic(history->findings_backlogs, topic);
 }
 
+static const struct kafka_occurrence *oldest(const struct kafka_backlog *backlog)
+{
+    return (const void *)(backlog->inputs + backlog->first * backlog->input_size);
+}
+
+/* Returns the input's topic if only one of its forms is known, otherwise NULL. */
+static const struct kafka_topic *unlinked_topic(const struct kafka_occurrence *input)
+{
+    const struct kafka_topic *topic = input->wire != NULL ? input->wire->topic : NULL;
+
+    return topic != NULL && !is_linked(topic) ? topic : NULL;
+}
+
 static void process_oldest(struct kafka_backlog *backlog)
 {
-    const void *input = backlog->inputs + backlog->first * backlog->input_size;
-    const struct kafka_partition *partition = ((const struct kafka_occurrence *)input)->wire;
+    const struct kafka_occurrence *input = oldest(backlog);
+    const struct kafka_topic *topic = unlinked_topic(input);
 
-    if (partition != NULL && partition->topic != NULL && partition->topic->ref.is_id) {
-        note_topic(backlog, partition->topic);
+    if (topic != NULL) {
+        backlog->has_unlinked[topic->ref.is_id] = true;
+        note_topic(backlog, topic->ref.is_id ? topic : NULL);
     }
     backlog->process(backlog->state, input);
     backlog->first = (backlog->first + 1) % KAFKA_BACKLOG_SIZE;
@@ -83,7 +106,7 @@ void kafka_backlog_add(struct kafka_backlog *backlog, const void *input)
 {
     if (backlog->count == KAFKA_BACKLOG_SIZE) {
         process_oldest(backlog);
-    } else if (backlog->count == backlog->capacity) {
+    } else if (backlog->capacity < KAFKA_BACKLOG_SIZE && backlog->first + backlog->count == backlog->capacity) {
         backlog->capacity = MAX(2 * backlog->capacity, 1);
         backlog->inputs = wmem_realloc(backlog->scope, backlog->inputs, backlog->capacity * backlog->input_size);
     }
@@ -91,13 +114,22 @@ void kafka_backlog_add(struct kafka_backlog *backlog, const void *input)
     memcpy(backlog->inputs + index * backlog->input_size, input, backlog->input_size);
 }
 
-void kafka_backlogs_flush(const struct kafka_history *history)
+/* One form alone needs no link: its state is found through the link later. */
+static bool should_wait(const struct kafka_backlog *backlog, const nstime_t *now)
+{
+    const struct kafka_topic *topic = unlinked_topic(oldest(backlog));
+
+    return backlog->allows_delay && topic != NULL && backlog->has_unlinked[!topic->ref.is_id] &&
+           kafka_time_between(&oldest(backlog)->at.time, now) < MAX_DELAY;
+}
+
+void kafka_backlogs_flush(const struct kafka_history *history, bool is_interim)
 {
     for (struct kafka_backlog *backlog = history->findings_backlogs; backlog != NULL; backlog = backlog->next) {
-        while (backlog->count > 0) {
+        while (backlog->count > 0 && !(is_interim && should_wait(backlog, &history->tcp->last_time))) {
             process_oldest(backlog);
         }
-        backlog->first = 0;
+        backlog->first = backlog->count > 0 ? backlog->first : 0;
     }
 }
 

@@ -40,8 +40,14 @@ struct kafka_backlog *kafka_backlog_new(struct kafka_history *history, size_t in
 /* Appends a copy of `input`. If the backlog is full, processes the oldest first. */
 void kafka_backlog_add(struct kafka_backlog *backlog, const void *input);
 
-/* Processes the inputs of all backlogs. kafka_findings_report() calls it before the detectors report. */
-void kafka_backlogs_flush(const struct kafka_history *history);
+/* Lets interim reports hold inputs back. Only for detectors that do not compare their state with the current time. */
+void kafka_backlog_allow_delay(struct kafka_backlog *backlog);
+
+/*
+ * Processes the inputs of all backlogs. kafka_findings_report() calls it before the detectors report. If `is_interim`,
+ * recent inputs may stay in a backlog that allows it, in case a name arrives that links them to earlier ones.
+ */
+void kafka_backlogs_flush(const struct kafka_history *history, bool is_interim);
 
 /* Records that a message was examined without the topic's other form, unless that is known. `topic` may be NULL. */
 void kafka_backlogs_note_topic(const struct kafka_history *history, const struct kafka_topic *topic);

@@ -268,14 +268,14 @@ static void limit_checks(const struct kafka_findings *findings, struct kafka_fin
 }
 
 struct kafka_finding_report kafka_findings_report(const struct kafka_findings *findings, wmem_allocator_t *scope,
-                                                  enum kafka_quoting quoting)
+                                                  struct kafka_findings_request request)
 {
     struct kafka_finding_report report = {.scope = scope,
                                           .history = findings->history,
                                           .findings = wmem_array_new(scope, sizeof(struct kafka_finding *)),
-                                          .omits_contents = quoting == KAFKA_WITHOUT_CONTENTS};
+                                          .omits_contents = request.omits_contents};
 
-    kafka_backlogs_flush(findings->history);
+    kafka_backlogs_flush(findings->history, request.is_interim);
     collect(findings, false, &report);
     collect(findings, true, &report);
     for (unsigned i = 0; i < wmem_array_get_count(report.findings); i++) {
@@ -291,16 +291,19 @@ struct kafka_finding_report kafka_findings_report(const struct kafka_findings *f
     return report;
 }
 
-wmem_array_t *kafka_findings_timeline(const struct kafka_findings *findings, wmem_allocator_t *scope)
+struct kafka_finding_report kafka_findings_timeline(const struct kafka_findings *findings, wmem_allocator_t *scope,
+                                                    struct kafka_findings_request request)
 {
-    struct kafka_finding_report report = {.scope = scope, .history = findings->history};
+    struct kafka_finding_report report = {
+        .scope = scope, .history = findings->history, .omits_contents = request.omits_contents};
 
     for (const struct instance *each = findings->all; each->hooks != NULL; each++) {
         if (each->hooks->list_events != NULL) {
             each->hooks->list_events(each->state, &report);
         }
     }
-    return kafka_timeline_finish(&report);
+    kafka_timeline_finish(&report, request.is_interim);
+    return report;
 }
 
 const struct kafka_examined *kafka_findings_examined(const struct kafka_findings *findings)

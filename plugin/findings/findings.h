@@ -38,15 +38,19 @@ void kafka_findings_track(struct kafka_findings *findings, const struct kafka_fi
 void kafka_findings_track_log(struct kafka_findings *findings, const struct kafka_findings_packet *packet,
                               wmem_array_t *sets, bool is_corrupt);
 
-/* Whether summaries may quote record keys and the messages of brokers. */
-enum kafka_quoting { KAFKA_WITHOUT_CONTENTS, KAFKA_WITH_CONTENTS };
+/* All false gives the complete result for the packets so far. */
+struct kafka_findings_request {
+    bool omits_contents; /* see struct kafka_finding_report */
+    bool is_interim;     /* more packets follow, so what they may change can wait */
+};
 
 /* Returns the findings so far, folded and most severe first, and what the checks covered. `scope` owns the result. */
 struct kafka_finding_report kafka_findings_report(const struct kafka_findings *findings, wmem_allocator_t *scope,
-                                                  enum kafka_quoting quoting);
+                                                  struct kafka_findings_request request);
 
-/* Returns the timeline so far, as kafka_timeline_finish() does. `scope` owns the result. */
-wmem_array_t *kafka_findings_timeline(const struct kafka_findings *findings, wmem_allocator_t *scope);
+/* Returns a report that has only `events` and `omitted_events`. `scope` owns the result. */
+struct kafka_finding_report kafka_findings_timeline(const struct kafka_findings *findings, wmem_allocator_t *scope,
+                                                    struct kafka_findings_request request);
 
 const struct kafka_examined *kafka_findings_examined(const struct kafka_findings *findings);
 

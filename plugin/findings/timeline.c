@@ -47,14 +47,17 @@ static bool is_transition(const struct kafka_model *model, struct kafka_lru *sta
     return true;
 }
 
-wmem_array_t *kafka_timeline_finish(const struct kafka_finding_report *report)
+void kafka_timeline_finish(struct kafka_finding_report *report, bool is_interim)
 {
     wmem_array_t *events = wmem_array_new(report->scope, sizeof(struct kafka_timeline_event *));
     struct kafka_lru *states = kafka_lru_new_totals(report->scope, sizeof(struct kafka_timeline_event *));
     GSList *sorted = NULL;
 
     for (uint32_t i = kafka_list_count(report->events); i-- > 0;) {
-        sorted = g_slist_prepend(sorted, kafka_timeline_at(report->events, i));
+        struct kafka_timeline_event *event = kafka_timeline_at(report->events, i);
+        if (!is_interim || !event->is_unfinished) {
+            sorted = g_slist_prepend(sorted, event);
+        }
     }
     /* Unlike wmem_array_sort(), this sort is stable. */
     for (sorted = g_slist_sort(sorted, compare_events); sorted != NULL; sorted = g_slist_delete_link(sorted, sorted)) {
@@ -64,5 +67,5 @@ wmem_array_t *kafka_timeline_finish(const struct kafka_finding_report *report)
             wmem_array_append(events, (const void *)&event, 1);
         }
     }
-    return events;
+    report->events = events;
 }

@@ -14,6 +14,7 @@ enum kafka_timeline_kind {
     KAFKA_TIMELINE_ISR_EXPANDED,
     KAFKA_TIMELINE_COORDINATOR_MOVED,
     KAFKA_TIMELINE_REBALANCE,
+    KAFKA_TIMELINE_MEMBER_LEFT, /* the last one in the capture, which therefore shows no rebalance */
     KAFKA_TIMELINE_TRANSACTION_ABORTED,
     KAFKA_TIMELINE_KINDS,
 };
@@ -38,10 +39,10 @@ struct kafka_timeline_event *kafka_timeline_add(struct kafka_finding_report *rep
     G_GNUC_PRINTF(4, 5);
 
 /*
- * Returns the events as struct kafka_timeline_event *, in frame order. If both TCP and Metadata show that a broker was
- * lost or is back, only the earlier event remains.
+ * Sorts report->events by frame, and drops the unfinished ones if `is_interim`. If both TCP and Metadata show that a
+ * broker was lost or is back, only the earlier event remains.
  */
-wmem_array_t *kafka_timeline_finish(const struct kafka_finding_report *report);
+void kafka_timeline_finish(struct kafka_finding_report *report, bool is_interim);
 
 static inline struct kafka_timeline_event *kafka_timeline_at(wmem_array_t *events, uint32_t index)
 {

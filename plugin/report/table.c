@@ -6,10 +6,11 @@
 #include "report/inferences.h"
 #include "report/output/cell.h"
 
-#define DEFAULT_INTERVAL (1000 * KAFKA_MILLISECOND)
+#define SECOND (1000 * KAFKA_MILLISECOND)
 
-/* At the default interval, updates take at most one part in this many of the time. */
-#define UPDATE_RATIO 10
+/* Updates get slower as the capture grows, so the default interval does too. */
+#define FRAMES_PER_SECOND_OF_INTERVAL 20000
+#define MAX_DEFAULT_SECONDS           10
 
 enum { PERIOD_FIRST_FRAME, PERIOD_LAST_FRAME, PERIOD_START, PERIOD_END, PERIOD_COLUMN_COUNT };
 
@@ -60,6 +61,7 @@ static void start_table(struct kafka_report *report)
     report->scope = wmem_allocator_new(WMEM_ALLOCATOR_BLOCK);
     report->state = g_malloc0(table->state_size);
     report->rows = g_ptr_array_new();
+    report->row_scope = wmem_allocator_new(WMEM_ALLOCATOR_BLOCK);
     nstime_set_unset(&report->start);
     nstime_set_unset(&report->interval_start);
     if (table->reads_records) {
@@ -156,28 +158,28 @@ void kafka_report_feed(struct kafka_report *report, const struct kafka_tapped *m
 }
 
 /* Returns whether `now` is the first time after an interval. A clock that jumps back starts a new one. */
-static bool ends_interval(struct kafka_report *report, const nstime_t *now)
+static bool ends_interval(struct kafka_report *report, const packet_info *pinfo)
 {
-    int64_t interval = report->interval > 0 ? report->interval : DEFAULT_INTERVAL;
+    const nstime_t *now = &pinfo->abs_ts;
+    int64_t interval = report->interval > 0
+                           ? report->interval
+                           : MIN(1 + pinfo->num / FRAMES_PER_SECOND_OF_INTERVAL, MAX_DEFAULT_SECONDS) * SECOND;
     int64_t elapsed =
         nstime_is_unset(&report->interval_start) ? INT64_MIN : kafka_time_between(&report->interval_start, now);
 
     if (elapsed <= -interval) {
         report->interval_start = *now;
     }
-    if (elapsed < interval || (report->interval == 0 && g_get_monotonic_time() < report->resume_at)) {
+    if (elapsed < interval) {
         return false;
     }
-    const int64_t second = 1000 * KAFKA_MILLISECOND;
-    const nstime_t excess = {(time_t)(elapsed % interval / second), (int)(elapsed % second)};
+    const nstime_t excess = {(time_t)(elapsed % interval / SECOND), (int)(elapsed % SECOND)};
     nstime_delta(&report->interval_start, now, &excess);
     return true;
 }
 
 static void update(struct kafka_report *report)
 {
-    int64_t start = g_get_monotonic_time();
-
     for (struct kafka_report **part = report->parts; *part != NULL; part++) {
         if ((*part)->table->update != NULL) {
             (*part)->now = report->now;
@@ -185,7 +187,6 @@ static void update(struct kafka_report *report)
         }
     }
     report->table->update(report);
-    report->resume_at = start + (g_get_monotonic_time() - start) * UPDATE_RATIO;
 }
 
 void kafka_report_advance(struct kafka_report *report, const packet_info *pinfo)
@@ -193,7 +194,7 @@ void kafka_report_advance(struct kafka_report *report, const packet_info *pinfo)
     if (pinfo->fd->has_ts && !report->is_inapplicable) {
         nstime_delta(&report->start, &pinfo->abs_ts, &pinfo->rel_ts);
         report->now = pinfo->abs_ts;
-        if (report->table->update != NULL && ends_interval(report, &report->now)) {
+        if (report->table->update != NULL && ends_interval(report, pinfo)) {
             update(report);
         }
     }
@@ -202,6 +203,7 @@ void kafka_report_advance(struct kafka_report *report, const packet_info *pinfo)
             kafka_writer_add_row(report->writer, report->rows->pdata[i]);
         }
         g_ptr_array_set_size(report->rows, 0);
+        wmem_free_all(report->row_scope);
         kafka_writer_finish(report->writer);
     }
 }
@@ -215,7 +217,7 @@ struct kafka_cell *kafka_report_add_row(struct kafka_report *report, const struc
                  (row[i].type == KAFKA_CELL_JSON && table->columns[i].type == KAFKA_CELL_BYTES));
     }
     if (!table->is_streaming) {
-        struct kafka_cell *copy = kafka_row_copy(report->scope, row, table->column_count);
+        struct kafka_cell *copy = kafka_row_copy(report->row_scope, row, table->column_count);
         g_ptr_array_add(report->rows, copy);
         return copy;
     }
@@ -365,6 +367,7 @@ static void stop_table(struct kafka_report *report)
     }
     g_ptr_array_unref(report->rows);
     g_free(report->state);
+    wmem_destroy_allocator(report->row_scope);
     wmem_destroy_allocator(report->scope);
 }
 

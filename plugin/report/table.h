@@ -78,7 +78,7 @@ struct kafka_report {
     struct kafka_report **parts;              /* indexed like the table's; their rows are stored and never written */
     bool is_part;
     bool is_live;               /* stored rows are written after each packet, so add them as soon as they are final */
-    int64_t interval;           /* nanoseconds between updates; 0 for one second, or more if updates are slow */
+    int64_t interval;           /* nanoseconds between updates; 0 for the default of 1 to 10 s */
     nstime_t start;             /* of the capture; unset until a message or an update has shown it */
     nstime_t now;               /* time of the latest packet, in a live report */
     enum kafka_outcome outcome; /* may only be raised */
@@ -89,8 +89,8 @@ struct kafka_report {
     const char *output;          /* path from output=, or NULL */
     struct kafka_writer *writer; /* NULL until started */
     GPtrArray *rows;
+    wmem_allocator_t *row_scope;
     nstime_t interval_start;
-    int64_t resume_at;        /* g_get_monotonic_time() before which there is no update */
     bool has_topic_from_path; /* a log file was named after its directory */
     bool is_inapplicable;
     char *error; /* why the report failed, or NULL; write errors are in writer->error */
@@ -98,7 +98,7 @@ struct kafka_report {
 
 /*
  * Adds a row of column_count cells, each null or of its column's type. The cells are not used after the call. Returns
- * the report's copy, which may be modified until the report is finished, or NULL if the table is streaming.
+ * the report's copy, which may be modified until it is written, or NULL if the table is streaming.
  */
 struct kafka_cell *kafka_report_add_row(struct kafka_report *report, const struct kafka_cell *row);
 

@@ -486,8 +486,9 @@ static void track_and_detect(const struct capture *capture, const struct kafka_r
 static unsigned check_findings(const struct capture *capture)
 {
     wmem_allocator_t *scope = wmem_allocator_new(WMEM_ALLOCATOR_SIMPLE);
-    (void)kafka_findings_timeline(capture->findings, scope);
-    wmem_array_t *findings = kafka_findings_report(capture->findings, scope, KAFKA_WITH_CONTENTS).findings;
+    (void)kafka_findings_timeline(capture->findings, scope, (struct kafka_findings_request){0});
+    wmem_array_t *findings =
+        kafka_findings_report(capture->findings, scope, (struct kafka_findings_request){0}).findings;
     unsigned count = wmem_array_get_count(findings);
 
     for (unsigned i = 0; i < count; i++) {

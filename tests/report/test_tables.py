@@ -332,7 +332,7 @@ def test_srt_and_stats_tree() -> None:
     (times,) = [line.split() for line in lines(capture, "kafka,srt", options) if " Produce " in line]
     assert times[2] == str(count)
     overview = lines(capture, "kafka,tree", options)
-    assert any("Overview" in line for line in overview)
+    assert any("API Versions and Errors" in line for line in overview)
     # Produce is listed once under requests and once under responses.
     assert [line.split()[1] for line in overview if line.split()[:1] == ["Produce"]] == [str(count)] * 2
     capture, options = sample("java-4.4-errors")

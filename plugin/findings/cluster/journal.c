@@ -24,12 +24,18 @@ struct group {
     const struct kafka_member_event *leave; /* likewise, the first one */
 };
 
+struct name {
+    const char *cluster_id;
+    bool is_shared; /* by several clusters, whose leaders the model cannot distinguish without topic IDs */
+};
+
 struct journal {
     wmem_allocator_t *scope;
     wmem_array_t *entries;
     struct kafka_lru *groups;
     /* A group or partition, with or without a client → the struct kafka_broker_peer * that last served it. */
     struct kafka_lru *servers;
+    struct kafka_lru *names;        /* topic name → struct name */
     struct kafka_lru *transactions; /* struct kafka_transaction → the struct kafka_client * that started it */
 };
 
@@ -40,6 +46,7 @@ static void *create(struct kafka_history *history)
     journal->scope = history->scope;
     journal->groups = kafka_lru_new(history, sizeof(struct group), KAFKA_LRU_LIMIT);
     journal->servers = kafka_lru_new_window(history, sizeof(struct kafka_broker_peer *), KAFKA_LRU_LIMIT);
+    journal->names = kafka_lru_new_totals(history->scope, sizeof(struct name));
     journal->transactions = kafka_lru_new_totals(history->scope, sizeof(struct kafka_client *));
     return journal;
 }
@@ -174,6 +181,19 @@ static void on_event(void *state, const struct kafka_event *event)
     }
 }
 
+static void track_names(const struct journal *journal, const struct kafka_decoded *metadata)
+{
+    const char *cluster_id = kafka_model_intern(metadata->history->model, kafka_contents(metadata)->cluster_id);
+
+    KAFKA_FOR_EACH_ITEM (item, metadata) {
+        if (cluster_id != NULL && item->partition->topic != NULL && !item->partition->topic->ref.is_id) {
+            struct name *name = kafka_lru_get(journal->names, &(struct kafka_key){.object = item->partition->topic});
+            *name = (struct name){cluster_id,
+                                  name->is_shared || (name->cluster_id != NULL && name->cluster_id != cluster_id)};
+        }
+    }
+}
+
 static void on_message(void *state, const struct kafka_decoded *message)
 {
     struct journal *journal = state;
@@ -185,6 +205,9 @@ static void on_message(void *state, const struct kafka_decoded *message)
                                                          .group = member->group,
                                                          .sender = message->sender,
                                                          .connection = message->connection});
+    }
+    if (!message->info.is_request && message->info.api_key == KAFKA_API_METADATA) {
+        track_names(journal, message);
     }
     for (uint32_t i = 0; i < kafka_list_count(transactions); i++) {
         const struct kafka_key key = {.object = *(struct kafka_transaction **)wmem_array_index(transactions, i)};
@@ -303,8 +326,9 @@ static const char *describe_cause(const struct kafka_finding_report *report, con
     const char *client = kafka_describe_client(report, cause->identity->client);
     const char *action = cause->is_removal ? "removed a member" : cause->is_leave ? "left" : "joined or rejoined";
 
-    /* A first join is repeated with the member ID that the coordinator returns (KIP-394), which is no news. */
-    return cause->reason != NULL && *cause->reason != '\0' && !g_str_has_prefix(cause->reason, "need to re-join with")
+    /* A first join is repeated with the member ID that the coordinator returns (KIP-394), which is not a cause. */
+    return !report->omits_contents && cause->reason != NULL && *cause->reason != '\0' &&
+                   !g_str_has_prefix(cause->reason, "need to re-join with")
                ? wmem_strdup_printf(report->scope, "%s %s (\"%s\")", client, action, cause->reason)
                : wmem_strdup_printf(report->scope, "%s %s", client, action);
 }
@@ -332,7 +356,8 @@ static struct kafka_timeline_event *list_request(struct kafka_finding_report *re
                                                  const struct kafka_member_event *request, bool has_others)
 {
     struct kafka_timeline_event *event = kafka_timeline_add(
-        report, KAFKA_TIMELINE_REBALANCE, &request->at, "group %s: %s; %s", group->id, describe_cause(report, request),
+        report, has_others ? KAFKA_TIMELINE_REBALANCE : KAFKA_TIMELINE_MEMBER_LEFT, &request->at, "group %s: %s; %s",
+        group->id, describe_cause(report, request),
         has_others ? "the capture does not show the end of the rebalance" : "the capture shows no remaining member");
 
     event->group = group;
@@ -352,8 +377,8 @@ static void list_abort(struct kafka_finding_report *report, const struct kafka_t
     struct kafka_timeline_event *event = kafka_timeline_add(
         report, KAFKA_TIMELINE_TRANSACTION_ABORTED, &end, "transaction of %s %s", transaction->history->id,
         is_complete                ? "was aborted"
-        : transaction->is_rejected ? "was to be aborted, but the request failed"
-                                   : "was to be aborted; no confirmation follows");
+        : transaction->is_rejected ? "was not aborted, because the request failed"
+                                   : "has an abort request without a response");
     event->client = client;
     event->is_unfinished = !is_complete;
     if (!transaction->is_partial && !nstime_is_unset(&transaction->duration)) {
@@ -367,7 +392,12 @@ static void list_events(const void *state, struct kafka_finding_report *report)
 
     for (uint32_t i = 0; i < kafka_list_count(journal->entries); i++) {
         const struct entry *entry = wmem_array_index(journal->entries, i);
-        if (entry->old_broker != NULL) {
+        const struct kafka_partition *partition = entry->event.partition;
+        const struct name *name =
+            partition != NULL ? kafka_lru_find(journal->names, &(struct kafka_key){.object = partition->topic}) : NULL;
+        if (name != NULL && name->is_shared) {
+            report->omitted_events++;
+        } else if (entry->old_broker != NULL) {
             list_move(report, entry);
         } else if (entry->event.kind == KAFKA_EVENT_LEADER_CHANGED) {
             list_leader_change(report, entry);

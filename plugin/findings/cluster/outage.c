@@ -292,6 +292,7 @@ static void list_outage(const struct scan *scan, const struct outage *outage)
                                "%s at %s %s", name, address, i == 0 ? "could not be reached" : "responded");
         event->broker = id;
         event->address = address;
+        event->is_unfinished = outage->attempts < MIN_ATTEMPTS; /* a middlebox may have dropped the connections */
     }
 }
 

@@ -91,6 +91,7 @@ static void *create(struct kafka_history *history)
     struct state *state = wmem_new0(history->scope, struct state);
 
     state->backlog = kafka_backlog_new(history, sizeof(struct input), process, state);
+    kafka_backlog_allow_delay(state->backlog);
     state->readers = kafka_lru_new(history, sizeof(struct reader), KAFKA_LRU_LIMIT);
     return state;
 }

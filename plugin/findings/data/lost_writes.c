@@ -265,6 +265,7 @@ static void *create(struct kafka_history *history)
     struct state *state = wmem_new0(history->scope, struct state);
 
     state->backlog = kafka_backlog_new(history, sizeof(struct input), process, state);
+    kafka_backlog_allow_delay(state->backlog);
     state->history = history;
     state->logs = kafka_lru_new(history, sizeof(struct log), KAFKA_LRU_LIMIT);
     kafka_lru_set_destructor(state->logs, free_runs);

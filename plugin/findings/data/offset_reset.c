@@ -148,6 +148,7 @@ static void *create(struct kafka_history *history)
 
     state->model = history->model;
     state->backlog = kafka_backlog_new(history, sizeof(struct input), process, state);
+    kafka_backlog_allow_delay(state->backlog);
     state->positions = kafka_lru_new(history, sizeof(struct position), KAFKA_LRU_LIMIT);
     state->commits = kafka_lru_new_window(history, sizeof(struct position), KAFKA_LRU_LIMIT);
     state->resets = kafka_lru_new(history, sizeof(struct reset), KAFKA_LRU_LIMIT);

@@ -243,7 +243,7 @@ static void add_finding(struct kafka_finding_report *report, const struct kafka_
     finding->severity = is_consumer && group->type == KAFKA_GROUP_CLASSIC && series->duration >= period / 4
                             ? KAFKA_FINDING_WARNING
                             : KAFKA_FINDING_NOTE;
-    if (series->reason != NULL) {
+    if (series->reason != NULL && !report->omits_contents) {
         kafka_finding_append(report, finding, "the last reason given was \"%s\"", series->reason);
     } else {
         kafka_finding_append(report, finding, "the coordinator's log has the reasons");

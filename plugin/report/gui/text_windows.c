@@ -149,7 +149,7 @@ static button_result on_show(funnel_text_window_t *window, void *filter)
 {
     const funnel_ops_t *gui = funnel_get_funnel_ops();
 
-    if (g_slist_find(current_windows, window) != NULL) {
+    if (current_pass == NULL && g_slist_find(current_windows, window) != NULL) {
         gui->set_filter(gui->ops_id, filter);
         gui->apply_filter(gui->ops_id);
     }

@@ -100,7 +100,7 @@ struct row {
 };
 
 struct findings {
-    struct kafka_verdict verdict;
+    struct kafka_findings_result result;
     struct kafka_finding_selection *selection; /* what passed the table's filter */
     struct kafka_watch watch;
     wmem_allocator_t *scopes[2]; /* of the latest evaluation and the one before */
@@ -135,7 +135,8 @@ static void write_paragraph(struct kafka_writer *writer, const struct kafka_cell
     g_string_append(writer->line, writer->row_count > 0 ? "\n" : "");
     if (row[COLUMN_STATUS].type != KAFKA_CELL_NULL) {
         append_cell(writer, "", &row[COLUMN_STATUS_TIME]);
-        g_string_append_printf(writer->line, " %s ", row[COLUMN_STATUS].data);
+        append_cell(writer, " ", &row[COLUMN_STATUS]);
+        g_string_append_c(writer->line, ' ');
     }
     /* The buttons of the window refer to the rank. */
     if (kafka_has_gui()) {
@@ -217,7 +218,7 @@ static struct kafka_cell *make_row(wmem_allocator_t *scope, const struct kafka_f
 
 void kafka_findings_add_filters(const struct kafka_report *findings, GPtrArray *filters, unsigned limit)
 {
-    const GArray *watched = kafka_verdict_of(findings)->findings;
+    const GArray *watched = kafka_findings_result(findings)->findings;
 
     for (unsigned i = 0; i < MIN(findings->is_part ? watched->len : findings->rows->len, limit); i++) {
         const struct kafka_cell *row =
@@ -273,7 +274,7 @@ static void count_unread(struct kafka_scan *scan, const struct kafka_examined *e
     }
 }
 
-/* Sets state->selected and the verdict's findings. The detectors must be running. */
+/* Sets state->selected and the result's findings. The detectors must be running. */
 static struct kafka_finding_report evaluate(struct kafka_report *report, const struct kafka_history *history,
                                             bool is_last)
 {
@@ -287,25 +288,25 @@ static struct kafka_finding_report evaluate(struct kafka_report *report, const s
     wmem_free_all(scope);
     state->scopes[1] = state->scopes[0];
     state->scopes[0] = scope;
-    const struct kafka_finding_report result = kafka_findings_report(
-        history->findings, scope,
-        report->options[OPTION_CONTENTS].number != 0 ? KAFKA_WITH_CONTENTS : KAFKA_WITHOUT_CONTENTS);
+    const struct kafka_finding_report detected =
+        kafka_findings_report(history->findings, scope,
+                              (struct kafka_findings_request){report->options[OPTION_CONTENTS].number == 0, !is_last});
     kafka_finding_selection_resolve(state->selection, scope);
-    state->verdict.selection = is_filtered ? state->selection : NULL;
+    state->result.selection = is_filtered ? state->selection : NULL;
     state->selected = NULL;
-    g_array_set_size(state->verdict.findings, 0);
-    for (uint32_t i = 0; i < kafka_list_count(result.findings); i++) {
-        const struct kafka_watched found = {.finding = kafka_finding_at(result.findings, i)};
+    g_array_set_size(state->result.findings, 0);
+    for (uint32_t i = 0; i < kafka_list_count(detected.findings); i++) {
+        const struct kafka_watched found = {.finding = kafka_finding_at(detected.findings, i)};
         if (!is_filtered || kafka_finding_is_selected(state->selection, found.finding)) {
             kafka_list_add(&state->selected, scope, (const void *)&found.finding, sizeof(struct kafka_finding *));
-            g_array_append_vals(state->verdict.findings, &found, report->is_live ? 0 : 1);
+            g_array_append_vals(state->result.findings, &found, report->is_live ? 0 : 1);
         }
     }
-    state->hidden = kafka_list_count(result.findings) - kafka_list_count(state->selected);
+    state->hidden = kafka_list_count(detected.findings) - kafka_list_count(state->selected);
     if (report->is_live) {
-        kafka_watch_step(&state->watch, scope, state->selected, &report->now, is_last, state->verdict.findings);
+        kafka_watch_step(&state->watch, scope, state->selected, &report->now, is_last, state->result.findings);
     }
-    return result;
+    return detected;
 }
 
 static void append_count(GString *list, uint64_t count, const char *noun, const char *plural)
@@ -354,15 +355,15 @@ static const char *describe_absence(const struct kafka_report *report, const str
     return wmem_strdup_printf(
         report->scope, "No findings%s%s%s%s", report->period != NULL && !report->is_part ? " for " : "",
         report->period != NULL && !report->is_part ? report->warnings.period : "",
-        state->hidden > 0 ? " match the filter" : "", state->verdict.gaps != NULL ? " in what could be read" : "");
+        state->hidden > 0 ? " match the filter" : "", state->result.gaps != NULL ? " in what could be read" : "");
 }
 
 static void append_absence(const struct kafka_report *report, const struct kafka_examined *examined, GString *line)
 {
     const struct findings *state = report->state;
-    const char *gaps = state->verdict.gaps;
+    const char *gaps = state->result.gaps;
 
-    g_string_append(line, state->verdict.absence);
+    g_string_append(line, state->result.absence);
     if (examined == NULL || examined->messages == 0) {
         if (report->period != NULL) {
             g_string_append_printf(line, " for %s", report->warnings.period);
@@ -394,14 +395,14 @@ static void report_absence(struct kafka_report *report, const struct kafka_exami
 /* Text output ends with these statements. Other formats have them as notes, so that their rows are all findings. */
 static void report_checks(struct kafka_report *report)
 {
-    const struct kafka_verdict *verdict = kafka_verdict_of(report);
-    const struct kafka_cell cells[] = {kafka_cell_string(verdict->passed), kafka_cell_string(verdict->not_checked)};
-    bool has_passed = verdict->passed != NULL;
+    const struct kafka_findings_result *result = kafka_findings_result(report);
+    const struct kafka_cell cells[] = {kafka_cell_string(result->passed), kafka_cell_string(result->not_checked)};
+    bool has_passed = result->passed != NULL;
 
     if (report->writer->format != &paragraph_format) {
         kafka_warn(&report->warnings, KAFKA_NOTE_PREFIX "%s%s%snot checked: %s", has_passed ? "passed: " : "",
-                   has_passed ? verdict->passed : "", has_passed ? "; " : "",
-                   verdict->not_checked != NULL ? verdict->not_checked : "nothing");
+                   has_passed ? result->passed : "", has_passed ? "; " : "",
+                   result->not_checked != NULL ? result->not_checked : "nothing");
         return;
     }
     if (report->rows->len > 0) {
@@ -476,7 +477,7 @@ static void add_largest_rows(struct kafka_report *report, GArray *array)
 static void add_findings(struct kafka_report *report)
 {
     const struct findings *state = report->state;
-    const GArray *findings = state->verdict.findings;
+    const GArray *findings = state->result.findings;
     GArray *rows = g_array_new(FALSE, FALSE, sizeof(struct row));
 
     for (unsigned i = 0; i < findings->len; i++) {
@@ -577,26 +578,26 @@ static const char *null_if_empty(const char *text)
 static void finish(struct kafka_report *report)
 {
     struct findings *state = report->state;
-    struct kafka_verdict *verdict = &state->verdict;
+    struct kafka_findings_result *result = &state->result;
     const struct kafka_history *history = kafka_report_history();
     const struct kafka_examined *examined =
         history != NULL && history->findings != NULL ? kafka_findings_examined(history->findings) : NULL;
 
     if (examined != NULL) {
-        const struct kafka_finding_report result = evaluate(report, history, true);
+        const struct kafka_finding_report detected = evaluate(report, history, true);
         count_unread(&report->scan, examined);
-        verdict->passed = null_if_empty(kafka_checks_describe_passed(&result));
-        verdict->not_checked = null_if_empty(kafka_checks_describe_limits(&result));
+        result->passed = null_if_empty(kafka_checks_describe_passed(&detected));
+        result->not_checked = null_if_empty(kafka_checks_describe_limits(&detected));
     }
-    verdict->gaps = history != NULL ? list_gaps(report, history) : NULL;
-    verdict->absence = state->selected == NULL ? describe_absence(report, examined) : NULL;
+    result->gaps = history != NULL ? list_gaps(report, history) : NULL;
+    result->absence = state->selected == NULL ? describe_absence(report, examined) : NULL;
     set_outcome(report);
     if (!kafka_wants_findings()) {
         kafka_warn(&report->warnings,
                    "findings are turned off; set \"Detect findings\" (kafka.detect_findings) to auto");
     } else if (!report->is_part) {
         add_findings(report);
-        if (verdict->absence != NULL && report->rows->len == 0) {
+        if (result->absence != NULL && report->rows->len == 0) {
             report_absence(report, examined);
         }
         if (examined != NULL && !state->is_log) {
@@ -615,11 +616,13 @@ static void init(struct kafka_report *report)
 
     kafka_request_findings();
     state->selection = kafka_finding_selection_new();
-    state->verdict.findings = g_array_new(FALSE, FALSE, sizeof(struct kafka_watched));
+    state->result.findings = g_array_new(FALSE, FALSE, sizeof(struct kafka_watched));
     for (size_t i = 0; i < array_length(state->scopes); i++) {
         state->scopes[i] = wmem_allocator_new(WMEM_ALLOCATOR_BLOCK);
     }
-    if (interval->text != NULL && kafka_has_flag('2')) {
+    if (kafka_has_gui() && (interval->text != NULL || report->options[OPTION_FAIL].text != NULL)) {
+        kafka_report_fail(report, "interval= and fail= work only in tshark");
+    } else if (interval->text != NULL && kafka_has_flag('2')) {
         kafka_report_fail(report, "interval= follows the first pass, so it does not work with -2");
     } else if (interval->text != NULL) {
         report->is_live = true;
@@ -632,15 +635,15 @@ static void clear(struct kafka_report *report)
     struct findings *state = report->state;
 
     kafka_finding_selection_free(state->selection);
-    g_array_unref(state->verdict.findings);
+    g_array_unref(state->result.findings);
     for (size_t i = 0; i < array_length(state->scopes); i++) {
         wmem_destroy_allocator(state->scopes[i]);
     }
 }
 
-const struct kafka_verdict *kafka_verdict_of(const struct kafka_report *findings)
+const struct kafka_findings_result *kafka_findings_result(const struct kafka_report *findings)
 {
-    return &((const struct findings *)findings->state)->verdict;
+    return &((const struct findings *)findings->state)->result;
 }
 
 const struct kafka_table kafka_findings_table = {

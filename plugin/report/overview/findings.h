@@ -8,12 +8,12 @@
 #include "report/table.h"
 
 /* clang-format off */
-#define KAFKA_CONTENTS_OPTION {"contents", KAFKA_OPTION_CHOICE, "Let findings quote record keys and brokers' messages", \
+#define KAFKA_CONTENTS_OPTION {"contents", KAFKA_OPTION_CHOICE, "Quote record keys, brokers' messages and clients' reasons", \
     .default_value = "yes", .choices = "no|yes"}
 /* clang-format on */
 
 /* The result of the latest update or finish. It is valid until the next one. */
-struct kafka_verdict {
+struct kafka_findings_result {
     GArray *findings; /* struct kafka_watched: those that pass the filter or, in a live report, the changes */
     const struct kafka_finding_selection *selection; /* NULL if there is no filter */
     /* Set by finish; NULL if there is nothing to state. */
@@ -23,7 +23,7 @@ struct kafka_verdict {
     const char *not_checked;
 };
 
-const struct kafka_verdict *kafka_verdict_of(const struct kafka_report *findings);
+const struct kafka_findings_result *kafka_findings_result(const struct kafka_report *findings);
 
 /*
  * Appends the evidence filters of the first `limit` findings of a finished report or part, in the order of the output.

@@ -7,6 +7,7 @@
 #include "containers/hash.h"
 #include "findings/findings.h"
 #include "findings/lru.h"
+#include "findings/network/links.h"
 #include "findings/timeline.h"
 #include "model/clusters.h"
 #include "report/inferences.h"
@@ -27,8 +28,8 @@ static const struct kafka_column columns[KAFKA_SUMMARY_COLUMNS] = {
     [KAFKA_SUMMARY_TOPIC] = {"topic", KAFKA_CELL_TOPIC, "Topic name", .text_width = NAME_WIDTH},
     [KAFKA_SUMMARY_GROUP] = {"group", KAFKA_CELL_STRING, "Group ID", .text_width = NAME_WIDTH},
     [KAFKA_SUMMARY_RACK] = {"rack", KAFKA_CELL_STRING, "Rack of a broker", .text = KAFKA_SHOW_IF_ROOM},
-    [KAFKA_SUMMARY_UNLISTED] = {"unlisted", KAFKA_CELL_BOOLEAN, "The latest Metadata no longer lists the broker",
-                                .text = KAFKA_SHOW_IF_NOTABLE},
+    [KAFKA_SUMMARY_NOT_IN_METADATA] = {"not_in_metadata", KAFKA_CELL_BOOLEAN,
+                                       "The latest Metadata no longer lists the broker", .text = KAFKA_SHOW_IF_NOTABLE},
     [KAFKA_SUMMARY_SOFTWARE] = {"software", KAFKA_CELL_STRING, "Name of the client library",
                                 .text = KAFKA_SHOW_IF_ROOM},
     [KAFKA_SUMMARY_VERSION] = {"version", KAFKA_CELL_STRING, "Version of the client library",
@@ -44,6 +45,9 @@ static const struct kafka_column columns[KAFKA_SUMMARY_COLUMNS] = {
                                .text = KAFKA_SHOW_ALWAYS},
     [KAFKA_SUMMARY_REBALANCES] = {"rebalances", KAFKA_CELL_INTEGER, "Rebalances in kafka,timeline",
                                   .text = KAFKA_SHOW_IF_NOTABLE},
+    [KAFKA_SUMMARY_ENCRYPTED] = {"encrypted", KAFKA_CELL_INTEGER,
+                                 "TLS connections that were not decrypted, if any; a filter omits them",
+                                 .text = KAFKA_SHOW_IF_NOTABLE},
     [KAFKA_SUMMARY_REQUESTS] = {"requests", KAFKA_CELL_INTEGER, "Number of requests", .text = KAFKA_SHOW_ALWAYS},
     [KAFKA_SUMMARY_REQUEST_RATE] = {"request_rate", KAFKA_CELL_RATE, "The same, averaged over the capture",
                                     .text = KAFKA_SHOW_ALWAYS},
@@ -216,9 +220,32 @@ static struct subject *get_broker(const struct kafka_report *report, int32_t id,
     subject->cells[KAFKA_SUMMARY_ADDRESS] = kafka_cell_string(address);
     subject->cells[KAFKA_SUMMARY_CLUSTER_ID] = kafka_cell_string(cluster_id);
     subject->cells[KAFKA_SUMMARY_RACK] = kafka_cell_string(listing != NULL ? listing->rack : NULL);
-    subject->cells[KAFKA_SUMMARY_UNLISTED] =
+    subject->cells[KAFKA_SUMMARY_NOT_IN_METADATA] =
         kafka_cell_if(listing != NULL, kafka_cell_boolean(listing != NULL && listing->next == NULL));
     return subject;
+}
+
+/* Their endpoints are all that is known of these clients and brokers. */
+static void collect_encrypted(const struct kafka_report *report, const struct kafka_history *history)
+{
+    const struct kafka_links links =
+        kafka_links_collect(&(struct kafka_finding_report){.scope = report->scope, .history = history});
+
+    for (const struct kafka_link *link = links.begin; link < links.end; link++) {
+        if (!link->is_encrypted) {
+            continue;
+        }
+        const struct kafka_broker *broker =
+            kafka_broker_resolve(history->model->brokers,
+                                 kafka_report_broker(&(struct kafka_broker_peer){.endpoint = link->server->sender}));
+        const struct kafka_listing *listing = kafka_clusters_find(history->model, broker->id, broker->address);
+        const struct kafka_cell client = kafka_cell_string(kafka_format_address(report->scope, &link->client->sender));
+        add(get_broker(report, broker->id, broker->address, listing), KAFKA_SUMMARY_ENCRYPTED, kafka_cell_integer(1));
+        add(get_client(report, client, (struct kafka_cell){0}), KAFKA_SUMMARY_ENCRYPTED, kafka_cell_integer(1));
+        if (listing != NULL) {
+            (void)is_first(report, NULL, listing->cluster_id, broker->id);
+        }
+    }
 }
 
 /* With a filter, only the clusters of the brokers that pass it are listed. */
@@ -344,8 +371,11 @@ static void complete_groups(const struct kafka_report *report, const struct kafk
                                             [KAFKA_GROUP_SHARE] = "share",
                                             [KAFKA_GROUP_STREAMS] = "streams"};
     const struct summary *summary = report->state;
-    const struct kafka_finding_selection *selection = kafka_verdict_of(report->parts[PART_FINDINGS])->selection;
-    wmem_array_t *events = history->findings != NULL ? kafka_findings_timeline(history->findings, report->scope) : NULL;
+    const struct kafka_finding_selection *selection = kafka_findings_result(report->parts[PART_FINDINGS])->selection;
+    wmem_array_t *events =
+        history->findings != NULL
+            ? kafka_findings_timeline(history->findings, report->scope, (struct kafka_findings_request){0}).events
+            : NULL;
 
     for (uint32_t i = 0; i < kafka_list_count(events); i++) {
         const struct kafka_timeline_event *event = kafka_timeline_at(events, i);
@@ -366,14 +396,14 @@ static void complete_groups(const struct kafka_report *report, const struct kafk
 
 static void collect_findings(const struct kafka_report *report, struct subject *capture)
 {
-    const struct kafka_verdict *verdict = kafka_verdict_of(report->parts[PART_FINDINGS]);
+    const struct kafka_findings_result *result = kafka_findings_result(report->parts[PART_FINDINGS]);
 
-    capture->cells[KAFKA_SUMMARY_SUMMARY] = kafka_cell_string(verdict->absence);
-    capture->cells[KAFKA_SUMMARY_GAPS] = kafka_cell_string(verdict->gaps);
-    capture->cells[KAFKA_SUMMARY_PASSED] = kafka_cell_string(verdict->passed);
-    capture->cells[KAFKA_SUMMARY_NOT_CHECKED] = kafka_cell_string(verdict->not_checked);
-    for (unsigned i = 0; i < verdict->findings->len; i++) {
-        const struct kafka_finding *finding = g_array_index(verdict->findings, struct kafka_watched, i).finding;
+    capture->cells[KAFKA_SUMMARY_SUMMARY] = kafka_cell_string(result->absence);
+    capture->cells[KAFKA_SUMMARY_GAPS] = kafka_cell_string(result->gaps);
+    capture->cells[KAFKA_SUMMARY_PASSED] = kafka_cell_string(result->passed);
+    capture->cells[KAFKA_SUMMARY_NOT_CHECKED] = kafka_cell_string(result->not_checked);
+    for (unsigned i = 0; i < result->findings->len; i++) {
+        const struct kafka_finding *finding = g_array_index(result->findings, struct kafka_watched, i).finding;
         const struct kafka_evidence *evidence = &finding->evidence;
         struct kafka_cell *cells = get_subject(report, FINDING, (struct kafka_key){.number = i})->cells;
         cells[KAFKA_SUMMARY_BROKER] = kafka_cell_nonnegative(finding->broker);
@@ -425,7 +455,7 @@ static int compare_subjects(const void *one, const void *other)
 {
     const struct kafka_cell *a = (*(struct subject *const *)one)->cells;
     const struct kafka_cell *b = (*(struct subject *const *)other)->cells;
-    int order = compare_counts(a[KAFKA_SUMMARY_UNLISTED].integer, b[KAFKA_SUMMARY_UNLISTED].integer);
+    int order = compare_counts(a[KAFKA_SUMMARY_NOT_IN_METADATA].integer, b[KAFKA_SUMMARY_NOT_IN_METADATA].integer);
 
     order = order != 0 ? order : compare_counts(a[KAFKA_SUMMARY_END_LAG].integer, b[KAFKA_SUMMARY_END_LAG].integer);
     order = order != 0
@@ -467,6 +497,9 @@ static void finish(struct kafka_report *report)
     int64_t duration = set_period(report, history, capture);
 
     add_traffic(capture, &(struct traffic){0});
+    if (history != NULL && report->arguments.filter == NULL) {
+        collect_encrypted(report, history);
+    }
     if (history != NULL) {
         collect_brokers(report, history->model, capture);
         collect_clients(report);

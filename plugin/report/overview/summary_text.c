@@ -19,12 +19,16 @@
 /* Ends a list of columns. */
 #define END KAFKA_SUMMARY_COLUMNS
 
-static const int broker_columns[] = {KAFKA_SUMMARY_BROKER,   KAFKA_SUMMARY_ADDRESS,      KAFKA_SUMMARY_RACK,
-                                     KAFKA_SUMMARY_REQUESTS, KAFKA_SUMMARY_REQUEST_RATE, KAFKA_SUMMARY_ERRORS,
-                                     KAFKA_SUMMARY_UNLISTED, KAFKA_SUMMARY_CLUSTER_ID,   END};
-static const int client_columns[] = {KAFKA_SUMMARY_CLIENT_ID, KAFKA_SUMMARY_ADDRESS,      KAFKA_SUMMARY_REQUEST_RATE,
-                                     KAFKA_SUMMARY_ERRORS,    KAFKA_SUMMARY_PRODUCE_RATE, KAFKA_SUMMARY_CONSUME_RATE,
-                                     KAFKA_SUMMARY_SOFTWARE,  KAFKA_SUMMARY_VERSION,      END};
+static const int broker_columns[] = {KAFKA_SUMMARY_BROKER,       KAFKA_SUMMARY_ADDRESS,
+                                     KAFKA_SUMMARY_RACK,         KAFKA_SUMMARY_REQUESTS,
+                                     KAFKA_SUMMARY_REQUEST_RATE, KAFKA_SUMMARY_ERRORS,
+                                     KAFKA_SUMMARY_ENCRYPTED,    KAFKA_SUMMARY_NOT_IN_METADATA,
+                                     KAFKA_SUMMARY_CLUSTER_ID,   END};
+static const int client_columns[] = {KAFKA_SUMMARY_CLIENT_ID,    KAFKA_SUMMARY_ADDRESS,
+                                     KAFKA_SUMMARY_REQUEST_RATE, KAFKA_SUMMARY_ERRORS,
+                                     KAFKA_SUMMARY_ENCRYPTED,    KAFKA_SUMMARY_PRODUCE_RATE,
+                                     KAFKA_SUMMARY_CONSUME_RATE, KAFKA_SUMMARY_SOFTWARE,
+                                     KAFKA_SUMMARY_VERSION,      END};
 static const int topic_columns[] = {
     KAFKA_SUMMARY_TOPIC,        KAFKA_SUMMARY_PARTITIONS,   KAFKA_SUMMARY_PRODUCED,
     KAFKA_SUMMARY_PRODUCE_RATE, KAFKA_SUMMARY_FAILED,       KAFKA_SUMMARY_UNACKNOWLEDGED,

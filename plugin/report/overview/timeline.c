@@ -60,13 +60,20 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
 };
 
 static const char *const event_names[KAFKA_TIMELINE_KINDS] = {
-    [KAFKA_TIMELINE_BROKER_LOST] = "broker-lost",       [KAFKA_TIMELINE_BROKER_BACK] = "broker-back",
-    [KAFKA_TIMELINE_LEADER_CHANGED] = "leader-changed", [KAFKA_TIMELINE_ISR_SHRUNK] = "isr-shrunk",
-    [KAFKA_TIMELINE_ISR_EXPANDED] = "isr-expanded",     [KAFKA_TIMELINE_COORDINATOR_MOVED] = "coordinator-moved",
-    [KAFKA_TIMELINE_REBALANCE] = "rebalance",           [KAFKA_TIMELINE_TRANSACTION_ABORTED] = "transaction-aborted",
+    [KAFKA_TIMELINE_BROKER_LOST] = "broker-lost",
+    [KAFKA_TIMELINE_BROKER_BACK] = "broker-back",
+    [KAFKA_TIMELINE_LEADER_CHANGED] = "leader-changed",
+    [KAFKA_TIMELINE_ISR_SHRUNK] = "isr-shrunk",
+    [KAFKA_TIMELINE_ISR_EXPANDED] = "isr-expanded",
+    [KAFKA_TIMELINE_COORDINATOR_MOVED] = "coordinator-moved",
+    [KAFKA_TIMELINE_REBALANCE] = "rebalance",
+    [KAFKA_TIMELINE_MEMBER_LEFT] = "member-left",
+    [KAFKA_TIMELINE_TRANSACTION_ABORTED] = "transaction-aborted",
 };
 
-static const struct kafka_option options[] = {KAFKA_CONTENTS_OPTION};
+enum { OPTION_CONTENTS };
+
+static const struct kafka_option options[] = {[OPTION_CONTENTS] = KAFKA_CONTENTS_OPTION};
 
 enum { PART_FINDINGS, PART_CHANGES };
 
@@ -78,6 +85,7 @@ struct timeline {
     wmem_map_t *unpaired; /* description of a change → number of its direct requests minus that of its forwarded ones */
     unsigned changes;     /* number of that part's rows that have been added */
     uint64_t hidden;      /* events, by the filter */
+    uint64_t omitted;     /* events, by the journal */
 };
 
 static void add_row(struct kafka_report *report, struct kafka_cell *row)
@@ -146,18 +154,18 @@ static GHashTable *new_counts(void)
     return g_hash_table_new_full(kafka_int64_hash, g_int64_equal, g_free, NULL);
 }
 
-/* In text, partitions that change alike share a row. */
-static void add_events(struct kafka_report *report, wmem_allocator_t *scope, wmem_array_t *events, bool is_last)
+/* In text, partitions with the same change share a row. */
+static void add_events(struct kafka_report *report, wmem_allocator_t *scope, wmem_array_t *events)
 {
     struct timeline *timeline = report->state;
-    const struct kafka_finding_selection *selection = kafka_verdict_of(report->parts[PART_FINDINGS])->selection;
+    const struct kafka_finding_selection *selection = kafka_findings_result(report->parts[PART_FINDINGS])->selection;
     wmem_map_t *by_change = wmem_map_new(scope, kafka_str_hash, g_str_equal);
     GPtrArray *bundles = g_ptr_array_new();
     GHashTable *seen = new_counts();
 
     for (uint32_t i = 0; i < kafka_list_count(events); i++) {
         const struct kafka_timeline_event *event = kafka_timeline_at(events, i);
-        if ((event->is_unfinished && !is_last) || !is_new(timeline, seen, event)) {
+        if (!is_new(timeline, seen, event)) {
             continue;
         }
         if (selection != NULL && !kafka_frame_is_selected(selection, event->at.frame)) {
@@ -229,10 +237,13 @@ static void add_change(struct kafka_report *report, const struct kafka_cell *cha
     g_string_free(text, TRUE);
 }
 
-static void add_finding_row(struct kafka_report *report, const struct kafka_finding *finding, bool is_end,
+static void add_finding_row(struct kafka_report *report, const struct kafka_watched *watched, bool is_end,
                             const char *description)
 {
-    const struct kafka_frame_time *at = is_end ? &finding->evidence.last : &finding->evidence.first;
+    const struct kafka_finding *finding = watched->finding;
+    /* In a live report, a finding starts again when it recurs or becomes more severe. */
+    const struct kafka_frame_time *at =
+        is_end || watched->is_known ? &finding->evidence.last : &finding->evidence.first;
     const char *severity = kafka_finding_severity_name(finding->severity);
     const char *kind = kafka_finding_types[finding->kind].name;
     char *text =
@@ -263,16 +274,17 @@ static void add_finding(struct kafka_report *report, const struct kafka_watched 
     const struct kafka_finding *finding = watched->finding;
     bool is_start = watched->status == KAFKA_WATCH_NONE || watched->status == KAFKA_WATCH_NEW;
     int64_t aftermath = kafka_time_between(&finding->evidence.last.time, &kafka_report_history()->tcp->last_time);
+    const char *uncertain_end = kafka_report_ends_with_reset(report)
+                                    ? "last evidence before a state reset (-M)"
+                                    : "last evidence; it may continue after the capture";
 
     if (is_start) {
-        add_finding_row(report, finding, false, finding->summary);
+        add_finding_row(report, watched, false, finding->summary);
     }
     if (watched->status == KAFKA_WATCH_WITHDRAWN) {
-        add_finding_row(report, finding, true, "withdrawn, because later packets do not support it");
+        add_finding_row(report, watched, true, "withdrawn, because later packets do not support it");
     } else if ((!is_start || is_last) && kafka_evidence_duration(&finding->evidence) > 0) {
-        add_finding_row(report, finding, true,
-                        aftermath < MIN_AFTERMATH ? "last evidence; it may continue after the capture"
-                                                  : "last evidence");
+        add_finding_row(report, watched, true, aftermath < MIN_AFTERMATH ? uncertain_end : "last evidence");
     }
 }
 
@@ -290,14 +302,17 @@ static void add_rows(struct kafka_report *report, bool is_last)
     struct timeline *timeline = report->state;
     const struct kafka_history *history = kafka_report_history();
     const GPtrArray *changes = report->parts[PART_CHANGES]->rows;
-    const GArray *findings = kafka_verdict_of(report->parts[PART_FINDINGS])->findings;
+    const GArray *findings = kafka_findings_result(report->parts[PART_FINDINGS])->findings;
 
     for (; timeline->changes < changes->len; timeline->changes++) {
         add_change(report, changes->pdata[timeline->changes]);
     }
     if (history != NULL && history->findings != NULL) {
         wmem_allocator_t *scope = wmem_allocator_new(WMEM_ALLOCATOR_BLOCK);
-        add_events(report, scope, kafka_findings_timeline(history->findings, scope), is_last);
+        const struct kafka_findings_request request = {report->options[OPTION_CONTENTS].number == 0, !is_last};
+        const struct kafka_finding_report journal = kafka_findings_timeline(history->findings, scope, request);
+        add_events(report, scope, journal.events);
+        timeline->omitted = journal.omitted_events;
         wmem_destroy_allocator(scope);
     }
     for (unsigned i = 0; i < findings->len; i++) {
@@ -316,6 +331,13 @@ static void finish(struct kafka_report *report)
     const struct timeline *timeline = report->state;
 
     add_rows(report, true);
+    if (timeline->omitted > 0) {
+        kafka_warn(
+            &report->warnings,
+            "omitted %" PRIu64
+            " apparent leader or ISR change%s of topics that exist in several clusters; capture one cluster at a time",
+            timeline->omitted, timeline->omitted == 1 ? "" : "s");
+    }
     if (timeline->hidden > 0) {
         kafka_warn(&report->warnings, KAFKA_NOTE_PREFIX "the filter hides %" PRIu64 " event%s", timeline->hidden,
                    timeline->hidden == 1 ? "" : "s");

@@ -11,46 +11,71 @@ struct entry {
     const struct kafka_finding *finding;
     enum kafka_watch_status status; /* the latest one that was reported */
     nstime_t changed;
-    bool is_matched; /* by a finding of the next step */
+    /* For the next step: */
+    bool is_matched;
+    struct entry *next; /* with the same key */
 };
 
-struct step {
-    struct kafka_watch before;
-    struct kafka_watch after;
-    wmem_allocator_t *scope;
-    wmem_map_t *counts; /* kind and subject → number of findings */
-    const nstime_t *now;
-    bool is_last;
-    GArray *changes;
+/* A finding of the current step. */
+struct candidate {
+    const struct kafka_finding *finding;
+    const struct entry *old; /* NULL unless it has been matched */
+    bool is_symptom;
 };
+
+/* A growing finding can change its subject, and one with a sliding window its first evidence. */
+enum { BY_START = 1, BY_SUBJECT = 2 };
 
 static const char *or_empty(const char *text)
 {
     return text != NULL ? text : "";
 }
 
-/* The evidence and the summary change as a finding grows, so it is identified by its kind, subject and position. */
-static const char *identify(const struct step *step, const struct kafka_finding *finding)
+static char *identify(wmem_allocator_t *scope, const struct kafka_finding *finding, unsigned criteria)
 {
-    char *subject = wmem_strdup_printf(
-        step->scope, "%d %d %s\n%s\n%s\n%s", finding->kind, finding->error, or_empty(finding->address),
-        or_empty(finding->group), finding->address == NULL ? or_empty(finding->topic) : "",
-        finding->address == NULL && finding->group == NULL ? or_empty(finding->client_id) : "");
-    unsigned position = GPOINTER_TO_UINT(wmem_map_lookup(step->counts, subject));
+    uint32_t start = (criteria & BY_START) != 0 ? finding->evidence.first.frame : 0;
 
-    wmem_map_insert(step->counts, subject, GUINT_TO_POINTER(position + 1));
-    return wmem_strdup_printf(step->scope, "%u %s", position, subject);
+    if ((criteria & BY_SUBJECT) == 0) {
+        return wmem_strdup_printf(scope, "%d %u", finding->kind, start);
+    }
+    return wmem_strdup_printf(scope, "%d %u %d %s\n%s\n%s\n%s", finding->kind, start, finding->error,
+                              or_empty(finding->address), or_empty(finding->group),
+                              finding->address == NULL ? or_empty(finding->topic) : "",
+                              finding->address == NULL && finding->group == NULL ? or_empty(finding->client_id) : "");
+}
+
+/* Pairs the remaining entries with the remaining candidates that agree in `criteria`, in order. */
+static void match(wmem_allocator_t *scope, wmem_array_t *entries, wmem_array_t *candidates, unsigned criteria)
+{
+    wmem_map_t *unmatched = wmem_map_new(scope, kafka_str_hash, g_str_equal);
+
+    for (uint32_t i = kafka_list_count(entries); i-- > 0;) {
+        struct entry *entry = wmem_array_index(entries, i);
+        if (!entry->is_matched) {
+            entry->next = wmem_map_insert(unmatched, identify(scope, entry->finding, criteria), entry);
+        }
+    }
+    for (uint32_t i = 0; i < kafka_list_count(candidates); i++) {
+        struct candidate *candidate = wmem_array_index(candidates, i);
+        const char *key = candidate->old == NULL ? identify(scope, candidate->finding, criteria) : NULL;
+        struct entry *entry = key != NULL ? wmem_map_lookup(unmatched, key) : NULL;
+        if (entry != NULL) {
+            entry->is_matched = true;
+            candidate->old = entry;
+            wmem_map_insert(unmatched, key, entry->next);
+        }
+    }
 }
 
 /* Returns the status to report, if any. `entry` describes the finding as of the previous step. */
-static enum kafka_watch_status advance(const struct step *step, struct entry *entry,
-                                       const struct kafka_finding *finding)
+static enum kafka_watch_status advance(struct entry *entry, const struct kafka_finding *finding, const nstime_t *now,
+                                       bool is_last)
 {
     const struct kafka_finding *old = entry->finding;
     bool has_grown = finding->evidence.last.frame > old->evidence.last.frame;
 
     if (has_grown || strcmp(finding->summary, old->summary) != 0) {
-        entry->changed = *step->now;
+        entry->changed = *now;
     }
     if (finding->severity < old->severity || (entry->status == KAFKA_WATCH_ENDED && has_grown)) {
         return KAFKA_WATCH_NEW;
@@ -58,59 +83,58 @@ static enum kafka_watch_status advance(const struct step *step, struct entry *en
     if (entry->status != KAFKA_WATCH_NEW) {
         return KAFKA_WATCH_NONE;
     }
-    if (kafka_time_between(&entry->changed, step->now) >= MIN_QUIET) {
+    if (kafka_time_between(&entry->changed, now) >= MIN_QUIET) {
         return KAFKA_WATCH_ENDED;
     }
-    return step->is_last ? KAFKA_WATCH_ONGOING : KAFKA_WATCH_NONE;
+    return is_last ? KAFKA_WATCH_ONGOING : KAFKA_WATCH_NONE;
 }
 
-/* A symptom is followed only if it was reported before its cause was known. */
-static void compare(struct step *step, const struct kafka_finding *finding, bool is_symptom)
+static wmem_array_t *list_candidates(wmem_allocator_t *scope, wmem_array_t *findings)
 {
-    const char *key = identify(step, finding);
-    struct entry *old = step->before.entries != NULL ? wmem_map_lookup(step->before.entries, key) : NULL;
+    wmem_array_t *candidates = NULL;
 
-    if (old == NULL && is_symptom) {
-        return;
+    for (uint32_t i = 0; i < kafka_list_count(findings); i++) {
+        const struct kafka_finding *finding = kafka_finding_at(findings, i);
+        kafka_list_add(&candidates, scope, &(struct candidate){.finding = finding}, sizeof(struct candidate));
+        for (uint32_t j = 0; j < kafka_list_count(finding->symptoms); j++) {
+            const struct candidate symptom = {kafka_finding_at(finding->symptoms, j), .is_symptom = true};
+            kafka_list_add(&candidates, scope, &symptom, sizeof symptom);
+        }
     }
-    struct entry *entry =
-        wmem_memdup(step->scope, old != NULL ? old : &(struct entry){.changed = *step->now}, sizeof *entry);
-    const struct kafka_watched change = {finding, old != NULL ? advance(step, entry, finding) : KAFKA_WATCH_NEW};
-    if (old != NULL) {
-        old->is_matched = true;
-    }
-    if (change.status != KAFKA_WATCH_NONE) {
-        entry->status = change.status;
-        g_array_append_val(step->changes, change);
-    }
-    entry->finding = finding;
-    wmem_map_insert(step->after.entries, key, entry);
-    kafka_list_add(&step->after.order, step->scope, (const void *)&entry, sizeof(struct entry *));
+    return candidates;
 }
 
 void kafka_watch_step(struct kafka_watch *watch, wmem_allocator_t *scope, wmem_array_t *findings, const nstime_t *now,
                       bool is_last, GArray *changes)
 {
-    struct step step = {*watch, {.entries = wmem_map_new(scope, kafka_str_hash, g_str_equal)},
-                        scope,  wmem_map_new(scope, kafka_str_hash, g_str_equal),
-                        now,    is_last,
-                        changes};
+    wmem_array_t *before = g_steal_pointer(&watch->entries);
+    wmem_array_t *candidates = list_candidates(scope, findings);
 
-    for (uint32_t i = 0; i < kafka_list_count(findings); i++) {
-        const struct kafka_finding *finding = kafka_finding_at(findings, i);
-        compare(&step, finding, false);
-        for (uint32_t j = 0; j < kafka_list_count(finding->symptoms); j++) {
-            compare(&step, kafka_finding_at(finding->symptoms, j), true);
-        }
+    match(scope, before, candidates, BY_START | BY_SUBJECT);
+    match(scope, before, candidates, BY_START);
+    match(scope, before, candidates, BY_SUBJECT);
+    for (uint32_t i = 0; i < kafka_list_count(before); i++) {
+        const struct entry *old = wmem_array_index(before, i);
+        const struct kafka_watched change = {old->finding, KAFKA_WATCH_WITHDRAWN, true};
+        g_array_append_vals(changes, &change, old->is_matched ? 0 : 1);
     }
-    for (uint32_t i = 0; i < kafka_list_count(watch->order); i++) {
-        const struct entry *old = *(struct entry **)wmem_array_index(watch->order, i);
-        const struct kafka_watched change = {old->finding, KAFKA_WATCH_WITHDRAWN};
-        if (!old->is_matched) {
+    for (uint32_t i = 0; i < kafka_list_count(candidates); i++) {
+        const struct candidate *candidate = wmem_array_index(candidates, i);
+        struct entry entry = candidate->old != NULL ? *candidate->old : (struct entry){.changed = *now};
+        struct kafka_watched change = {candidate->finding, KAFKA_WATCH_NEW, candidate->old != NULL};
+        if (change.is_known) {
+            change.status = advance(&entry, change.finding, now, is_last);
+        } else if (candidate->is_symptom) {
+            continue; /* a symptom is followed only if it was reported before its cause was known */
+        }
+        if (change.status != KAFKA_WATCH_NONE) {
+            entry.status = change.status;
             g_array_append_val(changes, change);
         }
+        entry.finding = change.finding;
+        entry.is_matched = false;
+        kafka_list_add(&watch->entries, scope, &entry, sizeof entry);
     }
-    *watch = step.after;
 }
 
 const char *kafka_watch_status_name(enum kafka_watch_status status)

@@ -16,12 +16,12 @@ enum kafka_watch_status {
 struct kafka_watched {
     const struct kafka_finding *finding;
     enum kafka_watch_status status;
+    bool is_known; /* an earlier step has reported it */
 };
 
 /* The findings of one step. Must be zero-initialized. */
 struct kafka_watch {
-    wmem_map_t *entries;
-    wmem_array_t *order;
+    wmem_array_t *entries;
 };
 
 /*

@@ -11,6 +11,9 @@
 #include "history/exchange_state.h"
 #include "report/tables/resources.h"
 
+/* Microseconds within which a consumer that has committed is expected to fetch. */
+#define FETCH_WAIT 5000000
+
 enum {
     COLUMN_FRAME,
     COLUMN_TIME,
@@ -57,6 +60,7 @@ struct changes {
     GPtrArray *all;        /* struct change */
     GHashTable *pending;   /* struct kafka_exchange → struct change */
     GHashTable *consumers; /* set of the struct kafka_client that fetch */
+    GQueue commits;        /* in a live report: the answered struct change whose client may yet fetch */
     uint64_t undecided;    /* see is_undecided() */
 };
 
@@ -243,7 +247,9 @@ static void on_response(struct kafka_report *report, const struct kafka_tapped *
         set_result(change, message);
         g_hash_table_remove(changes->pending, message->pdu->exchange);
     }
-    if (change != NULL && report->is_live) {
+    if (change != NULL && report->is_live && change->committer != NULL) {
+        g_queue_push_tail(&changes->commits, change);
+    } else if (change != NULL && report->is_live) {
         add_row(report, change);
     }
     for (uint32_t i = 0; i < kafka_list_count(created); i++) {
@@ -263,6 +269,17 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
         on_request(report, message);
     } else if (message->pdu->kind == KAFKA_PDU_RESPONSE) {
         on_response(report, message);
+    }
+}
+
+static void update(struct kafka_report *report)
+{
+    struct changes *changes = report->state;
+    int64_t now = kafka_cell_time(&report->now).integer;
+
+    while (changes->commits.head != NULL &&
+           now - ((struct change *)changes->commits.head->data)->row[COLUMN_TIME].integer >= FETCH_WAIT) {
+        add_row(report, g_queue_pop_head(&changes->commits));
     }
 }
 
@@ -311,6 +328,7 @@ static void clear(struct kafka_report *report)
 {
     struct changes *changes = report->state;
 
+    g_queue_clear(&changes->commits);
     g_ptr_array_unref(changes->all);
     g_hash_table_destroy(changes->pending);
     g_hash_table_destroy(changes->consumers);
@@ -325,6 +343,7 @@ const struct kafka_table kafka_changes_table = {
     .state_size = sizeof(struct changes),
     .init = init,
     .on_message = on_message,
+    .update = update,
     .finish = finish,
     .clear = clear,
 };

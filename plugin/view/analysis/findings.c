@@ -130,7 +130,8 @@ static void refresh_marks(void)
     clear_marks();
     marks.scope = wmem_allocator_new(WMEM_ALLOCATOR_BLOCK);
     marks.by_frame = wmem_map_new(marks.scope, kafka_direct_hash, g_direct_equal);
-    wmem_array_t *findings = kafka_findings_report(kafka_capture->findings, marks.scope, KAFKA_WITH_CONTENTS).findings;
+    wmem_array_t *findings =
+        kafka_findings_report(kafka_capture->findings, marks.scope, (struct kafka_findings_request){0}).findings;
     for (uint32_t i = 0; i < kafka_list_count(findings); i++) {
         mark_frames(kafka_finding_at(findings, i));
     }

@@ -12,6 +12,7 @@ import pytest
 
 from tests.common.cases import case
 from tests.common.manifest import capture
+from tests.common.messages import PRODUCE
 from tests.common.tables import TABLES, pick, run_table, table, z_option
 from tests.common.traffic import Client, Traffic
 from tests.common.tshark import Tshark
@@ -88,6 +89,42 @@ def test_interval_ends_with_the_findings_of_the_whole_capture(name: str) -> None
     kinds = {row["kind"] for row in final}
     symptoms = {symptom.partition(":")[0] for row in final for symptom in row["symptoms"]}
     assert {kind for kind, status in last.items() if status != "withdrawn"} - (symptoms - kinds) == kinds != set()
+
+
+@pytest.mark.parametrize("name", ["tls-client-certificate-expired", "poll-timeout", "mtu-black-hole"])
+def test_growing_finding_is_not_withdrawn(name: str) -> None:
+    (final,) = table(case(f"drills/{name}"), "findings", check_stderr=False)
+    rows = table(case(f"drills/{name}"), "findings,interval=1", check_stderr=False)
+    statuses = {row["status"] for row in rows if row["kind"] == final["kind"]}
+    assert "new" in statuses and "withdrawn" not in statuses
+
+
+def test_transaction_that_commits_after_all_is_withdrawn() -> None:
+    tshark = Tshark(extra_env=(("WIRESHARK_DEBUG_WMEM_OVERRIDE", "strict"),))  # no zeros follow an allocation
+    text = tshark.read(
+        case("drills/healthy-long-transactions"), ["-q", "-z", "kafka,findings,interval=2"], check_stderr=False
+    ).text
+    assert set(re.findall(r"^\S+Z (.*) note: open-transaction", text, re.M)) == {"new", "withdrawn"}
+
+
+def test_interval_waits_for_a_name_that_links_two_producers(scratch: Path) -> None:
+    traffic = Traffic()
+    for client in Client(traffic, by_id=[PRODUCE]), Client(traffic, broker=2):
+        for offset in range(100, 110):
+            client.produce(traffic.batch(), offset)
+            traffic.wait(500)
+    client.metadata([1, 2], [[2, 1]], has_id=True)
+    assert status(traffic.write(scratch / "late.pcap"), "-z", "kafka,findings,interval=1,fail=error") == 20
+
+
+def test_streaming_invents_no_event(scratch: Path) -> None:
+    client = Client(Traffic(), member="")
+    client.commit(5)
+    client.traffic.wait(2000)
+    client.fetch(5)
+    assert table(client.traffic.write(scratch / "manual.pcap"), "changes", ["-l"]) == []
+    rows = table(case("drills/nat-drops-idle-connections"), "timeline", ["-l"], check_stderr=False)
+    assert rows and not any(row["event"].startswith("broker") for row in rows)
 
 
 def test_interval_needs_one_pass() -> None:

@@ -61,7 +61,7 @@ def test_clusters_with_equal_broker_ids(scratch: Path) -> None:
     west.metadata({1: "10.0.1.5"}, cluster_id="west")
     rows = table(traffic.write(scratch / "clusters.pcap"), "summary")
     assert sorted(section(rows, "cluster", "cluster_id", "brokers")) == [("east", 3), ("west", 1)]
-    assert section(rows, "broker", "cluster_id", "broker", "address", "rack", "requests", "unlisted") == [
+    assert section(rows, "broker", "cluster_id", "broker", "address", "rack", "requests", "not_in_metadata") == [
         ("east", 3, "east-3:9092", "r3", 0, True),
         ("east", 1, "10.0.1.1:9092", "r1", 2, False),
         ("west", 1, "10.0.1.5:9092", "r1", 1, False),
@@ -89,3 +89,7 @@ def test_encrypted_capture_does_not_look_healthy() -> None:
     text = run_table(case("drills/healthy-tls-long-polls"), "summary", output_format="text", check_stderr=False).text
     assert "encrypted connection" in text and "No Kafka messages could be read" in text
     assert "No findings" not in text and "no gaps" not in text
+    rows = table(case("drills/healthy-tls-rolling-restart"), "summary", check_stderr=False)
+    brokers, clients = (section(rows, name, "encrypted", "requests") for name in ("broker", "client"))
+    assert len(brokers) == 3 and {requests for _, requests in brokers + clients} == {None}
+    assert sum(count for count, _ in brokers) == sum(count for count, _ in clients) == 15

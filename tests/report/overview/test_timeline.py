@@ -9,8 +9,8 @@ import pytest
 from tests.common.cases import case
 from tests.common.manifest import capture
 from tests.common.marks import PASSES
-from tests.common.tables import pick, run_table, table
-from tests.common.traffic import Client, Traffic
+from tests.common.tables import pick, run_table, table, table_with_warnings
+from tests.common.traffic import Client, Topic, Traffic
 
 
 def events(path: Path, *kinds: str, options: tuple[str, ...] = ()) -> list[dict]:
@@ -106,6 +106,16 @@ def test_equal_group_names_in_two_clusters_are_no_move(scratch: Path) -> None:
     assert events(traffic.write(scratch / "clusters.pcap"), "coordinator") == []
 
 
+@pytest.mark.parametrize("has_id", [False, True])
+def test_equal_topic_names_in_two_clusters_are_no_change(scratch: Path, has_id: bool) -> None:
+    traffic = Traffic()
+    east, west = Client(traffic, "east", 1), Client(traffic, "west", 2, topic=Topic("orders", 1))
+    for client in (east, west) * 3:
+        client.metadata([client.broker], [[client.broker]], client.name, has_id)
+    rows, warnings = table_with_warnings(traffic.write(scratch / "clusters.pcap"), "timeline")
+    assert rows == [] and any("several clusters" in line for line in warnings) != has_id
+
+
 def test_orderly_restart() -> None:
     rows = events(case("drills/healthy-broker-restart"), "broker", "coordinator", "finding")
     assert [pick(row, "event", "broker") for row in rows] == [
@@ -137,7 +147,7 @@ def test_rebalances_agree_with_the_groups_table() -> None:
 
 
 def test_only_member_leaves_with_its_reason() -> None:
-    texts = [row["description"] for row in events(case("drills/poll-timeout"), "rebalance")]
+    texts = [row["description"] for row in events(case("drills/poll-timeout"), "rebalance", "member-left")]
     assert ['left ("consumer poll timeout has expired.")' in text for text in texts] == [True, False, True, False]
 
 
@@ -165,7 +175,7 @@ def test_filter_counts_what_it_hides() -> None:
     path = case("incidents/healthy-rolling-restart")
     result = run_table(path, 'timeline,kafka.group == "analytics"')
     assert result.text.count("\n") == result.text.count('"group":"analytics"') == 2
-    hidden = len(events(path, "rebalance", "transaction")) - 2
+    hidden = len(events(path, "rebalance", "member", "transaction")) - 2
     assert f"the filter hides {hidden} events" in result.stderr
 
 
@@ -184,6 +194,8 @@ def test_contents_can_be_withheld(scratch: Path, name: str) -> None:
         if number % 100 == 0:
             client.produce(client.traffic.batch(), number // 100, partition=[1, 2, 3])
         client.traffic.wait(20)
+    client.join()
+    client.leave("failed on secret-key")
     client.produce(client.traffic.batch(), error=87, message="secret-value is invalid")
     path = client.traffic.write(scratch / "contents.pcap")
     full, masked = (run_table(path, name + option).text for option in ("", ",contents=no"))

@@ -96,7 +96,7 @@ static inline const struct kafka_finding *rig_expect(const struct rig *rig, unsi
     struct kafka_finding_report report = {
         .scope = scope, .history = rig->history, .findings = wmem_array_new(scope, sizeof(void *))};
 
-    kafka_backlogs_flush(rig->history);
+    kafka_backlogs_flush(rig->history, false);
     rig->detector->report(rig->state, &report);
     assert_int_equal(wmem_array_get_count(report.findings), count);
     return count > 0 ? kafka_finding_at(report.findings, 0) : NULL;

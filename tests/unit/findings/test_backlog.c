@@ -28,7 +28,7 @@ static void test_inputs_are_delayed_in_order(void **state)
             kafka_backlog_add(backlog, &(struct input){.number = added});
         }
         assert_int_equal(processed, MAX(flushed, added - KAFKA_BACKLOG_SIZE));
-        kafka_backlogs_flush(history);
+        kafka_backlogs_flush(history, false);
         assert_int_equal(processed, added);
     }
 }
