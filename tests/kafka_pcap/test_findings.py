@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-from kafka_pcap import workers
+from kafka_pcap import timeline, workers
 from kafka_pcap.captures import Span, index
 from kafka_pcap.chunks import WINDOW_OVERLAP, Chunk, plan_windows
 from kafka_pcap.cli import main
@@ -25,7 +25,7 @@ from tests.common.messages import METADATA, compact, compact_array, int16, int32
 from tests.common.pcap_reader import frames
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.tables import run_table, table_with_warnings
-from tests.common.tshark import scratch_dir
+from tests.common.tshark import REPO, scratch_dir
 
 pytestmark = pytest.mark.usefixtures("installed")
 
@@ -36,10 +36,10 @@ def drill(name: str, folder: Path, target: str = "") -> Path:
     return path.resolve()
 
 
-def in_windows(path: Path) -> list[str]:
-    """Returns the options for two chunks and three windows."""
+def in_windows(path: Path, percent: int = 45) -> list[str]:
+    """Returns the options for two chunks, and for windows of this size. By default, there are three."""
     cost = sum(span.cost for span in index(path, path.parent, 1 << 30, 1 << 20).spans) >> 10
-    return [f"--chunk-size={cost * 6 // 10}K", f"--overlap={cost // 10}K", f"--window-size={cost * 45 // 100}K"]
+    return [f"--chunk-size={cost * 6 // 10}K", f"--overlap={cost // 10}K", f"--window-size={cost * percent // 100}K"]
 
 
 def ingest(*arguments: str | Path, out: Path | None = None, status: int = 0) -> Path:
@@ -124,6 +124,50 @@ def test_events_are_listed_once(scratch, name, event) -> None:
     out = ingest(path, other, *in_windows(path))
     assert expected
     assert [row["frame"] for row in rows(out, f"FROM timeline WHERE event = '{event}'")] == expected
+
+
+def test_a_reported_and_an_inferred_leader_change_are_one_event(scratch) -> None:
+    """A window or capture that starts after the first Metadata response has to infer the change, a few frames later."""
+    path, late = drill("healthy-maintenance-at-client", scratch), scratch_dir() / "late.pcapng"
+    subprocess.run(["editcap", path, late, "1-1200"], check=True)
+    expected, inferred = (
+        [row["description"] for row in plugin_rows(each, "timeline") if row["event"] == "leader-changed"]
+        for each in (path, late)
+    )
+    assert inferred and set(inferred).isdisjoint(expected)
+    for arguments in [late], in_windows(path, 80):
+        found = rows(ingest(path, *arguments), "FROM timeline WHERE event = 'leader-changed'")
+        assert [row["description"] for row in found] == expected
+
+
+def test_the_end_of_a_window_is_not_the_end_of_the_capture(scratch) -> None:
+    """The second window ends during a rebalance, whose end is in the third."""
+    path = drill("healthy-consumer-group-scales", scratch)
+    out = ingest(path, *in_windows(path))
+    assert rows(out, f"SELECT frame FROM '{out}/chunks/*/timeline.parquet' WHERE description LIKE '%of the rebalance'")
+    events = rows(out, "FROM timeline")
+    assert all(" reached epoch " in row["description"] for row in events if row["event"] == "rebalance")
+    assert "last evidence; it may continue after this window" in [row["description"] for row in events]
+
+
+@pytest.mark.parametrize(
+    ("pattern", "literal", "example"),
+    [
+        (timeline.COMPLETED, 'group %s reached %s %" PRId64 ": %s', "group g reached epoch 7: a client left"),
+        (timeline.ABORTED, "was aborted", "transaction of t was aborted"),
+        (timeline.NO_LEADER, "leader changed from %s to %s%s", "leader changed from broker 3 to none"),
+        (timeline.NO_LEADER, "none", "leader changed from broker 3 to none (older epoch)"),
+        (timeline.UNCONFIRMED, "was to be aborted; no confirmation follows", None),
+        (timeline.CAPTURE, "the cause is not in the capture", None),
+        (timeline.CAPTURE, "the capture does not show the end of the rebalance", None),
+        (timeline.CAPTURE, "the capture shows no remaining member", None),
+        (timeline.CAPTURE, "last evidence; it may continue after the capture", None),
+    ],
+)
+def test_the_plugin_still_has_the_phrases_that_are_matched(pattern: str, literal: str, example: str | None) -> None:
+    sources = "findings/cluster/journal.c", "report/overview/timeline.c"
+    assert any(f'"{literal}"' in (REPO / "plugin" / path).read_text(encoding="utf-8") for path in sources)
+    assert re.search(pattern, example or literal)
 
 
 def test_evidence_leads_to_the_files_of_a_ring(scratch) -> None:

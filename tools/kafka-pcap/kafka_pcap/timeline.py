@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Merges the events of all windows and hosts, so that each is listed once.
 
-The windows of a ring see an event in the same frame. Different hosts see it within seconds, except that a client may
-learn of a change in the cluster minutes after another.
+The windows of a ring see an event in the same frame, and different hosts within seconds. A change in the cluster is the
+exception: a client may learn of it minutes after another, and a window may have to infer it from later traffic.
 """
 
 import itertools
@@ -21,18 +21,28 @@ from kafka_pcap.parquet import create_table, read_parquet
 # Events that change a state which lasts until the next one about the same subject.
 TRANSITIONS = ("leader-changed", "isr-shrunk", "isr-expanded", "coordinator-moved", "broker-lost", "broker-back")
 
-EVENTS = """
+# What only the plugin's descriptions show.
+COMPLETED = r"(reached \w+ \d+): .*"  # A rebalance, with the generation or epoch.
+ABORTED = r" was aborted$"  # The coordinator has confirmed it.
+NO_LEADER = r" to none\b"  # The column `broker` then has the old leader.
+# Statements about the capture, which in a window hold only for that window.
+CAPTURE = r"the capture( does not show the end of the rebalance| shows no remaining member|)$"
+UNCONFIRMED = r"no confirmation follows$"
+
+EVENTS = f"""
 CREATE TABLE window_events AS
 SELECT t.* EXCLUDE (relative_time) REPLACE (
         coalesce(t.broker, brokers.id) AS broker,
         coalesce(names.topic, t.topic) AS topic,
         if(NOT names.inferred, NULL, t.topic_id) AS topic_id,
-        if(is_last, description, replace(regexp_replace(description, ' follows$', ' follows in this window'),
-            'continue after the capture', 'continue after this window')) AS description),
+        if(is_whole, description, description.regexp_replace('{CAPTURE}', 'this window\\1')
+            .regexp_replace('{UNCONFIRMED}', '\\0 in this window')) AS description),
     (source::BIGINT << 32) + position::BIGINT AS event_id
 FROM listed t JOIN sources USING (source) LEFT JOIN names USING (topic_id) LEFT JOIN brokers USING (broker_address)
 -- What is unfinished at the end of a window is left to the next one, if that has its start.
-WHERE (finding IS NULL AND t.description LIKE '% follows' AND time >= next_start) IS NOT TRUE;
+WHERE (time >= next_start AND CASE event
+    WHEN 'rebalance' THEN NOT regexp_matches(t.description, '{COMPLETED}')
+    WHEN 'transaction-aborted' THEN NOT regexp_matches(t.description, '{ABORTED}') END) IS NOT TRUE;
 
 -- Of the windows that list events of one type in a frame, use the one that knows the most, and then the latest.
 CREATE VIEW frame_events AS FROM window_events SEMI JOIN (
@@ -44,14 +54,18 @@ CREATE VIEW frame_events AS FROM window_events SEMI JOIN (
 CREATE VIEW subject_events AS SELECT *, CASE
     WHEN event LIKE 'broker-%' THEN ['broker', coalesce(broker::VARCHAR, broker_address)]
     WHEN event = 'coordinator-moved' THEN [event, "group"]
-    WHEN event = 'rebalance' THEN [event, "group", regexp_replace(description, '(reached \\w+ \\d+): .*', '\\1')]
+    WHEN event = 'rebalance' THEN [event, "group", regexp_replace(description, '{COMPLETED}', '\\1')]
     WHEN partition IS NOT NULL THEN [split_part(event, '-', 1), coalesce(topic, topic_id), partition::VARCHAR]
     ELSE [event, description] END AS subject
 FROM frame_events;
 """
 
-ORDERED = """
-SELECT subject, event_id, source, event, if(partition IS NULL, broker::VARCHAR, description), epoch_us(time), duration
+# The description of a leader change depends on what the window knows, so the new leader is compared instead.
+ORDERED = f"""
+SELECT subject, event_id, source, event, CASE
+    WHEN event LIKE 'isr-%' THEN description
+    WHEN event = 'leader-changed' AND regexp_matches(description, '{NO_LEADER}') THEN NULL
+    ELSE coalesce(broker::VARCHAR, broker_address) END, epoch_us(time), duration
 FROM subject_events WHERE time IS NOT NULL ORDER BY subject, time, event_id
 """
 
@@ -106,12 +120,13 @@ def _is_copy(event: Event, copies: list[Event]) -> bool:
     first = copies[0]
     if (event.name, event.outcome) != (first.name, first.outcome):
         return False
-    if event.name == "broker-lost":  # Each window that starts during an outage lists it again.
-        is_still_lost = any(event.time <= copy.source.end + MAX_GAP for copy in copies)
-        return is_still_lost and all(event.source != copy.source for copy in copies)
-    if any(event.source.ring == copy.source.ring for copy in copies):
+    if any(event.source == copy.source for copy in copies):
         return False
-    return first.time + MAX_GAP >= (event.source.start if event.name in TRANSITIONS else event.time)
+    if event.name == "broker-lost":  # Each window that starts during an outage lists it again.
+        return any(event.time <= copy.source.end + MAX_GAP for copy in copies)
+    if event.name in TRANSITIONS:
+        return first.time + MAX_GAP >= event.source.start
+    return first.time + MAX_GAP >= event.time and all(event.source.ring != copy.source.ring for copy in copies)
 
 
 def find_copies(events: Iterable[Event]) -> Iterator[int]:
@@ -137,11 +152,11 @@ def create_tables(db: duckdb.DuckDBPyConnection, job: Job, windows: list[Chunk],
     """Creates what QUERY reads, after findings.create_tables()."""
     examined = [(ring, window) for ring, each in enumerate(by_ring(windows)) for window in each if job.report(window)]
     sources = [_source(ring, window) for ring, window in examined]
-    rows = [{"source": index, "is_last": window.is_last} for index, (_, window) in enumerate(examined)]
+    rows = [{"source": index, "is_whole": window.is_whole} for index, (_, window) in enumerate(examined)]
     for row, source, following in zip(rows, sources, sources[1:], strict=False):
         if following.ring == source.ring and math.isfinite(following.start):
             row["next_start"] = round(following.start)
-    create_table(db, "sources", {"source": "BIGINT", "is_last": "BOOLEAN", "next_start": "TIMESTAMPTZ"}, rows, scratch)
+    create_table(db, "sources", {"source": "BIGINT", "is_whole": "BOOLEAN", "next_start": "TIMESTAMPTZ"}, rows, scratch)
     if examined:
         files = read_parquet(*(job.folder(window) / "timeline.parquet" for _, window in examined))
         db.execute(f"CREATE VIEW listed AS SELECT *, file_index AS source, file_row_number AS position FROM {files}")
