@@ -180,7 +180,7 @@ remove_file() {
     echo "Removed $1"
 }
 
-# kafka_pcap ACTION PREFIX: installs or removes kafka-pcap, as root unless PREFIX is the user's.
+# kafka_pcap ACTION PREFIX [PYTHON]: installs or removes kafka-pcap, as root unless PREFIX is the user's.
 kafka_pcap() {
     local as=as_root
     [ "$2" != "$user_prefix" ] || as='command'
@@ -195,14 +195,18 @@ remove_kafka_pcap() {
 
 # Sets kafka_pcap_command, or explains why it could not be installed. A failure does not end the script.
 install_kafka_pcap() {
-    local target=$system_prefix
-    [ $mode != user ] || target=$user_prefix
-    if has_apt && ! python3 -c 'import ensurepip' 2>/dev/null; then
+    local target=$system_prefix python=python3
+    if [ $mode = user ]; then
+        target=$user_prefix
+    elif has_apt; then
+        python=/usr/bin/python3 # Other users may have no access to one from pyenv or conda.
+    fi
+    if has_apt && ! $python -c 'import ensurepip' 2>/dev/null; then
         (step "Installing packages: python3-venv" install_and_record python3-venv) || true
     fi
     echo "Installing kafka-pcap into $target"
     printf '\n######## kafka-pcap\n' >>"$log"
-    if ! kafka_pcap install "$target" >>"$log" 2>&1; then
+    if ! kafka_pcap install "$target" $python >>"$log" 2>&1; then
         printf 'kafka-pcap was not installed: %s.\n' "$(tail -n 1 "$log")" >&2
         echo "The plugin works without it. Full log: $log" >&2
         return

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Usage: scripts/kafka-pcap-environment.sh install|remove PREFIX
+# Usage: scripts/kafka-pcap-environment.sh install|remove PREFIX [PYTHON]
 # Manages the virtual environment PREFIX/lib/kafka-pcap and the launcher PREFIX/bin/kafka-pcap for install.sh. If an
 # installation fails, the last line says why, and an earlier one that still works is kept. Must also suit macOS.
 set -euo pipefail
@@ -10,6 +10,7 @@ cd "$(dirname "$0")/.."
 environment=${2:?missing prefix}/lib/kafka-pcap
 program=$environment/bin/kafka-pcap
 launcher=$2/bin/kafka-pcap
+python=${3:-python3}
 
 owns_launcher() {
     [ "$(readlink "$launcher")" = "$program" ]
@@ -39,10 +40,10 @@ install() {
     if [ -e "$launcher" ] && ! owns_launcher; then
         give_up "$launcher was installed in another way; remove it first"
     fi
-    python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' ||
-        give_up "it needs Python 3.11 or later, and python3 is $(python3 --version 2>&1)"
+    "$python" -c 'import sys; sys.exit(sys.version_info < (3, 11))' ||
+        give_up "it needs Python 3.11 or later, and $python is $("$python" --version 2>&1)"
     # An upgrade of Python breaks the environment.
-    "${pip[@]}" --version >/dev/null 2>&1 || python3 -m venv --clear "$environment" ||
+    "${pip[@]}" --version >/dev/null 2>&1 || "$python" -m venv --clear "$environment" ||
         give_up "Python could not create $environment; on Debian and Ubuntu, this needs the package python3-venv"
     "${pip[@]}" install --retries 1 ./tools/kafka-pcap ||
         give_up "pip could not install its dependencies; check the network connection to PyPI"

@@ -26,10 +26,11 @@ def script(path: Path, text: str) -> Path:
     return path
 
 
-def manage(action: str, prefix: Path, path: str = os.environ["PATH"]) -> tuple[int, str]:
+def manage(action: str, prefix: Path, *python: Path) -> tuple[int, str]:
     """Returns the exit status and the last line of the diagnostics."""
-    environment = {"PATH": path, "PIP_NO_INDEX": "1", "PIP_CONFIG_FILE": os.devnull, "HOME": str(prefix.parent.parent)}
-    command = [REPO / "scripts/kafka-pcap-environment.sh", action, prefix]
+    environment = {"PATH": os.environ["PATH"], "HOME": str(prefix.parent.parent)}
+    environment |= {"PIP_NO_INDEX": "1", "PIP_CONFIG_FILE": os.devnull}
+    command = [REPO / "scripts/kafka-pcap-environment.sh", action, prefix, *python]
     result = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
     return result.returncode, "".join(result.stderr.splitlines()[-1:])
 
@@ -46,9 +47,9 @@ def test_a_failed_upgrade_keeps_the_earlier_version_until_it_is_removed(prefix: 
     launcher.symlink_to(script(prefix / "lib/kafka-pcap/bin/kafka-pcap", "true"))
     old = f'exec {shlex.quote(sys.executable)} -c "import sys; sys.version_info = (3, 10, 4); $2"'
     python = script(tmp_path / "old/python3", f'[ "$1" = -c ] && {old}; echo Python 3.10.4')
-    assert manage("install", prefix, f"{python.parent}:{os.environ['PATH']}") == (
+    assert manage("install", prefix, python) == (
         1,
-        "it needs Python 3.11 or later, and python3 is Python 3.10.4; the version installed earlier remains",
+        f"it needs Python 3.11 or later, and {python} is Python 3.10.4; the version installed earlier remains",
     )
     assert launcher.exists()
     assert manage("remove", prefix) == (0, "")
