@@ -6,6 +6,7 @@ import os
 import re
 import shutil
 import signal
+import subprocess
 import tempfile
 from collections import Counter
 from collections.abc import Callable, Iterator
@@ -30,6 +31,7 @@ from tests.project.docs import example_capture
 SECOND = 10**9
 BATCH = bytes(Batch([Record(0, b"key", b"value")]))
 INCIDENT = "drills/healthy-maintenance-at-broker"  # It has producers, consumers, replication and events.
+LOST_RECORDS = REPO / "captures" / "findings" / "lost-records.pcap.gz"
 HOSTILE = [
     "</script><script>alert(1)</script><!--",
     "<img src=//x.test/a onerror=alert(1)>",
@@ -115,7 +117,7 @@ def rebalance(connection: Connection, generation: int, client: str, group: str) 
 
 
 def test_findings_are_those_of_the_plugin(report) -> None:
-    path = REPO / "captures" / "findings" / "lost-records.pcap.gz"
+    path = LOST_RECORDS
     shown, findings = report(path), table(path, "findings,contents=no")
     assert shown.page.locator(".finding").count() == len(findings) > 0
     for finding in findings:
@@ -216,6 +218,20 @@ def test_a_corrupt_capture_does_not_look_healthy(report, scratch) -> None:
     path = scratch / "truncated.pcapng"
     path.write_bytes(case("drills/healthy-long-polls").read_bytes()[:-30])
     assert "error: truncated.pcapng" in report(path, status=1).text(".verdict.unknown")
+
+
+def test_an_unexamined_incident_does_not_look_healthy(report) -> None:
+    shown = report(LOST_RECORDS, "--pref=kafka.detect_findings:off")
+    assert shown.text(".verdict.unknown h2") == "No checks for findings could run"
+
+
+def test_a_merged_finding_has_the_numbers_of_each_host(report, scratch) -> None:
+    late = scratch / "late.pcapng"
+    subprocess.run(["editcap", LOST_RECORDS, late, "1-150"], check=True)
+    (whole,), (part,) = (table(path, "findings", check_stderr=False) for path in (LOST_RECORDS, late))
+    shown = report(LOST_RECORDS, late)
+    assert shown.text(".finding > .summary") == whole["summary"] != part["summary"]
+    assert part["summary"] in shown.text(".finding details")
 
 
 def test_windows_are_stated(report) -> None:

@@ -151,7 +151,7 @@ def _report(chunk: Chunk, status: int, lines: list[str]) -> dict[str, Any]:
         path, frame = chunk.locate(int(match[1]))
         return f"in frame {frame} of {path.name}"
 
-    warnings, errors, checks = {}, [], {"passed": None, "not_checked": "all checks"}
+    warnings, errors, checks = {}, [], {"passed": None, "not_checked": "all traffic"}
     for line in lines:
         text = re.sub(r"^(kafka,\w+|tshark): ", "", line)
         if status != 0 and not line.startswith("kafka,"):

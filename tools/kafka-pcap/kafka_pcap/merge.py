@@ -97,20 +97,23 @@ SELECT t.* EXCLUDE (chunk, chunk_row) REPLACE (
 FROM kept t LEFT JOIN rejoined request USING ({CONNECTION}, response_key) LEFT JOIN brokers USING (broker_address)
 """
 
-GAPS = {
-    "keys that several messages share, so their copies from other hosts remain and joins mix them": "reused",
+# How each warning begins, and the rows that it counts. Healthy captures have these unknown values too.
+ROUTINE_GAPS = {
     "responses without a request, so with null latency and client_id": "messages WHERE status = 'request_missing'",
-    "responses whose request precedes the overlap, so with null latency (try a larger --overlap)": "rejoined",
     "responses with null processing time because the broker may have waited for data or an earlier request, "
     "which is normal for a first Fetch, after acks=0 or packet loss, and where a capture or chunk begins": (
         "messages WHERE latency IS NOT NULL AND processing IS NULL"
     ),
-    "responses that were not decoded completely, so their partitions, batches and errors may be missing": (
-        "messages WHERE status = 'response_incomplete' OR response_key IS NOT NULL AND errors IS NULL"
-    ),
     "fetched partitions with null fetch_offset": "partitions WHERE api = 'Fetch' AND fetch_offset IS NULL",
     "rows of partitions with a topic_id but null topic": "partitions WHERE topic IS NULL AND topic_id IS NOT NULL",
 }
+GAPS = {
+    "keys that several messages share, so their copies from other hosts remain and joins mix them": "reused",
+    "responses whose request precedes the overlap, so with null latency (try a larger --overlap)": "rejoined",
+    "responses that were not decoded completely, so their partitions, batches and errors may be missing": (
+        "messages WHERE status = 'response_incomplete' OR response_key IS NOT NULL AND errors IS NULL"
+    ),
+} | ROUTINE_GAPS
 
 
 def _details(table: str) -> str:

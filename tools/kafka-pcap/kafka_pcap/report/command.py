@@ -14,17 +14,9 @@ import duckdb
 
 from kafka_pcap import ingest
 from kafka_pcap.console import Error, log
-from kafka_pcap.merge import ERROR, UNFINISHED, check_path
+from kafka_pcap.merge import ERROR, ROUTINE_GAPS, UNFINISHED, check_path
 from kafka_pcap.report import page
 from kafka_pcap.report.data import TABLES, Tables
-
-# How the counts of unknown values begin that healthy captures have too. Any other warning makes a result incomplete.
-REMARKS = (
-    "responses without a request",
-    "responses with null processing time",
-    "fetched partitions with null fetch_offset",
-    "rows of partitions with a topic_id but null topic",
-)
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -95,8 +87,8 @@ def run(args: argparse.Namespace) -> int:
         folder = _check_tables(directory)
         warnings = json.loads((folder / "warnings.json").read_bytes())
         earlier_report = f"skipped files that are not captures: 1, such as {output}"
-        problems = [warning for warning in warnings if not warning.startswith(REMARKS) and warning != earlier_report]
-        remarks = [warning for warning in warnings if warning.startswith(REMARKS)]
+        remarks = [warning for warning in warnings if warning.rpartition(": ")[0] in ROUTINE_GAPS]
+        problems = [warning for warning in warnings if warning not in (*remarks, earlier_report)]
         log("writing the report")
         config = {"memory_limit": "900MB", "threads": 2, "temp_directory": str(workspace / "spill")}
         with duckdb.connect(config=config) as db:

@@ -11,7 +11,7 @@ from typing import Any
 
 import duckdb
 
-from kafka_pcap.merge import read_parquet
+from kafka_pcap.parquet import read_parquet
 
 TABLES = ("messages", "partitions", "findings", "timeline", "windows")
 MAX_FINDINGS = 50
@@ -118,7 +118,7 @@ class Tables:
 
     def windows(self) -> Top:
         query = """SELECT * REPLACE (epoch(start_time) AS start_time, epoch(end_time) AS end_time),
-            bool_and(whole) OVER () AS all_whole FROM windows"""
+            bool_and(whole) OVER () AS all_whole, count(passed) OVER () > 0 AS any_passed FROM windows"""
         return self._top(query, "start_time, file")
 
     def lanes(self) -> list[Row]:

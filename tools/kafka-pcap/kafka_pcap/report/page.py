@@ -35,7 +35,7 @@ def _common_folder(files: list[str]) -> re.Pattern[str]:
         folder = os.path.join(os.path.commonpath([os.path.dirname(file) for file in files]), "")
     except ValueError:  # There are no files, or they are on different drives.
         folder = ""
-    return re.compile(r"(?<!\S)" + re.escape(folder))
+    return re.compile(r"""(?<![^\s"])""" + re.escape(folder))
 
 
 def _environment(files: list[str]) -> jinja2.Environment:
@@ -55,7 +55,7 @@ def _environment(files: list[str]) -> jinja2.Environment:
     return environment
 
 
-def _verdict(severities: Counter[str], is_readable: bool, is_complete: bool) -> tuple[str, str]:
+def _verdict(severities: Counter[str], is_readable: bool, is_checked: bool, is_complete: bool) -> tuple[str, str]:
     """Returns the style and the text of the headline. Only a capture that was examined completely is "healthy"."""
     counts = ", ".join(text.counted(count, severity) for severity, count in severities.items())
     headline = f"Findings: {counts}" if counts else "No findings"
@@ -63,6 +63,8 @@ def _verdict(severities: Counter[str], is_readable: bool, is_complete: bool) -> 
         return next(iter(severities)), headline
     if not is_readable:
         return "unknown", "No Kafka messages could be read"
+    if not counts and not is_checked:
+        return "unknown", "No checks for findings could run"
     if not is_complete:
         return "unknown", f"{headline} in what could be read"
     return "note" if counts else "healthy", headline
@@ -95,11 +97,12 @@ def render(tables: Tables, problems: list[str], remarks: list[str]) -> str:
     for (severity, _), count in counts.items():
         severities[severity] += count
     is_readable = totals["requests"] + totals["responses"] > 0
+    is_checked = any(window["any_passed"] for window in windows.rows)
     is_complete = not problems and any(window["all_whole"] for window in windows.rows)
     scripts = [get_plotlyjs(), (TEMPLATES / "page.js").read_text(encoding="utf-8")]
     template = _environment(files).get_template("page.html")
     return template.render(
-        verdict=_verdict(severities, is_readable, is_complete),
+        verdict=_verdict(severities, is_readable, is_checked, is_complete),
         is_readable=is_readable,
         files=files,
         period=period,
