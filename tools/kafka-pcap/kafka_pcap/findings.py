@@ -6,7 +6,7 @@ subject is also true of the other. Findings from the same window are never copie
 """
 
 import re
-from collections import defaultdict
+from collections import Counter, defaultdict
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -88,27 +88,29 @@ def _distance(finding: Finding, copies: list[Finding]) -> int | None:
     return min(len(finding.facts ^ copy.facts) for copy in copies)
 
 
-def _end(copies: list[Finding]) -> int:
-    return max(copy.row["last_time"] for copy in copies)
+def _is_timed(finding: Finding) -> bool:
+    """The times in log files are those of their records, so their findings are never copies."""
+    return None not in (finding.window.period[0], finding.row["first_time"], finding.row["last_time"])
 
 
 def group_copies(windows: list[list[Finding]]) -> list[list[Finding]]:
     """Given the findings of each window in order of time, returns the copies of each distinct finding."""
-    groups, candidates = [], defaultdict(list)
+    frequency = Counter(fact for findings in windows for finding in findings for fact in finding.facts)
+
+    def keys(finding: Finding) -> tuple[tuple, list[tuple]]:
+        """Returns the key for the rarest fact, and the keys for all facts. None is a fact of every finding."""
+        scope, facts = (finding.row["kind"], finding.row["partition"]), sorted(finding.facts, key=frequency.get)
+        every = [(scope, fact) for fact in (*facts, None)]
+        return every[0], every
+
+    # Of two copies, one has the other's rarest fact. This avoids comparing all pairs of thousands of findings.
+    groups, by_rarest, by_any = [], defaultdict(set), defaultdict(set)
     for findings in windows:
-        # The times in log files are those of their records.
-        timed = {
-            index: (finding.row["kind"], finding.row["partition"])
-            for index, finding in enumerate(findings)
-            if None not in (finding.window.period[0], finding.row["first_time"], finding.row["last_time"])
-        }
-        for key in set(timed.values()):
-            start = findings[0].window.period[0] * 1e6 - MAX_GAP
-            candidates[key] = [each for each in candidates[key] if _end(groups[each]) >= start]
+        timed = {index: keys(finding) for index, finding in enumerate(findings) if _is_timed(finding)}
         matches = sorted(
             (distance, index, group)
-            for index, key in timed.items()
-            for group in candidates[key]
+            for index, (rarest, every) in timed.items()
+            for group in by_any[rarest].union(*(by_rarest[key] for key in every))
             if (distance := _distance(findings[index], groups[group])) is not None
         )
         pending, extended = dict(enumerate(findings)), set()
@@ -118,7 +120,10 @@ def group_copies(windows: list[list[Finding]]) -> list[list[Finding]]:
                 extended.add(group)
         for index, finding in pending.items():
             if index in timed:
-                candidates[timed[index]].append(len(groups))
+                rarest, every = timed[index]
+                by_rarest[rarest].add(len(groups))
+                for key in every:
+                    by_any[key].add(len(groups))
             groups.append([finding])
     return groups
 
