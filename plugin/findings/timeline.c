@@ -37,7 +37,7 @@ static bool is_transition(const struct kafka_model *model, struct kafka_lru *sta
                                                           : kafka_model_intern(model, kafka_name_of(event->address))};
     const struct kafka_timeline_event **last = (const struct kafka_timeline_event **)kafka_lru_get(states, &key);
 
-    if (*last != NULL && (*last)->kind == event->kind) {
+    if (*last != NULL ? (*last)->kind == event->kind : event->needs_loss) {
         return false;
     }
     if (*last != NULL && event->kind == KAFKA_TIMELINE_BROKER_BACK) {

@@ -30,6 +30,7 @@ struct kafka_timeline_event {
     const struct kafka_group *group;
     const struct kafka_client *client;
     const char *description; /* a phrase that omits the partition; renderers escape it */
+    bool needs_loss;         /* a broker is back only if it was lost */
     bool is_unfinished;      /* later packets may replace it */
 };
 

@@ -55,6 +55,17 @@ static void index_listing(const struct kafka_clusters *clusters, const struct ka
     }
 }
 
+static struct kafka_listing *intern(const struct kafka_model *model, const struct kafka_listing *key)
+{
+    struct kafka_listing *listing = wmem_map_lookup(model->clusters->all, key);
+
+    if (listing == NULL) {
+        listing = wmem_memdup(model->scope, key, sizeof *key);
+        wmem_map_insert(model->clusters->all, listing, listing);
+    }
+    return listing;
+}
+
 /* Returns NULL if the entry is invalid. */
 static struct kafka_listing *intern_listing(const struct kafka_model *model, const char *cluster_id,
                                             const struct kafka_advertised_broker *broker)
@@ -66,15 +77,17 @@ static struct kafka_listing *intern_listing(const struct kafka_model *model, con
         return NULL;
     }
     char *address = g_strdup_printf(strchr(host, ':') != NULL ? "[%s]:%d" : "%s:%d", host, broker->port);
-    const struct kafka_listing key = {cluster_id, kafka_model_intern(model, kafka_name_of(address)), broker->id,
-                                      .older = clusters->newest};
-    struct kafka_listing *listing = wmem_map_lookup(clusters->all, &key);
+    struct kafka_listing *listing =
+        intern(model, &(struct kafka_listing){cluster_id, kafka_model_intern(model, kafka_name_of(address)),
+                                              .id = broker->id});
     g_free(address);
-    if (listing == NULL) {
-        listing = clusters->newest = wmem_memdup(model->scope, &key, sizeof key);
-        wmem_map_insert(clusters->all, listing, listing);
+    if (listing->broker == NULL) {
+        listing->broker = intern(model, &(struct kafka_listing){cluster_id, .id = broker->id});
+        listing->older = clusters->newest;
+        clusters->newest = listing;
         index_listing(clusters, listing);
     }
+    listing->broker->is_missing = false;
     listing->rack = kafka_model_intern(model, broker->rack);
     return listing;
 }
@@ -120,6 +133,7 @@ void kafka_clusters_update(struct kafka_model *model, const char *cluster_id, wm
     for (unsigned i = 0; i < previous->len; i++) {
         const struct kafka_listing *listing = previous->pdata[i];
         if (!g_hash_table_remove(ids, GINT_TO_POINTER(listing->id)) && listing->next == NULL) {
+            listing->broker->is_missing = true;
             publish(model, listing, now);
         }
     }

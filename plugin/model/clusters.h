@@ -14,8 +14,10 @@ struct kafka_listing {
     const char *cluster_id; /* NULL before Metadata v2 */
     const char *address;    /* "host:port" or "[::1]:port" */
     int32_t id;
-    const char *rack;            /* or NULL */
-    struct kafka_listing *older; /* the one that was first listed before it, or NULL */
+    const char *rack;             /* or NULL */
+    struct kafka_listing *broker; /* shared by its addresses; has no address itself */
+    bool is_missing;              /* set in `broker`: the latest response that could have listed it did not */
+    struct kafka_listing *older;  /* the one that was first listed before it, or NULL */
     /* Circular list of the entries of the latest response that could have listed it; NULL if that one did not. */
     struct kafka_listing *next;
 };

@@ -10,6 +10,9 @@
 
 #define MAX_LISTED_REPLICAS 10
 
+/* An idle follower fetches every 500 ms (replica.fetch.wait.max.ms). */
+#define MIN_FOLLOWER_PAUSE (5000 * KAFKA_MILLISECOND)
+
 /* Members that do not apply to the event are zero. */
 struct entry {
     struct kafka_event event;
@@ -29,9 +32,17 @@ struct name {
     bool is_shared; /* by several clusters, whose leaders the model cannot distinguish without topic IDs */
 };
 
+/* A follower's first Fetch request after a pause. */
+struct resumption {
+    int32_t id;
+    struct kafka_frame_time at;
+};
+
 struct journal {
     wmem_allocator_t *scope;
     wmem_array_t *entries;
+    wmem_array_t *resumptions;
+    struct kafka_lru *followers; /* broker ID → struct kafka_frame_time of its latest Fetch request */
     struct kafka_lru *groups;
     /* A group or partition, with or without a client → the struct kafka_broker_peer * that last served it. */
     struct kafka_lru *servers;
@@ -44,6 +55,7 @@ static void *create(struct kafka_history *history)
     struct journal *journal = wmem_new0(history->scope, struct journal);
 
     journal->scope = history->scope;
+    journal->followers = kafka_lru_new_window(history, sizeof(struct kafka_frame_time), KAFKA_LRU_LIMIT);
     journal->groups = kafka_lru_new(history, sizeof(struct group), KAFKA_LRU_LIMIT);
     journal->servers = kafka_lru_new_window(history, sizeof(struct kafka_broker_peer *), KAFKA_LRU_LIMIT);
     journal->names = kafka_lru_new_totals(history->scope, sizeof(struct name));
@@ -194,6 +206,18 @@ static void track_names(const struct journal *journal, const struct kafka_decode
     }
 }
 
+/* A restarted broker replicates long before any client happens to refresh its metadata. */
+static void track_follower(struct journal *journal, int32_t id, const struct kafka_frame_time *now)
+{
+    struct kafka_frame_time *last = kafka_lru_get(journal->followers, &(struct kafka_key){.number = id});
+
+    if (last->frame == 0 || kafka_time_between(&last->time, &now->time) >= MIN_FOLLOWER_PAUSE) {
+        kafka_list_add(&journal->resumptions, journal->scope, &(struct resumption){id, *now},
+                       sizeof(struct resumption));
+    }
+    *last = *now;
+}
+
 static void on_message(void *state, const struct kafka_decoded *message)
 {
     struct journal *journal = state;
@@ -205,6 +229,10 @@ static void on_message(void *state, const struct kafka_decoded *message)
                                                          .group = member->group,
                                                          .sender = message->sender,
                                                          .connection = message->connection});
+    }
+    if (message->info.is_request && message->info.api_key == KAFKA_API_FETCH &&
+        kafka_contents(message)->fetch.replica >= 0) {
+        track_follower(journal, kafka_contents(message)->fetch.replica, &message->info.at);
     }
     if (!message->info.is_request && message->info.api_key == KAFKA_API_METADATA) {
         track_names(journal, message);
@@ -410,6 +438,13 @@ static void list_events(const void *state, struct kafka_finding_report *report)
         } else {
             list_listing(report, &entry->event);
         }
+    }
+    for (uint32_t i = 0; i < kafka_list_count(journal->resumptions); i++) {
+        const struct resumption *each = wmem_array_index(journal->resumptions, i);
+        struct kafka_timeline_event *event = kafka_timeline_add(report, KAFKA_TIMELINE_BROKER_BACK, &each->at,
+                                                                "broker %d resumed replication", each->id);
+        event->broker = each->id;
+        event->needs_loss = true;
     }
     for (const void *each = NULL; (each = kafka_lru_next(journal->groups, each)) != NULL;) {
         const struct kafka_group *group = kafka_lru_key(each)->group;

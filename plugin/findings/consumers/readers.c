@@ -240,6 +240,9 @@ static void track_advance(struct kafka_consumer *consumer, struct kafka_reader_s
     } else if (reader->committed.at.frame != 0 || consumer->started.frame != 0) {
         consumer->commit_interval = MAX(consumer->commit_interval, wait);
     }
+    if (consumer->advanced.frame != 0) {
+        consumer->longest_gap = MAX(consumer->longest_gap, kafka_time_between(&consumer->advanced.time, &now->time));
+    }
     consumer->advanced = *now;
     reader->pending.frame = 0;
     reader->has_moved_on |= input->offset > reader->rewinds.offset;

@@ -80,6 +80,7 @@ struct kafka_rewind {
 struct kafka_consumer {
     struct kafka_frame_time advanced; /* when a commit last advanced */
     int64_t commit_interval;          /* the longest usual time for records to be committed, in nanoseconds; or 0 */
+    int64_t longest_gap;              /* between advancing commits, in any partitions; likewise */
     struct kafka_frame_time fetched;  /* the latest Fetch response with a partition */
     struct kafka_frame_time started;  /* the first lookup of its offsets, if that preceded all fetching */
     uint32_t rewind_count;

@@ -210,9 +210,12 @@ static void report_trailing(const struct kafka_readers *state, struct kafka_find
                               "; a longer capture would show whether it catches up",
                               kafka_describe_consumer(report, &subject), kafka_describe_duration(report, trail),
                               kafka_describe_partition(report, each->partition), each->first_lag, lag);
-        /* A consumer that processes long batches is behind for much of the time. */
+        /* A consumer that processes long batches is behind for much of the time. One that drains a partition at a time
+         * is steady overall. */
         const struct kafka_consumer *consumer = kafka_lru_find(state->consumers, &key);
-        bool is_steady = consumer != NULL && consumer->commit_interval > 0 && consumer->commit_interval < MIN_TRAIL;
+        bool is_steady =
+            consumer != NULL && ((consumer->commit_interval > 0 && consumer->commit_interval < MIN_TRAIL) ||
+                                 (consumer->longest_gap > 0 && consumer->longest_gap < MIN_TRAIL / 2));
         finding->severity =
             is_steady && lag - each->first_lag >= KAFKA_MIN_LAG_GROWTH ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
         finding->count = lag;

@@ -54,6 +54,17 @@ static void on_event(void *state, const struct kafka_event *event)
     }
 }
 
+/* A truncated response may hold a new assignment. */
+static void on_message(void *state, const struct kafka_decoded *message)
+{
+    const struct kafka_member *member = message->sender->member;
+
+    if (member != NULL && member->is_pending && !message->info.is_request &&
+        kafka_contents(message)->result == KAFKA_WALK_TRUNCATED) {
+        kafka_lru_remove(state, kafka_lru_find(state, &(struct kafka_key){.object = member}));
+    }
+}
+
 static bool has_lasted(const struct assignment *assignment)
 {
     return kafka_time_between(&assignment->at.time, &assignment->member->answered.time) >= MIN_DURATION;
@@ -183,5 +194,6 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
 const struct kafka_detector kafka_assignments_detector = {
     .create = create,
     .on_event = on_event,
+    .on_message = on_message,
     .report = report_findings,
 };

@@ -216,6 +216,21 @@ static bool is_reconciled(struct kafka_group *group)
            (group->assigned == group->peak_assigned || least_recent(group)->answered.frame >= group->advanced_frame);
 }
 
+/* Ends a rebalance that only awaited further heartbeats, because an accepted join or leave starts the next one. */
+static void complete_previous(const struct kafka_decoded *message, const struct kafka_member_event *request)
+{
+    struct kafka_group *group = message->sender->group;
+
+    if (group->type != KAFKA_GROUP_CLASSIC && group->epoch != group->stable_epoch && group->active.length > 0 &&
+        *reconciled_count(group) == group->active.length && group->advanced_frame != 0 &&
+        group->changed.frame < request->at.frame && group->first_request != request) {
+        complete_rebalance(message, group->epoch, true);
+        if (request->is_leave) {
+            track_cause(group, request);
+        }
+    }
+}
+
 /* A heartbeat response omits an unchanged assignment. */
 static void carry_assignment(struct kafka_member *member, struct kafka_membership *now)
 {
@@ -270,8 +285,11 @@ static void track_acceptance(const struct kafka_decoded *message, struct kafka_m
     struct kafka_group *group = member->group;
     const struct kafka_member_event *request = kafka_exchange_state(message)->member_event;
     const wmem_array_t *previous = member->assignment;
-    bool is_new = track_change(message, member, now);
 
+    if (request != NULL && now.generation != KAFKA_EPOCH_STATIC_LEAVE) {
+        complete_previous(message, request);
+    }
+    bool is_new = track_change(message, member, now);
     if (member->id == NULL || member->generation < 0 || (request != NULL && request->is_leave)) {
         return;
     }

@@ -86,7 +86,8 @@ enum { OPTION_FAIL, OPTION_INTERVAL, OPTION_CONTENTS };
 static const struct kafka_option options[] = {
     /* The choices are in the order of enum kafka_finding_severity. */
     [OPTION_FAIL] = {"fail", KAFKA_OPTION_CHOICE,
-                     "Exit with 20 for a finding this severe or worse, or else with 21 for unreadable traffic",
+                     "Exit with 20 for a finding this severe or worse, or else with 21 if no message was decoded or a "
+                     "connection was not decrypted",
                      .choices = "error|warning|note"},
     [OPTION_INTERVAL] = {"interval", KAFKA_OPTION_INTEGER, "Print new and ended findings every N seconds", .min = 1,
                          .max = 86400},

@@ -65,7 +65,8 @@ static const struct kafka_column columns[KAFKA_SUMMARY_COLUMNS] = {
     [KAFKA_SUMMARY_UNACKNOWLEDGED] = {"unacknowledged", KAFKA_CELL_INTEGER,
                                       "Produced records whose expected response is not in the capture",
                                       .text = KAFKA_SHOW_IF_NOTABLE},
-    [KAFKA_SUMMARY_CONSUMED] = {"consumed", KAFKA_CELL_INTEGER, "Records delivered to consumers",
+    [KAFKA_SUMMARY_CONSUMED] = {"consumed", KAFKA_CELL_INTEGER,
+                                "Records delivered to consumers, which may not have processed them yet",
                                 .text = KAFKA_SHOW_ALWAYS},
     [KAFKA_SUMMARY_CONSUME_RATE] = {"consume_rate", KAFKA_CELL_RATE, "The same, averaged over the capture",
                                     .text = KAFKA_SHOW_ALWAYS},
@@ -221,7 +222,7 @@ static struct subject *get_broker(const struct kafka_report *report, int32_t id,
     subject->cells[KAFKA_SUMMARY_CLUSTER_ID] = kafka_cell_string(cluster_id);
     subject->cells[KAFKA_SUMMARY_RACK] = kafka_cell_string(listing != NULL ? listing->rack : NULL);
     subject->cells[KAFKA_SUMMARY_NOT_IN_METADATA] =
-        kafka_cell_if(listing != NULL, kafka_cell_boolean(listing != NULL && listing->next == NULL));
+        kafka_cell_if(listing != NULL, kafka_cell_boolean(listing != NULL && listing->broker->is_missing));
     return subject;
 }
 

@@ -73,12 +73,22 @@ static void write_statement(struct kafka_writer *writer, const char *prefix, con
     }
 }
 
-static void write_omitted(struct kafka_writer *writer, unsigned count, unsigned shown, const char *remedy)
+static void write_omitted(struct kafka_writer *writer, struct section section, unsigned shown, const char *remedy)
 {
-    if (count > shown) {
-        g_string_append_printf(writer->line, "and %u more; see %s", count - shown, remedy);
-        kafka_writer_end_line(writer, "\n");
+    unsigned failing = 0;
+
+    if (section.count <= shown) {
+        return;
     }
+    for (unsigned i = shown; i < section.count; i++) {
+        failing += section.rows[i][KAFKA_SUMMARY_ERRORS].integer > 0;
+    }
+    g_string_append_printf(writer->line, "and %u more", section.count - shown);
+    if (failing > 0) {
+        g_string_append_printf(writer->line, " (%u with errors)", failing);
+    }
+    g_string_append_printf(writer->line, "; see %s", remedy);
+    kafka_writer_end_line(writer, "\n");
 }
 
 static void write_capture(struct kafka_writer *writer, const struct kafka_cell *row, struct section clusters)
@@ -102,7 +112,7 @@ static void write_capture(struct kafka_writer *writer, const struct kafka_cell *
         g_string_append_printf(writer->line, " (%" PRId64 " broker%s)", brokers, brokers == 1 ? "" : "s");
         kafka_writer_end_line(writer, "\n");
     }
-    write_omitted(writer, clusters.count, MAX_CLUSTERS, FULL_OUTPUT);
+    write_omitted(writer, clusters, MAX_CLUSTERS, FULL_OUTPUT);
 }
 
 static void write_table(struct kafka_report *report, struct section section, const int *columns, unsigned limit,
@@ -124,7 +134,7 @@ static void write_table(struct kafka_report *report, struct section section, con
         kafka_writer_add_row(writer, section.rows[i]);
     }
     kafka_writer_finish(writer);
-    write_omitted(writer, section.count, limit, FULL_OUTPUT);
+    write_omitted(writer, section, limit, FULL_OUTPUT);
 }
 
 static void write_finding(struct kafka_writer *writer, const struct kafka_cell *row)
@@ -156,7 +166,7 @@ void kafka_summary_write_text(struct kafka_report *report)
         }
         write_finding(writer, findings.rows[i]);
     }
-    write_omitted(writer, findings.count, MAX_FINDINGS, "kafka,findings");
+    write_omitted(writer, findings, MAX_FINDINGS, "kafka,findings");
     write_statement(writer, "", &capture[KAFKA_SUMMARY_SUMMARY]);
     write_statement(writer, "Passed:      ", &capture[KAFKA_SUMMARY_PASSED]);
     write_statement(writer, "Not checked: ", &capture[KAFKA_SUMMARY_NOT_CHECKED]);

@@ -1,9 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Both sides of the thresholds and exemptions of the checks of reads and groups. Times are in milliseconds."""
 
+import subprocess
 from collections.abc import Sequence
+from pathlib import Path
 
+from tests.common.cases import case
 from tests.common.messages import FETCH, compact, compact_array, int8, int16, int32, int64
+from tests.common.tables import table
 from tests.common.traffic import CONSUMER_GROUP_HEARTBEAT, JOIN_GROUP, Client, Topic, Traffic, structs
 from tests.report.findings.sides import absent, certain, expect, likely
 
@@ -173,6 +177,12 @@ def test_a_small_lag_that_is_long(t: Traffic, steps=10, rate=4):
         consumer.fetch(rate * i, watermark=rate * i)
         consumer.commit(3 * i // 2)
         t.wait(4000)
+
+
+def test_lag_of_a_consumer_that_drains_one_partition_at_a_time():
+    """A librdkafka consumer handles 6.6 of 24 records per second, so each partition waits for over a minute."""
+    rows = table(case("consumer-drains-one-partition"), "findings")
+    assert (rows[0]["kind"], rows[0]["severity"], rows[0]["group"]) == ("lag-growing", "warning", "analytics")
 
 
 @expect("consumer-stalled", certain().having("not seen to fetch"), absent(duration=19999), absent(step=1))
@@ -375,6 +385,17 @@ def test_member_without_a_first_assignment(t: Traffic, duration=10000):
         body = compact("group") + compact("member") + int32(epoch) + bytes(2) + int32(10000) + bytes(4)
         answer = bytes(7) + compact("member") + int32(1) + int32(5000) + b"\xff"
         consumer.exchange(CONSUMER_GROUP_HEARTBEAT, 1, body, answer)
+
+
+def test_truncated_assignment_is_not_empty(scratch: Path):
+    consumer = Client(Traffic())
+    for epoch in 0, 1:
+        consumer.consumer_heartbeat(epoch)
+        consumer.traffic.wait(20000)
+    whole, truncated = consumer.traffic.write(scratch / "whole.pcap"), scratch / "truncated.pcap"
+    subprocess.run(["editcap", "-s", "107", whole, truncated], check=True)
+    assert table(truncated, "groups", check_stderr=False)[-1]["partitions"] is None
+    assert table(truncated, "findings", check_stderr=False) == []
 
 
 @expect(

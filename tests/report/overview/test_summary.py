@@ -69,19 +69,33 @@ def test_clusters_with_equal_broker_ids(scratch: Path) -> None:
     ]
 
 
+def test_broker_is_back_on_all_its_listeners(scratch: Path) -> None:
+    client = Client(Traffic())
+    for brokers in {1: "in-1", 2: "in-2"}, {1: "in-1"}, {1: "out-1", 2: "out-2"}:
+        client.metadata(brokers)
+    Client(client.traffic, broker=2).metadata({1: "10.0.1.1", 2: "10.0.1.2"})
+    client.metadata({1: "10.0.1.1"})
+    client.metadata({1: "out-1", 2: "out-2"})
+    rows = table(client.traffic.write(scratch / "listeners.pcap"), "summary")
+    assert (2, "10.0.1.2:9092", False) in section(rows, "broker", "broker", "address", "not_in_metadata")
+
+
 def test_text_fits_a_screen_and_json_is_complete(scratch: Path) -> None:
     traffic = Traffic()
     for number in range(1, 201):
         client = Client(traffic, f"client-{number}", number, topic=Topic(f"topic-{number}"), group=f"group-{number}")
         client.produce(traffic.batch(number), 0)
         client.commit(0)
+        if number == 1:
+            client.produce(traffic.batch(), error=10)
     path = traffic.write(scratch / "many.pcap")
     assert Counter(row["section"] for row in table(path, "summary")) == {
         "capture": 1,
         **dict.fromkeys(["broker", "client", "topic", "group"], 200),
     }
     lines = run_table(path, "summary", output_format="text").text.splitlines()
-    assert len(lines) <= 45 and lines.count("and 195 more; see format=json") == 3
+    assert len(lines) <= 45 and lines.count("and 195 more; see format=json") == 2
+    assert "and 195 more (1 with errors); see format=json" in lines
     assert [line.split()[0] for line in lines if line.startswith("client-")] == [f"client-{200 - i}" for i in range(5)]
 
 

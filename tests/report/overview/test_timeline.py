@@ -2,6 +2,7 @@
 """kafka,timeline, on generated traffic and on real incidents."""
 
 import itertools
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -73,6 +74,27 @@ def test_broker_leaves_and_returns(scratch: Path) -> None:
         ("broker-back", 2, 3, 2),
         ("broker-back", 4, 4, None),
     ]
+
+
+@pytest.mark.parametrize(("pause", "expected"), [(8000, ["broker-lost", "broker-back"]), (200, ["broker-lost"])])
+def test_broker_is_back_when_it_resumes_replication(scratch: Path, pause: int, expected: list[str]) -> None:
+    """A broker that was fenced while it kept fetching is not back."""
+    client = Client(Traffic())
+    follower = Client(client.traffic, "follower", address="10.0.1.2")
+    for brokers in [1, 2], [1]:
+        client.metadata(brokers)
+        client.traffic.wait(pause)
+        follower.fetch(0, replica=2)
+    assert [row["event"] for row in events(client.traffic.write(scratch / "follower.pcap"), "broker")] == expected
+
+
+def test_late_start_does_not_merge_rebalances(scratch: Path) -> None:
+    whole, late = case("drills/healthy-consumer-group-scales"), scratch / "late.pcapng"
+    subprocess.run(["editcap", whole, late, "1-2200"], check=True)
+    expected, rows = (
+        [pick(row, "time", "duration", "description") for row in events(path, "rebalance")] for path in (whole, late)
+    )
+    assert rows == expected[-6:]
 
 
 @pytest.mark.parametrize(
