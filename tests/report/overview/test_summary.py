@@ -91,6 +91,7 @@ def test_text_fits_a_screen_and_json_is_complete(scratch: Path) -> None:
     path = traffic.write(scratch / "many.pcap")
     assert Counter(row["section"] for row in table(path, "summary")) == {
         "capture": 1,
+        "finding": 1,
         **dict.fromkeys(["broker", "client", "topic", "group"], 200),
     }
     lines = run_table(path, "summary", output_format="text").text.splitlines()
