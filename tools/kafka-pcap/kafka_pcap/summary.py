@@ -4,6 +4,7 @@
 import re
 from collections import defaultdict
 
+EMPTY = "no Kafka messages"  # Begins a warning that holds for a ring only if all of its chunks have it.
 COUNTED = re.compile(r"(?:at least |the records of )?(\d+) ")
 # The plugin excludes the overlap from these counts.
 ADDITIVE = re.compile(r"(at least )?(\d+) (message|response|packet|byte)s? (?:was|were) ")
@@ -27,13 +28,15 @@ def summarize(chunks: list[list[str]]) -> list[str]:
         for warning in warnings:
             if position > 0 and "capture lacks the handshake" in warning:  # It may be in an earlier chunk.
                 warning = "TLS was not decrypted; this needs --keylog FILE and each connection's handshake"
-            kinds[DETAILS.sub("", warning)].append(warning)
+            kinds[EMPTY if warning.startswith(EMPTY) else DETAILS.sub("", warning)].append(warning)
     summary = []
     for warnings in kinds.values():
         text = warnings[0]
-        if text.startswith("no Kafka messages") and len(warnings) < len(chunks):
-            continue
-        if len(warnings) > 1 and ADDITIVE.match(text):
+        if text.startswith(EMPTY):
+            if len(warnings) < len(chunks):
+                continue
+            text = next((warning for warning in warnings if "outside TLS" in warning), text)
+        elif len(warnings) > 1 and ADDITIVE.match(text):
             total = sum(int(ADDITIVE.match(warning)[2]) for warning in warnings)
             text = ADDITIVE.sub(rf"\g<1>{total} \3s were ", text, count=1)
             text = text.replace("; increase --overlap", " (one that spans chunks counts in each); increase --overlap")

@@ -27,7 +27,7 @@ ABORTED = r" was aborted$"  # The coordinator has confirmed it.
 NO_LEADER = r" to none\b"  # The column `broker` then has the old leader.
 # Statements about the capture, which in a window hold only for that window.
 CAPTURE = r"the capture( does not show the end of the rebalance| shows no remaining member|)$"
-UNCONFIRMED = r"no confirmation follows$"
+UNCONFIRMED = r"without a response$"
 
 EVENTS = f"""
 CREATE TABLE window_events AS
@@ -37,11 +37,13 @@ SELECT t.* EXCLUDE (relative_time) REPLACE (
         if(NOT names.inferred, NULL, t.topic_id) AS topic_id,
         if(is_whole, description, description.regexp_replace('{CAPTURE}', 'this window\\1')
             .regexp_replace('{UNCONFIRMED}', '\\0 in this window')) AS description),
+    t.description AS wording,
     (source::BIGINT << 32) + position::BIGINT AS event_id
 FROM listed t JOIN sources USING (source) LEFT JOIN names USING (topic_id) LEFT JOIN brokers USING (broker_address)
 -- What is unfinished at the end of a window is left to the next one, if that has its start.
 WHERE (time >= next_start AND CASE event
     WHEN 'rebalance' THEN NOT regexp_matches(t.description, '{COMPLETED}')
+    WHEN 'member-left' THEN true
     WHEN 'transaction-aborted' THEN NOT regexp_matches(t.description, '{ABORTED}') END) IS NOT TRUE;
 
 -- Of the windows that list events of one type in a frame, use the one that knows the most, and then the latest.
@@ -51,12 +53,12 @@ CREATE VIEW frame_events AS FROM window_events SEMI JOIN (
         PARTITION BY file, frame, event ORDER BY count(*) DESC, count(duration) DESC, source DESC) = 1
 ) USING (file, frame, event, source);
 
-CREATE VIEW subject_events AS SELECT *, CASE
+CREATE VIEW subject_events AS SELECT * EXCLUDE (wording), CASE
     WHEN event LIKE 'broker-%' THEN ['broker', coalesce(broker::VARCHAR, broker_address)]
     WHEN event = 'coordinator-moved' THEN [event, "group"]
-    WHEN event = 'rebalance' THEN [event, "group", regexp_replace(description, '{COMPLETED}', '\\1')]
+    WHEN event = 'rebalance' THEN [event, "group", regexp_replace(wording, '{COMPLETED}', '\\1')]
     WHEN partition IS NOT NULL THEN [split_part(event, '-', 1), coalesce(topic, topic_id), partition::VARCHAR]
-    ELSE [event, description] END AS subject
+    ELSE [event, wording] END AS subject
 FROM frame_events;
 """
 

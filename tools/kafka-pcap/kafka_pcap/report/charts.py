@@ -30,6 +30,7 @@ LINES = {
 }
 EVENTS = {  # In the order of painting.
     "rebalance": ("circle", PURPLE),
+    "member-left": ("triangle-left", PURPLE),
     "broker-lost": ("x", RED),
     "broker-back": ("circle", GREEN),
     "leader-changed": ("diamond", BLUE),
