@@ -21,13 +21,26 @@ from kafka_pcap.cli import main
 from kafka_pcap.findings import Finding, combine, group_copies, subject_facts
 from kafka_pcap.timeline import Event, Source, find_copies
 from tests.common.cases import CASES
-from tests.common.messages import METADATA, compact, compact_array, int16, int32, request, response
+from tests.common.messages import (
+    METADATA,
+    compact,
+    compact_array,
+    heartbeat_request,
+    heartbeat_response,
+    int16,
+    int32,
+    request,
+    response,
+    string,
+)
 from tests.common.pcap_reader import frames
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.tables import run_table, table_with_warnings
 from tests.common.tshark import REPO, scratch_dir
 
 pytestmark = pytest.mark.usefixtures("installed")
+
+LEAVE_GROUP = 13
 
 
 def drill(name: str, folder: Path, target: str = "") -> Path:
@@ -126,6 +139,36 @@ def test_events_are_listed_once(scratch, name, event) -> None:
     assert [row["frame"] for row in rows(out, f"FROM timeline WHERE event = '{event}'")] == expected
 
 
+def test_the_last_member_leaves_once(scratch) -> None:
+    """The windows of one host and the whole capture of another describe the event differently."""
+    capture = Capture()
+    member, other = Connection(capture).open(), Connection(capture, client_port=50001).open()
+    for number in range(100):
+        if number == 40:
+            member.request(request(LEAVE_GROUP, 0, 1, string("leavers") + string("m")))
+            left = member.response(response(1, int16(0)))[0]
+        other.request(heartbeat_request(number))
+        other.response(heartbeat_response(number))
+    path, short = capture.write(scratch / "long.pcap"), scratch_dir() / "short.pcap"
+    subprocess.run(["editcap", "-r", path, short, f"1-{left}"], check=True)
+    (expected,) = plugin_rows(path, "timeline")
+    (row,) = rows(ingest(path, short, in_windows(path, 60)[-1]), "FROM timeline")
+    assert (row["event"], row["frame"]) == ("member-left", expected["frame"])
+
+
+@pytest.mark.parametrize("percent", [45, 110])
+def test_the_window_size_applies_to_a_single_chunk(scratch, percent: int) -> None:
+    path = drill("acls-missing", scratch)
+    out = ingest(path)
+    messages = rows(out, "FROM messages ORDER BY ALL")
+    ingest(path, in_windows(path, percent)[-1], out=out)
+    windows = rows(out, "FROM windows")
+    assert len(windows) >= 100 / percent
+    assert {row["whole"] for row in windows} == {percent > 100}
+    assert len(rows(out, "FROM findings")) == len(plugin_rows(path, "findings"))
+    assert rows(out, "FROM messages ORDER BY ALL") == messages
+
+
 def test_a_reported_and_an_inferred_leader_change_are_one_event(scratch) -> None:
     """A window or capture that starts after the first Metadata response has to infer the change, a few frames later."""
     path, late = drill("healthy-maintenance-at-client", scratch), scratch_dir() / "late.pcapng"
@@ -157,7 +200,7 @@ def test_the_end_of_a_window_is_not_the_end_of_the_capture(scratch) -> None:
         (timeline.ABORTED, "was aborted", "transaction of t was aborted"),
         (timeline.NO_LEADER, "leader changed from %s to %s%s", "leader changed from broker 3 to none"),
         (timeline.NO_LEADER, "none", "leader changed from broker 3 to none (older epoch)"),
-        (timeline.UNCONFIRMED, "was to be aborted; no confirmation follows", None),
+        (timeline.UNCONFIRMED, "has an abort request without a response", None),
         (timeline.CAPTURE, "the cause is not in the capture", None),
         (timeline.CAPTURE, "the capture does not show the end of the rebalance", None),
         (timeline.CAPTURE, "the capture shows no remaining member", None),

@@ -78,8 +78,8 @@ def test_tls(ingest, query, out, capsys) -> None:
     assert query("SELECT count(*) FROM messages") == "0"
     assert main(["sql", str(out), "findings"]) == 0
     assert re.search("not checked: .*requests", capsys.readouterr().err)
-    stderr = ingest(TLS, "--keylog", TLS.with_suffix(".keylog"))
-    assert "processed whole" in stderr
+    stderr = ingest(TLS, "--keylog", TLS.with_suffix(".keylog"), "--window-size=10K")
+    assert "processed whole despite --window-size" in stderr
     assert "not decrypted" not in stderr
     assert query("SELECT count(*) FROM messages") == "27"
 
@@ -118,6 +118,17 @@ def test_files_without_rows_are_named_by_both_commands(ingest, scratch, out, cap
     assert main(shlex.split(line.partition("see: kafka-pcap")[2])) == 0
     for text in stderr, capsys.readouterr().out:
         assert all(re.search(f"warning.*{name}", text) for name in files)
+
+
+def test_what_is_routine_is_a_note(ingest, query, scratch, out, capsys) -> None:
+    path = REPO / "captures" / "findings" / "lost-records.pcap.gz"
+    stderr = ingest(path)
+    assert "warning" not in stderr and "null" not in stderr
+    assert query("SELECT DISTINCT severity, count(*) OVER () FROM warnings") == f"note,{stderr.count('note: ')}"
+    assert main(["sql", str(out), "slow"]) == 0
+    assert capsys.readouterr().err == ""
+    assert main(["report", str(path), "-o", str(scratch / "report.html")]) == 0
+    assert not re.search("warning|note|responses", capsys.readouterr().err)
 
 
 def test_warnings_do_not_advise_options_of_tshark() -> None:
@@ -212,6 +223,7 @@ def test_default_workers_fit_in_memory(scratch: Path, monkeypatch: pytest.Monkey
 def test_warnings_are_condensed() -> None:
     empty = "no Kafka messages were found"
     assert summarize([[empty], [empty]]) == [empty]
+    assert summarize([[f"{empty}; check the capture filter"], [f"{empty} outside TLS"]]) == [f"{empty} outside TLS"]
     assert summarize([["at least 1 message was lost"], [empty], ["at least 12 messages were lost"]]) == [
         "at least 13 messages were lost"
     ]

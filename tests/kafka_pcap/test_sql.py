@@ -68,7 +68,7 @@ EXPECTED = {
     "timeline": ("count(*)", ["0"]),
     "top-consumers": ("topic, records, bytes", [f"orders,2,{len(BATCH)}"]),
     "top-producers": ("client_id, topic, records, bytes", [f"shop,orders,4,{2 * len(BATCH)}"]),
-    "warnings": ("DISTINCT severity", ["warning"]),
+    "warnings": ("DISTINCT severity", ["note"]),
     "windows": ("file, duration::INT, whole", ["application.pcapng,3,true", "broker.pcapng,2,true"]),
 }
 

@@ -2,6 +2,7 @@
 """Divides captures into overlapping chunks, each small enough for one run of tshark.
 
 The detectors need more time than a chunk covers, so a ring of several chunks is also divided into longer windows.
+So is a single chunk if the user asks for shorter ones.
 Sizes are estimates of tshark's memory in bytes: see Span.cost.
 """
 
@@ -10,7 +11,7 @@ import hashlib
 import itertools
 import zlib
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from pathlib import Path
 
@@ -31,6 +32,7 @@ class Chunk:
     is_first: bool  # Of its ring.
     is_last: bool
     is_window: bool = False  # It is read only for findings and events, and its overlap is part of `body`.
+    exceeds_window: bool = False  # It is left to windows even if it is whole.
     topic_names: tuple[tuple[str, str], ...] = ()  # IDs with their names, which a window may lack otherwise.
 
     @property
@@ -40,7 +42,7 @@ class Chunk:
             (str(span.path), span.header, span.first_frame, span.size, span.checksum or span.version)
             for span in self.overlap + self.body
         ]
-        role = len(self.overlap), self.is_first, self.is_last, self.is_window, self.topic_names
+        role = len(self.overlap), self.is_first, self.is_last, self.is_window, self.is_examined, self.topic_names
         return hashlib.sha256(ascii((spans, role)).encode()).hexdigest()[:24]
 
     @property
@@ -51,7 +53,7 @@ class Chunk:
     @property
     def is_examined(self) -> bool:
         """Whether the detectors run on it."""
-        return self.is_window or self.is_whole
+        return self.is_window or (self.is_whole and not self.exceeds_window)
 
     @cached_property
     def period(self) -> tuple[float, float] | tuple[None, None]:
@@ -68,6 +70,11 @@ class Chunk:
     def size(self) -> int:
         """The bytes in the body, for progress reports."""
         return sum(span.size if span.header else span.version[0] for span in self.body)
+
+    @property
+    def cost(self) -> int:
+        """The memory that tshark needs for the body, in bytes."""
+        return sum(span.cost for span in self.body)
 
     @property
     def overlap_frames(self) -> int:
@@ -123,9 +130,12 @@ def _split(spans: list[Span], chunk_size: int, overlap: int) -> Iterator[Chunk]:
 
 
 def plan(
-    captures: list[Capture], chunk_size: int, overlap: int, keylog: bool
+    captures: list[Capture], chunk_size: int, overlap: int, keylog: bool, window_size: int | None = None
 ) -> tuple[list[Chunk], list[str], list[str]]:
-    """Returns the chunks, notes on how the files are read, and warnings about empty and missing files."""
+    """Returns the chunks, notes on how the files are read, and warnings about empty and missing files.
+
+    `window_size` is None unless the user has set it.
+    """
     chunks, notes = [], []
     warnings = [f"{capture.path}: no packets" for capture in captures if not capture.spans and not capture.error]
     for ring in find_rings(captures):
@@ -139,10 +149,12 @@ def plan(
         elif not spans[0].header:
             reason = "only ordinary pcap and pcapng files can be divided"
         else:
-            chunks += _split(spans, chunk_size, overlap)
+            for chunk in _split(spans, chunk_size, overlap):
+                chunks.append(replace(chunk, exceeds_window=window_size is not None and chunk.cost > window_size))
             continue
         chunks.append(Chunk((), tuple(spans), True, True))
-        notes.append(f"{name}: processed whole, so memory grows with its size; {reason}")
+        despite = " despite --window-size" if window_size else ""
+        notes.append(f"{name}: processed whole{despite}, so memory grows with its size; {reason}")
     return chunks, notes, warnings
 
 
@@ -164,6 +176,6 @@ def _windows(spans: list[Span], size: int) -> Iterator[Chunk]:
 
 
 def plan_windows(chunks: list[Chunk], size: int) -> list[Chunk]:
-    """Returns overlapping windows of up to `size` for each ring that plan() divided. The last one may overlap more."""
-    divided = ([span for chunk in ring for span in chunk.body] for ring in by_ring(chunks) if len(ring) > 1)
-    return [window for spans in divided for window in _windows(spans, size)]
+    """Returns overlapping windows of up to `size` for each ring that needs them. The last one may overlap more."""
+    rings = ([span for chunk in ring for span in chunk.body] for ring in by_ring(chunks) if not ring[0].is_examined)
+    return [window for spans in rings for window in _windows(spans, size)]

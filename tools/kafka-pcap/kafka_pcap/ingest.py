@@ -22,7 +22,7 @@ from kafka_pcap import captures, plugin, workers
 from kafka_pcap.chunks import CHUNK_SIZE, OVERLAP, Chunk, by_ring, plan, plan_windows
 from kafka_pcap.console import Error, log
 from kafka_pcap.convert import Job, convert
-from kafka_pcap.merge import ERROR, UNFINISHED, certain_topic_names, check_path, merge
+from kafka_pcap.merge import ERROR, NOTE, UNFINISHED, certain_topic_names, check_path, merge
 from kafka_pcap.rings import describe
 from kafka_pcap.summary import summarize
 
@@ -32,14 +32,16 @@ MARKER = ".kafka-pcap"
 
 @dataclass
 class Problems:
-    """Sentences for the user. An error means that a part of the input was not read or examined."""
+    """Sentences for the user. An error means that a part of the input was not read or examined. Notes are routine."""
 
     warnings: list[str] = field(default_factory=list)
     errors: list[str] = field(default_factory=list)
+    notes: list[str] = field(default_factory=list)
 
     def add(self, other: "Problems") -> None:
         self.warnings += [text for text in other.warnings if text not in self.warnings]
         self.errors += other.errors
+        self.notes += other.notes
 
 
 def _size(text: str) -> int:
@@ -74,7 +76,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     size = partial(add, type=_size, metavar="SIZE")
     size("--chunk-size", default=f"{CHUNK_SIZE >> 20}M", help="chunk size, with 1K added per packet (%(default)s)")
     size("--overlap", default=f"{OVERLAP >> 20}M", help="how much is read before each chunk (%(default)s)")
-    size("--window-size", help="how much is examined for findings at once (what fits in the memory of all workers)")
+    size("--window-size", help="how much is examined for findings at once, counted like chunks (what fits in memory)")
     where = parser.add_mutually_exclusive_group().add_argument
     where("--workers", type=_count, metavar="N", help="parallel runs of tshark (one per core, if each has 1.5 GB)")
     where("--scheduler", metavar="ADDRESS", help="run on a Dask cluster whose workers see the same paths")
@@ -145,10 +147,13 @@ def _count_done(job: Job, chunks: list[Chunk]) -> int:
 
 def _decode(job: Job, paths: list[Path], args: argparse.Namespace, count: int) -> tuple[list[Chunk], Problems]:
     """Returns all chunks, and the problems that are not stored with one. `count` is the number of workers."""
-    index = partial(captures.index, scratch=job.scratch, chunk_size=args.chunk_size, overlap=args.overlap)
+    shortest = min(args.overlap, args.window_size or args.overlap)  # Windows consist of spans too.
+    index = partial(captures.index, scratch=job.scratch, chunk_size=args.chunk_size, overlap=shortest)
     with _pool(args, count) as pool:
         indexed = workers.run(pool, "Indexing", index, paths, [p.stat().st_size if p.exists() else 0 for p in paths])
-        chunks, notes, warnings = plan(indexed, args.chunk_size, args.overlap, _keylog(args) is not None)
+        chunks, notes, warnings = plan(
+            indexed, args.chunk_size, args.overlap, _keylog(args) is not None, args.window_size
+        )
         for note in notes:
             log(note)
         log(f"files: {len(paths)}, chunks: {len(chunks)}, already done: {_count_done(job, chunks)}")
@@ -166,7 +171,7 @@ def _describe_windows(ring: list[Chunk], size: int) -> str:
 
 
 def _examine(job: Job, chunks: list[Chunk], args: argparse.Namespace, count: int) -> tuple[list[Chunk], Problems]:
-    """Like _decode(), for the windows of the rings that have several chunks."""
+    """Like _decode(), for the windows of the rings whose chunks are not examined."""
     chunk_cost = args.chunk_size + args.overlap
     size = args.window_size or workers.window_size(count, chunk_cost)
     if not (windows := plan_windows(chunks, size)):
@@ -175,7 +180,7 @@ def _examine(job: Job, chunks: list[Chunk], args: argparse.Namespace, count: int
     windows = [replace(window, topic_names=names) for window in windows]
     log(f"windows for findings: {len(windows)}, already done: {_count_done(job, windows)}")
     warnings = [_describe_windows(ring, size) for ring in by_ring(windows) if len(ring) > 1]
-    largest = max(sum(span.cost for span in window.body) for window in windows)
+    largest = max(window.cost for window in windows)
     with _pool(args, workers.window_count(count, chunk_cost, largest)) as pool:
         return windows, Problems(warnings, _convert_missing(pool, "Examining", job, windows))
 
@@ -204,7 +209,7 @@ def _prune(job: Job, current: list[Path], paths: list[Path]) -> None:
 
 
 def ingest(args: argparse.Namespace, output: Path) -> Problems:
-    """Replaces `output`/tables, given the options of add_options(). Logs its progress and the problems that it returns.
+    """Replaces `output`/tables, given the options of add_options(). Logs its progress, warnings and errors.
 
     With errors, the tables lack a part of the input. Raises Error or OSError if no tables could be written.
     """
@@ -224,7 +229,8 @@ def ingest(args: argparse.Namespace, output: Path) -> Problems:
         for more in decoding, examining, _stored_problems(job, chunks):
             problems.add(more)
         try:
-            problems.warnings += merge(job, chunks, [ERROR + text for text in problems.errors] + problems.warnings)
+            gaps, notes = merge(job, chunks, [ERROR + text for text in problems.errors] + problems.warnings)
+            problems.add(Problems(gaps, notes=notes))
             _prune(job, list(map(job.folder, chunks)), paths)
         finally:
             for line in [f"warning: {text}" for text in problems.warnings] + [ERROR + text for text in problems.errors]:
@@ -234,5 +240,7 @@ def ingest(args: argparse.Namespace, output: Path) -> Problems:
 
 def run(args: argparse.Namespace) -> int:
     problems = ingest(args, args.output)
+    for text in problems.notes:
+        log(NOTE + text)
     log(f"wrote the tables; start with: kafka-pcap sql {shlex.quote(str(args.output))} findings")
     return 1 if problems.errors else 0

@@ -20,6 +20,7 @@ from kafka_pcap.parquet import read_parquet
 
 UNFINISHED = ".unfinished"  # A file that exists from the start of an ingest until its tables are published.
 ERROR = "error: "  # Begins the errors in warnings.json.
+NOTE = "note: "  # Begins its notes.
 COMMAND_LINE = 24_000 if os.name == "nt" else 200_000  # Characters for topic names.
 NAME_OVERHEAD = 60  # Characters for the option and the ID.
 CONNECTION = "client_address, client_port, broker_address"
@@ -97,23 +98,32 @@ SELECT t.* EXCLUDE (chunk, chunk_row) REPLACE (
 FROM kept t LEFT JOIN rejoined request USING ({CONNECTION}, response_key) LEFT JOIN brokers USING (broker_address)
 """
 
-# How each warning begins, and the rows that it counts. Healthy captures have these unknown values too.
-ROUTINE_GAPS = {
-    "responses without a request, so with null latency and client_id": "messages WHERE status = 'request_missing'",
-    "responses with null processing time because the broker may have waited for data or an earlier request, "
-    "which is normal for a first Fetch, after acks=0 or packet loss, and where a capture or chunk begins": (
-        "messages WHERE latency IS NOT NULL AND processing IS NULL"
-    ),
-    "fetched partitions with null fetch_offset": "partitions WHERE api = 'Fetch' AND fetch_offset IS NULL",
-    "rows of partitions with a topic_id but null topic": "partitions WHERE topic IS NULL AND topic_id IS NOT NULL",
-}
+# How each warning begins, and the rows that it counts. The plugin warns about the packets that are missing.
 GAPS = {
     "keys that several messages share, so their copies from other hosts remain and joins mix them": "reused",
     "responses whose request precedes the overlap, so with null latency (try a larger --overlap)": "rejoined",
     "responses that were not decoded completely, so their partitions, batches and errors may be missing": (
-        "messages WHERE status = 'response_incomplete' OR response_key IS NOT NULL AND errors IS NULL"
+        "messages WHERE status = 'answered' AND errors IS NULL"
     ),
-} | ROUTINE_GAPS
+}
+# The same for notes, which count what healthy, complete captures have too.
+ROUTINE = {
+    "responses that may be unreadable without their request, as when it was sent before the capture began": (
+        "messages WHERE status = 'request_missing'"
+    ),
+    "responses that were cut off, as when a client disconnects or the capture ends": (
+        "messages WHERE status = 'response_incomplete'"
+    ),
+    "responses for which the broker's work cannot be told from waiting, as for a consumer's first fetch": (
+        "messages WHERE latency IS NOT NULL AND processing IS NULL"
+    ),
+    "fetches from a partition at an unknown offset, as when the client asked for it before the capture began": (
+        "partitions WHERE api = 'Fetch' AND fetch_offset IS NULL"
+    ),
+    "uses of a topic that is known only by its ID, as when the client looked it up before the capture began": (
+        "partitions WHERE topic IS NULL AND topic_id IS NOT NULL"
+    ),
+}
 
 
 def _details(table: str) -> str:
@@ -180,11 +190,16 @@ def _write_tables(
         db.execute(f"CREATE VIEW {table} AS FROM {read_parquet(path)}")
 
 
-def merge(job: Job, chunks: list[Chunk], problems: list[str]) -> list[str]:
+def _count(db: duckdb.DuckDBPyConnection, sentences: dict[str, str]) -> list[str]:
+    counts = {text: db.execute(f"SELECT count(*) FROM {rows}").fetchone()[0] for text, rows in sentences.items()}
+    return [f"{text}: {count}" for text, count in counts.items() if count]
+
+
+def merge(job: Job, chunks: list[Chunk], problems: list[str]) -> tuple[list[str], list[str]]:
     """Replaces the folder job.directory/tables, which is always either complete or absent. Raises Error or OSError.
 
-    `chunks` includes the windows and whatever failed. Returns the counts of unknown values as sentences, and stores
-    them after `problems` in warnings.json.
+    `chunks` includes the windows and whatever failed. Returns the warnings and the notes that count unknown values,
+    and stores them after `problems` in warnings.json.
     """
     folders = [job.folder(chunk) for chunk in chunks if not chunk.is_window and job.folder(chunk).exists()]
     if not folders:
@@ -197,11 +212,11 @@ def merge(job: Job, chunks: list[Chunk], problems: list[str]) -> list[str]:
             with duckdb.connect(config=config) as db:
                 db.execute("SET enable_progress_bar = false; SET preserve_insertion_order = false")
                 _write_tables(db, job, folders, [chunk for chunk in chunks if chunk.is_examined], output)
-                counts = {text: db.execute(f"SELECT count(*) FROM {rows}").fetchone()[0] for text, rows in GAPS.items()}
+                gaps, notes = _count(db, GAPS), _count(db, ROUTINE)
         except duckdb.Error as error:
             raise Error(f"cannot merge the chunks: {str(error).splitlines()[0]}") from error
-        gaps = [f"{text}: {count}" for text, count in counts.items() if count]
-        (output / "warnings.json").write_text(json.dumps(problems + gaps, indent=2), encoding="utf-8")
+        stored = problems + gaps + [NOTE + text for text in notes]
+        (output / "warnings.json").write_text(json.dumps(stored, indent=2), encoding="utf-8")
         for path in output.iterdir():
             with path.open("r+b") as file:
                 os.fsync(file.fileno())
@@ -209,4 +224,4 @@ def merge(job: Job, chunks: list[Chunk], problems: list[str]) -> list[str]:
             tables.rename(Path(work, "old"))
         output.rename(tables)
     (job.directory / UNFINISHED).unlink(missing_ok=True)
-    return gaps
+    return gaps, notes

@@ -14,7 +14,7 @@ from pathlib import Path
 import duckdb
 
 from kafka_pcap.console import Error, log, printable
-from kafka_pcap.merge import ERROR, UNFINISHED, check_path
+from kafka_pcap.merge import ERROR, NOTE, UNFINISHED, check_path
 from kafka_pcap.parquet import read_parquet
 
 QUERIES = {path.stem: path for path in sorted(Path(__file__).with_name("queries").glob("*.sql"))}
@@ -22,8 +22,8 @@ MAX_PADDING = 100
 NUMERIC_TYPE = re.compile(r"\w*INT(EGER)?|DOUBLE|FLOAT|DECIMAL\(.*\)")
 NEEDS_QUOTES = re.compile(r'^$|[",\r\n]')
 WARNINGS = """
-CREATE TABLE warnings AS SELECT if(starts_with(text, $error), 'error', 'warning') AS severity,
-    if(starts_with(text, $error), text[length($error) + 1:], text) AS message
+CREATE TABLE warnings AS SELECT coalesce(nullif(regexp_extract(text, $prefix, 1), ''), 'warning') AS severity,
+    regexp_replace(text, $prefix, '') AS message
 FROM unnest($texts::VARCHAR[]) problems(text)
 """
 
@@ -88,7 +88,7 @@ def _query_text(query: str) -> str:
 
 
 def _problems(directory: Path) -> list[str]:
-    """Returns the errors and warnings of the ingest."""
+    """Returns the errors, warnings and notes of the ingest."""
     path = directory / "tables" / "warnings.json"
     if not path.is_file():
         raise Error(f"{directory} has no tables; run kafka-pcap ingest to create them or to resume")
@@ -101,8 +101,8 @@ def _mention(problems: list[str], directory: Path) -> None:
     command = f"kafka-pcap sql {shlex.quote(str(directory))} warnings"
     if any(text.startswith(ERROR) for text in problems):
         log(f"warning: the ingest had errors, so rows and findings may be missing; see: {command}")
-    elif problems:
-        log(f"the ingest had {len(problems)} warning{'s' * (len(problems) > 1)}; see: {command}")
+    elif count := sum(not text.startswith(NOTE) for text in problems):
+        log(f"the ingest had {count} warning{'s' * (count > 1)}; see: {command}")
 
 
 def _state_limits(db: duckdb.DuckDBPyConnection) -> None:
@@ -124,7 +124,7 @@ def run(args: argparse.Namespace) -> int:
     with tempfile.TemporaryDirectory() as spill, duckdb.connect(config={"temp_directory": spill}) as db:
         try:
             db.execute("SET enable_progress_bar = false; SET TimeZone = 'UTC'")
-            db.execute(WARNINGS, {"texts": [printable(text) for text in problems], "error": ERROR})
+            db.execute(WARNINGS, {"texts": [printable(text) for text in problems], "prefix": "^(error|note): "})
             for path in (directory / "tables").glob("*.parquet"):
                 if path.stem.isidentifier():
                     db.execute(f'CREATE VIEW "{path.stem}" AS FROM {read_parquet(path)}')

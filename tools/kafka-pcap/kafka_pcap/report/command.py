@@ -14,7 +14,7 @@ import duckdb
 
 from kafka_pcap import ingest
 from kafka_pcap.console import Error, log
-from kafka_pcap.merge import ERROR, ROUTINE_GAPS, UNFINISHED, check_path
+from kafka_pcap.merge import ERROR, NOTE, UNFINISHED, check_path
 from kafka_pcap.report import page
 from kafka_pcap.report.data import TABLES, Tables
 
@@ -87,8 +87,8 @@ def run(args: argparse.Namespace) -> int:
         folder = _check_tables(directory)
         warnings = json.loads((folder / "warnings.json").read_bytes())
         earlier_report = f"skipped files that are not captures: 1, such as {output}"
-        remarks = [warning for warning in warnings if warning.rpartition(": ")[0] in ROUTINE_GAPS]
-        problems = [warning for warning in warnings if warning not in (*remarks, earlier_report)]
+        remarks = [text.removeprefix(NOTE) for text in warnings if text.startswith(NOTE)]
+        problems = [text for text in warnings if not text.startswith(NOTE) and text != earlier_report]
         log("writing the report")
         config = {"memory_limit": "900MB", "threads": 2, "temp_directory": str(workspace / "spill")}
         with duckdb.connect(config=config) as db:
