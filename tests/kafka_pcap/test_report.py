@@ -18,10 +18,11 @@ import pytest
 from playwright.sync_api import Browser
 
 from kafka_pcap.cli import main
+from kafka_pcap.report.charts import EVENTS
 from tests.common.cases import case
 from tests.common.fetch import fetch_request, fetch_response
 from tests.common.messages import array, int16, int32, int64, produce_response, request, response, string
-from tests.common.pcap_writer import Capture, Connection
+from tests.common.pcap_writer import ACK, CLIENT, FIN, RST, SERVER, Capture, Connection
 from tests.common.records import Batch, Record
 from tests.common.tables import table
 from tests.common.tshark import REPO, scratch_dir
@@ -169,6 +170,28 @@ def test_numbers_equal_the_tables(report, ingested) -> None:
     assert {"leader changed", "admin change"} <= shown.traces("timeline").keys()
 
 
+@pytest.mark.parametrize("name", [INCIDENT, "incidents/not-enough-replicas"])
+def test_the_header_agrees_with_the_summary(report, name: str) -> None:
+    summary = table(case(name), "summary", check_stderr=False)
+    sections = Counter(row["section"] for row in summary)
+    header = " ".join(report(case(name)).text("header").split())
+    for count, noun in (
+        (sections["client"], "client"),
+        (sections["topic"], "topic"),
+        (summary[0]["requests"], "request"),
+    ):
+        assert f" {count:,} {noun}" in header
+    assert " 0 error responses" in header or "routine or not" in header
+
+
+def test_every_event_of_the_plugin_has_a_marker() -> None:
+    source = (REPO / "plugin" / "report" / "overview" / "timeline.c").read_text(encoding="utf-8")
+    assignments = re.findall(r"\[(?:KAFKA_TIMELINE_\w+|COLUMN_EVENT)\] = [^{].*", source)
+    names = set(re.findall(r'"(.*?)"', "".join(assignments)))
+    assert names == {*EVENTS, "finding-started", "finding-ended"}
+    assert len(set(EVENTS.values())) == len(EVENTS)
+
+
 def test_errors_equal_those_of_the_plugin(report) -> None:
     path = REPO / "captures" / "java-4.4-errors.pcapng"
     first_errors = {row["frame"]: (row["error"], row["api"]) for row in reversed(table(path, "errors"))}
@@ -214,6 +237,36 @@ def test_only_a_readable_capture_looks_healthy(report, name: str, style: str, he
     assert reason in shown.text("#unread")
 
 
+@pytest.mark.parametrize("event", ["shutdown", "early end", "packet loss"])
+def test_gaps_are_those_of_the_plugin(report, scratch, event: str) -> None:
+    """One response cannot be read, which only packet loss makes a gap."""
+    capture = Capture()
+    client = Connection(capture).open()
+    consume(client, 1, "client", "billing", "orders")
+    client.request(fetch_request(3, 0, -1, [("orders", [0])]))
+    if event == "shutdown":
+        client.flags(CLIENT, FIN | ACK)
+    answer = fetch_response(3, 0, [("orders", [(0, 50, BATCH)])])
+    client.response(answer[:40])
+    if event == "shutdown":
+        client.flags(CLIENT, RST)
+    if event == "packet loss":
+        client.skip(SERVER, len(answer) - 40)
+        consume(client, 4, "client", "billing", "orders")
+    path = capture.write(scratch / "consumer.pcap")
+    assert any(row["errors"] is None for row in table(path, "messages", check_stderr=False))
+    shown, gaps = report(path), table(path, "summary", check_stderr=False)[0]["gaps"]
+    assert ("incomplete" in shown.text(".verdict")) == (gaps is not None) == (event == "packet loss")
+    assert ("No gaps" in shown.text("#unread")) == (gaps is None)
+
+
+def test_a_request_before_the_capture_is_not_a_gap(report) -> None:
+    path = case("drills/congested-uplink")
+    assert any(row["api"] is None for row in table(path, "messages"))
+    assert table(path, "summary")[0]["gaps"] is None
+    assert "No gaps" in report(path).text("#unread")
+
+
 def test_a_corrupt_capture_does_not_look_healthy(report, scratch) -> None:
     path = scratch / "truncated.pcapng"
     path.write_bytes(case("drills/healthy-long-polls").read_bytes()[:-30])
@@ -238,6 +291,16 @@ def test_windows_are_stated(report) -> None:
     shown = report(case("drills/healthy-broker-restart"), "--chunk-size=1M", "--overlap=200K", "--window-size=2M")
     assert re.search(r"examined in \d+ windows", shown.text(".verdict.unknown"))
     assert shown.text("#checks").count("Window") > 1
+
+
+def test_evidence_is_shown_once(report, scratch) -> None:
+    """Two windows cite the same frames, and have different summaries because their lengths differ."""
+    folder = scratch / "tables"
+    assert main(["ingest", str(LOST_RECORDS), "--window-size=540K", "-o", str(folder)]) == 0
+    ((first, others),) = query(folder, "SELECT filter, [e.filter FOR e IN other_evidence] FROM findings")
+    distinct = list(dict.fromkeys([first, *others]))
+    assert len(distinct) <= len(others)
+    assert report(folder).page.locator(".finding .filter").all_text_contents() == distinct
 
 
 def test_no_contents_or_credentials(report, scratch) -> None:

@@ -87,14 +87,19 @@ class Tables:
         return self._rows("FROM period")[0]
 
     def totals(self) -> Row:
+        """Returns the counts for the header. Requests, clients and topics are defined as in kafka,summary."""
         return self._rows("""
             SELECT count(request_key) AS requests, count(response_key) AS responses, count(error) AS failed,
                 count(*) FILTER (replication AND request_key IS NOT NULL) AS replication,
-                count(DISTINCT (client_address, client_id)) FILTER (NOT replication AND request_key IS NOT NULL)
-                    AS clients,
+                count(DISTINCT (client_address, client_id)) FILTER (request_key IS NOT NULL) AS clients,
+                count(DISTINCT (client_address, client_id)) FILTER (replication AND request_key IS NOT NULL)
+                    AS followers,
                 (SELECT bool_and(starts_with(name, 'broker ')) FROM brokers) AS all_identified,
                 (SELECT count(*) FROM brokers) AS brokers, (SELECT count(*) FROM groups) AS groups,
-                (SELECT count(DISTINCT topic_name) FROM transfers) AS topics,
+                (SELECT count(DISTINCT name) FROM (
+                    SELECT topic_name AS name FROM transfers WHERE flow != 'replicated' UNION ALL
+                    SELECT coalesce(topic, 'ID ' || topic_id) FROM partitions WHERE committed_offset IS NOT NULL
+                )) AS topics,
                 (SELECT count(*) FROM delays WHERE latency IS NOT NULL AND delay IS NULL) AS unknown_delays,
                 (SELECT count(committed_offset) - count(lag) FROM partitions) AS unknown_lags
             FROM exchanges""")[0]
@@ -104,12 +109,19 @@ class Tables:
         return sorted(row["file"] for row in self._rows(query) if row["file"] is not None)
 
     def findings(self) -> list[Row]:
-        """Returns the most severe findings, with a few of each kind. Within a severity, the kinds take turns."""
-        return self._rows(f"""
+        """Returns the most severe findings, with a few of each kind. Within a severity, the kinds take turns.
+
+        `evidence` has the distinct pairs of file and filter. Overlapping windows often cite the same frames.
+        """
+        rows = self._rows(f"""
             SELECT * REPLACE (epoch(first_time) AS first_time, epoch(last_time) AS last_time),
                 row_number() OVER (PARTITION BY severity, kind ORDER BY rank) AS turn
             FROM findings QUALIFY turn <= {MAX_FINDINGS_OF_A_KIND}
             ORDER BY {SEVERITY_ORDER}, turn, rank LIMIT {MAX_FINDINGS}""")
+        for row in rows:
+            sources = row, *row["other_evidence"]
+            row["evidence"] = list(dict.fromkeys((each["file"], each["filter"]) for each in sources if each["filter"]))
+        return rows
 
     def finding_counts(self) -> dict[tuple[str, str], int]:
         """Returns the number of all findings by severity and kind, the most severe first."""

@@ -36,10 +36,16 @@ SELECT *, bucket_of(time) AS bucket, coalesce('broker ' || coalesce(broker, brok
         broker_name) AS subject
 FROM timeline LEFT JOIN broker_ids USING (broker_address) WHERE finding IS NULL;
 
+-- As in kafka,topics, a Fetch response whose request was not captured is replication if its connection is.
+CREATE TABLE replica_connections AS
+SELECT DISTINCT client_address, client_port, broker_address, true AS is_replica FROM messages WHERE follower;
+
 CREATE VIEW transfers AS
 SELECT *, bucket_of(time) AS bucket, coalesce(topic, 'ID ' || topic_id) AS topic_name,
-    CASE WHEN follower THEN 'replicated' WHEN api = 'Produce' THEN 'produced' ELSE 'fetched' END AS flow
-FROM partitions WHERE api = 'Produce' AND direction = 'request' OR api IN ('Fetch', 'ShareFetch');
+    CASE WHEN api = 'Produce' THEN 'produced' WHEN coalesce(follower, is_replica) THEN 'replicated' ELSE 'fetched' END
+        AS flow
+FROM partitions LEFT JOIN replica_connections USING (client_address, client_port, broker_address)
+WHERE api = 'Produce' AND direction = 'request' OR api IN ('Fetch', 'ShareFetch');
 
 -- Only a Produce request counts in full. Others may wait by design, or be queued behind one that does.
 CREATE VIEW delays AS
