@@ -52,8 +52,11 @@ static void track_response(struct partition *partition, const struct kafka_decod
     }
     for (uint32_t i = 0; i < kafka_list_count(item->ranges); i++) {
         const struct kafka_share_range *range = wmem_array_index(item->ranges, i);
+        if (range->first < 0 || range->last < range->first) {
+            continue;
+        }
         partition->held = partition->held.frame != 0 ? partition->held : *now;
-        if (range->delivery_count > 1 && range->first >= 0 && range->last >= range->first) {
+        if (range->delivery_count > 1) {
             partition->redelivered = kafka_add64(partition->redelivered, kafka_add64(range->last - range->first, 1));
             kafka_evidence_add(&partition->evidence, now);
         }
