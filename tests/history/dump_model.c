@@ -19,8 +19,10 @@ struct observer {
     GHashTable *partitions; /* those in events */
 };
 
-static const char *const kinds[] = {"write",   "committed", "fetched",    "acknowledged", "joined", "left",
-                                    "evicted", "assigned",  "rebalanced", "leader",       "isr"};
+static const char *const kinds[] = {"write", "committed", "fetched",  "acknowledged", "joined",
+                                    "left",  "evicted",   "assigned", "rebalanced",   "leader",
+                                    "isr",   "listed",    "unlisted", "failed",       "closed"};
+G_STATIC_ASSERT(G_N_ELEMENTS(kinds) == KAFKA_EVENT_CONNECTION_CLOSED + 1);
 
 static void print_text(const char *key, const char *text)
 {
