@@ -29,7 +29,7 @@ if [ ! -x $venv/bin/ruff ] && [ "$*" != --changed ]; then
 fi
 
 files=$(source_files "$*")
-mapfile -t c_files < <(grep -E '^(plugin|tests|bench|scripts)/.*\.[ch]$' <<<"$files")
+mapfile -t c_files < <(grep -E '^(plugin|tests|bench|scripts|tools)/.*\.[ch]$' <<<"$files")
 mapfile -t python_files < <(grep -E '^(bench|tests|tools)/.*\.py$' <<<"$files")
 mapfile -t scripts < <(printf '%s' "$files" | xargs -r -d '\n' grep -lE '^#!.*\b(ba)?sh$|^# shellcheck shell=')
 

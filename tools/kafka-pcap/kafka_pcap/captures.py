@@ -152,7 +152,7 @@ def _pcap_blocks(file: BinaryIO, magic: bytes, capture: Capture) -> Iterator[Blo
         offset += 16 + size
 
 
-def _time_unit(interface: bytes, order: str) -> float:
+def time_unit(interface: bytes, order: str) -> float:
     """Returns the if_tsresol option of an interface description, in seconds."""
     offset = 16
     while offset + 8 < len(interface):
@@ -181,7 +181,7 @@ def _pcapng_blocks(file: BinaryIO, magic: bytes, capture: Capture) -> Iterator[B
         elif (section or kind == INTERFACE) and len(header) < MAX_HEADER:
             header += data
             if not section:
-                units.append(_time_unit(data, order))
+                units.append(time_unit(data, order))
         elif kind in (OLD_PACKET, SIMPLE_PACKET, NAMES, STATISTICS, SECRETS):
             capture.has_secrets |= kind == SECRETS
             yield header, offset, data, kind in (OLD_PACKET, SIMPLE_PACKET)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Turns Kafka packet captures into a report, or into Parquet tables for SQL."""
+"""Records the Kafka traffic of an application, and turns captures into a report or into Parquet tables for SQL."""
 
 import argparse
 import os
@@ -9,9 +9,11 @@ import duckdb
 
 from kafka_pcap import ingest, sql
 from kafka_pcap.console import Error, log
+from kafka_pcap.record import command as record
 from kafka_pcap.report import command as report
 
 COMMANDS = (
+    ("record", record, "run an application and capture its traffic, with the TLS keys"),
     ("report", report, "write an HTML report"),
     ("ingest", ingest, "convert captures to tables"),
     ("sql", sql, "query the tables"),
@@ -19,7 +21,7 @@ COMMANDS = (
 
 
 def main(argv: list[str] | None = None) -> int:
-    """Returns the exit status: 0, 1 after an error, 2 for invalid arguments, or 130 after Ctrl-C."""
+    """Returns the exit status: 0, 1 after an error, 2 for invalid arguments, 130 after Ctrl-C, or the command's."""
     parser = argparse.ArgumentParser(prog="kafka-pcap", description=__doc__)
     commands = parser.add_subparsers(required=True, metavar="COMMAND")
     for name, module, summary in COMMANDS:
@@ -27,7 +29,7 @@ def main(argv: list[str] | None = None) -> int:
         command.set_defaults(run=module.run)
         module.add_arguments(command)
     args = parser.parse_args(argv)
-    umask = os.umask(0o077)  # Copied packets, tables and DuckDB's spill files are as sensitive as the captures.
+    args.umask = os.umask(0o077)  # Copied packets, tables and DuckDB's spill files are as sensitive as the captures.
     try:
         status = args.run(args)
         sys.stdout.flush()
@@ -43,5 +45,5 @@ def main(argv: list[str] | None = None) -> int:
         for line in f"error: {error}".splitlines():
             log(line)
     finally:
-        os.umask(umask)
+        os.umask(args.umask)
     return 1

@@ -2,6 +2,7 @@
 """Messages for the user."""
 
 import sys
+from contextlib import suppress
 
 
 class Error(Exception):
@@ -14,4 +15,5 @@ def printable(text: str) -> str:
 
 
 def log(message: str) -> None:
-    print(f"kafka-pcap: {printable(message)}", file=sys.stderr)
+    with suppress(OSError):  # The work continues if the terminal is gone.
+        print(f"kafka-pcap: {printable(message)}", file=sys.stderr)

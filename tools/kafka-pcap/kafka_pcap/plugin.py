@@ -57,9 +57,11 @@ def diagnostics(stderr: bytes) -> list[str]:
     return [line for line in lines if line.strip() and not line.startswith("Running as user")]
 
 
-def ask(tshark: str, *arguments: str) -> str:
-    """Runs tshark with an empty capture as its input and returns its output. Raises Error if it fails."""
-    result = subprocess.run([find_tshark(tshark), *arguments], input=EMPTY_PCAP, capture_output=True, check=False)
+def ask(tshark: str, *arguments: str, capture: bytes = EMPTY_PCAP) -> str:
+    """Runs tshark with a small capture as its input and returns its output. Raises Error if it fails."""
+    command = [find_tshark(tshark), *arguments]
+    # The caller decides whether Ctrl+C ends it.
+    result = subprocess.run(command, input=capture, capture_output=True, start_new_session=True, check=False)
     if b"Invalid -z argument" in result.stderr:
         raise Error(
             f"the Kafka plugin is missing from {tshark} or too old; run install.sh and check `tshark -G plugins` "

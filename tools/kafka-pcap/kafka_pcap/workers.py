@@ -36,14 +36,19 @@ def _start_worker() -> None:
     threading.Thread(target=_exit_with_parent, daemon=True).start()
 
 
-def default_count(chunk_cost: int) -> int:
-    """Returns how many workers the cores and the available memory allow. `chunk_cost` is in bytes, with the overlap."""
-    cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else min(os.cpu_count() or 1, WINDOWS_MAX)
+def available_memory() -> int:
+    """Returns the bytes that are available, or the limit of the container if that is lower."""
     memory = psutil.virtual_memory().available
     for path in CONTAINER_LIMITS:
         with suppress(OSError, ValueError):
             memory = min(memory, int(Path(path).read_bytes()))
-    return max(1, min(cores, memory // (BASE_MEMORY + chunk_cost)))
+    return memory
+
+
+def default_count(chunk_cost: int) -> int:
+    """Returns how many workers the cores and the available memory allow. `chunk_cost` is in bytes, with the overlap."""
+    cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else min(os.cpu_count() or 1, WINDOWS_MAX)
+    return max(1, min(cores, available_memory() // (BASE_MEMORY + chunk_cost)))
 
 
 def window_size(count: int, chunk_cost: int) -> int:

@@ -1,0 +1,350 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Records scripts that talk to the broker of peers.py, with the real dumpcap and preload library."""
+
+import contextlib
+import os
+import pty
+import re
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import textwrap
+from collections.abc import Iterator
+from pathlib import Path
+
+import psutil
+import pytest
+
+from kafka_pcap.console import Error
+from kafka_pcap.record import loggers
+from tests.common.broker import wait_until
+from tests.common.tables import table
+from tests.common.tshark import NOBODY_UID, REPO, plugin_dir, scratch_dir
+from tests.kafka_pcap.record import peers
+
+pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="capturing needs root")
+WITHOUT_PRELOAD = ("env", "-u", "LD_PRELOAD")
+CACHE = scratch_dir()
+
+
+class Recorder:
+    """One run of kafka-pcap record. Its standard error is collected in a file."""
+
+    def __init__(self, port: int) -> None:
+        self.port = port
+        self.folder, self.temporary = scratch_dir(), scratch_dir()
+        self.capture = self.folder / "app.pcapng"
+        self.process: subprocess.Popen | None = None
+        self.environment = {
+            **os.environ,
+            "PYTHONPATH": f"{os.environ['PYTHONPATH']}:{REPO}",
+            "BROKER_PORT": str(port),
+            "TMPDIR": str(self.temporary),
+            "XDG_CACHE_HOME": str(CACHE),
+        }
+        self.environment.pop("SUDO_UID", None)
+
+    def start(self, command: str | list, *options: str | Path, wrapper: tuple = (), prefix: tuple = (), **more) -> None:
+        """A string is Python code that may use the names in peers.py. `wrapper` precedes it, and `prefix` kafka-pcap."""
+        if isinstance(command, str):
+            command = [sys.executable, "-c", f"from {peers.__name__} import *\n{textwrap.dedent(command)}"]
+        record = [sys.executable, "-m", "kafka_pcap", "record", "-o", self.capture, f"--port={self.port}"]
+        if not any("java-agent" in str(option) for option in options):
+            record.append("--no-java-agent")
+        defaults = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "start_new_session": True, "umask": 0o027}
+        with (self.folder / "stderr").open("wb") as stderr:
+            self.process = subprocess.Popen(
+                [*prefix, *record, *options, "--", *wrapper, *command],
+                cwd=self.folder,
+                env=self.environment,
+                stderr=stderr,
+                **defaults | more,
+            )
+
+    @property
+    def messages(self) -> str:
+        return (self.folder / "stderr").read_text()
+
+    def expect(self, text: str) -> None:
+        """Waits for a message while the command runs."""
+        wait_until(lambda: text in self.messages or self.process.poll() is not None, text, 120)
+        assert self.process.poll() is None, self.messages
+
+    def wait_for_pause(self) -> None:
+        assert self.process.stdout.readline() == b"paused\n", self.messages
+
+    def finish(self, status: int = 0) -> str:
+        """Closes the standard input, and returns the standard output."""
+        output, _ = self.process.communicate(timeout=300)
+        assert self.process.returncode == status, self.messages
+        assert "Traceback" not in self.messages
+        assert not list(self.temporary.iterdir())
+        return (output or b"").decode()
+
+    def run(self, *arguments, status: int = 0, **options) -> str:
+        self.start(*arguments, **options)
+        return self.finish(status)
+
+    def values(self) -> list[str]:
+        return [row["payload"] for row in table(self.capture, "records")]
+
+
+@pytest.fixture
+def recorder(installed) -> Iterator[Recorder]:
+    with peers.serve() as port:
+        recorder = Recorder(port)
+        yield recorder
+        with contextlib.suppress(ProcessLookupError):
+            if recorder.process:
+                os.killpg(recorder.process.pid, signal.SIGKILL)
+
+
+def secrets(path: Path) -> set[bytes]:
+    return set(re.findall(rb"_(?:RANDOM|SECRET(?:_0)?) [0-9a-f]{64} ([0-9a-f]+)", path.read_bytes()))
+
+
+def test_only_kafka_connections_are_decrypted(recorder, tshark) -> None:
+    output = recorder.run("""
+        produce(connect(), "plain")
+        for version in "TLSv1_2", "TLSv1_3":
+            produce(connect(tls(version)), version, "again")
+            get_http(connect(tls(version, key_log="https.log")))
+        get_metadata(connect(tls()))
+        with open("https.log") as source, open(os.environ["SSLKEYLOGFILE"], "a") as target:
+            target.write(source.read())
+        print("output", oct(os.umask(0)))
+    """)
+    assert output == "output 0o27\n"
+    assert recorder.values() == ["plain", "TLSv1_2", "again", "TLSv1_3", "again"]
+    assert recorder.capture.stat().st_mode & 0o777 == 0o600
+    https_log = recorder.folder / "https.log"
+    assert secrets(https_log) and not secrets(https_log) & secrets(recorder.capture)
+    assert len(secrets(recorder.capture)) == 1 + 4 + 4
+    for key_log, count in (https_log, 2), ("", 0):
+        options = ["-o", f"tls.keylog_file:{key_log}", "-o", f"http.tls.port:{recorder.port}", "-Y", "http.request"]
+        assert len(tshark.run(["-r", recorder.capture, *options]).text.splitlines()) == count
+    for text in (
+        "6 connections: 3 decrypted, 1 plaintext, 2 not decrypted (not recognized as Kafka)",
+        "; 0 dropped",
+        "other processes",
+        f"record again with --port {recorder.port},9092",
+        "Passed: ",
+    ):
+        assert text in recorder.messages
+    assert recorder.messages.count("credentials and records") == 1
+
+
+def test_ipv6_on_one_interface(recorder) -> None:
+    with contextlib.ExitStack() as stack:
+        try:
+            recorder.port = stack.enter_context(peers.serve("::1"))
+        except OSError:
+            pytest.skip("no IPv6")
+        recorder.environment.update(BROKER_HOST="::1", BROKER_PORT=str(recorder.port))
+        recorder.run("produce(connect(tls()), 'a')", "--interface=lo")
+    assert recorder.values() == ["a"]
+
+
+def test_failed_handshake_shows_its_encrypted_alert(recorder) -> None:
+    recorder.run("with contextlib.suppress(ssl.SSLError): connect(tls(verify=True))")
+    assert "1 connection: 1 failed in the TLS handshake" in recorder.messages
+    assert re.search("unknown.ca", recorder.messages, re.I)
+    assert b"CLIENT_TRAFFIC_SECRET" not in recorder.capture.read_bytes()
+
+
+def test_missing_keys_are_reported_at_once_and_may_come_later(recorder) -> None:
+    other = socket.create_connection(("127.0.0.1", recorder.port))
+    recorder.environment["SSLKEYLOGFILE"] = str(recorder.folder / "own.log")
+    script = """
+        produce(connect(tls()), "never")
+        produce(connect(tls(key_log="late.log")), "late")
+        pause()
+        os.rename("late.log", os.environ["SSLKEYLOGFILE"])
+    """
+    recorder.start(script, wrapper=WITHOUT_PRELOAD)
+    recorder.expect("KeyLogWriter")
+    other.close()
+    recorder.finish()
+    assert recorder.values() == ["late"]
+    assert "3 connections: 1 decrypted, 1 not decrypted (no keys), 1 already open" in recorder.messages
+    assert (recorder.folder / "own.log").exists()
+
+
+def test_keys_from_elsewhere(recorder) -> None:
+    recorder.run("produce(connect(tls(key_log='k.log')), 'a')", "--keylog=k.log", wrapper=WITHOUT_PRELOAD)
+    assert recorder.values() == ["a"]
+
+
+def test_live_output_waits_for_keys_without_stopping_other_connections(recorder) -> None:
+    script = """
+        slow = connect(tls())
+        produce(connect(tls()), "first")
+        pause("from the application")
+        produce(slow, "second")
+    """
+    recorder.start(script, "-o", "-")
+    command = ["tshark", "-l", "-r", "-", "-Y", "kafka.request_key", "-T", "fields", "-e", "kafka.message_value.text"]
+    with subprocess.Popen(command, stdin=recorder.process.stdout, stdout=subprocess.PIPE, text=True) as reader:
+        recorder.process.stdout.close()
+        recorder.process.stdout = None
+        assert reader.stdout.readline() == "first\n"
+        recorder.finish()
+        assert reader.stdout.read() == "second\n"
+    assert reader.returncode == 0
+    assert "from the application\n" in recorder.messages
+    assert "2 connections: 2 decrypted" in recorder.messages
+
+
+def test_application_outlives_the_reader(recorder) -> None:
+    recorder.start("pause(); produce(connect(tls()), 'a'); pause('later'); exit(7)", "-o", "-")
+    recorder.expect("paused")
+    recorder.process.stdout.close()
+    recorder.process.stdout = None
+    os.write(recorder.process.stdin.fileno(), b"\n")
+    recorder.expect("the application continues")
+    recorder.finish(7)
+
+
+COUNT_SIGNALS = """
+    import signal
+    received = []
+    for number in signal.SIGINT, signal.SIGTERM:
+        signal.signal(number, lambda number, _: received.append(number))
+    connection = connect(tls())
+    print("paused", flush=True)
+    while not received:
+        time.sleep(0.01)
+    time.sleep(1)
+    produce(connection, f"shutdown after {received}")
+    exit(3)
+"""
+
+
+@pytest.mark.parametrize(("send", "number"), [(os.kill, 2), (os.kill, 15), (os.killpg, 15)])
+def test_signal_arrives_once_and_the_shutdown_is_captured(recorder, send, number) -> None:
+    recorder.start(COUNT_SIGNALS)
+    recorder.wait_for_pause()
+    send(recorder.process.pid, number)
+    recorder.finish(3)
+    assert recorder.values() == [f"shutdown after [{number}]"]
+
+
+def test_terminal(recorder) -> None:
+    terminal, device = pty.openpty()
+    script = "assert input() == 'typed' and os.tcgetpgrp(0) == os.getpgrp()\n" + textwrap.dedent(COUNT_SIGNALS)
+    recorder.start(script, prefix=("setsid", "--ctty"), stdin=device, start_new_session=False)
+    os.write(terminal, b"typed\n")
+    recorder.wait_for_pause()
+    os.write(terminal, b"\x03")
+    recorder.finish(3)
+    assert recorder.values() == ["shutdown after [2]"]
+
+
+def test_application_keeps_its_environment(recorder) -> None:
+    recorder.environment = {name: value for name, value in recorder.environment.items() if name[:2] not in ("LC", "LA")}
+    recorder.environment.update(LD_PRELOAD="libm.so.6", JAVA_TOOL_OPTIONS="-Xmx1g")
+    agent = shutil.make_archive(str(recorder.folder / "an agent"), "zip", scratch_dir())
+    script = 'echo "$LC_CTYPE|$LD_PRELOAD|$JAVA_TOOL_OPTIONS|$*"; kill -HUP $$; sleep 9 >&- & kill -USR1 $$'
+    output = recorder.run(["sh", "-c", script, "sh", "-o", "--"], "--java-agent", agent, prefix=("nohup",), status=138)
+    assert re.fullmatch(rf'\|libm.so.6:\S+\|-Xmx1g "-javaagent:{agent}=\S+"\|-o --\n', output)
+    assert "left processes running in the background: 1" in recorder.messages
+    assert "no connection was opened" in recorder.messages
+
+
+def test_full_disk_leaves_a_readable_capture(recorder) -> None:
+    script = """
+        connection = connect(tls())
+        produce(connection, *(str(number) for number in range(1000)))
+        pause()
+        print("finished")
+    """
+    recorder.run(["true"])  # Compiles the library, which exceeds the limit.
+    recorder.capture.unlink()
+    recorder.start(script, prefix=("prlimit", "--fsize=30000"))
+    recorder.expect("the application continues")
+    assert recorder.finish(1) == "paused\nfinished\n"
+    values = recorder.values()
+    assert len(values) > 50 and values == [str(number) for number in range(len(values))]
+
+
+def test_capture_is_readable_after_sigkill(recorder) -> None:
+    recorder.start("connection = connect(tls()); produce(connection, 'a'); sleep_forever()")
+    wait_until(lambda: recorder.capture.exists() and secrets(recorder.capture), "keys")
+    (dumpcap,) = [child for child in psutil.Process(recorder.process.pid).children() if child.name() == "dumpcap"]
+    os.killpg(recorder.process.pid, signal.SIGKILL)
+    assert recorder.values() == ["a"]
+    (key_log,) = recorder.temporary.glob("*/keys.log")
+    assert str(key_log) in recorder.messages
+    assert (key_log.stat().st_mode & 0o777, key_log.parent.stat().st_mode & 0o777) == (0o600, 0o700)
+    wait_until(lambda: not dumpcap.is_running() or dumpcap.status() == psutil.STATUS_ZOMBIE, "dumpcap's exit")
+
+
+def test_loss_of_dumpcap_is_an_error(recorder) -> None:
+    recorder.start("produce(connect(tls()), 'a'); pause()")
+    recorder.wait_for_pause()
+    next(child for child in psutil.Process(recorder.process.pid).children() if child.name() == "dumpcap").kill()
+    recorder.expect("the application continues")
+    recorder.finish(1)
+    assert "an unknown number dropped" in recorder.messages
+
+
+def test_dropped_packets_are_counted(recorder) -> None:
+    script = """
+        pause()
+        connection = connect()
+        for _ in range(200):
+            connection.sendall((1 << 20).to_bytes(4) + bytes(1 << 20))
+            connection.recv(1000)
+        pause()
+    """
+    recorder.start(script)
+    recorder.wait_for_pause()
+    (dumpcap,) = [child for child in psutil.Process(recorder.process.pid).children() if child.name() == "dumpcap"]
+    dumpcap.suspend()
+    os.write(recorder.process.stdin.fileno(), b"\n")
+    recorder.wait_for_pause()
+    dumpcap.resume()
+    recorder.finish()
+    assert re.search(r"; [1-9][\d,]* dropped", recorder.messages)
+
+
+def test_sudo_runs_the_application_as_the_user(recorder) -> None:
+    recorder.environment.update(SUDO_UID=str(NOBODY_UID), SUDO_GID=str(NOBODY_UID))
+    recorder.environment["PATH"] = os.defpath  # This tshark is run as nobody already.
+    wrapper = recorder.folder / "tshark"
+    wrapper.write_text(f'#!/bin/sh\nWIRESHARK_PLUGIN_DIR={plugin_copy()} HOME={scratch_dir()} exec tshark "$@"')
+    wrapper.chmod(0o755)
+    output = recorder.run(["grep", "-E", "^(Uid|Gid|CapEff)", "/proc/self/status"], f"--tshark={wrapper}")
+    assert output.split() == ["Uid:", *[str(NOBODY_UID)] * 4, "Gid:", *[str(NOBODY_UID)] * 4, "CapEff:", "0" * 16]
+    assert recorder.capture.stat().st_uid == NOBODY_UID
+    assert "; 0 dropped" in recorder.messages
+
+
+def plugin_copy() -> Path:
+    """The source tree may be in a directory that only root can access."""
+    return shutil.copytree(plugin_dir(), scratch_dir() / "plugins")
+
+
+@pytest.mark.parametrize(
+    ("options", "prefix", "message"),
+    [
+        ((), ("setpriv", "--bounding-set=-net_raw,-net_admin"), "dpkg-reconfigure"),
+        (("--interface=nonexistent0",), (), "nonexistent0"),
+        (("--tshark=/nonexistent",), (), "was not found"),
+        (("-o", "stderr"), (), "stderr exists"),
+        (("-o", "missing/app.pcapng"), (), "No such file"),
+    ],
+)
+def test_errors_precede_the_application(recorder, options, prefix, message) -> None:
+    assert recorder.run(["echo", "started"], *options, prefix=prefix, status=1) == ""
+    assert message in recorder.messages
+    assert not recorder.capture.exists()
+
+
+def test_altered_agent_is_not_loaded(scratch) -> None:
+    (scratch / loggers.AGENT_FILE).write_bytes(b"PK")
+    with pytest.raises(Error, match="checksum"):
+        loggers.java_agent(scratch)
+    assert not (scratch / loggers.AGENT_FILE).exists()

@@ -1,0 +1,227 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Follows the captured connections, and embeds the keys of those that carry Kafka.
+
+A port does not prove that: Kafka runs on 443, and other services on 9093. So tshark decrypts the first packets of
+each TLS connection, and its keys are embedded only if the plugin finds a request in them.
+"""
+
+import math
+import re
+import time
+from collections import Counter, OrderedDict, defaultdict
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from enum import Enum
+
+from kafka_pcap import plugin
+from kafka_pcap.captures import INTERFACE, PACKET, PCAPNG, time_unit
+from kafka_pcap.console import Error
+from kafka_pcap.record import packets
+from kafka_pcap.record.key_log import MASTER_SECRET, KeyLogs, Keys, format_keys
+from kafka_pcap.record.output import Output
+from kafka_pcap.record.packets import ACK, FIN, RST, SYN, Endpoint, Segment
+
+# The start of a TLS record with a hello message: headers, version, random and session ID (RFC 8446, 4.1.2 and 4.1.3).
+CLIENT_HELLO = re.compile(rb"\x16\x03...\x01...\x03.(.{32})", re.S)
+SERVER_HELLO = re.compile(rb"\x16\x03...\x02...\x03..{32}(.)(.*)", re.S)
+TLS_RECORD = re.compile(rb"[\x14-\x17]\x03[\x00-\x04]")
+USES_KEYS = (b"\x14\x03", b"\x17\x03")  # ChangeCipherSpec and application data.
+APPLICATION_DATA, FATAL = "23", "2"  # A content type and an alert level, as tshark prints them.
+# Without these secrets, nothing that the client sent after the handshake can be read.
+CLIENT_DATA_SECRETS = (b"CLIENT_TRAFFIC_SECRET_0", MASTER_SECRET)
+
+MAX_SAMPLE_PACKETS, MAX_SAMPLE_SIZE = 64, 128 << 10  # Enough for a handshake and the first request.
+MAX_WAITING = 2000
+MAX_CONNECTIONS = 200_000
+
+
+class Outcome(Enum):
+    DECRYPTED = "decrypted"
+    PLAINTEXT = "plaintext"
+    NO_KEYS = "not decrypted (no keys)"
+    LATE_KEYS = "not decrypted (the keys came too late)"
+    NOT_KAFKA = "not decrypted (not recognized as Kafka)"
+    NO_HANDSHAKE = "not decrypted (no handshake in the capture)"
+    ALREADY_OPEN = "already open in other processes"
+    FAILED = "failed in the TLS handshake"
+    NO_DATA = "without data"
+
+
+@dataclass(eq=False)
+class Connection:
+    client: Endpoint
+    server: Endpoint
+    initial_sequence: int | None  # None if the start was not captured.
+    outcome: Outcome
+    senders: set[Endpoint] = field(default_factory=set)  # The sides that have sent data before any ClientHello.
+    client_random: bytes = b""
+    session_id: bytes = b""
+    sample: list[bytes] | None = field(default_factory=list)  # The first packets, until they are no longer needed.
+    sample_ended: float = math.inf  # When the sample became full or the connection was closed.
+    first_encrypted: float = math.inf  # When the client first showed that it has its keys.
+    last_trial: tuple[int, Keys] | None = None  # The length of the sample, and the keys.
+
+
+class Connections:
+    """Passes pcapng blocks to `output`, and adds keys from `key_logs`.
+
+    Keys are expected within `patience` seconds of their use. Otherwise `on_unreadable` is called, although a file still
+    gets keys that come later.
+    """
+
+    def __init__(
+        self,
+        output: Output,
+        key_logs: KeyLogs,
+        tshark: str,
+        patience: float,
+        on_unreadable: Callable[[Connection], None],
+    ) -> None:
+        self.packet_count = 0
+        self.latest_time = 0.0  # The Unix time of the latest packet.
+        self.outcomes: Counter[Outcome] = Counter()
+        self.server_ports: set[int] = set()
+        self._output, self._key_logs, self._tshark = output, key_logs, tshark
+        self._patience, self._on_unreadable = patience, on_unreadable
+        self._header = b""
+        self._link_types: list[int] = []
+        self._time_units: list[float] = []
+        self._connections: OrderedDict[frozenset[Endpoint], Connection] = OrderedDict()
+        self._waiting: dict[Connection, None] = {}  # Those with space reserved for keys, oldest first.
+        self._master_secrets: dict[Endpoint, Keys] = {}  # Of the latest TLS 1.2 session with each broker.
+
+    def add(self, block: bytes) -> None:
+        """Raises OSError if the output fails, or Error for an unsupported interface."""
+        kind, connection = packets.block_type(block), None
+        if kind == PACKET:
+            self.latest_time = packets.timestamp(block, self._time_units)
+            if segment := packets.parse_segment(block, self._link_types):
+                connection = self._connection(segment)
+                if connection.sample is not None:
+                    self._track(connection, segment, block)
+        elif kind == INTERFACE or block.startswith(PCAPNG):
+            self._header += block
+            if kind == INTERFACE:
+                self._link_types.append(packets.link_type(block))
+                self._time_units.append(time_unit(block, "="))
+                if self._link_types[-1] not in packets.LINK_HEADER_SIZES:
+                    raise Error(f"link type {self._link_types[-1]} is not supported; choose another --interface")
+        self._output.write(block, connection)
+        self.packet_count += kind == PACKET
+
+    def _connection(self, segment: Segment) -> Connection:
+        key = frozenset((segment.source, segment.destination))
+        connection = self._connections.get(key)
+        sequence = segment.sequence if segment.flags & (SYN | ACK) == SYN else None
+        if connection is None or sequence not in (None, connection.initial_sequence):
+            outcome = Outcome.ALREADY_OPEN if sequence is None else Outcome.NO_DATA
+            connection = self._connections[key] = Connection(segment.source, segment.destination, sequence, outcome)
+            self.outcomes[outcome] += 1
+            self.server_ports.add(connection.server[1])
+            if len(self._connections) > MAX_CONNECTIONS:
+                self._connections.popitem(last=False)
+        return connection
+
+    def _set_outcome(self, connection: Connection, outcome: Outcome) -> None:
+        self.outcomes[connection.outcome] -= 1
+        self.outcomes[outcome] += 1
+        connection.outcome = outcome
+
+    def _track(self, connection: Connection, segment: Segment, block: bytes) -> None:
+        sample, head, now = connection.sample, segment.head, time.monotonic()
+        if len(sample) >= MAX_SAMPLE_PACKETS or sum(map(len, sample)) >= MAX_SAMPLE_SIZE:
+            connection.sample_ended = min(connection.sample_ended, now)
+        elif head or segment.flags & SYN:
+            sample.append(block)
+        if segment.flags & (FIN | RST):
+            connection.sample_ended = min(connection.sample_ended, now)
+
+        if connection.client_random:
+            self._track_tls(connection, segment)
+        elif hello := CLIENT_HELLO.match(head):
+            connection.client, connection.server = segment.source, segment.destination
+            connection.client_random = hello[1]
+            self._set_outcome(connection, Outcome.NO_DATA)
+        elif head:
+            connection.senders.add(segment.source)
+            if connection.outcome in (Outcome.NO_DATA, Outcome.PLAINTEXT):
+                self._set_outcome(connection, Outcome.NO_HANDSHAKE if TLS_RECORD.match(head) else Outcome.PLAINTEXT)
+        if connection not in self._waiting and (connection.sample_ended <= now or len(connection.senders) == 2):
+            connection.sample = None
+
+    def _track_tls(self, connection: Connection, segment: Segment) -> None:
+        if segment.source == connection.client:
+            if segment.head.startswith(USES_KEYS):
+                connection.first_encrypted = min(connection.first_encrypted, time.monotonic())
+        elif segment.head:
+            if hello := SERVER_HELLO.match(segment.head):
+                connection.session_id = hello[2][: ord(hello[1])]
+            if connection not in self._waiting:
+                self._output.reserve(connection)
+                self._waiting[connection] = None
+
+    def finish(self) -> None:
+        """Like update(), but waits no longer."""
+        self.update()
+        self.update(is_last=True)
+
+    def update(self, is_last: bool = False) -> None:
+        """Embeds the keys that have become known. Raises OSError if the output fails, or Error if tshark does."""
+        self._key_logs.update()
+        trials = {}
+        for connection in self._waiting:
+            keys = self._key_logs.find(connection.client_random, connection.session_id)
+            # The Java agent logs nothing when a TLS 1.2 session is resumed, but the secret is that of the earlier one.
+            trial = len(connection.sample), keys or self._master_secrets.get(connection.server)
+            if trial[1] and trial != connection.last_trial:
+                connection.last_trial, trials[connection] = trial, trial[1]
+        for connection, outcome in self._try_keys(trials).items():
+            self._embed(connection, trials[connection], outcome)
+        for age, connection in enumerate(reversed(list(self._waiting))):
+            self._check_overdue(connection, is_last or age >= MAX_WAITING)
+        self._output.flush()
+
+    def _try_keys(self, trials: dict[Connection, Keys]) -> dict[Connection, Outcome]:
+        """Returns the connections whose samples show a Kafka request (DECRYPTED) or only a fatal alert (FAILED)."""
+        if not trials:
+            return {}
+        key_log = b"".join(format_keys(connection.client_random, keys) for connection, keys in trials.items())
+        frames = [(connection, block) for connection in trials for block in connection.sample]
+        capture = b"".join([self._header, packets.secrets_block(key_log), *(block for _, block in frames)])
+        options = ["-n", "-r", "-", "-o", "tcp.reassemble_out_of_order:TRUE", "-o", "tls.keylog_file:", "-T", "fields"]
+        options += ["-e", "kafka.request_key", "-e", "tls.record.content_type", "-e", "tls.alert_message.level"]
+        lines = plugin.ask(self._tshark, *options, capture=capture).splitlines()
+        api_keys, content_types, alerts = defaultdict(set), defaultdict(set), defaultdict(set)
+        for (connection, _), line in zip(frames, lines, strict=False):
+            for values, text in zip((api_keys, content_types, alerts), line.split("\t"), strict=False):
+                values[connection].update(filter(None, text.split(",")))
+        failed = [each for each in trials if FATAL in alerts[each] and APPLICATION_DATA not in content_types[each]]
+        return dict.fromkeys(failed, Outcome.FAILED) | {each: Outcome.DECRYPTED for each in trials if api_keys[each]}
+
+    def _embed(self, connection: Connection, keys: Keys, outcome: Outcome) -> None:
+        if outcome is Outcome.FAILED:  # TLS 1.3 encrypts the alert that says why.
+            keys = {label: secret for label, secret in keys.items() if label not in CLIENT_DATA_SECRETS}
+        elif MASTER_SECRET in keys:
+            self._master_secrets[connection.server] = keys
+        elif len(keys) < 4:
+            return  # The rest of the TLS 1.3 secrets are yet to be logged.
+        is_embedded = self._output.embed(connection, format_keys(connection.client_random, keys))
+        self._set_outcome(connection, outcome if is_embedded else Outcome.LATE_KEYS)
+        self._forget(connection)
+
+    def _check_overdue(self, connection: Connection, is_last: bool) -> None:
+        """Stops holding a connection that is unlikely to get keys, and reports it if it had encrypted data."""
+        has_keys = bool(self._key_logs.find(connection.client_random, connection.session_id))
+        since = connection.sample_ended if has_keys else min(connection.sample_ended, connection.first_encrypted)
+        if is_last or time.monotonic() > since + self._patience:
+            outcome = Outcome.NOT_KAFKA if has_keys else Outcome.NO_KEYS
+            if connection.first_encrypted < math.inf and connection.outcome is not outcome:
+                self._set_outcome(connection, outcome)
+                self._on_unreadable(connection)
+            self._output.release(connection)
+        if is_last:
+            self._forget(connection)
+
+    def _forget(self, connection: Connection) -> None:
+        del self._waiting[connection]
+        connection.sample = connection.last_trial = None

@@ -1,0 +1,103 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Runs dumpcap and reads its output."""
+
+import queue
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import threading
+from collections.abc import Iterator
+from contextlib import suppress
+
+import psutil
+
+from kafka_pcap.console import Error
+from kafka_pcap.plugin import INSTALL_FOLDER
+from kafka_pcap.record.packets import split_blocks
+
+KERNEL_BUFFER = 64  # MiB
+READ_SIZE = 1 << 16  # The capacity of a pipe.
+MAX_BACKLOG = 4096  # Reads that may wait for the caller.
+PRIVILEGES = """dumpcap may not capture packets. Either:
+- run this command with sudo, which still runs the application as you: sudo -E env "PATH=$PATH" kafka-pcap record ...
+- on Debian or Ubuntu, run `sudo dpkg-reconfigure wireshark-common`, join the group wireshark and log in again
+- on macOS, install Wireshark's ChmodBPF
+A container also needs the capability NET_RAW."""
+
+
+def default_interfaces() -> list[str]:
+    if sys.platform == "linux":
+        return ["any"]
+    addresses = psutil.net_if_addrs()
+    return [
+        name
+        for name, state in psutil.net_if_stats().items()
+        if state.isup and any(address.family.name == "AF_INET" for address in addresses.get(name, ()))
+    ]
+
+
+class Dumpcap:
+    """A running capture. The constructor returns once packets are being captured, or raises Error."""
+
+    def __init__(self, interfaces: list[str], ports: list[range]) -> None:
+        path = shutil.which("dumpcap") or shutil.which("dumpcap", path=INSTALL_FOLDER)
+        if path is None:  # Debian's can be run only by the group wireshark.
+            missing = "dumpcap was not found; install Wireshark's tshark"
+            raise Error(PRIVILEGES if shutil.which("dumpcap", mode=0) else missing)
+        capture_filter = " or ".join(f"tcp portrange {span[0]}-{span[-1]}" for span in ports)
+        command = [path, "-q", "-p", "-B", str(KERNEL_BUFFER), "-f", capture_filter, "-w", "-"]
+        command += [word for name in interfaces for word in ("-i", name)]
+        self.has_ended = False
+        self._messages = ""
+        self._reads = queue.Queue(MAX_BACKLOG)
+        self._rest = b""
+        # In its own session, it continues after Ctrl+C and captures the shutdown of the application.
+        self._process = subprocess.Popen(
+            command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, start_new_session=True
+        )
+        threading.Thread(target=self._read, daemon=True).start()
+        for line in self._process.stderr:
+            if line.startswith(b"File: "):
+                return
+            self._messages += line.decode(errors="replace")
+        self._process.wait()
+        raise Error(PRIVILEGES if re.search("permission|not permitted", self._messages, re.I) else self.failure)
+
+    def _read(self) -> None:
+        while data := self._process.stdout.read1(READ_SIZE):
+            self._reads.put(data)
+        self._reads.put(b"")
+
+    def blocks(self, timeout: float) -> Iterator[bytes]:
+        """Yields the pcapng blocks that have arrived, after waiting up to `timeout` seconds for the first."""
+        with suppress(queue.Empty):
+            for _ in range(max(1, self._reads.qsize())):
+                data = self._reads.get(timeout=timeout)
+                blocks, self._rest = split_blocks(self._rest + data)
+                yield from blocks
+                if not data:
+                    self._messages += self._process.stderr.read().decode(errors="replace")
+                    self._process.wait()
+                    self.has_ended = True
+
+    def stop(self) -> None:
+        """Asks dumpcap to end. blocks() yields the rest, until `has_ended`."""
+        self._process.send_signal(signal.SIGINT)
+
+    def kill(self) -> None:
+        self._process.kill()
+        self._process.wait()
+
+    @property
+    def failure(self) -> str:
+        """Why dumpcap ended."""
+        lines = [line for line in self._messages.splitlines() if not line.startswith(("Capturing on", "Packets "))]
+        return " ".join(" ".join(lines).split()) or f"dumpcap ended with status {self._process.returncode}"
+
+    @property
+    def dropped(self) -> int | None:
+        """The number of packets that were dropped, or None unless dumpcap has reported it at its end."""
+        counts = re.findall(r"received/dropped on interface .*: \d+/(\d+)", self._messages)
+        return sum(map(int, counts)) if counts else None

@@ -1,0 +1,130 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Provides the Java agent and the preload library, and the environment that makes an application log its TLS keys.
+
+Run as a script, it builds the library in the Python environment, so that users need no compiler.
+"""
+
+import hashlib
+import http.client
+import os
+import platform
+import shutil
+import subprocess
+import sys
+import tempfile
+import urllib.request
+from collections.abc import Callable
+from contextlib import suppress
+from pathlib import Path
+
+from kafka_pcap.console import Error, log
+
+KEY_LOG_VARIABLE = "KAFKA_PCAP_KEY_LOG"
+SOURCE = Path(__file__).with_name("preload.c")
+INSTALLED = Path(sys.prefix, "share", "kafka-pcap")
+AGENT = "name.neykov:extract-tls-secrets:4.0.0"
+AGENT_FILE = "extract-tls-secrets-4.0.0.jar"
+AGENT_URL = f"https://repo.maven.apache.org/maven2/name/neykov/extract-tls-secrets/4.0.0/{AGENT_FILE}"
+AGENT_SHA256 = "61ed4b679700a5e32433fda1a15bf843efd86b53954f63f661d2f6295f28a208"
+TIMEOUT = 90  # Seconds for Maven or the compiler.
+
+
+def cache_folder(fallback: Path) -> Path:
+    """Returns the user's cache, or `fallback` if that is unusable. LD_PRELOAD cannot quote a path."""
+    with suppress(OSError, RuntimeError):
+        folder = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "kafka-pcap").absolute()
+        if set(str(folder)).isdisjoint(' :="'):
+            folder.mkdir(parents=True, exist_ok=True)
+            if folder.stat().st_uid == os.geteuid() and os.access(folder, os.W_OK):
+                return folder
+    return fallback
+
+
+def _cached(folder: Path, name: str, create: Callable[[Path], None]) -> Path:
+    """Returns a file that was installed or cached. Otherwise `create` writes it, in an empty folder."""
+    if os.access(INSTALLED / name, os.R_OK):
+        return INSTALLED / name
+    if not (folder / name).exists():
+        with tempfile.TemporaryDirectory(dir=folder) as scratch:
+            create(Path(scratch, name))
+            Path(scratch, name).replace(folder / name)
+    return folder / name
+
+
+def _run(command: list[str | Path], **options) -> bytes:
+    """Returns the output of a command. Raises Error if it fails."""
+    try:
+        result = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, timeout=TIMEOUT, **options)
+    except (OSError, subprocess.TimeoutExpired) as error:
+        raise Error(f"{command[0]}: {getattr(error, 'strerror', 'timed out')}") from error
+    output = result.stdout + result.stderr
+    if result.returncode != 0:
+        raise Error(f"{command[0]} failed: " + " ".join(output.decode(errors="replace").split())[:400])
+    return output
+
+
+def _compile(path: Path) -> None:
+    _run(["cc", "-std=c17", "-O2", "-shared", "-fPIC", "-U_FORTIFY_SOURCE", "-o", path, SOURCE])
+
+
+def preload_library(cache: Path) -> Path:
+    """Returns the library, which is compiled on first use. Raises Error or OSError if it is not available."""
+    if platform.libc_ver()[0] != "glibc":
+        raise Error("it needs Linux with glibc")
+    version = hashlib.sha256(SOURCE.read_bytes()).hexdigest()[:12]
+    path = _cached(cache, f"preload-{platform.machine()}-{version}.so", _compile)
+    # The loader would complain in every process, for example about a file system that is mounted with noexec.
+    if complaint := _run(["/bin/sh", "-c", ":"], env={"LD_PRELOAD": str(path)}):
+        raise Error(complaint.decode(errors="replace").strip())
+    return path
+
+
+def _verify_agent(path: Path) -> Path:
+    if hashlib.sha256(path.read_bytes()).hexdigest() != AGENT_SHA256:
+        path.unlink()
+        raise Error(f"{AGENT_FILE} had the wrong checksum and was deleted")
+    return path
+
+
+def _download_agent(path: Path) -> None:
+    log("downloading the Java agent, once; --no-java-agent skips this")
+    if shutil.which("mvn"):  # It knows the user's mirrors and credentials.
+        goal = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy"
+        _run(["mvn", "-q", "-B", goal, f"-Dartifact={AGENT}", f"-DoutputDirectory={path.parent}"], cwd=path.parent)
+        return
+    try:
+        with urllib.request.urlopen(AGENT_URL, timeout=10) as response:
+            path.write_bytes(response.read(10 << 20))
+    except (OSError, http.client.HTTPException) as error:
+        raise Error(f"cannot download {AGENT_URL}: {error}") from error
+
+
+def java_agent(cache: Path) -> Path:
+    """Returns the agent, which is downloaded on first use. Raises Error or OSError if it is not available."""
+    return _verify_agent(_cached(cache, AGENT_FILE, _download_agent))
+
+
+def environment(original: dict[str, str], key_log: Path, library: Path | None, agent: Path | None) -> dict[str, str]:
+    """Returns `original` with the variables that direct TLS keys to `key_log`. Existing settings remain in effect."""
+    variables = {**original, KEY_LOG_VARIABLE: str(key_log)}
+    variables["SSLKEYLOGFILE"] = original.get("SSLKEYLOGFILE") or str(key_log)
+
+    def append(name: str, value: str, separator: str = " ") -> None:
+        variables[name] = separator.join(filter(None, (original.get(name), value)))
+
+    if agent:
+        append("JAVA_TOOL_OPTIONS", f'"-javaagent:{agent}={key_log}"')
+    if library:
+        append("LD_PRELOAD", str(library), ":")
+        append("ASAN_OPTIONS", "verify_asan_link_order=0", ":")  # Or a program built with AddressSanitizer aborts.
+    elif "--tls-keylog" not in original.get("NODE_OPTIONS", ""):
+        append("NODE_OPTIONS", f'"--tls-keylog={key_log}"')
+    return variables
+
+
+if __name__ == "__main__":
+    INSTALLED.mkdir(parents=True, exist_ok=True)
+    try:
+        preload_library(INSTALLED)
+    except (Error, OSError) as failure:
+        log(f"the preload library was not built: {failure}")
