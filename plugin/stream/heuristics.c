@@ -124,10 +124,28 @@ static bool is_assigned_elsewhere(uint32_t port)
     return handle != NULL && handle != stream_handle && handle != dissector_get_default_uint_handle("tls.port", port);
 }
 
+/* Returns whether a TLS record may be the length of a client's first request, which Java sent separately before 2.8. */
+static bool is_lone_length(tvbuff_t *tvb)
+{
+    const uint32_t max_first_request = 1024;
+    uint32_t length = tvb_captured_length(tvb) == KAFKA_LENGTH_SIZE ? tvb_get_ntohl(tvb, 0) : 0;
+
+    return length >= KAFKA_REQUEST_FIXED_SIZE && length <= max_first_request;
+}
+
 static kafka_heuristic_result recognize_tls(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
 {
-    if (kafka_options().use_builtin || !is_certain_request(tvb, 0) || is_assigned_elsewhere(pinfo->srcport) ||
+    if (kafka_options().use_builtin || is_assigned_elsewhere(pinfo->srcport) ||
         is_assigned_elsewhere(pinfo->destport)) {
+        return false;
+    }
+    if (pinfo->can_desegment && is_lone_length(tvb)) {
+        /* This does not claim the connection: TLS offers both records together to all heuristics. */
+        pinfo->desegment_offset = 0;
+        pinfo->desegment_len = DESEGMENT_ONE_MORE_SEGMENT;
+        return true;
+    }
+    if (!is_certain_request(tvb, 0)) {
         return false;
     }
     if (data != NULL) {

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.common.dissection import dissect
+from tests.common.dissection import dissect, warnings_and_errors
 from tests.common.manifest import SampleCapture, capture
 from tests.common.marks import PASSES
 from tests.common.messages import (
@@ -17,7 +17,7 @@ from tests.common.messages import (
     request,
 )
 from tests.common.pcap_writer import Capture, Connection
-from tests.common.tls import Conversation, encrypt_conversation
+from tests.common.tls import Conversation, Tls, encrypt_conversation
 from tests.common.tshark import Tshark
 from tests.stream.heuristics.conversations import CONVERSATIONS, add_connection, dcerpc, random_bytes, smpp
 from tests.stream.heuristics.kafka_conversation import KAFKA, KAFKA_HEADERS, headers
@@ -137,6 +137,27 @@ def test_inside_tls(tshark: Tshark, scratch: Path, conversation: Conversation, p
     assert headers(dissection) == (KAFKA_HEADERS if conversation is KAFKA else [])
     assert all("tls" in dissection.protocols(frame) for frame in frames)
     assert dissection.malformed == []
+
+
+@PASSES
+@pytest.mark.parametrize("is_coalesced", [False, True])
+def test_length_in_its_own_tls_record(tshark: Tshark, scratch: Path, is_coalesced: bool, passes) -> None:
+    """Java clients before 2.8 write the length separately."""
+    pcap = Capture()
+    key_log = scratch / "keys"
+    for number, conversation in enumerate([KAFKA, *(build() for build in CONVERSATIONS.values())]):
+        send = Tls(key_log).connection()
+        segments = []
+        for from_client, payload in conversation:
+            *handshake, length = send(from_client, payload[:4])
+            rest = send(from_client, payload[4:])
+            if is_coalesced and rest:
+                length = from_client, length[1] + rest.pop(0)[1]
+            segments += [*handshake, length, *rest]
+        add_connection(pcap, segments, PORT + number)
+    dissection = dissect(tshark, pcap, scratch, [*passes, "-o", f"tls.keylog_file:{key_log}"])
+    assert headers(dissection) == KAFKA_HEADERS
+    assert [expert for expert in warnings_and_errors(dissection.experts) if expert.name.startswith("kafka.")] == []
 
 
 @PASSES
