@@ -64,7 +64,7 @@ struct kafka_table {
     void (*clear)(struct kafka_report *report);
 };
 
-/* What a script has asked to be told by the exit status, in ascending order of precedence. */
+/* Determines the exit status, in ascending order of precedence. */
 enum kafka_outcome { KAFKA_OUTCOME_NONE, KAFKA_OUTCOME_UNREADABLE, KAFKA_OUTCOME_FINDING };
 
 struct kafka_report {
