@@ -46,6 +46,7 @@ install_packages "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}"
 requirements=tests/kafka_pcap/requirements.txt
 if [ $dir = build ] && [ "${KAFKA_SKIP_PCAP:-}" != 1 ]; then
     command -v chromium >/dev/null || install_packages chromium fonts-liberation # to open its reports
+    install_packages libssl-dev
     if ! cmp -s $requirements $dir/venv/requirements.txt; then
         step "Installing the dependencies of kafka-pcap"
         python3 -c 'import ensurepip' 2>/dev/null || install_packages python3-venv

@@ -48,6 +48,7 @@ install() {
     "${pip[@]}" install --retries 1 ./tools/kafka-pcap ||
         give_up "pip could not install its dependencies; check the network connection to PyPI"
     "$program" --help >/dev/null || give_up "it does not start"
+    "$environment/bin/python" -m kafka_pcap.record.loggers
     { mkdir -p "$(dirname "$launcher")" && ln -sf "$program" "$launcher"; } || give_up "$launcher could not be created"
 }
 

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Usage: scripts/tidy.sh [--changed] [BUILD_DIR]
-# Runs clang-tidy on the plugin and the unit tests, or only on the changed files. A changed header is checked through
-# the source file of the same name, or else the first one that includes it. BUILD_DIR (default: build) must have been
-# configured.
+# Runs clang-tidy on the plugin, the unit tests and the preload library, or only on the changed files. A changed header
+# is checked through the source file of the same name, or else the first one that includes it.
+# BUILD_DIR (default: build) must have been configured.
 set -euo pipefail
 
 cd "$(dirname "$0")/.."
@@ -21,7 +21,7 @@ cmake --build "$dir" --target kafka_schema >/dev/null
 
 source_files "$scope" | while IFS= read -r file; do
     case $file in
-        plugin/*.c | tests/unit/*.c) echo "$file" ;;
+        plugin/*.c | tests/unit/*.c | tools/*.c) echo "$file" ;;
         plugin/*.h | tests/unit/*.h)
             name=${file#plugin/}
             ls "${file%.h}.c" 2>/dev/null ||

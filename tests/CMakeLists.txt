@@ -90,6 +90,12 @@ foreach(name conversation_filters decode_as gui_stub two_dialogs)
     target_link_libraries(${name} PRIVATE ${CMAKE_DL_LIBS} epan PkgConfig::GLIB)
 endforeach()
 
+# kafka-pcap compiles its preload library itself. This target applies the project's warnings and clang-tidy to it.
+if(CMAKE_SYSTEM_NAME STREQUAL "Linux")
+    add_library(preload OBJECT ../tools/kafka-pcap/kafka_pcap/record/preload.c)
+    target_link_libraries(preload PRIVATE kafka_compiler)
+endif()
+
 # Environment of the Python tests, documented in common/tshark.py.
 set(KAFKA_TEST_ENVIRONMENT
     "TSHARK=${KAFKA_TSHARK}"

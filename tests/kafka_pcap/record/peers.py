@@ -8,7 +8,6 @@ import socket
 import socketserver
 import ssl
 import threading
-import time
 from collections.abc import Iterator
 
 from tests.common.messages import PRODUCE, metadata_request, metadata_response, produce_request, produce_response
@@ -91,8 +90,3 @@ def pause(name: str = "paused") -> None:
     """Prints a line, and waits for one on standard input."""
     print(name, flush=True)
     os.read(0, 1)
-
-
-def sleep_forever() -> None:
-    print("paused", flush=True)
-    time.sleep(600)

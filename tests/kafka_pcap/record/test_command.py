@@ -23,6 +23,7 @@ from tests.common.broker import wait_until
 from tests.common.tables import table
 from tests.common.tshark import NOBODY_UID, REPO, plugin_dir, scratch_dir
 from tests.kafka_pcap.record import peers
+from tests.kafka_pcap.test_kills import has_ended
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="capturing needs root")
 WITHOUT_PRELOAD = ("env", "-u", "LD_PRELOAD")
@@ -47,7 +48,7 @@ class Recorder:
         self.environment.pop("SUDO_UID", None)
 
     def start(self, command: str | list, *options: str | Path, wrapper: tuple = (), prefix: tuple = (), **more) -> None:
-        """A string is Python code that may use the names in peers.py. `wrapper` precedes it, and `prefix` kafka-pcap."""
+        """A string is Python code with the names in peers.py. `wrapper` precedes it, and `prefix` kafka-pcap."""
         if isinstance(command, str):
             command = [sys.executable, "-c", f"from {peers.__name__} import *\n{textwrap.dedent(command)}"]
         record = [sys.executable, "-m", "kafka_pcap", "record", "-o", self.capture, f"--port={self.port}"]
@@ -86,6 +87,9 @@ class Recorder:
     def run(self, *arguments, status: int = 0, **options) -> str:
         self.start(*arguments, **options)
         return self.finish(status)
+
+    def dumpcap(self) -> psutil.Process:
+        return next(child for child in psutil.Process(self.process.pid).children() if child.name() == "dumpcap")
 
     def values(self) -> list[str]:
         return [row["payload"] for row in table(self.capture, "records")]
@@ -208,7 +212,7 @@ def test_application_outlives_the_reader(recorder) -> None:
 
 
 COUNT_SIGNALS = """
-    import signal
+    import signal, time
     received = []
     for number in signal.SIGINT, signal.SIGTERM:
         signal.signal(number, lambda number, _: received.append(number))
@@ -270,21 +274,28 @@ def test_full_disk_leaves_a_readable_capture(recorder) -> None:
 
 
 def test_capture_is_readable_after_sigkill(recorder) -> None:
-    recorder.start("connection = connect(tls()); produce(connection, 'a'); sleep_forever()")
+    recorder.start("get_http(connect(tls())); connection = connect(tls()); produce(connection, 'a'); pause()")
     wait_until(lambda: recorder.capture.exists() and secrets(recorder.capture), "keys")
-    (dumpcap,) = [child for child in psutil.Process(recorder.process.pid).children() if child.name() == "dumpcap"]
+    dumpcap = recorder.dumpcap()
     os.killpg(recorder.process.pid, signal.SIGKILL)
     assert recorder.values() == ["a"]
     (key_log,) = recorder.temporary.glob("*/keys.log")
     assert str(key_log) in recorder.messages
     assert (key_log.stat().st_mode & 0o777, key_log.parent.stat().st_mode & 0o777) == (0o600, 0o700)
-    wait_until(lambda: not dumpcap.is_running() or dumpcap.status() == psutil.STATUS_ZOMBIE, "dumpcap's exit")
+    wait_until(lambda: has_ended(dumpcap), "dumpcap's exit")
+
+    (recipe,) = re.findall(r"```sh\n(.*?)```", (REPO / "docs" / "tls.md").read_text(encoding="utf-8"), re.S)
+    recipe = f"editcap --discard-all-secrets {recorder.capture} kafka.pcap\n{recipe}"
+    subprocess.run(["sh", "-ec", recipe], cwd=key_log.parent, check=True, timeout=120)
+    recorder.capture = key_log.with_name("kafka.pcapng")
+    assert recorder.values() == ["a"]
+    assert len(secrets(recorder.capture)) < len(secrets(key_log))
 
 
 def test_loss_of_dumpcap_is_an_error(recorder) -> None:
     recorder.start("produce(connect(tls()), 'a'); pause()")
     recorder.wait_for_pause()
-    next(child for child in psutil.Process(recorder.process.pid).children() if child.name() == "dumpcap").kill()
+    recorder.dumpcap().kill()
     recorder.expect("the application continues")
     recorder.finish(1)
     assert "an unknown number dropped" in recorder.messages
@@ -301,7 +312,7 @@ def test_dropped_packets_are_counted(recorder) -> None:
     """
     recorder.start(script)
     recorder.wait_for_pause()
-    (dumpcap,) = [child for child in psutil.Process(recorder.process.pid).children() if child.name() == "dumpcap"]
+    dumpcap = recorder.dumpcap()
     dumpcap.suspend()
     os.write(recorder.process.stdin.fileno(), b"\n")
     recorder.wait_for_pause()

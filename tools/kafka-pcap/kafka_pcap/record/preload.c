@@ -9,7 +9,7 @@
  * It runs inside other people's programs, so it does nothing where it is unsure. It allocates no memory, keeps no file
  * open, preserves errno, and calls only functions that musl and old versions of glibc also have.
  */
-#define _GNU_SOURCE
+#define _GNU_SOURCE /* NOLINT(bugprone-reserved-identifier) */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -294,7 +294,7 @@ static void examine(const struct dl_phdr_info *object)
  * glibc's startup code in every object calls this profiling hook, if it exists, once the object is relocated and its
  * dependencies are initialized. That includes objects that dlopen() loads. A program built for gprof has its own.
  */
-void __gmon_start__(void);
+void __gmon_start__(void); /* NOLINT(bugprone-reserved-identifier) */
 void __gmon_start__(void)
 {
     int saved_errno = errno;
