@@ -43,17 +43,10 @@ check_system
 install_packages "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}"
 
 # kafka-pcap's dependencies come from PyPI. CMake registers its test suite if this environment exists.
-requirements=tests/kafka_pcap/requirements.txt
 if [ $dir = build ] && [ "${KAFKA_SKIP_PCAP:-}" != 1 ]; then
     command -v chromium >/dev/null || install_packages chromium fonts-liberation # to open its reports
     install_packages libssl-dev
-    if ! cmp -s $requirements $dir/venv/requirements.txt; then
-        step "Installing the dependencies of kafka-pcap"
-        python3 -c 'import ensurepip' 2>/dev/null || install_packages python3-venv
-        python3 -m venv --clear $dir/venv
-        $dir/venv/bin/pip install --quiet --disable-pip-version-check -r $requirements
-        cp $requirements $dir/venv/
-    fi
+    create_venv
 fi
 
 step "Building"

@@ -6,7 +6,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/system.sh
 
-CHECKS=(sweeps windows schema conformance avro protobuf transport tls sanitizers fuzz bookworm trixie forky)
+CHECKS=(sweeps windows schema conformance avro protobuf transport record sanitizers fuzz bookworm trixie forky)
 
 usage() {
     cat <<'END'
@@ -21,7 +21,7 @@ Runs the given checks (default: all) and stops at the first failure. Missing pac
   avro          the Avro decoder against fastavro on new schemas (KAFKA_AVRO_SEED, default random)
   protobuf      the Protobuf decoder against protoc on new schemas (KAFKA_PROTOBUF_SEED, default random)
   transport     the transport suite with more captures
-  tls           the key logging recipes of docs/tls.md, against a real broker
+  record        kafka-pcap record and the recipes of docs/tls.md, with real clients and a real broker; needs root
   sanitizers    all tests under the sanitizers
   fuzz          every fuzz target with a random seed (KAFKA_FUZZ_SECONDS per target, default 120)
   bookworm      install, unit tests and removal on a minimal Debian bookworm (Wireshark 4.0); needs root
@@ -76,12 +76,16 @@ run_check() {
         transport)
             KAFKA_TRANSPORT="more" ./test.sh -R '^pytest-stream-transport$'
             ;;
-        tls)
+        record)
             install_java
-            install_packages python3-pip iproute2
+            install_packages iproute2 kcat openssl
+            command -v npm >/dev/null || install_packages npm
+            command -v go >/dev/null || install_packages golang-go
+            create_venv
             cmake --preset release
             cmake --build --preset release --target kafka
-            python3 -m tests.stream.tls_recipes.check
+            build/venv/bin/python -m tests.kafka_pcap.record_clients.check download
+            build/venv/bin/python -m tests.kafka_pcap.record_clients.check run
             ;;
         sanitizers)
             ./test.sh --sanitize

@@ -120,6 +120,17 @@ configure_tests() {
     configure "$@" -DCMAKE_BUILD_TYPE=RelWithDebInfo -DKAFKA_TESTS=ON -DKAFKA_WARNINGS_AS_ERRORS=ON
 }
 
+# Installs the dependencies of kafka-pcap and its tests in build/venv, unless that is up to date.
+create_venv() {
+    local requirements=tests/kafka_pcap/requirements.txt
+    ! cmp -s $requirements build/venv/requirements.txt || return 0
+    announce "Installing the dependencies of kafka-pcap"
+    python3 -c 'import ensurepip' 2>/dev/null || install_packages python3-venv
+    python3 -m venv --clear build/venv
+    build/venv/bin/pip install --quiet --disable-pip-version-check -r $requirements
+    cp $requirements build/venv/
+}
+
 # source_files SCOPE: prints the files in the tree, one per line. With --changed as SCOPE, prints only those that differ
 # from KAFKA_BASE (default: where the branch left its upstream, or else main). Without Git, all files count as changed.
 source_files() {
