@@ -30,11 +30,6 @@ Runs the given checks (default: all) and stops at the first failure. Missing pac
 END
 }
 
-install_java() {
-    command -v javac >/dev/null || install_packages default-jdk-headless
-    command -v mvn >/dev/null || install_packages maven
-}
-
 run_check() {
     case $1 in
         sweeps)
@@ -78,7 +73,7 @@ run_check() {
             ;;
         record)
             install_java
-            install_packages iproute2 kcat openssl
+            install_packages "${RECORD_PACKAGES[@]}"
             command -v npm >/dev/null || install_packages npm
             command -v go >/dev/null || install_packages golang-go
             create_venv

@@ -9,6 +9,7 @@ BUILD_PACKAGES=(
     libglib2.0-dev liblz4-dev libzstd-dev libsnappy-dev libisal-dev libjansson-dev)
 TEST_PACKAGES=(libcmocka-dev zlib1g-dev python3-pytest jq)
 FUZZ_PACKAGES=(clang libclang-rt-14-dev)
+RECORD_PACKAGES=(iproute2 kcat openssl)
 BOOTSTRAP_PACKAGES=(git mmdebstrap debian-archive-keyring) # for run-in-chroot.sh
 
 announce() {
@@ -72,6 +73,11 @@ install_packages() {
     as_root env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends \
         -o DPkg::Lock::Timeout=600 "${missing[@]}" ||
         fail "apt-get could not install: ${missing[*]}. (On Ubuntu they are in the component \"universe\".)"
+}
+
+install_java() {
+    command -v javac >/dev/null || install_packages default-jdk-headless
+    command -v mvn >/dev/null || install_packages maven
 }
 
 has_apt() {

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """
-Runs real Kafka brokers and captures their traffic, for recording scripts and extended tests. CI does not use it.
+Runs real Kafka brokers and captures their traffic, for recording scripts and the tests of kafka-pcap record.
 
     isolate()
     with cluster(Broker()), capture(Path("example.pcap.gz")):

@@ -181,6 +181,23 @@ def test_keys_from_elsewhere(recorder) -> None:
     assert recorder.values() == ["a"]
 
 
+def test_sessions_logged_by_an_id_that_is_not_in_the_handshake(recorder) -> None:
+    """That is what the Java agent does if the server issues TLS 1.2 session tickets."""
+    script = """
+        context = tls("TLSv1_2", key_log="by-random.log")
+        first, second, web = connect(context), connect(context), connect(context)
+        with open("by-random.log") as source, open(os.environ["SSLKEYLOGFILE"], "a") as target:
+            for line in source.readlines()[1:]:
+                print(f"RSA Session-ID:{os.urandom(32).hex()} Master-Key:{line.split()[2]}", file=target)
+        produce(first, "first")
+        produce(second, "second")
+        get_http(web)
+    """
+    recorder.run(script, wrapper=WITHOUT_PRELOAD)
+    assert recorder.values() == ["first", "second"]
+    assert len(secrets(recorder.capture)) == 2
+
+
 def test_live_output_waits_for_keys_without_stopping_other_connections(recorder) -> None:
     script = """
         slow = connect(tls())

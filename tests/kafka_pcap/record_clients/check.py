@@ -3,7 +3,7 @@
 Tests `kafka-pcap record` and the recipes of docs/tls.md with real clients and a real broker.
 
 Run it as root with `scripts/extended-tests.sh record`, which installs what it needs, and then starts this module with
-the arguments "download" and "run".
+the arguments "download" and "run". CI passes "quick" instead, for a single case.
 
 Every client but kcat first requests $URL over HTTPS. It then produces each line of its standard input to the topic
 "orders" at $BROKER, trusting the certificate in $CA, and prints "delivered (offset N)" for each, as kcat does.
@@ -34,6 +34,7 @@ HERE = Path(__file__).parent
 WORK = CACHE / "record-clients"  # emptied at the start, and left for inspection at the end
 CA, KEYSTORE, PRIVATE_KEY = WORK / "ca.pem", WORK / "keystore.p12", WORK / "private.pem"
 PASSWORD = "example"
+CONFLUENT_KAFKA = "confluent-kafka==2.16.2"
 FRANZ_GO = "github.com/twmb/franz-go/pkg/kgo@v1.16.1"  # the last release for Debian 12's Go 1.19
 RECORD = [sys.executable, "-m", "kafka_pcap", "record"]
 
@@ -67,10 +68,14 @@ def record_environment() -> dict[str, str]:
     }
 
 
-def download() -> None:
-    """Does everything that needs the network. That includes the first use of `record`, which gets the Java agent."""
+def clear_work() -> None:
     shutil.rmtree(WORK, ignore_errors=True)
     WORK.mkdir(parents=True)
+
+
+def download() -> None:
+    """Does everything that needs the network. That includes the first use of `record`, which gets the Java agent."""
+    clear_work()
     run("npm", "install", "--silent", "--prefix", WORK, "kafkajs@2.2.4")
     shutil.copy(HERE / "send.go", WORK)
     for arguments in ["mod", "init", "franz-go"], ["get", FRANZ_GO], ["build", "-o", "franz-go", "send.go"]:
@@ -127,8 +132,6 @@ def https_server(version: str, keys: Path) -> Iterator[None]:
     context.load_cert_chain(CA, PRIVATE_KEY)
     context.maximum_version = ssl.TLSVersion[version.replace(".", "_")]
     context.keylog_filename = keys
-    # With tickets, OpenSSL sends no TLS 1.2 session ID, and the Java agent's keys could not leak: they depend on it.
-    context.options |= ssl.OP_NO_TICKET
     with http.server.HTTPServer((Broker().host, HTTPS_PORT), WebPage) as server:
         server.socket = context.wrap_socket(server.socket, server_side=True)
         threading.Thread(target=server.serve_forever, daemon=True).start()
@@ -294,7 +297,7 @@ def check_broker_keys(agent: Path, pid: int) -> None:
 
 def main() -> None:
     agent = maven_jar("name.neykov:extract-tls-secrets:4.0.0")
-    isolate("aiokafka==0.15.0", "confluent-kafka==2.16.2")
+    isolate("aiokafka==0.15.0", CONFLUENT_KAFKA)
     trust = [f"-Djavax.net.ssl.trustStore={KEYSTORE}", f"-Djavax.net.ssl.trustStorePassword={PASSWORD}"]
     java_client = java(*trust, HERE / "Send.java")
     clients = {
@@ -316,5 +319,14 @@ def main() -> None:
         check_broker_keys(agent, broker.pid)
 
 
+def quick() -> None:
+    isolate(CONFLUENT_KAFKA)
+    clear_work()
+    with running(tls_broker(), WORK / "broker"):
+        run(*kcat(PLAINTEXT), input=b"creates the topic\n")
+        client = [sys.executable, HERE / "send.py", "confluent-kafka"]
+        check_decrypted("confluent-kafka", TLS13, client, "--no-java-agent")
+
+
 if __name__ == "__main__":
-    {"download": download, "run": main}[sys.argv[1]]()
+    {"download": download, "run": main, "quick": quick}[sys.argv[1]]()

@@ -26,12 +26,14 @@ CLIENT_HELLO = re.compile(rb"\x16\x03...\x01...\x03.(.{32})", re.S)
 SERVER_HELLO = re.compile(rb"\x16\x03...\x02...\x03..{32}(.)(.*)", re.S)
 TLS_RECORD = re.compile(rb"[\x14-\x17]\x03[\x00-\x04]")
 USES_KEYS = (b"\x14\x03", b"\x17\x03")  # ChangeCipherSpec and application data.
+TLS13_CIPHER_SUITES = b"\x13"  # Their first byte.
 APPLICATION_DATA, FATAL = "23", "2"  # A content type and an alert level, as tshark prints them.
 # Without these secrets, nothing that the client sent after the handshake can be read.
 CLIENT_DATA_SECRETS = (b"CLIENT_TRAFFIC_SECRET_0", MASTER_SECRET)
 
 MAX_SAMPLE_PACKETS, MAX_SAMPLE_SIZE = 64, 128 << 10  # Enough for a handshake and the first request.
 MAX_WAITING = 2000
+MAX_RESUMABLE = 8
 MAX_CONNECTIONS = 200_000
 
 
@@ -56,10 +58,13 @@ class Connection:
     senders: set[Endpoint] = field(default_factory=set)  # The sides that have sent data before any ClientHello.
     client_random: bytes = b""
     session_id: bytes = b""
+    is_tls13: bool = False
     sample: list[bytes] | None = field(default_factory=list)  # The first packets, until they are no longer needed.
     sample_ended: float = math.inf  # When the sample became full or the connection was closed.
     first_encrypted: float = math.inf  # When the client first showed that it has its keys.
-    last_trial: tuple[int, Keys] | None = None  # The length of the sample, and the keys.
+    keys: Keys = field(default_factory=dict)  # As logged so far.
+    untried: list[Keys] = field(default_factory=list)  # What has not been tried on the current sample.
+    is_sample_new: bool = False
 
 
 class Connections:
@@ -88,7 +93,7 @@ class Connections:
         self._time_units: list[float] = []
         self._connections: OrderedDict[frozenset[Endpoint], Connection] = OrderedDict()
         self._waiting: dict[Connection, None] = {}  # Those with space reserved for keys, oldest first.
-        self._master_secrets: dict[Endpoint, Keys] = {}  # Of the latest TLS 1.2 session with each broker.
+        self._resumable: dict[Endpoint, list[Keys]] = {}  # The latest TLS 1.2 sessions with each broker.
 
     def add(self, block: bytes) -> None:
         """Raises OSError if the output fails, or Error for an unsupported interface."""
@@ -133,6 +138,7 @@ class Connections:
             connection.sample_ended = min(connection.sample_ended, now)
         elif head or segment.flags & SYN:
             sample.append(block)
+            connection.is_sample_new = True
         if segment.flags & (FIN | RST):
             connection.sample_ended = min(connection.sample_ended, now)
 
@@ -155,7 +161,8 @@ class Connections:
                 connection.first_encrypted = min(connection.first_encrypted, time.monotonic())
         elif segment.head:
             if hello := SERVER_HELLO.match(segment.head):
-                connection.session_id = hello[2][: ord(hello[1])]
+                size, rest = ord(hello[1]), hello[2]
+                connection.session_id, connection.is_tls13 = rest[:size], rest.startswith(TLS13_CIPHER_SUITES, size)
             if connection not in self._waiting:
                 self._output.reserve(connection)
                 self._waiting[connection] = None
@@ -163,23 +170,38 @@ class Connections:
     def finish(self) -> None:
         """Like update(), but waits no longer."""
         self.update()
-        self.update(is_last=True)
+        while any(connection.untried for connection in self._waiting):
+            self.update()
+        for connection in list(self._waiting):
+            self._give_up(connection)
+            self._forget(connection)
+        self._output.flush()
 
-    def update(self, is_last: bool = False) -> None:
+    def update(self) -> None:
         """Embeds the keys that have become known. Raises OSError if the output fails, or Error if tshark does."""
         self._key_logs.update()
-        trials = {}
         for connection in self._waiting:
-            keys = self._key_logs.find(connection.client_random, connection.session_id)
-            # The Java agent logs nothing when a TLS 1.2 session is resumed, but the secret is that of the earlier one.
-            trial = len(connection.sample), keys or self._master_secrets.get(connection.server)
-            if trial[1] and trial != connection.last_trial:
-                connection.last_trial, trials[connection] = trial, trial[1]
+            self._find_keys(connection)
+        trials = {connection: connection.untried.pop(0) for connection in self._waiting if connection.untried}
         for connection, outcome in self._try_keys(trials).items():
             self._embed(connection, trials[connection], outcome)
         for age, connection in enumerate(reversed(list(self._waiting))):
-            self._check_overdue(connection, is_last or age >= MAX_WAITING)
+            if age >= MAX_WAITING or self._is_overdue(connection):
+                self._give_up(connection)
+            if age >= MAX_WAITING:
+                self._forget(connection)
         self._output.flush()
+
+    def _find_keys(self, connection: Connection) -> None:
+        keys = self._key_logs.find(connection.client_random, connection.session_id)
+        if keys and (connection.is_sample_new or keys != connection.keys):
+            connection.untried = [keys]
+        elif connection.is_sample_new and not connection.is_tls13:
+            # The Java agent logs a session once, by an ID that the handshakes omit or replace if they use tickets.
+            for guess in (*self._resumable.get(connection.server, ()), *self._key_logs.recent_sessions):
+                if guess not in connection.untried:
+                    connection.untried.append(guess)
+        connection.keys, connection.is_sample_new = keys, False
 
     def _try_keys(self, trials: dict[Connection, Keys]) -> dict[Connection, Outcome]:
         """Returns the connections whose samples show a Kafka request (DECRYPTED) or only a fatal alert (FAILED)."""
@@ -202,26 +224,27 @@ class Connections:
         if outcome is Outcome.FAILED:  # TLS 1.3 encrypts the alert that says why.
             keys = {label: secret for label, secret in keys.items() if label not in CLIENT_DATA_SECRETS}
         elif MASTER_SECRET in keys:
-            self._master_secrets[connection.server] = keys
+            others = [other for other in self._resumable.get(connection.server, ()) if other != keys]
+            self._resumable[connection.server] = [keys, *others][:MAX_RESUMABLE]
         elif len(keys) < 4:
             return  # The rest of the TLS 1.3 secrets are yet to be logged.
         is_embedded = self._output.embed(connection, format_keys(connection.client_random, keys))
         self._set_outcome(connection, outcome if is_embedded else Outcome.LATE_KEYS)
         self._forget(connection)
 
-    def _check_overdue(self, connection: Connection, is_last: bool) -> None:
-        """Stops holding a connection that is unlikely to get keys, and reports it if it had encrypted data."""
-        has_keys = bool(self._key_logs.find(connection.client_random, connection.session_id))
-        since = connection.sample_ended if has_keys else min(connection.sample_ended, connection.first_encrypted)
-        if is_last or time.monotonic() > since + self._patience:
-            outcome = Outcome.NOT_KAFKA if has_keys else Outcome.NO_KEYS
-            if connection.first_encrypted < math.inf and connection.outcome is not outcome:
-                self._set_outcome(connection, outcome)
-                self._on_unreadable(connection)
-            self._output.release(connection)
-        if is_last:
-            self._forget(connection)
+    def _is_overdue(self, connection: Connection) -> bool:
+        """With keys, a connection may take any time to send its first request."""
+        since = connection.sample_ended if connection.keys else min(connection.sample_ended, connection.first_encrypted)
+        return not connection.untried and time.monotonic() > since + self._patience
+
+    def _give_up(self, connection: Connection) -> None:
+        """Stops holding a connection's packets, and reports it if it had encrypted data."""
+        outcome = Outcome.NOT_KAFKA if connection.keys else Outcome.NO_KEYS
+        if connection.first_encrypted < math.inf and connection.outcome is not outcome:
+            self._set_outcome(connection, outcome)
+            self._on_unreadable(connection)
+        self._output.release(connection)
 
     def _forget(self, connection: Connection) -> None:
         del self._waiting[connection]
-        connection.sample = connection.last_trial = None
+        connection.sample, connection.keys, connection.untried = None, {}, []

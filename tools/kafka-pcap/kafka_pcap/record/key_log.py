@@ -3,7 +3,7 @@
 
 import os
 import re
-from collections import OrderedDict
+from collections import OrderedDict, deque
 from contextlib import suppress
 from pathlib import Path
 
@@ -16,6 +16,7 @@ BY_RANDOM = re.compile(
 BY_SESSION = re.compile(rb"(RSA) Session-ID:((?:[0-9a-fA-F]{2}){1,32}) Master-Key:([0-9a-fA-F]{96})\r?\n")
 MASTER_SECRET = b"CLIENT_RANDOM"
 MAX_SESSIONS = 100_000
+MAX_RECENT_SESSIONS = 32
 MAX_LINE = 1000
 
 Keys = dict[bytes, bytes]  # The hexadecimal secrets of one connection, by their labels.
@@ -30,6 +31,7 @@ class KeyLogs:
     """The latest sessions in several files, which may appear later or be replaced."""
 
     def __init__(self, paths: list[Path]) -> None:
+        self.recent_sessions: deque[Keys] = deque(maxlen=MAX_RECENT_SESSIONS)  # Those logged by ID, newest first.
         self._positions = dict.fromkeys(paths, (None, 0))  # The inode, and the offset after the last complete line.
         self._sessions: OrderedDict[bytes, Keys] = OrderedDict()
 
@@ -52,6 +54,8 @@ class KeyLogs:
             label, identifier, secret = match.groups()
             keys = self._sessions.setdefault(bytes.fromhex(identifier.decode()), {})
             keys[MASTER_SECRET if label == b"RSA" else label] = secret
+            if label == b"RSA":
+                self.recent_sessions.appendleft(keys)
             if len(self._sessions) > MAX_SESSIONS:
                 self._sessions.popitem(last=False)
 
