@@ -8,9 +8,22 @@
 
 int handshake(const char *certificate);
 
+#ifdef OWN_ALLOCATOR
+static void *allocate(size_t size, const char *file, int line)
+{
+    (void)file, (void)line;
+    return malloc(size);
+}
+#endif
+
 /* Prints the client random in hexadecimal. Returns 0 on success. */
 int handshake(const char *certificate)
 {
+#ifdef OWN_ALLOCATOR
+    if (!CRYPTO_set_mem_functions(allocate, NULL, NULL)) {
+        return 3;
+    }
+#endif
     SSL_CTX *context = SSL_CTX_new(TLS_method());
     BIO *client_end, *server_end;
     unsigned char random[SSL3_RANDOM_SIZE];
@@ -37,23 +50,7 @@ int handshake(const char *certificate)
     return status;
 }
 
-#ifdef OWN_ALLOCATOR
-static void *allocate(size_t size, const char *file, int line)
-{
-    (void)file, (void)line;
-    return malloc(size);
-}
-#endif
-
 int main(int argc, char **argv)
 {
-    if (errno != 0 || argc != 2) {
-        return 2;
-    }
-#ifdef OWN_ALLOCATOR
-    if (!CRYPTO_set_mem_functions(allocate, NULL, NULL)) {
-        return 3;
-    }
-#endif
-    return handshake(argv[1]);
+    return errno == 0 && argc == 2 ? handshake(argv[1]) : 2;
 }

@@ -11,6 +11,7 @@ import socket
 import subprocess
 import sys
 import textwrap
+import time
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -18,15 +19,15 @@ import psutil
 import pytest
 
 from kafka_pcap.console import Error
-from kafka_pcap.record import loggers
+from kafka_pcap.record import loggers, trial
 from tests.common.broker import wait_until
 from tests.common.tables import table
 from tests.common.tshark import NOBODY_UID, REPO, plugin_dir, scratch_dir
 from tests.kafka_pcap.record import peers
 from tests.kafka_pcap.test_kills import has_ended
+from tests.stream.heuristics.conversations import CONVERSATIONS
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="capturing needs root")
-WITHOUT_PRELOAD = ("env", "-u", "LD_PRELOAD")
 CACHE = scratch_dir()
 
 
@@ -47,8 +48,8 @@ class Recorder:
         }
         self.environment.pop("SUDO_UID", None)
 
-    def start(self, command: str | list, *options: str | Path, wrapper: tuple = (), prefix: tuple = (), **more) -> None:
-        """A string is Python code with the names in peers.py. `wrapper` precedes it, and `prefix` kafka-pcap."""
+    def start(self, command: str | list, *options: str | Path, prefix: tuple = (), **more) -> None:
+        """A string is Python code that may use the names in peers.py. `prefix` is a command that runs kafka-pcap."""
         if isinstance(command, str):
             command = [sys.executable, "-c", f"from {peers.__name__} import *\n{textwrap.dedent(command)}"]
         record = [sys.executable, "-m", "kafka_pcap", "record", "-o", self.capture, f"--port={self.port}"]
@@ -57,7 +58,7 @@ class Recorder:
         defaults = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "start_new_session": True, "umask": 0o027}
         with (self.folder / "stderr").open("wb") as stderr:
             self.process = subprocess.Popen(
-                [*prefix, *record, *options, "--", *wrapper, *command],
+                [*prefix, *record, *options, "--", *command],
                 cwd=self.folder,
                 env=self.environment,
                 stderr=stderr,
@@ -82,7 +83,7 @@ class Recorder:
         assert self.process.returncode == status, self.messages
         assert "Traceback" not in self.messages
         assert not list(self.temporary.iterdir())
-        return (output or b"").decode()
+        return (output or b"").decode(errors="replace")
 
     def run(self, *arguments, status: int = 0, **options) -> str:
         self.start(*arguments, **options)
@@ -92,7 +93,7 @@ class Recorder:
         return next(child for child in psutil.Process(self.process.pid).children() if child.name() == "dumpcap")
 
     def values(self) -> list[str]:
-        return [row["payload"] for row in table(self.capture, "records")]
+        return [row["payload"] for row in table(self.capture, "records", check_stderr=False)]
 
 
 @pytest.fixture
@@ -130,7 +131,7 @@ def test_only_kafka_connections_are_decrypted(recorder, tshark) -> None:
         options = ["-o", f"tls.keylog_file:{key_log}", "-o", f"http.tls.port:{recorder.port}", "-Y", "http.request"]
         assert len(tshark.run(["-r", recorder.capture, *options]).text.splitlines()) == count
     for text in (
-        "6 connections: 3 decrypted, 1 plaintext, 2 not decrypted (not recognized as Kafka)",
+        "6 connections: 3 decrypted, 1 plaintext, 2 not decrypted (not Kafka)",
         "; 0 dropped",
         "other processes",
         f"record again with --port {recorder.port},9092",
@@ -138,6 +139,25 @@ def test_only_kafka_connections_are_decrypted(recorder, tshark) -> None:
     ):
         assert text in recorder.messages
     assert recorder.messages.count("credentials and records") == 1
+
+
+def test_only_the_first_bytes_show_that_a_connection_is_kafka(recorder) -> None:
+    script = """
+        kafka, web = connect(tls()), connect(tls())
+        get_metadata(kafka)
+        get_http(web)
+        get_metadata(web)
+        produce(connect(tls()), "x" * 300_000)
+    """
+    recorder.run(script)
+    assert "3 connections: 2 decrypted, 1 not decrypted (not Kafka)" in recorder.messages
+    assert len(secrets(recorder.capture)) == 2 * 4
+    assert recorder.values() == ["x" * 300_000]
+
+
+@pytest.mark.parametrize("name", CONVERSATIONS)
+def test_other_protocols_are_not_taken_for_kafka(name: str) -> None:
+    assert not any(trial.starts_with_request(payload) for _, payload in CONVERSATIONS[name]()[:2])
 
 
 def test_ipv6_on_one_interface(recorder) -> None:
@@ -167,17 +187,22 @@ def test_missing_keys_are_reported_at_once_and_may_come_later(recorder) -> None:
         pause()
         os.rename("late.log", os.environ["SSLKEYLOGFILE"])
     """
-    recorder.start(script, wrapper=WITHOUT_PRELOAD)
+    recorder.start(script, "--no-preload")
     recorder.expect("KeyLogWriter")
     other.close()
     recorder.finish()
     assert recorder.values() == ["late"]
-    assert "3 connections: 1 decrypted, 1 not decrypted (no keys), 1 already open" in recorder.messages
+    assert "3 connections: 1 decrypted, 1 not decrypted (no keys), 1 opened before the capture" in recorder.messages
     assert (recorder.folder / "own.log").exists()
 
 
 def test_keys_from_elsewhere(recorder) -> None:
-    recorder.run("produce(connect(tls(key_log='k.log')), 'a')", "--keylog=k.log", wrapper=WITHOUT_PRELOAD)
+    script = """
+        produce(connect(tls(key_log="k.log")), "a")
+        os.truncate("k.log", os.path.getsize("k.log") - len("\\n"))
+        os.utime("k.log", (0, 0))
+    """
+    recorder.run(script, "--keylog=k.log", "--no-preload")
     assert recorder.values() == ["a"]
 
 
@@ -193,7 +218,7 @@ def test_sessions_logged_by_an_id_that_is_not_in_the_handshake(recorder) -> None
         produce(second, "second")
         get_http(web)
     """
-    recorder.run(script, wrapper=WITHOUT_PRELOAD)
+    recorder.run(script, "--no-preload")
     assert recorder.values() == ["first", "second"]
     assert len(secrets(recorder.capture)) == 2
 
@@ -228,6 +253,15 @@ def test_application_outlives_the_reader(recorder) -> None:
     recorder.finish(7)
 
 
+def test_signal_ends_a_recording_whose_reader_has_stalled(recorder) -> None:
+    recorder.start("produce(connect(), 'x' * 300_000); pause()", "-o", "-")
+    recorder.expect("paused")
+    recorder.process.terminate()
+    recorder.process.wait(120)
+    recorder.finish(128 + signal.SIGTERM)
+    assert "incomplete" in recorder.messages
+
+
 COUNT_SIGNALS = """
     import signal, time
     received = []
@@ -238,7 +272,7 @@ COUNT_SIGNALS = """
     while not received:
         time.sleep(0.01)
     time.sleep(1)
-    produce(connection, f"shutdown after {received}")
+    produce(connection, f"shutdown after {sorted(received)}")
     exit(3)
 """
 
@@ -250,6 +284,22 @@ def test_signal_arrives_once_and_the_shutdown_is_captured(recorder, send, number
     send(recorder.process.pid, number)
     recorder.finish(3)
     assert recorder.values() == [f"shutdown after [{number}]"]
+
+
+def test_two_signals_to_the_group(recorder) -> None:
+    recorder.start(COUNT_SIGNALS)
+    recorder.wait_for_pause()
+    os.killpg(recorder.process.pid, 2)
+    os.killpg(recorder.process.pid, 15)
+    recorder.finish(3)
+    assert recorder.values() == ["shutdown after [2, 15]"]
+
+
+def test_signal_reaches_a_command_that_left_the_group(recorder) -> None:
+    recorder.start("os.setpgid(0, 0)\n" + textwrap.dedent(COUNT_SIGNALS))
+    recorder.wait_for_pause()
+    os.killpg(recorder.process.pid, 2)
+    recorder.finish(3)
 
 
 def test_terminal(recorder) -> None:
@@ -270,7 +320,7 @@ def test_application_keeps_its_environment(recorder) -> None:
     script = 'echo "$LC_CTYPE|$LD_PRELOAD|$JAVA_TOOL_OPTIONS|$*"; kill -HUP $$; sleep 9 >&- & kill -USR1 $$'
     output = recorder.run(["sh", "-c", script, "sh", "-o", "--"], "--java-agent", agent, prefix=("nohup",), status=138)
     assert re.fullmatch(rf'\|libm.so.6:\S+\|-Xmx1g "-javaagent:{agent}=\S+"\|-o --\n', output)
-    assert "left processes running in the background: 1" in recorder.messages
+    assert "left 1 process in the background" in recorder.messages
     assert "no connection was opened" in recorder.messages
 
 
@@ -316,6 +366,23 @@ def test_loss_of_dumpcap_is_an_error(recorder) -> None:
     recorder.expect("the application continues")
     recorder.finish(1)
     assert "an unknown number dropped" in recorder.messages
+
+
+def test_backlog_of_dumpcap_is_awaited(recorder) -> None:
+    recorder.start("pause(); produce(connect(tls()), 'last')")
+    recorder.wait_for_pause()
+    dumpcap = recorder.dumpcap()
+    dumpcap.suspend()
+    os.write(recorder.process.stdin.fileno(), b"\n")
+    time.sleep(3)
+    dumpcap.resume()
+    recorder.finish()
+    assert recorder.values() == ["last"]
+
+
+def test_exit_status_survives_a_failed_check(recorder) -> None:
+    recorder.run("produce(connect(), 'a'); os.rename('app.pcapng', 'moved')")
+    assert "the capture was not checked" in recorder.messages
 
 
 def test_dropped_packets_are_counted(recorder) -> None:

@@ -89,6 +89,11 @@ def test_libraries_that_come_and_go(run: Run) -> None:
     assert logged(*run(build(HERE / "load.c"), CERTIFICATE, *libraries, *libraries)) == [True] * 4
 
 
+def test_library_can_set_its_allocator(run: Run) -> None:
+    library = build(HERE / "handshake.c", *LIBRARY, *SHARED, "-DOWN_ALLOCATOR")
+    assert logged(*run(build(HERE / "load.c"), CERTIFICATE, library)) == [False]
+
+
 def test_contexts_of_an_unknown_libssl_are_left_alone(run: Run) -> None:
     """It shares libcrypto with the known one, but its structures might differ."""
     original = subprocess.check_output(["gcc", "-print-file-name=libssl.so"], text=True).strip()

@@ -314,6 +314,7 @@ def main() -> None:
                 check_decrypted(name, listener, client)
             check_explanation(listener)
         check_decrypted("java-given-agent", TLS13_ON_9092, java_client, "--java-agent", agent)
+        check_decrypted("kafkajs-no-preload", TLS13, clients["kafkajs"], "--no-preload")
         check_plaintext()
         check_live(clients["confluent-kafka"])
         check_broker_keys(agent, broker.pid)

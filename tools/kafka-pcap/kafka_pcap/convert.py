@@ -73,8 +73,8 @@ def _run_tshark(job: Job, chunk: Chunk, work: Path) -> tuple[int, list[str]]:
     for topic_id, name in chunk.topic_names:
         command += ["-o", f'uat:kafka_topic_ids:"{topic_id}","{name}"']
     for table in job.tables_of(chunk):
-        output = re.sub(r'["\\]', r"\\\g<0>", str(work / f"{table}.csv"))
-        command += ["-z", f'kafka,{table}{job.options(table)},format=csv,output="{output}"']
+        output = plugin.quote(work / f"{table}.csv")
+        command += ["-z", f"kafka,{table}{job.options(table)},format=csv,output={output}"]
     log = work / "tshark.log"
     with log.open("wb") as file:
         process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=file, stderr=file)

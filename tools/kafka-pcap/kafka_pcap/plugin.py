@@ -27,6 +27,7 @@ SQL_TYPES = {
     "JSON": "JSON",
 }
 EMPTY_PCAP = struct.pack("<IHHiIII", 0xA1B2C3D4, 2, 4, 0, 0, 65535, 1)
+TIMEOUT = 120  # Seconds.
 # The installers for macOS and Windows do not extend PATH.
 INSTALL_FOLDER = r"C:\Program Files\Wireshark" if os.name == "nt" else "/Applications/Wireshark.app/Contents/MacOS"
 
@@ -51,6 +52,11 @@ def find_tshark(name: str) -> str:
     return path
 
 
+def quote(path: Path) -> str:
+    """Returns a path as the value of a table's option."""
+    return '"' + re.sub(r'["\\]', r"\\\g<0>", str(path)) + '"'
+
+
 def diagnostics(stderr: bytes) -> list[str]:
     """Returns the lines of tshark's standard error that concern the user."""
     lines = stderr.decode(errors="replace").splitlines()
@@ -60,8 +66,11 @@ def diagnostics(stderr: bytes) -> list[str]:
 def ask(tshark: str, *arguments: str, capture: bytes = EMPTY_PCAP) -> str:
     """Runs tshark with a small capture as its input and returns its output. Raises Error if it fails."""
     command = [find_tshark(tshark), *arguments]
-    # The caller decides whether Ctrl+C ends it.
-    result = subprocess.run(command, input=capture, capture_output=True, start_new_session=True, check=False)
+    try:
+        # In its own session, because the caller decides whether Ctrl+C ends it.
+        result = subprocess.run(command, input=capture, capture_output=True, start_new_session=True, timeout=TIMEOUT)
+    except subprocess.TimeoutExpired as error:
+        raise Error(f"{tshark} did not finish in {TIMEOUT} seconds") from error
     if b"Invalid -z argument" in result.stderr:
         raise Error(
             f"the Kafka plugin is missing from {tshark} or too old; run install.sh and check `tshark -G plugins` "

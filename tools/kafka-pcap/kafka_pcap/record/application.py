@@ -5,16 +5,20 @@ import os
 import signal
 import subprocess
 import time
+from collections import Counter
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
+from subprocess import PIPE
 from typing import Self
 
 import psutil
 
-from kafka_pcap.console import log
+from kafka_pcap.console import Error, log
 
 FORWARDED = ("SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2")
-TIME_TO_FINISH = 20  # Seconds from a signal that follows the command's exit until KeyboardInterrupt is raised.
+# Prints the number of each signal that it receives, and ends when its input is closed.
+SENTINEL = 'for n; do trap "echo $n; woken=1" $n; done; echo 0; while woken=; read line || [ "$woken" ]; do :; done'
+SENTINEL_DELAY = 0.3  # Seconds.
 
 
 @contextmanager
@@ -64,49 +68,66 @@ class Application:
     """The command, which shares this process's terminal and process group. As a context manager, it handles signals.
 
     Ctrl+C and other signals to the group reach it directly, and a second copy could abort its graceful shutdown. A
-    sentinel process in the group tells them from signals to this process alone, which are forwarded.
+    sentinel process in the group distinguishes them from signals to this process alone, which are forwarded.
+
+    After a signal and the command's exit, the caller has between one and two times `time_to_finish` seconds to call
+    wait(). Otherwise it is interrupted by Error. 0 means no limit.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, time_to_finish: float) -> None:
+        self._time_to_finish = time_to_finish
         self._process: subprocess.Popen | None = None
-        self._sentinel: subprocess.Popen | None = None
         self._early_signals: list[int] = []
-        self._handlers = handling_signals(self._on_signal)
+        self._group_signals: Counter[int] = Counter()
+        self._has_time = True
+        self._stack = ExitStack()
 
     def __enter__(self) -> Self:
-        signal.signal(signal.SIGALRM, signal.default_int_handler)
-        self._handlers.__enter__()
+        command = ["/bin/sh", "-c", SENTINEL, "sh", *(str(getattr(signal, name).value) for name in FORWARDED)]
+        self._sentinel = self._stack.enter_context(subprocess.Popen(command, stdin=PIPE, stdout=PIPE, env={}))
+        self._sentinel.stdout.readline()
+        os.set_blocking(self._sentinel.stdout.fileno(), False)
+        signal.signal(signal.SIGALRM, self._on_timer)
+        self._stack.enter_context(handling_signals(self._on_signal))
         return self
 
-    def __exit__(self, *exception: object) -> None:
-        signal.alarm(0)
-        self._handlers.__exit__(*exception)
+    def __exit__(self, *_exception: object) -> None:
+        self._stack.close()
+        signal.setitimer(signal.ITIMER_REAL, 0)
 
     def start(self, command: list[str], variables: dict[str, str], umask: int) -> None:
         """Raises OSError if the command cannot be executed."""
-        self._start_sentinel()
         self._process = subprocess.Popen(command, env=variables, umask=umask, close_fds=False)
         for number in self._early_signals:
             self._process.send_signal(number)
 
-    def _start_sentinel(self) -> None:
-        """It ends by a signal, or when its input is closed."""
-        command = ["/bin/sh", "-c", "ulimit -c 0; read line"]
-        self._sentinel = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, env={})
+    def _was_sent_to_group(self, number: int) -> bool:
+        deadline = time.monotonic() + SENTINEL_DELAY
+        while not self._group_signals[number] and time.monotonic() < deadline:
+            time.sleep(0.01)
+            with suppress(BlockingIOError):
+                self._group_signals.update(map(int, os.read(self._sentinel.stdout.fileno(), 4096).split()))
+        count = self._group_signals[number]
+        self._group_signals[number] = max(count - 1, 0)
+        return count > 0
 
     def _on_signal(self, number: int, _frame: object) -> None:
         if self._process is None:
             self._early_signals.append(number)
-        elif self.status is not None:
-            signal.alarm(signal.alarm(0) or TIME_TO_FINISH)
-        else:
-            sentinel = self._sentinel
-            with suppress(subprocess.TimeoutExpired):
-                sentinel.wait(0.1)
-            if sentinel.returncode is not None:
-                self._start_sentinel()
-            if sentinel.returncode != -number:
+            return
+        if signal.getitimer(signal.ITIMER_REAL)[0] == 0:
+            signal.setitimer(signal.ITIMER_REAL, self._time_to_finish, self._time_to_finish)
+        was_sent_to_group = self._was_sent_to_group(number)
+        with suppress(ProcessLookupError, PermissionError):
+            if not was_sent_to_group:
                 self._process.send_signal(number)
+            elif self.status is None and (group := os.getpgid(self._process.pid)) != os.getpgrp():
+                os.killpg(group, number)  # It has left the group, as timeout(1) does.
+
+    def _on_timer(self, _number: int, _frame: object) -> None:
+        if self._time_to_finish and not self._has_time:
+            raise Error("the rest of the output was not read in time")
+        self._has_time = self.status is None
 
     @property
     def status(self) -> int | None:
@@ -115,6 +136,7 @@ class Application:
         return 128 - code if code is not None and code < 0 else code
 
     def wait(self) -> int:
+        self._time_to_finish = 0
         while self.status is None:  # Popen.wait() would hold a lock that the signal handler needs.
             time.sleep(0.1)
         return self.status

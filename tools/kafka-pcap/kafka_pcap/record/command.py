@@ -2,6 +2,7 @@
 """The record command: runs an application, and captures its Kafka traffic with the TLS keys embedded."""
 
 import argparse
+import math
 import os
 import re
 import shutil
@@ -33,7 +34,8 @@ DEFAULT_PORTS = "9092-9099,9192-9198,14001-14100,19092-19099,25073,29092-29099,3
 UPDATE_INTERVAL = 0.2
 OWN_KEYS_DELAY = 2  # The application logs its keys before it uses them.
 OTHER_KEYS_DELAY = 15  # Keys from --keylog may arrive over a network.
-DRAIN_TIME = 0.7  # dumpcap passes on packets within a quarter of a second.
+DRAIN_TIME = 1  # After the application's exit. The kernel passes packets to dumpcap within a quarter of a second.
+READER_TIME = 5  # For the reader of a live capture to take the rest, after a signal.
 QUIET_TIME = 20  # Without any packet, until the user is told.
 
 
@@ -65,9 +67,10 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     add("-i", "--interface", action="append", metavar="NAME", help="where to capture (all interfaces)")
     add("--keylog", action="append", type=Path, default=[], metavar="FILE", help="also use the keys in this file")
     add("--tshark", default="tshark", metavar="PATH", help="the tshark program")
+    add("--no-preload", action="store_true", help="do not load the library that logs the keys of OpenSSL")
     java = parser.add_mutually_exclusive_group().add_argument
     java("--java-agent", type=_jar, metavar="JAR", help="the extract-tls-secrets agent (downloaded with Maven)")
-    java("--no-java-agent", action="store_true", help="do not log the keys of Java applications")
+    java("--no-java-agent", action="store_true", help="do not load the agent that logs the keys of Java")
     add("command", nargs=argparse.REMAINDER, help="the application and its arguments")
 
 
@@ -99,36 +102,35 @@ def _obtain(provide: Callable[[Path], Path], cache: Path, consequence: str) -> P
 def _key_logging(args: argparse.Namespace, variables: dict[str, str], key_log: Path) -> dict[str, str]:
     """Returns the application's environment. Warns about the kinds of client whose keys cannot be logged."""
     cache = loggers.cache_folder(key_log.parent)
-    library = _obtain(loggers.preload_library, cache, "without the preload library, librdkafka cannot be decrypted")
-    agent = args.java_agent
+    library, agent = None, args.java_agent
+    if not args.no_preload:
+        library = _obtain(loggers.preload_library, cache, "without the preload library, librdkafka cannot be decrypted")
     has_java = shutil.which("java") or "JAVA_HOME" in variables or any(Path(w).name == "java" for w in args.command)
-    if has_java and not agent and not args.no_java_agent:
+    if not agent and not args.no_java_agent and (has_java or (cache / loggers.AGENT_FILE).exists()):
         agent = _obtain(loggers.java_agent, cache, "without --java-agent, Java clients cannot be decrypted")
     return loggers.environment(variables, key_log, library, agent)
 
 
 def _capture(dumpcap: Dumpcap, connections: Connections, application: Application, ports: str) -> None:
     """Returns once the application has ended and its packets are written. Raises Error or OSError before that."""
-    started = updated = received = time.time()
-    ended = None
+    started = updated = time.monotonic()
+    end = math.inf  # The Unix time up to which packets are needed.
     is_stopping = has_warned = False
     while not dumpcap.has_ended:
-        for block in dumpcap.blocks(UPDATE_INTERVAL):
-            connections.add(block)
-            received = time.time()
-        now = time.time()
-        if abs(now - updated) >= UPDATE_INTERVAL:
-            connections.update()
-            updated = time.time()
-        if connections.packet_count == 0 and now > started + QUIET_TIME and not has_warned:
-            log(f"warning: no packets yet on ports {ports}; if the brokers use others, give them with --port")
-            has_warned = True
-        if ended is None and application.status is not None:
-            ended = now
-        # dumpcap discards its backlog when it stops. If other processes keep it busy, their packets show its progress.
-        if ended and not is_stopping and max(now - max(received, ended), connections.latest_time - ended) > DRAIN_TIME:
+        if application.status is not None:
+            end = min(end, time.time() + DRAIN_TIME)
+        # dumpcap discards its backlog when it stops.
+        if not is_stopping and (connections.latest_time > end or (time.time() > end and dumpcap.is_idle)):
             dumpcap.stop()
             is_stopping = True
+        for block in dumpcap.blocks(UPDATE_INTERVAL):
+            connections.add(block)
+        if time.monotonic() >= updated + UPDATE_INTERVAL:
+            connections.update()
+            updated = time.monotonic()
+        if connections.packet_count == 0 and updated > started + QUIET_TIME and not has_warned:
+            log(f"warning: no packets yet on ports {ports}; if the brokers use others, give them with --port")
+            has_warned = True
     if not is_stopping:
         raise Error(dumpcap.failure)
 
@@ -170,24 +172,24 @@ def _record(args: argparse.Namespace, stack: ExitStack) -> tuple[int, Connection
     ports = results.format_ports(args.port)
     log(f"capturing ports {ports}, which may include the traffic of other processes")
     log(f"the capture will contain credentials and records; the key log {key_log} is removed at exit")
-    application = stack.enter_context(Application())
-    try:
-        application.start(args.command, variables, args.umask)
-    except OSError:
-        if not is_live:
-            os.unlink(args.output)
-        raise
-
-    failure = _failure_of(lambda: _capture(dumpcap, connections, application, ports))
-    dumpcap.kill()
-    late_failure = _failure_of(connections.finish)  # The space for keys is reserved, even on a full disk.
-    failure = failure or late_failure
-    file.close()
-    if failure and application.status is None:
-        log(f"error: the capture has stopped, and the application continues: {failure}")
-    status = application.wait()
+    with Application(READER_TIME if is_live else 0) as application:
+        try:
+            application.start(args.command, variables, args.umask)
+        except OSError:
+            if not is_live:
+                os.unlink(args.output)
+            raise
+        failure = _failure_of(lambda: _capture(dumpcap, connections, application, ports))
+        dumpcap.kill()
+        late_failure = _failure_of(connections.finish)  # The space for keys is reserved, even on a full disk.
+        failure = failure or late_failure
+        file.close()
+        if failure and application.status is None:
+            log(f"error: the capture has stopped, and the application continues: {failure}")
+        status = application.wait()
     if count := count_processes(loggers.KEY_LOG_VARIABLE, str(key_log)):
-        log(f"warning: the recording ended with the command, which left processes running in the background: {count}")
+        log(f"warning: the command left {results.plural(count, 'process', 'processes')} in the background")
+        log("they are no longer recorded, and Python cannot open new TLS connections without the key log: restart them")
     results.print_counts(args.output, connections, dumpcap.dropped, ports)
     if failure:
         log(f"error: the capture is readable but incomplete: {failure}")

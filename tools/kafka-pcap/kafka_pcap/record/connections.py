@@ -1,25 +1,21 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Follows the captured connections, and embeds the keys of those that carry Kafka.
-
-A port does not prove that: Kafka runs on 443, and other services on 9093. So tshark decrypts the first packets of
-each TLS connection, and its keys are embedded only if the plugin finds a request in them.
-"""
+"""Follows the captured connections, and embeds the keys of those that carry Kafka."""
 
 import math
 import re
 import time
-from collections import Counter, OrderedDict, defaultdict
+from collections import Counter, OrderedDict
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from enum import Enum
 
-from kafka_pcap import plugin
 from kafka_pcap.captures import INTERFACE, PACKET, PCAPNG, time_unit
-from kafka_pcap.console import Error
-from kafka_pcap.record import packets
+from kafka_pcap.console import Error, log
+from kafka_pcap.record import packets, trial
 from kafka_pcap.record.key_log import MASTER_SECRET, KeyLogs, Keys, format_keys
 from kafka_pcap.record.output import Output
 from kafka_pcap.record.packets import ACK, FIN, RST, SYN, Endpoint, Segment
+from kafka_pcap.record.trial import Trial, Verdict
 
 # The start of a TLS record with a hello message: headers, version, random and session ID (RFC 8446, 4.1.2 and 4.1.3).
 CLIENT_HELLO = re.compile(rb"\x16\x03...\x01...\x03.(.{32})", re.S)
@@ -27,12 +23,13 @@ SERVER_HELLO = re.compile(rb"\x16\x03...\x02...\x03..{32}(.)(.*)", re.S)
 TLS_RECORD = re.compile(rb"[\x14-\x17]\x03[\x00-\x04]")
 USES_KEYS = (b"\x14\x03", b"\x17\x03")  # ChangeCipherSpec and application data.
 TLS13_CIPHER_SUITES = b"\x13"  # Their first byte.
-APPLICATION_DATA, FATAL = "23", "2"  # A content type and an alert level, as tshark prints them.
+TLS13_SECRET_COUNT = 4
 # Without these secrets, nothing that the client sent after the handshake can be read.
 CLIENT_DATA_SECRETS = (b"CLIENT_TRAFFIC_SECRET_0", MASTER_SECRET)
 
 MAX_SAMPLE_PACKETS, MAX_SAMPLE_SIZE = 64, 128 << 10  # Enough for a handshake and the first request.
-MAX_WAITING = 2000
+MAX_TRIALS = 300  # In one run of tshark.
+MAX_OVERDUE, MAX_WAITING = 2000, 20_000  # Connections that keep their samples.
 MAX_RESUMABLE = 8
 MAX_CONNECTIONS = 200_000
 
@@ -42,9 +39,10 @@ class Outcome(Enum):
     PLAINTEXT = "plaintext"
     NO_KEYS = "not decrypted (no keys)"
     LATE_KEYS = "not decrypted (the keys came too late)"
-    NOT_KAFKA = "not decrypted (not recognized as Kafka)"
+    NO_REQUEST = "not decrypted (no readable request)"
+    NOT_KAFKA = "not decrypted (not Kafka)"
     NO_HANDSHAKE = "not decrypted (no handshake in the capture)"
-    ALREADY_OPEN = "already open in other processes"
+    ALREADY_OPEN = "opened before the capture"
     FAILED = "failed in the TLS handshake"
     NO_DATA = "without data"
 
@@ -70,8 +68,8 @@ class Connection:
 class Connections:
     """Passes pcapng blocks to `output`, and adds keys from `key_logs`.
 
-    Keys are expected within `patience` seconds of their use. Otherwise `on_unreadable` is called, although a file still
-    gets keys that come later.
+    Keys are expected within `key_timeout` seconds of their use. Otherwise `on_unreadable` is called, although a file
+    still gets keys that come later.
     """
 
     def __init__(
@@ -79,7 +77,7 @@ class Connections:
         output: Output,
         key_logs: KeyLogs,
         tshark: str,
-        patience: float,
+        key_timeout: float,
         on_unreadable: Callable[[Connection], None],
     ) -> None:
         self.packet_count = 0
@@ -87,7 +85,7 @@ class Connections:
         self.outcomes: Counter[Outcome] = Counter()
         self.server_ports: set[int] = set()
         self._output, self._key_logs, self._tshark = output, key_logs, tshark
-        self._patience, self._on_unreadable = patience, on_unreadable
+        self._key_timeout, self._on_unreadable = key_timeout, on_unreadable
         self._header = b""
         self._link_types: list[int] = []
         self._time_units: list[float] = []
@@ -178,18 +176,17 @@ class Connections:
         self._output.flush()
 
     def update(self) -> None:
-        """Embeds the keys that have become known. Raises OSError if the output fails, or Error if tshark does."""
+        """Embeds the keys that have become known. Raises OSError if the output fails."""
         self._key_logs.update()
         for connection in self._waiting:
             self._find_keys(connection)
-        trials = {connection: connection.untried.pop(0) for connection in self._waiting if connection.untried}
-        for connection, outcome in self._try_keys(trials).items():
-            self._embed(connection, trials[connection], outcome)
-        for age, connection in enumerate(reversed(list(self._waiting))):
-            if age >= MAX_WAITING or self._is_overdue(connection):
-                self._give_up(connection)
-            if age >= MAX_WAITING:
-                self._forget(connection)
+        self._try_keys()
+        overdue = [connection for connection in self._waiting if self._is_overdue(connection)]
+        for connection in overdue:
+            self._give_up(connection)
+        for connection in {*overdue[:-MAX_OVERDUE], *list(self._waiting)[:-MAX_WAITING]}:
+            self._give_up(connection)
+            self._forget(connection)
         self._output.flush()
 
     def _find_keys(self, connection: Connection) -> None:
@@ -203,43 +200,50 @@ class Connections:
                     connection.untried.append(guess)
         connection.keys, connection.is_sample_new = keys, False
 
-    def _try_keys(self, trials: dict[Connection, Keys]) -> dict[Connection, Outcome]:
-        """Returns the connections whose samples show a Kafka request (DECRYPTED) or only a fatal alert (FAILED)."""
-        if not trials:
-            return {}
-        key_log = b"".join(format_keys(connection.client_random, keys) for connection, keys in trials.items())
-        frames = [(connection, block) for connection in trials for block in connection.sample]
-        capture = b"".join([self._header, packets.secrets_block(key_log), *(block for _, block in frames)])
-        options = ["-n", "-r", "-", "-o", "tcp.reassemble_out_of_order:TRUE", "-o", "tls.keylog_file:", "-T", "fields"]
-        options += ["-e", "kafka.request_key", "-e", "tls.record.content_type", "-e", "tls.alert_message.level"]
-        lines = plugin.ask(self._tshark, *options, capture=capture).splitlines()
-        api_keys, content_types, alerts = defaultdict(set), defaultdict(set), defaultdict(set)
-        for (connection, _), line in zip(frames, lines, strict=False):
-            for values, text in zip((api_keys, content_types, alerts), line.split("\t"), strict=False):
-                values[connection].update(filter(None, text.split(",")))
-        failed = [each for each in trials if FATAL in alerts[each] and APPLICATION_DATA not in content_types[each]]
-        return dict.fromkeys(failed, Outcome.FAILED) | {each: Outcome.DECRYPTED for each in trials if api_keys[each]}
+    def _try_keys(self) -> None:
+        by_ports = {(each.client[1], each.server[1]): each for each in reversed(self._waiting) if each.untried}
+        batch = {connection: connection.untried.pop(0) for connection in list(by_ports.values())[-MAX_TRIALS:]}
+        if not batch:
+            return
+        trials = [Trial(c.client, c.server, format_keys(c.client_random, keys), c.sample) for c, keys in batch.items()]
+        for _attempt in range(2):
+            try:
+                verdicts = trial.run(self._tshark, self._header, trials)
+            except (Error, OSError) as error:
+                log(f"warning: keys could not be checked, so some may be missing: {error}")
+                continue
+            for (connection, keys), verdict in zip(batch.items(), verdicts, strict=True):
+                self._apply(verdict, connection, keys)
+            return
+
+    def _apply(self, verdict: Verdict | None, connection: Connection, keys: Keys) -> None:
+        if verdict is Verdict.FAILED_HANDSHAKE:  # TLS 1.3 encrypts the alert that says why.
+            keys = {label: secret for label, secret in keys.items() if label not in CLIENT_DATA_SECRETS}
+            self._embed(connection, keys, Outcome.FAILED)
+        elif verdict is None or (MASTER_SECRET not in keys and len(keys) < TLS13_SECRET_COUNT):
+            return
+        elif verdict is Verdict.KAFKA:
+            self._embed(connection, keys, Outcome.DECRYPTED)
+            if MASTER_SECRET in keys:
+                others = [other for other in self._resumable.get(connection.server, ()) if other != keys]
+                self._resumable[connection.server] = [keys, *others][:MAX_RESUMABLE]
+        else:
+            self._set_outcome(connection, Outcome.NOT_KAFKA)
+            self._output.release(connection)
+        self._forget(connection)
 
     def _embed(self, connection: Connection, keys: Keys, outcome: Outcome) -> None:
-        if outcome is Outcome.FAILED:  # TLS 1.3 encrypts the alert that says why.
-            keys = {label: secret for label, secret in keys.items() if label not in CLIENT_DATA_SECRETS}
-        elif MASTER_SECRET in keys:
-            others = [other for other in self._resumable.get(connection.server, ()) if other != keys]
-            self._resumable[connection.server] = [keys, *others][:MAX_RESUMABLE]
-        elif len(keys) < 4:
-            return  # The rest of the TLS 1.3 secrets are yet to be logged.
         is_embedded = self._output.embed(connection, format_keys(connection.client_random, keys))
         self._set_outcome(connection, outcome if is_embedded else Outcome.LATE_KEYS)
-        self._forget(connection)
 
     def _is_overdue(self, connection: Connection) -> bool:
         """With keys, a connection may take any time to send its first request."""
         since = connection.sample_ended if connection.keys else min(connection.sample_ended, connection.first_encrypted)
-        return not connection.untried and time.monotonic() > since + self._patience
+        return not connection.untried and time.monotonic() > since + self._key_timeout
 
     def _give_up(self, connection: Connection) -> None:
         """Stops holding a connection's packets, and reports it if it had encrypted data."""
-        outcome = Outcome.NOT_KAFKA if connection.keys else Outcome.NO_KEYS
+        outcome = Outcome.NO_REQUEST if connection.keys else Outcome.NO_KEYS
         if connection.first_encrypted < math.inf and connection.outcome is not outcome:
             self._set_outcome(connection, outcome)
             self._on_unreadable(connection)

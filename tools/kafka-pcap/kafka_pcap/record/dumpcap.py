@@ -3,6 +3,7 @@
 
 import queue
 import re
+import select
 import shutil
 import signal
 import subprocess
@@ -81,6 +82,12 @@ class Dumpcap:
                     self._messages += self._process.stderr.read().decode(errors="replace")
                     self._process.wait()
                     self.has_ended = True
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether dumpcap waits for packets, rather than for a CPU or the pipe. Only Linux shows the former."""
+        is_asleep = sys.platform != "linux" or psutil.Process(self._process.pid).status() == psutil.STATUS_SLEEPING
+        return is_asleep and not select.select([self._process.stdout], [], [], 0)[0]
 
     def stop(self) -> None:
         """Asks dumpcap to end. blocks() yields the rest, until `has_ended`."""

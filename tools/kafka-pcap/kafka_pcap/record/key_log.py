@@ -3,6 +3,7 @@
 
 import os
 import re
+import time
 from collections import OrderedDict, deque
 from contextlib import suppress
 from pathlib import Path
@@ -44,6 +45,8 @@ class KeyLogs:
                 while offset < status.st_size:
                     line = file.readline(MAX_LINE)
                     if len(line) < MAX_LINE and not line.endswith(b"\n"):
+                        if time.time() > status.st_mtime + 1:  # It is not being written, so the line may be complete.
+                            self._add(line + b"\n")
                         break
                     offset += len(line)
                     self._add(line)
@@ -54,7 +57,7 @@ class KeyLogs:
             label, identifier, secret = match.groups()
             keys = self._sessions.setdefault(bytes.fromhex(identifier.decode()), {})
             keys[MASTER_SECRET if label == b"RSA" else label] = secret
-            if label == b"RSA":
+            if label == b"RSA" and keys not in self.recent_sessions:
                 self.recent_sessions.appendleft(keys)
             if len(self._sessions) > MAX_SESSIONS:
                 self._sessions.popitem(last=False)

@@ -6,14 +6,15 @@
  * It patches no code and replaces no function of OpenSSL. It finds two of them in the symbol tables of each object that
  * is loaded, and registers a constructor (see CRYPTO_get_ex_new_index(3)) that OpenSSL calls for every new SSL_CTX.
  *
- * It runs inside other people's programs, so it does nothing where it is unsure. It allocates no memory, keeps no file
- * open, preserves errno, and calls only functions that musl and old versions of glibc also have.
+ * It runs inside other people's programs, so it does nothing where it is unsure. It keeps no file open, preserves
+ * errno, takes no lock while OpenSSL works, and calls only functions that musl and old versions of glibc also have.
  */
 #define _GNU_SOURCE /* NOLINT(bugprone-reserved-identifier) */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <link.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -26,6 +27,7 @@
 #define CRYPTO_EX_INDEX_SSL_CTX 1  /* from <openssl/crypto.h>, since 1.1.0 */
 #define COMPARED_CODE_SIZE      16 /* bytes of a function that must be the same in the file and in memory */
 #define MAX_LIBCRYPTO_COPIES    8
+#define MAX_LIBSSL_LOADS        32 /* Each load of a static OpenSSL uses up thread-local keys once it has been called. */
 
 typedef void key_log_callback(const void *ssl, const char *line);
 typedef void set_callback_function(void *context, key_log_callback *callback);
@@ -54,7 +56,20 @@ struct file {
     size_t size;
 };
 
+struct range {
+    uintptr_t start;
+    uintptr_t end;
+};
+
+struct libssl {
+    struct range addresses;
+    set_callback_function *set_callback;
+    atomic_bool is_loaded; /* Cleared when another object takes its addresses. */
+};
+
 static char key_log[PATH_MAX];
+static struct libssl libssls[MAX_LIBSSL_LOADS];
+static atomic_size_t libssl_count;
 
 /* Copies the path, because the application may change its environment. */
 __attribute__((constructor)) static void read_environment(void)
@@ -96,39 +111,37 @@ static const ElfW(Phdr) * find_segment(const struct dl_phdr_info *object, uintpt
     return NULL;
 }
 
-/* Returns a hash of an object's address and layout, which distinguishes it from one that is loaded there later. */
-static long fingerprint(const struct dl_phdr_info *object)
+static struct range object_range(const struct dl_phdr_info *object)
 {
-    const unsigned char *bytes = (const void *)object->dlpi_phdr;
-    unsigned long hash = object->dlpi_addr;
+    struct range range = {UINTPTR_MAX, 0};
 
-    for (size_t i = 0; i < object->dlpi_phnum * sizeof *object->dlpi_phdr; i++) {
-        hash = hash * 33 + bytes[i];
+    /* The ELF specification requires ascending addresses. */
+    for (const ElfW(Phdr) *segment = object->dlpi_phdr; segment < object->dlpi_phdr + object->dlpi_phnum; segment++) {
+        if (segment->p_type == PT_LOAD) {
+            uintptr_t start = object->dlpi_addr + segment->p_vaddr;
+            range = (struct range){start < range.start ? start : range.start, start + segment->p_memsz};
+        }
     }
-    return (long)(hash >> 1);
+    return range;
 }
 
-struct owner_search {
-    const uintptr_t *context;
-    long fingerprint;
-};
-
-/* An SSL_CTX points to a method table in the libssl that created it: in its first word, or its second since 3.0. */
-static int is_owner(struct dl_phdr_info *object, size_t size, void *data)
+static bool contains(struct range range, uintptr_t address)
 {
-    const struct owner_search *search = data;
-
-    (void)size;
-    return (find_segment(object, search->context[0]) != NULL || find_segment(object, search->context[1]) != NULL) &&
-           fingerprint(object) == search->fingerprint;
+    return address >= range.start && address < range.end;
 }
 
-/* One libcrypto can serve several copies of libssl, whose structures differ, and can outlive them. */
-static void on_new_context(void *context, void *value, void *ex_data, int index, long libssl, void *set_callback)
+/*
+ * One libcrypto can serve several copies of libssl, whose structures differ, and can outlive them. An SSL_CTX points to
+ * a method table in the copy that created it: in its first word, or its second since 3.0.
+ */
+static void on_new_context(void *context, void *value, void *ex_data, int index, long number, void *data)
 {
-    (void)value, (void)ex_data, (void)index;
-    if (dl_iterate_phdr(is_owner, &(struct owner_search){context, libssl}) != 0) {
-        ((set_callback_function *)set_callback)(context, log_key);
+    const uintptr_t *words = context;
+    struct libssl *libssl = data;
+
+    (void)value, (void)ex_data, (void)index, (void)number;
+    if (libssl->is_loaded && (contains(libssl->addresses, words[0]) || contains(libssl->addresses, words[1]))) {
+        libssl->set_callback(context, log_key);
     }
 }
 
@@ -206,16 +219,11 @@ static void search_file(const struct dl_phdr_info *object, struct file file, boo
     }
 }
 
-static bool is_main_program(const struct dl_phdr_info *object)
-{
-    return *object->dlpi_name == '\0';
-}
-
 /* Reads the symbols from the object's file, because the local ones are not in memory. */
 static struct symbols find_symbols(const struct dl_phdr_info *object, bool include_local)
 {
     struct symbols found = {0};
-    int fd = open(is_main_program(object) ? "/proc/self/exe" : object->dlpi_name, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    int fd = open(*object->dlpi_name == '\0' ? "/proc/self/exe" : object->dlpi_name, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 
     if (fd < 0) {
         return found;
@@ -248,8 +256,8 @@ static int find_shared_libcrypto(struct dl_phdr_info *object, size_t size, void 
 
     (void)size;
     add_if_libcrypto(data, &symbols);
-    /* The program, which is listed first, could no longer set its allocator once OpenSSL has been called. */
-    return is_main_program(object) && symbols.is_imported[SET_ALLOCATOR];
+    /* It could no longer set its allocator once OpenSSL has been called. */
+    return symbols.is_imported[SET_ALLOCATOR];
 }
 
 struct object_search {
@@ -269,30 +277,44 @@ static int find_object(struct dl_phdr_info *object, size_t size, void *data)
     return find_segment(object, search->address) != NULL;
 }
 
-/* If the object contains a libssl, has its contexts log their keys. */
+/* Enables key logging for the contexts of the libssl in an object, if it has one. */
 static void examine(const struct dl_phdr_info *object)
 {
+    const struct range addresses = object_range(object);
     struct symbols symbols = find_symbols(object, true);
     struct libcrypto_copies copies = {0};
 
+    for (struct libssl *earlier = libssls; earlier < libssls + MAX_LIBSSL_LOADS; earlier++) {
+        if (earlier->is_loaded && earlier->addresses.start < addresses.end &&
+            addresses.start < earlier->addresses.end) {
+            earlier->is_loaded = false;
+        }
+    }
     if (symbols.functions[SET_CALLBACK] == NULL) {
         return;
     }
-    if (symbols.is_imported[RUN_ONCE]) {
-        dl_iterate_phdr(find_shared_libcrypto, &copies);
-    } else {
+    if (!symbols.is_imported[RUN_ONCE]) {
         add_if_libcrypto(&copies, &symbols);
+    } else if (dl_iterate_phdr(find_shared_libcrypto, &copies) != 0) {
+        return;
     }
+    size_t slot = libssl_count++;
+    if (slot >= MAX_LIBSSL_LOADS) {
+        return;
+    }
+    libssls[slot].addresses = addresses;
+    libssls[slot].set_callback = (set_callback_function *)symbols.functions[SET_CALLBACK];
+    libssls[slot].is_loaded = true;
     for (size_t i = 0; i < copies.count; i++) {
         new_index_function *new_index = (new_index_function *)copies.new_index[i];
-        new_index(CRYPTO_EX_INDEX_SSL_CTX, fingerprint(object), symbols.functions[SET_CALLBACK], on_new_context, NULL,
-                  NULL);
+        new_index(CRYPTO_EX_INDEX_SSL_CTX, 0, &libssls[slot], on_new_context, NULL, NULL);
     }
 }
 
 /*
  * glibc's startup code in every object calls this profiling hook, if it exists, once the object is relocated and its
- * dependencies are initialized. That includes objects that dlopen() loads. A program built for gprof has its own.
+ * dependencies are initialized. That includes objects that dlopen() loads. A program built for gprof has its own
+ * hook, which takes precedence.
  */
 void __gmon_start__(void); /* NOLINT(bugprone-reserved-identifier) */
 void __gmon_start__(void)

@@ -6,12 +6,11 @@ import shlex
 import subprocess
 import sys
 import tempfile
-from contextlib import suppress
 from pathlib import Path
 
 from kafka_pcap import plugin, workers
 from kafka_pcap.captures import PACKET_COST
-from kafka_pcap.console import log
+from kafka_pcap.console import Error, log
 from kafka_pcap.record.connections import Connection, Connections, Outcome
 from kafka_pcap.record.packets import Endpoint, describe
 
@@ -19,6 +18,7 @@ REMEDIES = {
     Outcome.NO_KEYS: (
         "Unless it belongs to another process, the client does not log its keys:",
         "- Go: set KeyLogWriter in its tls.Config to the file that $SSLKEYLOGFILE names, opened for appending",
+        "- Java: give the agent with --java-agent, if it was not loaded",
         "- a stripped program with OpenSSL built in: use a build with symbols",
         "- any client: log the keys on the broker, and add --keylog FILE (see docs/tls.md)",
     ),
@@ -47,21 +47,21 @@ def format_ports(ports: list[range]) -> str:
     return ",".join(f"{span[0]}-{span[-1]}" if len(span) > 1 else str(span[0]) for span in ports)
 
 
-def _count(number: int, noun: str) -> str:
-    return f"{number:,} {noun}{'' if number == 1 else 's'}"
+def plural(number: int, one: str, several: str) -> str:
+    return f"{number:,} {one if number == 1 else several}"
 
 
 def print_counts(output: str, connections: Connections, dropped: int | None, ports: str) -> None:
     """`dropped` is a number of packets, or None if it is unknown."""
     drops = "an unknown number" if dropped is None else f"{dropped:,}"
     name = "standard output" if output == "-" else output
-    log(f"wrote {_count(connections.packet_count, 'packet')} to {name}; {drops} dropped")
+    log(f"wrote {plural(connections.packet_count, 'packet', 'packets')} to {name}; {drops} dropped")
     if dropped:
         log("warning: a TLS connection is unreadable after a dropped packet; capture less with --port or --interface")
     counts = connections.outcomes
     if counts.total() > 0:
         parts = [f"{counts[outcome]:,} {outcome.value}" for outcome in Outcome if counts[outcome]]
-        log(f"{_count(counts.total(), 'connection')}: {', '.join(parts)}")
+        log(f"{plural(counts.total(), 'connection', 'connections')}: {', '.join(parts)}")
     if counts.total() == counts[Outcome.ALREADY_OPEN]:
         log(f"warning: no connection was opened to ports {ports}; if the brokers use others, give them with --port")
 
@@ -76,31 +76,30 @@ def _warn_about_other_ports(summary: Path, ports: list[range]) -> None:
         log(f"warning: the brokers advertise ports that were not captured; record again with --port {option}")
 
 
-def print_findings(tshark: str, capture: Path, connections: Connections, ports: list[range]) -> None:
-    """Prints the findings to standard error. If memory is short or the user interrupts, prints the command instead."""
-    options = ["-n", "-q", "-z", "kafka,findings"]
-    # Without a single request, only its port shows that a failed connection was meant for Kafka.
-    if used := sorted(port for port in connections.server_ports if any(port in span for span in ports)):
-        options += ["-o", f"kafka.tcp.ports:{','.join(map(str, used))}"]
-    later = f"the capture was not checked; to do so, run: {shlex.join([tshark, '-r', str(capture), *options])}"
-    if capture.stat().st_size + connections.packet_count * PACKET_COST > workers.available_memory() // 2:
-        log(f"memory is short, so {later}")
-        return
-    log("checking the capture; Ctrl+C skips this")
-    command = [Path(plugin.find_tshark(tshark)).absolute(), "-r", capture.absolute(), *options]
-    command += ["-z", "kafka,summary,contents=no,format=json,output=summary.json"]
+def _run_findings(command: list[str], ports: list[range]) -> None:
     with tempfile.TemporaryDirectory(prefix="kafka-pcap-") as folder:
-        try:
-            result = subprocess.run(command, cwd=folder, stdin=subprocess.DEVNULL, capture_output=True)
-        except KeyboardInterrupt:
-            log(later)
-            return
+        summary = Path(folder, "summary.json")
+        command = [*command, "-z", f"kafka,summary,contents=no,format=json,output={plugin.quote(summary)}"]
+        result = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True)
         for line in plugin.diagnostics(result.stderr):
             if not line.startswith("kafka,summary: "):
                 log(line.replace("kafka,findings: note: ", "").replace("kafka,findings: ", "warning: "))
-        if result.returncode == 0:
-            _warn_about_other_ports(Path(folder, "summary.json"), ports)
-        else:
-            log(f"error: the findings are incomplete, because tshark ended with status {result.returncode}")
-    with suppress(OSError):
-        sys.stderr.buffer.write(result.stdout)
+        if result.returncode != 0:
+            raise Error(f"tshark ended with status {result.returncode}")
+        _warn_about_other_ports(summary, ports)
+    sys.stderr.buffer.write(result.stdout)
+
+
+def print_findings(tshark: str, capture: Path, connections: Connections, ports: list[range]) -> None:
+    """Prints the findings to standard error, or else why it could not, and the command that does."""
+    options = ["-r", str(capture), "-n", "-q", "-z", "kafka,findings"]
+    # Without a single request, only its port shows that a failed connection was meant for Kafka.
+    if used := sorted(port for port in connections.server_ports if any(port in span for span in ports)):
+        options += ["-o", f"kafka.tcp.ports:{','.join(map(str, used))}"]
+    try:
+        if capture.stat().st_size + connections.packet_count * PACKET_COST > workers.available_memory() // 2:
+            raise Error("too little memory")
+        log("checking the capture; Ctrl+C skips this")
+        _run_findings([plugin.find_tshark(tshark), *options], ports)
+    except (Error, OSError, KeyboardInterrupt) as error:
+        log(f"the capture was not checked ({str(error) or 'interrupted'}); run: {shlex.join([tshark, *options])}")
