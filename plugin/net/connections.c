@@ -248,7 +248,8 @@ static void track_sequence(struct kafka_tcp_flow *flow, const struct kafka_tcp_s
 
     if (is_syn) {
         set_once(&flow->syn, segment);
-        flow->syn_count++;
+        flow->syn_count +=
+            flow->syn_count == 0 || kafka_time_between(&flow->last.time, &segment->at.time) >= MIN_LOSS_TIME;
         flow->tcp->client = (segment->flags & KAFKA_TCP_ACK) != 0 ? kafka_tcp_peer(flow) : flow;
     }
     /* Without a handshake, what the peer has acknowledged so far may have been sent before the capture started. */

@@ -79,7 +79,7 @@ struct kafka_tcp_flow {
     struct kafka_frame_time last_retransmission;
     struct kafka_frame_time zero_window_since; /* set while the sender's receive window is zero */
     uint64_t zero_window_total;                /* finished zero-window periods, in nanoseconds */
-    uint32_t syn_count;
+    uint32_t syn_count; /* with retransmissions, but without copies that another interface captured */
     uint32_t truncated_packets;
     struct kafka_tcp_burst burst;
     struct kafka_tls_flow tls;

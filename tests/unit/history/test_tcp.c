@@ -39,7 +39,7 @@ static struct kafka_tcp_flow *track(struct kafka_tcp_connections *all, uint32_t 
 {
     const struct kafka_endpoint ends[] = {{{10, 0, 0, 2}, 4, 9092}, {{10, 0, 0, 1}, 4, 50000}};
     const struct kafka_tcp_segment segment = {
-        .at.frame = frame,
+        .at = {frame, {.secs = frame / 10}},
         .source = ends[by_client],
         .destination = ends[!by_client],
         .flags = flags,
@@ -55,14 +55,15 @@ static void test_refused_attempt_and_reused_ports(void **state)
     struct kafka_tcp_connections *all = kafka_tcp_connections_new(*state);
     const struct kafka_tcp_flow *client = track(all, 1, true, KAFKA_TCP_SYN, 100, 0);
 
-    track(all, 2, true, KAFKA_TCP_SYN, 100, 0);
-    track(all, 3, false, KAFKA_TCP_RST | KAFKA_TCP_ACK, 0, 0);
+    track(all, 2, true, KAFKA_TCP_SYN, 100, 0);  /* a copy from another interface */
+    track(all, 10, true, KAFKA_TCP_SYN, 100, 0); /* a second later */
+    track(all, 11, false, KAFKA_TCP_RST | KAFKA_TCP_ACK, 0, 0);
     assert_ptr_equal(all->newest->client, client);
     assert_int_equal(client->syn.frame, 1);
     assert_int_equal(client->syn_count, 2);
     assert_int_equal(kafka_tcp_peer(client)->syn.frame, 0);
-    assert_int_equal(kafka_tcp_peer(client)->rst.frame, 3);
-    assert_ptr_equal(track(all, 4, true, KAFKA_TCP_SYN, 900, 0)->tcp->previous, client->tcp);
+    assert_int_equal(kafka_tcp_peer(client)->rst.frame, 11);
+    assert_ptr_equal(track(all, 12, true, KAFKA_TCP_SYN, 900, 0)->tcp->previous, client->tcp);
 }
 
 static void test_keep_alive_is_not_a_retransmission(void **state)
