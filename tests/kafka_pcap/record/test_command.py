@@ -20,6 +20,8 @@ import pytest
 
 from kafka_pcap.console import Error
 from kafka_pcap.record import loggers, trial
+from kafka_pcap.record.output import PipeOutput
+from kafka_pcap.record.packets import secrets_block
 from tests.common.broker import wait_until
 from tests.common.tables import table
 from tests.common.tshark import NOBODY_UID, REPO, plugin_dir, scratch_dir
@@ -173,9 +175,27 @@ def test_ipv6_on_one_interface(recorder) -> None:
 
 def test_failed_handshake_shows_its_encrypted_alert(recorder) -> None:
     recorder.run("with contextlib.suppress(ssl.SSLError): connect(tls(verify=True))")
-    assert "1 connection: 1 failed in the TLS handshake" in recorder.messages
+    assert "1 connection: 1 stopped in the TLS handshake" in recorder.messages
     assert re.search("unknown.ca", recorder.messages, re.I)
     assert b"CLIENT_TRAFFIC_SECRET" not in recorder.capture.read_bytes()
+
+
+def test_refused_connections_and_other_ports_are_named(recorder) -> None:
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        broker_port, recorder.port = recorder.port, closed.getsockname()[1]
+        script = f"""
+            import time
+            uncaptured = connect()
+            time.sleep(3)
+            socket.socket().connect_ex(("127.0.0.1", {recorder.port}))
+            pause()
+        """
+        recorder.start(script)
+        recorder.expect(f"to 127.0.0.1:{recorder.port}: refused")
+        recorder.finish()
+    assert "1 connection: 1 refused" in recorder.messages
+    assert f"ports that are not captured: {broker_port}\n" in recorder.messages
 
 
 def test_missing_keys_are_reported_at_once_and_may_come_later(recorder) -> None:
@@ -243,13 +263,25 @@ def test_live_output_waits_for_keys_without_stopping_other_connections(recorder)
     assert "2 connections: 2 decrypted" in recorder.messages
 
 
+def test_live_output_starts_with_the_section_header(scratch) -> None:
+    """Keys can be known before anything was flushed."""
+    with (scratch / "live").open("wb") as file:
+        output = PipeOutput(file.fileno())
+        output.write(b"header", None)
+        output.reserve("connection")
+        output.write(b"packet", "connection")
+        assert output.embed("connection", b"keys")
+        output.flush()
+    assert (scratch / "live").read_bytes() == b"header" + secrets_block(b"keys") + b"packet"
+
+
 def test_application_outlives_the_reader(recorder) -> None:
     recorder.start("pause(); produce(connect(tls()), 'a'); pause('later'); exit(7)", "-o", "-")
     recorder.expect("paused")
     recorder.process.stdout.close()
     recorder.process.stdout = None
     os.write(recorder.process.stdin.fileno(), b"\n")
-    recorder.expect("the application continues")
+    recorder.expect("the reader has closed the pipe")
     recorder.finish(7)
 
 
@@ -405,14 +437,15 @@ def test_dropped_packets_are_counted(recorder) -> None:
     assert re.search(r"; [1-9][\d,]* dropped", recorder.messages)
 
 
-def test_sudo_runs_the_application_as_the_user(recorder) -> None:
-    recorder.environment.update(SUDO_UID=str(NOBODY_UID), SUDO_GID=str(NOBODY_UID))
-    recorder.environment["PATH"] = os.defpath  # This tshark is run as nobody already.
-    wrapper = recorder.folder / "tshark"
-    wrapper.write_text(f'#!/bin/sh\nWIRESHARK_PLUGIN_DIR={plugin_copy()} HOME={scratch_dir()} exec tshark "$@"')
-    wrapper.chmod(0o755)
-    output = recorder.run(["grep", "-E", "^(Uid|Gid|CapEff)", "/proc/self/status"], f"--tshark={wrapper}")
-    assert output.split() == ["Uid:", *[str(NOBODY_UID)] * 4, "Gid:", *[str(NOBODY_UID)] * 4, "CapEff:", "0" * 16]
+def test_sudo_runs_the_application_as_the_user_with_the_original_environment(recorder) -> None:
+    sudo = shutil.copy("/bin/sh", recorder.folder / "sudo")
+    invocation = f'env -u JAVA_TOOL_OPTIONS SUDO_UID={NOBODY_UID} SUDO_GID={NOBODY_UID} "$@"; exit $?'
+    recorder.environment.update(JAVA_TOOL_OPTIONS="-Xmx1g", WIRESHARK_PLUGIN_DIR=str(plugin_copy()))
+    recorder.environment.update(PATH=os.defpath, HOME=str(scratch_dir()))  # Without the tshark that changes its user.
+    script = 'echo $JAVA_TOOL_OPTIONS; grep -E "^(Uid|Gid|CapEff)" /proc/self/status'
+    output = recorder.run(["sh", "-c", script], prefix=(sudo, "-c", invocation, "sudo"))
+    ids = [str(NOBODY_UID)] * 4
+    assert output.split() == ["-Xmx1g", "Uid:", *ids, "Gid:", *ids, "CapEff:", "0" * 16]
     assert recorder.capture.stat().st_uid == NOBODY_UID
     assert "; 0 dropped" in recorder.messages
 

@@ -243,7 +243,7 @@ def check_decrypted(name: str, listener: Listener, client: Command, *options: st
 
 def check_explanation(listener: Listener) -> None:
     recording = Recording(f"franz-go-without-keys-{listener.name}", listener)
-    expected = "KeyLogWriter", f"{Broker().address(listener)} is {NO_KEYS}"
+    expected = "KeyLogWriter", f"{Broker().address(listener)}: {NO_KEYS}"
     recording.run([WORK / "franz-go"], halfway=lambda: all(text in recording.log.read_text() for text in expected))
     summary = recording.summary()
     assert summary[NO_KEYS] >= 3 and "decrypted" not in summary  # HTTPS, and Kafka before and after the reset

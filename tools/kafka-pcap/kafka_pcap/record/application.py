@@ -33,22 +33,32 @@ def handling_signals(handler: Callable[[int, object], None]) -> Iterator[None]:
             signal.signal(number, action)
 
 
+def _variables_before_sudo() -> dict[str, str]:
+    """Returns the environment that sudo was given, or nothing. Even `sudo -E` removes PYTHONPATH and many others."""
+    with suppress(psutil.Error):
+        if (parent := psutil.Process().parent()) and parent.name() == "sudo":
+            return parent.environ()
+    return {}
+
+
 @contextmanager
 def leaving_sudo(variables: dict[str, str]) -> Iterator[None]:
-    """Under sudo, becomes the invoking user, and updates `variables` and os.environ accordingly.
+    """Under sudo, becomes the invoking user, and restores that user's environment in `variables` and os.environ.
 
     Only processes that start within the block have root's privileges, and the user can still send them signals.
     """
     import pwd  # Windows lacks it.
 
     uid = int(variables.get("SUDO_UID") or 0)
-    if os.geteuid() != 0 or uid == 0:
+    is_root_shell = " record " not in variables.get("SUDO_COMMAND", " record ")
+    if os.geteuid() != 0 or uid == 0 or is_root_shell:
         yield
         return
     user = pwd.getpwuid(uid)
     log(f"running as {user.pw_name}, who invoked sudo; only dumpcap is privileged")
-    for environment in variables, os.environ:
-        environment.update(HOME=user.pw_dir, USER=user.pw_name, LOGNAME=user.pw_name)
+    original = _variables_before_sudo()
+    restored = {name: value for name, value in original.items() if name not in variables or name in ("PATH", "SHELL")}
+    restored.update(HOME=original.get("HOME", user.pw_dir), USER=user.pw_name, LOGNAME=user.pw_name)
     gid = int(variables.get("SUDO_GID") or user.pw_gid)
     os.initgroups(user.pw_name, gid)
     os.setgid(gid)
@@ -57,6 +67,8 @@ def leaving_sudo(variables: dict[str, str]) -> Iterator[None]:
         yield
     finally:
         os.setuid(uid)
+    variables.update(restored)
+    os.environ.update(restored)
 
 
 def count_processes(name: str, value: str) -> int:
@@ -134,6 +146,17 @@ class Application:
         """The exit status as a shell reports it, or None while the command runs."""
         code = self._process.poll()
         return 128 - code if code is not None and code < 0 else code
+
+    def remote_ports(self) -> set[int]:
+        """Returns the TCP ports to which the command and its children are connecting or connected now."""
+        ports = set()
+        with suppress(psutil.Error):
+            process = psutil.Process(self._process.pid)
+            processes = process, *process.children(recursive=True)
+            sockets = [item for each in processes for item in each.net_connections("tcp")]
+            listening = {item.laddr.port for item in sockets if item.status == psutil.CONN_LISTEN}
+            ports = {item.raddr.port for item in sockets if item.raddr and item.laddr.port not in listening}
+        return ports
 
     def wait(self) -> int:
         self._time_to_finish = 0

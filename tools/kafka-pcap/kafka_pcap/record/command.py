@@ -26,6 +26,7 @@ from kafka_pcap.record.connections import Connections
 from kafka_pcap.record.dumpcap import Dumpcap, default_interfaces
 from kafka_pcap.record.key_log import KeyLogs
 from kafka_pcap.record.output import FileOutput, PipeOutput
+from kafka_pcap.record.results import Monitor
 
 # Apache Kafka, Confluent Cloud, Event Hubs, Google, Heroku and MSK; public MSK; MSK across VPCs; container setups;
 # DigitalOcean; Redpanda.
@@ -36,7 +37,6 @@ OWN_KEYS_DELAY = 2  # The application logs its keys before it uses them.
 OTHER_KEYS_DELAY = 15  # Keys from --keylog may arrive over a network.
 DRAIN_TIME = 1  # After the application's exit. The kernel passes packets to dumpcap within a quarter of a second.
 READER_TIME = 5  # For the reader of a live capture to take the rest, after a signal.
-QUIET_TIME = 20  # Without any packet, until the user is told.
 
 
 def _ports(text: str) -> list[range]:
@@ -111,11 +111,11 @@ def _key_logging(args: argparse.Namespace, variables: dict[str, str], key_log: P
     return loggers.environment(variables, key_log, library, agent)
 
 
-def _capture(dumpcap: Dumpcap, connections: Connections, application: Application, ports: str) -> None:
+def _capture(dumpcap: Dumpcap, connections: Connections, application: Application, monitor: Monitor) -> None:
     """Returns once the application has ended and its packets are written. Raises Error or OSError before that."""
-    started = updated = time.monotonic()
+    next_update = 0.0
     end = math.inf  # The Unix time up to which packets are needed.
-    is_stopping = has_warned = False
+    is_stopping = False
     while not dumpcap.has_ended:
         if application.status is not None:
             end = min(end, time.time() + DRAIN_TIME)
@@ -125,12 +125,11 @@ def _capture(dumpcap: Dumpcap, connections: Connections, application: Applicatio
             is_stopping = True
         for block in dumpcap.blocks(UPDATE_INTERVAL):
             connections.add(block)
-        if time.monotonic() >= updated + UPDATE_INTERVAL:
+        if (now := time.monotonic()) >= next_update:
             connections.update()
-            updated = time.monotonic()
-        if connections.packet_count == 0 and updated > started + QUIET_TIME and not has_warned:
-            log(f"warning: no packets yet on ports {ports}; if the brokers use others, give them with --port")
-            has_warned = True
+            monitor.check_ports(application, connections.packet_count)
+            # If connections keep arriving, tshark gets at most half of a CPU.
+            next_update = time.monotonic() + max(UPDATE_INTERVAL, time.monotonic() - now)
     if not is_stopping:
         raise Error(dumpcap.failure)
 
@@ -162,15 +161,15 @@ def _record(args: argparse.Namespace, stack: ExitStack) -> tuple[int, Connection
 
     is_live = args.output == "-"
     file = stack.enter_context(open(_open_output(args.output), "wb", buffering=0))  # noqa: SIM115
+    monitor = Monitor(args.port)
     connections = Connections(
         (PipeOutput if is_live else FileOutput)(file.fileno()),
         KeyLogs([key_log, Path(variables["SSLKEYLOGFILE"]), *args.keylog]),
         args.tshark,
         OTHER_KEYS_DELAY if args.keylog else OWN_KEYS_DELAY,
-        results.Warnings().unreadable,
+        monitor.report_unreadable,
     )
-    ports = results.format_ports(args.port)
-    log(f"capturing ports {ports}, which may include the traffic of other processes")
+    log(f"capturing ports {results.format_ports(args.port)}, which may include the traffic of other processes")
     log(f"the capture will contain credentials and records; the key log {key_log} is removed at exit")
     with Application(READER_TIME if is_live else 0) as application:
         try:
@@ -179,21 +178,25 @@ def _record(args: argparse.Namespace, stack: ExitStack) -> tuple[int, Connection
             if not is_live:
                 os.unlink(args.output)
             raise
-        failure = _failure_of(lambda: _capture(dumpcap, connections, application, ports))
+        failure = _failure_of(lambda: _capture(dumpcap, connections, application, monitor))
         dumpcap.kill()
         late_failure = _failure_of(connections.finish)  # The space for keys is reserved, even on a full disk.
         failure = failure or late_failure
         file.close()
-        if failure and application.status is None:
+        if isinstance(failure, BrokenPipeError):
+            failure = None
+            log("the reader has closed the pipe; the application continues until you stop it")
+        elif failure and application.status is None:
             log(f"error: the capture has stopped, and the application continues: {failure}")
         status = application.wait()
     if count := count_processes(loggers.KEY_LOG_VARIABLE, str(key_log)):
         log(f"warning: the command left {results.plural(count, 'process', 'processes')} in the background")
         log("they are no longer recorded, and Python cannot open new TLS connections without the key log: restart them")
-    results.print_counts(args.output, connections, dumpcap.dropped, ports)
+    results.print_counts(args.output, connections, dumpcap.dropped)
+    monitor.report_ports(connections)
     if failure:
         log(f"error: the capture is readable but incomplete: {failure}")
-    return status or int(failure is not None and not isinstance(failure, BrokenPipeError)), connections
+    return status or int(failure is not None), connections
 
 
 def run(args: argparse.Namespace) -> int:

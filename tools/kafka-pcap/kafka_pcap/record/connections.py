@@ -43,8 +43,10 @@ class Outcome(Enum):
     NOT_KAFKA = "not decrypted (not Kafka)"
     NO_HANDSHAKE = "not decrypted (no handshake in the capture)"
     ALREADY_OPEN = "opened before the capture"
-    FAILED = "failed in the TLS handshake"
+    FAILED = "stopped in the TLS handshake"
     NO_DATA = "without data"
+    REFUSED = "refused"
+    UNANSWERED = "not answered"
 
 
 @dataclass(eq=False)
@@ -57,7 +59,8 @@ class Connection:
     client_random: bytes = b""
     session_id: bytes = b""
     is_tls13: bool = False
-    sample: list[bytes] | None = field(default_factory=list)  # The first packets, until they are no longer needed.
+    # The first packets, until they are no longer needed. The key omits copies that another interface captured.
+    sample: dict[Segment, bytes] | None = field(default_factory=dict)
     sample_ended: float = math.inf  # When the sample became full or the connection was closed.
     first_encrypted: float = math.inf  # When the client first showed that it has its keys.
     keys: Keys = field(default_factory=dict)  # As logged so far.
@@ -69,7 +72,7 @@ class Connections:
     """Passes pcapng blocks to `output`, and adds keys from `key_logs`.
 
     Keys are expected within `key_timeout` seconds of their use. Otherwise `on_unreadable` is called, although a file
-    still gets keys that come later.
+    still gets keys that come later. It is also called for a connection that is refused.
     """
 
     def __init__(
@@ -117,7 +120,7 @@ class Connections:
         connection = self._connections.get(key)
         sequence = segment.sequence if segment.flags & (SYN | ACK) == SYN else None
         if connection is None or sequence not in (None, connection.initial_sequence):
-            outcome = Outcome.ALREADY_OPEN if sequence is None else Outcome.NO_DATA
+            outcome = Outcome.ALREADY_OPEN if sequence is None else Outcome.UNANSWERED
             connection = self._connections[key] = Connection(segment.source, segment.destination, sequence, outcome)
             self.outcomes[outcome] += 1
             self.server_ports.add(connection.server[1])
@@ -132,23 +135,28 @@ class Connections:
 
     def _track(self, connection: Connection, segment: Segment, block: bytes) -> None:
         sample, head, now = connection.sample, segment.head, time.monotonic()
-        if len(sample) >= MAX_SAMPLE_PACKETS or sum(map(len, sample)) >= MAX_SAMPLE_SIZE:
+        if len(sample) >= MAX_SAMPLE_PACKETS or sum(map(len, sample.values())) >= MAX_SAMPLE_SIZE:
             connection.sample_ended = min(connection.sample_ended, now)
         elif head or segment.flags & SYN:
-            sample.append(block)
+            sample[segment] = max(sample.get(segment, b""), block, key=len)
             connection.is_sample_new = True
         if segment.flags & (FIN | RST):
             connection.sample_ended = min(connection.sample_ended, now)
+
+        if connection.outcome is Outcome.UNANSWERED and segment.flags & ACK:
+            self._set_outcome(connection, Outcome.REFUSED if segment.flags & RST else Outcome.NO_DATA)
+            if connection.outcome is Outcome.REFUSED:
+                self._on_unreadable(connection)
 
         if connection.client_random:
             self._track_tls(connection, segment)
         elif hello := CLIENT_HELLO.match(head):
             connection.client, connection.server = segment.source, segment.destination
             connection.client_random = hello[1]
-            self._set_outcome(connection, Outcome.NO_DATA)
+            self._set_outcome(connection, Outcome.FAILED)  # Until it gets further.
         elif head:
             connection.senders.add(segment.source)
-            if connection.outcome in (Outcome.NO_DATA, Outcome.PLAINTEXT):
+            if connection.outcome is Outcome.NO_DATA:
                 self._set_outcome(connection, Outcome.NO_HANDSHAKE if TLS_RECORD.match(head) else Outcome.PLAINTEXT)
         if connection not in self._waiting and (connection.sample_ended <= now or len(connection.senders) == 2):
             connection.sample = None
@@ -205,7 +213,10 @@ class Connections:
         batch = {connection: connection.untried.pop(0) for connection in list(by_ports.values())[-MAX_TRIALS:]}
         if not batch:
             return
-        trials = [Trial(c.client, c.server, format_keys(c.client_random, keys), c.sample) for c, keys in batch.items()]
+        trials = [
+            Trial(each.client, each.server, format_keys(each.client_random, keys), list(each.sample.values()))
+            for each, keys in batch.items()
+        ]
         for _attempt in range(2):
             try:
                 verdicts = trial.run(self._tshark, self._header, trials)

@@ -22,7 +22,7 @@ KERNEL_BUFFER = 64  # MiB
 READ_SIZE = 1 << 16  # The capacity of a pipe.
 MAX_BACKLOG = 4096  # Reads that may wait for the caller.
 PRIVILEGES = """dumpcap may not capture packets. Either:
-- run this command with sudo, which still runs the application as you: sudo -E env "PATH=$PATH" kafka-pcap record ...
+- run this command with sudo, which still runs the application as you: sudo "$(which kafka-pcap)" record ...
 - on Debian or Ubuntu, run `sudo dpkg-reconfigure wireshark-common`, join the group wireshark and log in again
 - on macOS, install Wireshark's ChmodBPF
 A container also needs the capability NET_RAW."""
@@ -86,7 +86,10 @@ class Dumpcap:
     @property
     def is_idle(self) -> bool:
         """Whether dumpcap waits for packets, rather than for a CPU or the pipe. Only Linux shows the former."""
-        is_asleep = sys.platform != "linux" or psutil.Process(self._process.pid).status() == psutil.STATUS_SLEEPING
+        is_asleep = True
+        if sys.platform == "linux":
+            with suppress(psutil.Error):
+                is_asleep = psutil.Process(self._process.pid).status() == psutil.STATUS_SLEEPING
         return is_asleep and not select.select([self._process.stdout], [], [], 0)[0]
 
     def stop(self) -> None:

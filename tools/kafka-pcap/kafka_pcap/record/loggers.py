@@ -8,6 +8,7 @@ import hashlib
 import http.client
 import os
 import platform
+import re
 import shutil
 import subprocess
 import sys
@@ -59,7 +60,8 @@ def _run(command: list[str | Path], **options) -> bytes:
         raise Error(f"{command[0]}: {getattr(error, 'strerror', 'timed out')}") from error
     output = result.stdout + result.stderr
     if result.returncode != 0:
-        raise Error(f"{command[0]} failed: " + " ".join(output.decode(errors="replace").split())[:400])
+        text = re.sub(r"\x1b\[\d*m", "", output.decode(errors="replace"))  # Maven prints colors even in batch mode.
+        raise Error(f"{command[0]} failed: " + text.strip().partition("\n")[0])
     return output
 
 
@@ -87,7 +89,7 @@ def _verify_agent(path: Path) -> Path:
 
 
 def _download_agent(path: Path) -> None:
-    log("downloading the Java agent, once; --no-java-agent skips this")
+    log("downloading the Java agent; --no-java-agent skips this")
     if shutil.which("mvn"):  # It knows the user's mirrors and credentials.
         goal = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy"
         _run(["mvn", "-q", "-B", goal, f"-Dartifact={AGENT}", f"-DoutputDirectory={path.parent}"], cwd=path.parent)

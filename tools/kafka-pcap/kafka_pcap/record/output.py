@@ -84,6 +84,7 @@ class PipeOutput:
         self._held += len(block)
 
     def embed(self, connection: Hashable, key_log: bytes) -> bool:
+        self.flush()  # The section header must come first.
         if connection not in self._deferred:
             return False
         _write_all(self._descriptor, secrets_block(key_log))

@@ -2,15 +2,18 @@
 """Tells the user what was recorded and what is unreadable."""
 
 import json
+import re
 import shlex
 import subprocess
 import sys
 import tempfile
+import time
 from pathlib import Path
 
 from kafka_pcap import plugin, workers
 from kafka_pcap.captures import PACKET_COST
 from kafka_pcap.console import Error, log
+from kafka_pcap.record.application import Application
 from kafka_pcap.record.connections import Connection, Connections, Outcome
 from kafka_pcap.record.packets import Endpoint, describe
 
@@ -19,28 +22,67 @@ REMEDIES = {
         "Unless it belongs to another process, the client does not log its keys:",
         "- Go: set KeyLogWriter in its tls.Config to the file that $SSLKEYLOGFILE names, opened for appending",
         "- Java: give the agent with --java-agent, if it was not loaded",
+        "- a script that sets JAVA_TOOL_OPTIONS or LD_PRELOAD, or clears the environment: keep their values",
         "- a stripped program with OpenSSL built in: use a build with symbols",
         "- any client: log the keys on the broker, and add --keylog FILE (see docs/tls.md)",
     ),
 }
+OUT_OF_ORDER = "tcp.reassemble_out_of_order:TRUE"
+IRRELEVANT_ADVICE = re.compile(r"; .*(tls\.keylog_file|kafka\.tcp\.ports).*")  # In the plugin's warnings.
+TLS_COST = 3  # The bytes that tshark keeps for each byte that it decrypts.
 MAX_WARNINGS = 10
+QUIET_TIME = 20  # Seconds without any packet, until the user is warned.
+MAX_CHECK_INTERVAL = 60  # Seconds.
 
 
-class Warnings:
-    """Reports the first unreadable connection to each server, and gives each remedy once."""
+class Monitor:
+    """Warns while the application runs, so that the user does not wait for a useless capture."""
 
-    def __init__(self) -> None:
+    def __init__(self, ports: list[range]) -> None:
+        self._ports = ports
+        self._other_ports: set[int] = set()
         self._reported: set[tuple[Endpoint, Outcome]] = set()
+        self._started = self._next_check = time.monotonic()
+        self._was_quiet = False
 
-    def unreadable(self, connection: Connection) -> None:
+    def report_unreadable(self, connection: Connection) -> None:
+        """Reports the first such connection to each server, and gives each remedy once."""
         server, outcome = connection.server, connection.outcome
-        if (server, outcome) in self._reported or len(self._reported) >= MAX_WARNINGS:
-            return
-        log(f"warning: the connection from {describe(connection.client)} to {describe(server)} is {outcome.value}")
-        if all(outcome is not earlier for _, earlier in self._reported):
-            for line in REMEDIES.get(outcome, ()):
+        earlier = [other for other in self._reported if other[1] is outcome]
+        if (server, outcome) not in earlier and len(earlier) < MAX_WARNINGS:
+            self._reported.add((server, outcome))
+            log(f"warning: connection from {describe(connection.client)} to {describe(server)}: {outcome.value}")
+            for line in () if earlier else REMEDIES.get(outcome, ()):
                 log(line)
-        self._reported.add((server, outcome))
+
+    def check_ports(self, application: Application, packet_count: int) -> None:
+        """Notes the application's connections to other ports, at growing intervals because that can be slow."""
+        now = time.monotonic()
+        if now >= self._next_check:
+            self._next_check = now + min((now - self._started) / 2, MAX_CHECK_INTERVAL)
+            self._other_ports |= {port for port in application.remote_ports() if not _includes(self._ports, port)}
+        if packet_count == 0 and now > self._started + QUIET_TIME and not self._was_quiet:
+            self._was_quiet = True
+            self._report_nothing("no packets have been captured yet")
+
+    def report_ports(self, connections: Connections) -> None:
+        if connections.outcomes.total() == connections.outcomes[Outcome.ALREADY_OPEN]:
+            self._report_nothing("no connection was opened to the captured ports")
+        else:
+            self._report_other_ports()
+
+    def _report_nothing(self, problem: str) -> None:
+        log(f"warning: {problem}; if the brokers use other ports, give them with --port")
+        self._report_other_ports()
+
+    def _report_other_ports(self) -> None:
+        if ports := sorted(self._other_ports):
+            listed = ", ".join(map(str, ports[:MAX_WARNINGS])) + (" and others" if ports[MAX_WARNINGS:] else "")
+            log(f"the application used ports that are not captured: {listed}")
+
+
+def _includes(ports: list[range], port: int) -> bool:
+    return any(port in span for span in ports)
 
 
 def format_ports(ports: list[range]) -> str:
@@ -51,26 +93,25 @@ def plural(number: int, one: str, several: str) -> str:
     return f"{number:,} {one if number == 1 else several}"
 
 
-def print_counts(output: str, connections: Connections, dropped: int | None, ports: str) -> None:
+def print_counts(output: str, connections: Connections, dropped: int | None) -> None:
     """`dropped` is a number of packets, or None if it is unknown."""
     drops = "an unknown number" if dropped is None else f"{dropped:,}"
     name = "standard output" if output == "-" else output
     log(f"wrote {plural(connections.packet_count, 'packet', 'packets')} to {name}; {drops} dropped")
     if dropped:
-        log("warning: a TLS connection is unreadable after a dropped packet; capture less with --port or --interface")
+        cause = "the reader of the pipe" if output == "-" else "the disk or CPU"
+        log(f"warning: {cause} did not keep up; a TLS connection is unreadable after a dropped packet")
     counts = connections.outcomes
     if counts.total() > 0:
         parts = [f"{counts[outcome]:,} {outcome.value}" for outcome in Outcome if counts[outcome]]
         log(f"{plural(counts.total(), 'connection', 'connections')}: {', '.join(parts)}")
-    if counts.total() == counts[Outcome.ALREADY_OPEN]:
-        log(f"warning: no connection was opened to ports {ports}; if the brokers use others, give them with --port")
 
 
 def _warn_about_other_ports(summary: Path, ports: list[range]) -> None:
     """The brokers that Metadata lists need not have the port of the bootstrap server."""
     rows = map(json.loads, summary.read_bytes().splitlines())
     texts = {(row["address"] or "").rpartition(":")[2] for row in rows if row["section"] == "broker"}
-    missing = sorted(int(text) for text in texts if text.isdecimal() and not any(int(text) in span for span in ports))
+    missing = sorted(int(text) for text in texts if text.isdecimal() and not _includes(ports, int(text)))
     if missing:
         option = format_ports([*ports, *(range(port, port + 1) for port in missing)])
         log(f"warning: the brokers advertise ports that were not captured; record again with --port {option}")
@@ -79,10 +120,15 @@ def _warn_about_other_ports(summary: Path, ports: list[range]) -> None:
 def _run_findings(command: list[str], ports: list[range]) -> None:
     with tempfile.TemporaryDirectory(prefix="kafka-pcap-") as folder:
         summary = Path(folder, "summary.json")
-        command = [*command, "-z", f"kafka,summary,contents=no,format=json,output={plugin.quote(summary)}"]
-        result = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True)
+        table = f"kafka,summary,contents=no,format=json,output={plugin.quote(summary)}"
+        result = subprocess.run([*command, "-z", table], stdin=subprocess.DEVNULL, capture_output=True)
+        if result.returncode == 0 and OUT_OF_ORDER.encode() in result.stderr and OUT_OF_ORDER not in command:
+            log(f"warning: packets are out of order; to see everything, run Wireshark or tshark with -o {OUT_OF_ORDER}")
+            _run_findings([*command, "-o", OUT_OF_ORDER], ports)
+            return
         for line in plugin.diagnostics(result.stderr):
             if not line.startswith("kafka,summary: "):
+                line = IRRELEVANT_ADVICE.sub("", line)
                 log(line.replace("kafka,findings: note: ", "").replace("kafka,findings: ", "warning: "))
         if result.returncode != 0:
             raise Error(f"tshark ended with status {result.returncode}")
@@ -94,10 +140,11 @@ def print_findings(tshark: str, capture: Path, connections: Connections, ports: 
     """Prints the findings to standard error, or else why it could not, and the command that does."""
     options = ["-r", str(capture), "-n", "-q", "-z", "kafka,findings"]
     # Without a single request, only its port shows that a failed connection was meant for Kafka.
-    if used := sorted(port for port in connections.server_ports if any(port in span for span in ports)):
+    if used := sorted(port for port in connections.server_ports if _includes(ports, port)):
         options += ["-o", f"kafka.tcp.ports:{','.join(map(str, used))}"]
     try:
-        if capture.stat().st_size + connections.packet_count * PACKET_COST > workers.available_memory() // 2:
+        cost = capture.stat().st_size * TLS_COST + connections.packet_count * PACKET_COST
+        if cost > workers.available_memory() // 2:
             raise Error("too little memory")
         log("checking the capture; Ctrl+C skips this")
         _run_findings([plugin.find_tshark(tshark), *options], ports)
