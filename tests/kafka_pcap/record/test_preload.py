@@ -19,7 +19,7 @@ from tests.common.tshark import scratch_dir
 HERE = Path(__file__).parent
 LIBRARY = ("-shared", "-fPIC")
 SHARED = ("-lssl", "-lcrypto")
-STATIC = ("-l:libssl.a", "-l:libcrypto.a")
+STATIC = ("-l:libssl.a", "-l:libcrypto.a", "-lz", "-lzstd")
 HIDDEN = ("-Wl,--exclude-libs,ALL",)  # As in Python wheels.
 Run = Callable[..., tuple[str, str]]
 
@@ -90,7 +90,7 @@ def test_libraries_that_come_and_go(run: Run) -> None:
 
 
 def test_library_can_set_its_allocator(run: Run) -> None:
-    library = build(HERE / "handshake.c", *LIBRARY, *SHARED, "-DOWN_ALLOCATOR")
+    library = build(HERE / "handshake.c", *LIBRARY, *SHARED, "-DOWN_ALLOCATOR", "-Wl,-z,nodelete")
     assert logged(*run(build(HERE / "load.c"), CERTIFICATE, library)) == [False]
 
 
