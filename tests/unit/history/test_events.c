@@ -50,8 +50,9 @@ static const char *play(void **state, uint16_t port, const char *segments)
     for (const char *letter = segments; *letter != '\0'; letter++) {
         bool is_client = g_ascii_isupper(*letter);
         char kind = g_ascii_toupper(*letter);
+        uint32_t frame = ++recorder->frame;
         const struct kafka_tcp_segment segment = {
-            .at.frame = ++recorder->frame,
+            .at = {frame, {.secs = frame}},
             .source = is_client ? client : server,
             .destination = is_client ? server : client,
             .sequence = kind != 'S',
