@@ -25,9 +25,7 @@ class _Handler(socketserver.BaseRequestHandler):
         connection = self.request
         with contextlib.suppress(OSError):
             if connection.recv(1, socket.MSG_PEEK) == b"\x16":
-                context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-                context.load_cert_chain(CERTIFICATE)
-                connection = context.wrap_socket(connection, server_side=True)
+                connection = self.server.context.wrap_socket(connection, server_side=True)
             with connection, connection.makefile("rb") as stream:
                 while prefix := stream.read(4):
                     if prefix == b"GET ":
@@ -49,6 +47,8 @@ def serve(host: str = "127.0.0.1") -> Iterator[int]:
         daemon_threads = True
 
     with Server((host, 0), _Handler) as server:
+        server.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        server.context.load_cert_chain(CERTIFICATE)
         threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
         yield server.server_address[1]
         server.shutdown()
@@ -65,9 +65,9 @@ def tls(version: str = "TLSv1_3", key_log: str | None = None, verify: bool = Fal
     return context
 
 
-def connect(context: ssl.SSLContext | None = None) -> socket.socket:
+def connect(context: ssl.SSLContext | None = None, session: ssl.SSLSession | None = None) -> socket.socket:
     connection = socket.create_connection((os.environ.get("BROKER_HOST", "127.0.0.1"), int(os.environ["BROKER_PORT"])))
-    return context.wrap_socket(connection) if context else connection
+    return context.wrap_socket(connection, session=session) if context else connection
 
 
 def produce(connection: socket.socket, *values: str) -> None:

@@ -175,7 +175,7 @@ def test_ipv6_on_one_interface(recorder) -> None:
 
 def test_failed_handshake_shows_its_encrypted_alert(recorder) -> None:
     recorder.run("with contextlib.suppress(ssl.SSLError): connect(tls(verify=True))")
-    assert "1 connection: 1 stopped in the TLS handshake" in recorder.messages
+    assert "1 connection: 1 failed in the TLS handshake" in recorder.messages
     assert re.search("unknown.ca", recorder.messages, re.I)
     assert b"CLIENT_TRAFFIC_SECRET" not in recorder.capture.read_bytes()
 
@@ -226,21 +226,52 @@ def test_keys_from_elsewhere(recorder) -> None:
     assert recorder.values() == ["a"]
 
 
+LOG_BY_ID = """
+    import time
+    def log_sessions_by_id(path):
+        with open(path) as source, open("by-id.log", "a") as target:
+            for line in source.readlines()[1:]:
+                print(f"RSA Session-ID:{os.urandom(32).hex()} Master-Key:{line.split()[2]}", file=target)
+"""
+
+
 def test_sessions_logged_by_an_id_that_is_not_in_the_handshake(recorder) -> None:
     """That is what the Java agent does if the server issues TLS 1.2 session tickets."""
     script = """
-        context = tls("TLSv1_2", key_log="by-random.log")
-        first, second, web = connect(context), connect(context), connect(context)
-        with open("by-random.log") as source, open(os.environ["SSLKEYLOGFILE"], "a") as target:
-            for line in source.readlines()[1:]:
-                print(f"RSA Session-ID:{os.urandom(32).hex()} Master-Key:{line.split()[2]}", file=target)
-        produce(first, "first")
-        produce(second, "second")
-        get_http(web)
+    context = tls("TLSv1_2", key_log="by-random.log")
+    first, second, web = connect(context), connect(context), connect(context)
+    produce(first, "first")
+    produce(second, "second")
+    get_http(web)
+    time.sleep(1)
+    log_sessions_by_id("by-random.log")
     """
-    recorder.run(script, "--no-preload")
+    recorder.run(LOG_BY_ID + script, "--no-preload", "--keylog=by-id.log")
     assert recorder.values() == ["first", "second"]
     assert len(secrets(recorder.capture)) == 2
+
+
+def test_resumed_connections_do_not_get_the_secret_of_another_session(recorder) -> None:
+    """The right secret for one of them decrypts both. The delay makes them try different guesses at the same time."""
+    script = """
+    context = tls("TLSv1_2", key_log="kafka.log")
+    first = connect(context)
+    log_sessions_by_id("kafka.log")
+    produce(first, "first")
+    get_http(connect(tls("TLSv1_2", key_log="web.log")))
+    time.sleep(2)
+    log_sessions_by_id("web.log")
+    for delay in 0.3, 0.5, 0.7:
+        early = connect(context, first.session)
+        time.sleep(delay)
+        produce(early, "early")
+        late = connect(context, first.session)
+        produce(late, "late")
+        assert early.session_reused and late.session_reused
+    """
+    recorder.run(LOG_BY_ID + script, "--no-preload", "--keylog=by-id.log")
+    assert recorder.values() == ["first", *["early", "late"] * 3]
+    assert secrets(recorder.capture) == secrets(recorder.folder / "kafka.log")
 
 
 def test_live_output_waits_for_keys_without_stopping_other_connections(recorder) -> None:

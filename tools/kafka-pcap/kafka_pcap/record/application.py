@@ -2,6 +2,7 @@
 """Runs the user's command as if the shell had started it."""
 
 import os
+import re
 import signal
 import subprocess
 import time
@@ -50,7 +51,7 @@ def leaving_sudo(variables: dict[str, str]) -> Iterator[None]:
     import pwd  # Windows lacks it.
 
     uid = int(variables.get("SUDO_UID") or 0)
-    is_root_shell = " record " not in variables.get("SUDO_COMMAND", " record ")
+    is_root_shell = re.fullmatch(r"\S*/(\w*sh|su( .*)?)", variables.get("SUDO_COMMAND", ""))  # As after sudo -i.
     if os.geteuid() != 0 or uid == 0 or is_root_shell:
         yield
         return
@@ -82,7 +83,7 @@ class Application:
     Ctrl+C and other signals to the group reach it directly, and a second copy could abort its graceful shutdown. A
     sentinel process in the group distinguishes them from signals to this process alone, which are forwarded.
 
-    After a signal and the command's exit, the caller has between one and two times `time_to_finish` seconds to call
+    After SIGINT or SIGTERM and the command's exit, the caller has one to two times `time_to_finish` seconds to call
     wait(). Otherwise it is interrupted by Error. 0 means no limit.
     """
 
@@ -127,7 +128,7 @@ class Application:
         if self._process is None:
             self._early_signals.append(number)
             return
-        if signal.getitimer(signal.ITIMER_REAL)[0] == 0:
+        if number in (signal.SIGINT, signal.SIGTERM) and signal.getitimer(signal.ITIMER_REAL)[0] == 0:
             signal.setitimer(signal.ITIMER_REAL, self._time_to_finish, self._time_to_finish)
         was_sent_to_group = self._was_sent_to_group(number)
         with suppress(ProcessLookupError, PermissionError):

@@ -191,7 +191,7 @@ def _record(args: argparse.Namespace, stack: ExitStack) -> tuple[int, Connection
         status = application.wait()
     if count := count_processes(loggers.KEY_LOG_VARIABLE, str(key_log)):
         log(f"warning: the command left {results.plural(count, 'process', 'processes')} in the background")
-        log("they are no longer recorded, and Python cannot open new TLS connections without the key log: restart them")
+        log("they are no longer recorded; restart any that use Python or Java, because the key log is removed")
     results.print_counts(args.output, connections, dumpcap.dropped)
     monitor.report_ports(connections)
     if failure:

@@ -30,7 +30,7 @@ CLIENT_DATA_SECRETS = (b"CLIENT_TRAFFIC_SECRET_0", MASTER_SECRET)
 MAX_SAMPLE_PACKETS, MAX_SAMPLE_SIZE = 64, 128 << 10  # Enough for a handshake and the first request.
 MAX_TRIALS = 300  # In one run of tshark.
 MAX_OVERDUE, MAX_WAITING = 2000, 20_000  # Connections that keep their samples.
-MAX_RESUMABLE = 8
+MAX_RESUMABLE, MAX_GUESSES = 8, 64
 MAX_CONNECTIONS = 200_000
 
 
@@ -43,7 +43,8 @@ class Outcome(Enum):
     NOT_KAFKA = "not decrypted (not Kafka)"
     NO_HANDSHAKE = "not decrypted (no handshake in the capture)"
     ALREADY_OPEN = "opened before the capture"
-    FAILED = "stopped in the TLS handshake"
+    FAILED = "failed in the TLS handshake"
+    HANDSHAKE_ONLY = "with only a TLS handshake"
     NO_DATA = "without data"
     REFUSED = "refused"
     UNANSWERED = "not answered"
@@ -153,7 +154,7 @@ class Connections:
         elif hello := CLIENT_HELLO.match(head):
             connection.client, connection.server = segment.source, segment.destination
             connection.client_random = hello[1]
-            self._set_outcome(connection, Outcome.FAILED)  # Until it gets further.
+            self._set_outcome(connection, Outcome.HANDSHAKE_ONLY)
         elif head:
             connection.senders.add(segment.source)
             if connection.outcome is Outcome.NO_DATA:
@@ -185,11 +186,15 @@ class Connections:
 
     def update(self) -> None:
         """Embeds the keys that have become known. Raises OSError if the output fails."""
-        self._key_logs.update()
+        new_sessions = self._key_logs.update()
         for connection in self._waiting:
-            self._find_keys(connection)
-        self._try_keys()
-        overdue = [connection for connection in self._waiting if self._is_overdue(connection)]
+            self._find_keys(connection, new_sessions)
+        pending = [connection for connection in self._waiting if connection.untried]
+        self._try_keys({each: each.keys for each in pending if each.keys})
+        # tshark shares secrets among the connections of a session, so a guess is proven only if it is tried alone.
+        if guess := next((each.untried[0] for each in pending if each.untried and not each.keys), None):
+            self._try_keys({each: guess for each in pending if guess in each.untried and not each.keys})
+        overdue = [each for each in self._waiting if self._is_late(each) and not each.untried]
         for connection in overdue:
             self._give_up(connection)
         for connection in {*overdue[:-MAX_OVERDUE], *list(self._waiting)[:-MAX_WAITING]}:
@@ -197,22 +202,30 @@ class Connections:
             self._forget(connection)
         self._output.flush()
 
-    def _find_keys(self, connection: Connection) -> None:
+    def _find_keys(self, connection: Connection, new_sessions: list[Keys]) -> None:
         keys = self._key_logs.find(connection.client_random, connection.session_id)
-        if keys and (connection.is_sample_new or keys != connection.keys):
-            connection.untried = [keys]
-        elif connection.is_sample_new and not connection.is_tls13:
+        guesses = []
+        if keys != connection.keys or (keys and connection.is_sample_new):
+            connection.untried = [keys] if keys else []
+        elif not keys and not connection.is_tls13:
             # The Java agent logs a session once, by an ID that the handshakes omit or replace if they use tickets.
-            for guess in (*self._resumable.get(connection.server, ()), *self._key_logs.recent_sessions):
-                if guess not in connection.untried:
-                    connection.untried.append(guess)
+            if connection.is_sample_new:
+                guesses = [*self._resumable.get(connection.server, ()), *self._key_logs.recent_sessions]
+            elif not self._is_late(connection):
+                guesses = new_sessions
+        for guess in guesses:
+            if guess not in connection.untried and len(connection.untried) < MAX_GUESSES:
+                connection.untried.append(guess)
         connection.keys, connection.is_sample_new = keys, False
 
-    def _try_keys(self) -> None:
-        by_ports = {(each.client[1], each.server[1]): each for each in reversed(self._waiting) if each.untried}
-        batch = {connection: connection.untried.pop(0) for connection in list(by_ports.values())[-MAX_TRIALS:]}
+    def _try_keys(self, candidates: dict[Connection, Keys]) -> None:
+        """Tries the oldest candidates that fit in one run of tshark."""
+        by_ports = {(each.client[1], each.server[1]): each for each in reversed(candidates)}
+        batch = {connection: candidates[connection] for connection in list(by_ports.values())[-MAX_TRIALS:]}
         if not batch:
             return
+        for connection, keys in batch.items():
+            connection.untried.remove(keys)
         trials = [
             Trial(each.client, each.server, format_keys(each.client_random, keys), list(each.sample.values()))
             for each, keys in batch.items()
@@ -247,10 +260,10 @@ class Connections:
         is_embedded = self._output.embed(connection, format_keys(connection.client_random, keys))
         self._set_outcome(connection, outcome if is_embedded else Outcome.LATE_KEYS)
 
-    def _is_overdue(self, connection: Connection) -> bool:
+    def _is_late(self, connection: Connection) -> bool:
         """With keys, a connection may take any time to send its first request."""
         since = connection.sample_ended if connection.keys else min(connection.sample_ended, connection.first_encrypted)
-        return not connection.untried and time.monotonic() > since + self._key_timeout
+        return time.monotonic() > since + self._key_timeout
 
     def _give_up(self, connection: Connection) -> None:
         """Stops holding a connection's packets, and reports it if it had encrypted data."""

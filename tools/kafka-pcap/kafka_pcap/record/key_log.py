@@ -36,8 +36,9 @@ class KeyLogs:
         self._positions = dict.fromkeys(paths, (None, 0))  # The inode, and the offset after the last complete line.
         self._sessions: OrderedDict[bytes, Keys] = OrderedDict()
 
-    def update(self) -> None:
-        """Reads what has been appended."""
+    def update(self) -> list[Keys]:
+        """Reads what has been appended. Returns what that added to `recent_sessions`."""
+        earlier = list(self.recent_sessions)
         for path, (inode, offset) in self._positions.items():
             with suppress(OSError), open(os.open(path, os.O_RDONLY | os.O_NONBLOCK), "rb") as file:
                 status = os.fstat(file.fileno())
@@ -51,6 +52,7 @@ class KeyLogs:
                     offset += len(line)
                     self._add(line)
                 self._positions[path] = status.st_ino, offset
+        return [keys for keys in self.recent_sessions if keys not in earlier]
 
     def _add(self, line: bytes) -> None:
         if match := BY_RANDOM.search(line) or BY_SESSION.search(line):

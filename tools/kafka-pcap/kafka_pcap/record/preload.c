@@ -27,7 +27,7 @@
 #define CRYPTO_EX_INDEX_SSL_CTX 1  /* from <openssl/crypto.h>, since 1.1.0 */
 #define COMPARED_CODE_SIZE      16 /* bytes of a function that must be the same in the file and in memory */
 #define MAX_LIBCRYPTO_COPIES    8
-#define MAX_LIBSSL_LOADS        32 /* Each load of a static OpenSSL uses up thread-local keys once it has been called. */
+#define MAX_LIBSSL_LOADS        32 /* Calling a static OpenSSL consumes thread-local keys on every load. */
 
 typedef void key_log_callback(const void *ssl, const char *line);
 typedef void set_callback_function(void *context, key_log_callback *callback);
@@ -35,7 +35,7 @@ typedef void ex_data_constructor(void *parent, void *value, void *ex_data, int i
 typedef int new_index_function(int class_index, long argl, void *argp, ex_data_constructor *constructor, void *dup,
                                void *free);
 
-enum symbol { SET_CALLBACK, NEW_INDEX, RUN_ONCE, SET_ALLOCATOR, SYMBOL_COUNT };
+enum symbol { SET_CALLBACK, NEW_INDEX, RUN_ONCE, SET_ALLOCATOR, PYTHON_BINDING, SYMBOL_COUNT };
 
 static const char *const symbol_names[SYMBOL_COUNT] = {
     [SET_CALLBACK] = "SSL_CTX_set_keylog_callback",
@@ -43,6 +43,8 @@ static const char *const symbol_names[SYMBOL_COUNT] = {
     /* Identifies OpenSSL. In BoringSSL, AWS-LC and LibreSSL, the previous function takes other arguments. */
     [RUN_ONCE] = "CRYPTO_THREAD_run_once",
     [SET_ALLOCATOR] = "CRYPTO_set_mem_functions",
+    /* Python's cryptography package imports the previous function, but calls it only in its own tests. */
+    [PYTHON_BINDING] = "Cryptography_CRYPTO_set_mem_functions",
 };
 
 struct symbols {
@@ -256,8 +258,8 @@ static int find_shared_libcrypto(struct dl_phdr_info *object, size_t size, void 
 
     (void)size;
     add_if_libcrypto(data, &symbols);
-    /* It could no longer set its allocator once OpenSSL has been called. */
-    return symbols.is_imported[SET_ALLOCATOR];
+    /* An object could no longer set OpenSSL's allocator after our call. */
+    return symbols.is_imported[SET_ALLOCATOR] && symbols.functions[PYTHON_BINDING] == NULL;
 }
 
 struct object_search {

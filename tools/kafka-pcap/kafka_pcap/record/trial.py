@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Has tshark decrypt the start of TLS connections, to find out whether their keys fit and whether they carry Kafka.
+"""Decrypts the start of TLS connections with tshark, to find out whether their keys fit and whether they carry Kafka.
 
 A port does not prove that: Kafka runs on 443, and other services on 9093. Nor does a request somewhere in the stream,
 which the plugin would find even in the body of an HTTP message. Only the first bytes count.
