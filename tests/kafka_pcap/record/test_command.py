@@ -23,6 +23,7 @@ from kafka_pcap.record import loggers, trial
 from kafka_pcap.record.output import PipeOutput
 from kafka_pcap.record.packets import secrets_block
 from tests.common.broker import wait_until
+from tests.common.coverage import OUT_OF_ORDER
 from tests.common.tables import table
 from tests.common.tshark import NOBODY_UID, REPO, plugin_dir, scratch_dir
 from tests.kafka_pcap.record import peers
@@ -95,7 +96,8 @@ class Recorder:
         return next(child for child in psutil.Process(self.process.pid).children() if child.name() == "dumpcap")
 
     def values(self) -> list[str]:
-        return [row["payload"] for row in table(self.capture, "records", check_stderr=False)]
+        """With several CPUs, the segments of a large message can be captured out of order."""
+        return [row["payload"] for row in table(self.capture, "records", OUT_OF_ORDER, check_stderr=False)]
 
 
 @pytest.fixture
