@@ -5,7 +5,6 @@ Run as a script, it builds the library in the Python environment, so that users 
 """
 
 import hashlib
-import http.client
 import os
 import platform
 import re
@@ -13,7 +12,6 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import urllib.request
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
@@ -25,7 +23,6 @@ SOURCE = Path(__file__).with_name("preload.c")
 INSTALLED = Path(sys.prefix, "share", "kafka-pcap")
 AGENT = "name.neykov:extract-tls-secrets:4.0.0"
 AGENT_FILE = "extract-tls-secrets-4.0.0.jar"
-AGENT_URL = f"https://repo.maven.apache.org/maven2/name/neykov/extract-tls-secrets/4.0.0/{AGENT_FILE}"
 AGENT_SHA256 = "61ed4b679700a5e32433fda1a15bf843efd86b53954f63f661d2f6295f28a208"
 TIMEOUT = 90  # Seconds for Maven or the compiler.
 
@@ -89,16 +86,11 @@ def _verify_agent(path: Path) -> Path:
 
 
 def _download_agent(path: Path) -> None:
+    if not shutil.which("mvn"):
+        raise Error(f"Maven is needed to download {AGENT}")
     log("downloading the Java agent; --no-java-agent skips this")
-    if shutil.which("mvn"):  # It knows the user's mirrors and credentials.
-        goal = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy"
-        _run(["mvn", "-q", "-B", goal, f"-Dartifact={AGENT}", f"-DoutputDirectory={path.parent}"], cwd=path.parent)
-        return
-    try:
-        with urllib.request.urlopen(AGENT_URL, timeout=10) as response:
-            path.write_bytes(response.read(10 << 20))
-    except (OSError, http.client.HTTPException) as error:
-        raise Error(f"cannot download {AGENT_URL}: {error}") from error
+    goal = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy"
+    _run(["mvn", "-q", "-B", goal, f"-Dartifact={AGENT}", f"-DoutputDirectory={path.parent}"], cwd=path.parent)
 
 
 def java_agent(cache: Path) -> Path:
