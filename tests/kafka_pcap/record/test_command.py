@@ -5,6 +5,7 @@ import contextlib
 import os
 import pty
 import re
+import shlex
 import shutil
 import signal
 import socket
@@ -51,12 +52,12 @@ class Recorder:
         }
         self.environment.pop("SUDO_UID", None)
 
-    def start(self, command: str | list, *options: str | Path, prefix: tuple = (), **more) -> None:
+    def start(self, command: str | list, *options: str | Path, prefix: tuple = (), java: bool = False, **more) -> None:
         """A string is Python code that may use the names in peers.py. `prefix` is a command that runs kafka-pcap."""
         if isinstance(command, str):
             command = [sys.executable, "-c", f"from {peers.__name__} import *\n{textwrap.dedent(command)}"]
         record = [sys.executable, "-m", "kafka_pcap", "record", "-o", self.capture, f"--port={self.port}"]
-        if not any("java-agent" in str(option) for option in options):
+        if not java:
             record.append("--no-java-agent")
         defaults = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "start_new_session": True, "umask": 0o027}
         with (self.folder / "stderr").open("wb") as stderr:
@@ -247,8 +248,12 @@ def test_sessions_logged_by_an_id_that_is_not_in_the_handshake(recorder) -> None
     get_http(web)
     time.sleep(1)
     log_sessions_by_id("by-random.log")
+    pause()
     """
-    recorder.run(LOG_BY_ID + script, "--no-preload", "--keylog=by-id.log")
+    recorder.start(LOG_BY_ID + script, "--no-preload", "--keylog=by-id.log")
+    # Before the connections close, because any new packet would also start a trial.
+    wait_until(lambda: recorder.capture.exists() and len(secrets(recorder.capture)) >= 2, "keys", 60)
+    recorder.finish()
     assert recorder.values() == ["first", "second"]
     assert len(secrets(recorder.capture)) == 2
 
@@ -383,7 +388,8 @@ def test_application_keeps_its_environment(recorder) -> None:
     recorder.environment.update(LD_PRELOAD="libm.so.6", JAVA_TOOL_OPTIONS="-Xmx1g")
     agent = shutil.make_archive(str(recorder.folder / "an agent"), "zip", scratch_dir())
     script = 'echo "$LC_CTYPE|$LD_PRELOAD|$JAVA_TOOL_OPTIONS|$*"; kill -HUP $$; sleep 9 >&- & kill -USR1 $$'
-    output = recorder.run(["sh", "-c", script, "sh", "-o", "--"], "--java-agent", agent, prefix=("nohup",), status=138)
+    command = ["sh", "-c", script, "sh", "-o", "--"]
+    output = recorder.run(command, "--java-agent", agent, java=True, prefix=("nohup",), status=138)
     assert re.fullmatch(rf'\|libm.so.6:\S+\|-Xmx1g "-javaagent:{agent}=\S+"\|-o --\n', output)
     assert "left 1 process in the background" in recorder.messages
     assert "no connection was opened" in recorder.messages
@@ -509,3 +515,13 @@ def test_altered_agent_is_not_loaded(scratch) -> None:
     with pytest.raises(Error, match="checksum"):
         loggers.java_agent(scratch)
     assert not (scratch / loggers.AGENT_FILE).exists()
+
+
+def test_missing_maven_is_a_warning(recorder) -> None:
+    (recorder.folder / "dumpcap").symlink_to(shutil.which("dumpcap"))
+    tshark = recorder.folder / "tshark"
+    tshark.write_text(f'#!/bin/sh\nPATH={shlex.quote(os.environ["PATH"])} exec tshark "$@"')
+    tshark.chmod(0o755)
+    recorder.environment.update(PATH=str(recorder.folder), JAVA_HOME="/nonexistent")
+    assert recorder.run(["/bin/echo", "started"], "--no-preload", java=True) == "started\n"
+    assert "without --java-agent, Java clients cannot be decrypted: Maven is needed" in recorder.messages

@@ -94,6 +94,15 @@ def test_library_can_set_its_allocator(run: Run) -> None:
     assert logged(*run(build(HERE / "load.c"), CERTIFICATE, library)) == [False]
 
 
+def test_binding_of_python_cryptography_does_not_prevent_logging(run: Run) -> None:
+    """It imports the function that sets the allocator."""
+    code = "int CRYPTO_set_mem_functions(); int Cryptography_%s(void) { return CRYPTO_set_mem_functions(); }"
+    for name, is_logged in ("CRYPTO_set_mem_functions", True), ("other", False):
+        binding = build_library(code % name, "-lcrypto")
+        program = build(HERE / "handshake.c", "-Wl,--no-as-needed", str(binding), *SHARED)
+        assert logged(*run(program, CERTIFICATE)) == [is_logged]
+
+
 def test_contexts_of_an_unknown_libssl_are_left_alone(run: Run) -> None:
     """It shares libcrypto with the known one, but its structures might differ."""
     original = subprocess.check_output(["gcc", "-print-file-name=libssl.so"], text=True).strip()
