@@ -12,7 +12,8 @@ set(KAFKA_GENERATED_DIR "${CMAKE_BINARY_DIR}/generated")
 set(
     KAFKA_GENERATED_WIRE_SOURCES
     "${KAFKA_GENERATED_DIR}/schema_data.c" "${KAFKA_GENERATED_DIR}/errors_data.c"
-    "${KAFKA_GENERATED_DIR}/password_configs_data.c" "${KAFKA_GENERATED_DIR}/removed_data.c")
+    "${KAFKA_GENERATED_DIR}/password_configs_data.c" "${KAFKA_GENERATED_DIR}/privacy_data.c"
+    "${KAFKA_GENERATED_DIR}/removed_data.c")
 set(KAFKA_GENERATED_VIEW_SOURCES "${KAFKA_GENERATED_DIR}/display_data.c" "${KAFKA_GENERATED_DIR}/values_data.c")
 
 file(
@@ -30,6 +31,7 @@ add_custom_command(
             --display-out "${KAFKA_GENERATED_DIR}/display_data.c"
             --errors-out "${KAFKA_GENERATED_DIR}/errors_data.c"
             --password-configs-out "${KAFKA_GENERATED_DIR}/password_configs_data.c"
+            --privacy-out "${KAFKA_GENERATED_DIR}/privacy_data.c"
             --removed-out "${KAFKA_GENERATED_DIR}/removed_data.c"
             --values-out "${KAFKA_GENERATED_DIR}/values_data.c"
     WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}"

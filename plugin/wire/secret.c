@@ -18,8 +18,7 @@ static bool has_sensitive_flag(const uint8_t *data, const struct kafka_leaf *lea
     return offset >= captured || data[offset] != 0;
 }
 
-/* Recognizes a short number, version, boolean or log level, so that loggers and mistyped settings stay readable. */
-static bool is_harmless(const uint8_t *data, const struct kafka_span *value, size_t captured)
+bool kafka_is_harmless_config_value(const uint8_t *data, const struct kafka_span *value, size_t captured)
 {
     static const char *const words[] = {"true", "false", "True",  "False", "TRACE", "DEBUG",
                                         "INFO", "WARN",  "ERROR", "FATAL", NULL};
@@ -48,7 +47,7 @@ bool kafka_is_secret(struct kafka_config *config, const uint8_t *data, const str
         return true;
     }
     return !config->is_described && !kafka_is_plain_config(name, config->name.length) &&
-           !is_harmless(data, &leaf->value, captured);
+           !kafka_is_harmless_config_value(data, &leaf->value, captured);
 }
 
 bool kafka_has_secrets(const struct kafka_struct *structure)

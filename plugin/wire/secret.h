@@ -19,6 +19,9 @@ struct kafka_config {
  */
 bool kafka_is_secret(struct kafka_config *config, const uint8_t *data, const struct kafka_leaf *leaf, size_t captured);
 
+/* Returns whether a config's value is a short number, version, boolean or log level. */
+bool kafka_is_harmless_config_value(const uint8_t *data, const struct kafka_span *value, size_t captured);
+
 /* Returns whether the field can hold a secret value. */
 static inline bool kafka_may_be_secret(const struct kafka_field *field)
 {

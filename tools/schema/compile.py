@@ -7,7 +7,7 @@ import argparse
 import sys
 from pathlib import Path
 
-from tools.schema import descriptions, errors, keys, password_configs, removed, values
+from tools.schema import descriptions, errors, keys, password_configs, privacy, removed, values
 from tools.schema.emit import SchemaWriter
 from tools.schema.model import SchemaError
 from tools.schema.resolve import read_meanings, resolve
@@ -29,6 +29,7 @@ def main() -> None:
     parser.add_argument("--display-out", type=Path, required=True, help="filter names, for view/item/display.h")
     parser.add_argument("--errors-out", type=Path, help="error codes, for wire/schema/errors.h")
     parser.add_argument("--password-configs-out", type=Path, help="for wire/schema/password_configs.h")
+    parser.add_argument("--privacy-out", type=Path, help="classes of fields, for wire/schema/privacy.h")
     parser.add_argument("--removed-out", type=Path, help="removed versions, for wire/schema/removed.h")
     parser.add_argument("--values-out", type=Path, help="names of enumerated values, for host/value_names.h")
     arguments = parser.parse_args()
@@ -50,6 +51,8 @@ def main() -> None:
             arguments.errors_out.write_text(errors.write(error_codes, severities, causes, settings), encoding="utf-8")
         if arguments.password_configs_out:
             arguments.password_configs_out.write_text(password_configs.write(arguments.schema), encoding="utf-8")
+        if arguments.privacy_out:
+            arguments.privacy_out.write_text(privacy.write(schema), encoding="utf-8")
         if arguments.removed_out:
             arguments.removed_out.write_text(removed.write(removed.read(arguments.schema)), encoding="utf-8")
         if arguments.values_out:

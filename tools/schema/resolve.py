@@ -43,6 +43,8 @@ GENERAL_MEANINGS = {
     "in_sync_replica": "broker_id",
     "updated_feature": "feature_name",
 }
+PRIVACY_CLASSES = ("private", "safe", "structured")  # in the order of enum kafka_privacy
+SIZED_TYPES = {"string", "bytes", "records"}
 FILTER = re.compile(r"kafka(\.[a-z][a-z0-9_]*)+")
 
 
@@ -90,6 +92,7 @@ class Schema:
     # Keyed by id(field), because a variant can have a different field with the same path.
     fields: dict[int, Resolved] = dataclass_field(default_factory=dict)
     headings: set[str] = dataclass_field(default_factory=set)  # filter names of headings
+    privacy: dict[str, str] = dataclass_field(default_factory=dict)  # the class of each classified path
 
     def add_display(self, new: Display) -> None:
         """Registers a filter name. All its uses must agree on the field type, meaning and alias."""
@@ -159,6 +162,14 @@ def check_tables(names: Rules, meanings: Rules, known_meanings: list[str]) -> No
             raise SchemaError(f"{rule.location}: unknown field type {rule.column(1)}")
 
 
+def classify(schema: Schema, fields: list[tuple[str, Field]], privacy: Rules) -> None:
+    for path, field in fields:
+        if field.type in SIZED_TYPES and (rule := privacy.find(path)):
+            if rule.columns[0] not in PRIVACY_CLASSES:
+                raise SchemaError(f"{rule.location}: unknown class {rule.columns[0]}")
+            schema.privacy[path] = rule.columns[0]
+
+
 def check_builtin(schema: Schema, path: Path) -> None:
     """Rejects field types that conflict with the built-in dissector."""
     problems = []
@@ -204,7 +215,9 @@ def resolve(directory: Path, meaning_header: Path) -> Schema:
             resolve_heading(schema, path, field, names, table)
     if used & schema.headings:
         raise SchemaError(f"{', '.join(sorted(used & schema.headings))}: used for both a heading and a field")
-    for rules in (names, meanings, elements):
+    privacy = Rules.read(directory / "privacy.tsv", 2)
+    classify(schema, fields, privacy)
+    for rules in (names, meanings, elements, privacy):
         rules.check_all_used()
     check_builtin(schema, directory / "builtin.tsv")
     return schema
