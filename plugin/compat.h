@@ -60,6 +60,16 @@ typedef gboolean kafka_wmem_result;
 #define kafka_has_data_source(pinfo, name) (get_data_source_tvb_by_name(pinfo, name) != NULL)
 #endif
 
+/* Returns the description of the interface on which a packet was captured, or NULL. */
+#if KAFKA_WIRESHARK_AT_LEAST(4, 4)
+#define kafka_interface_description(pinfo)                                                                             \
+    epan_get_interface_description((pinfo)->epan, (pinfo)->rec->rec_header.packet_header.interface_id,                 \
+                                   (pinfo)->rec->section_number)
+#else
+#define kafka_interface_description(pinfo)                                                                             \
+    epan_get_interface_description((pinfo)->epan, (pinfo)->rec->rec_header.packet_header.interface_id)
+#endif
+
 /* Given an http_conv_t, returns the struct with the latest `request_uri` and `response_code`. */
 #if KAFKA_WIRESHARK_AT_LEAST(4, 2)
 #define kafka_http_latest(http) ((http)->req_res_tail)

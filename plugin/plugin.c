@@ -37,6 +37,7 @@
 #include "stream/framing.h"
 #include "stream/heuristics.h"
 #include "stream/proxy.h"
+#include "stream/redaction.h"
 #include "view/analysis/brokers.h"
 #include "view/analysis/auto_create.h"
 #include "view/analysis/times.h"
@@ -93,6 +94,7 @@ static void register_protoinfo(void)
     kafka_tap_register();
     kafka_report_set_history(&kafka_capture);
     kafka_tables_register();
+    kafka_redaction_register();
     kafka_export_register(proto_kafka);
     kafka_statistics_register(proto_kafka);
     kafka_segment_register(proto_kafka);

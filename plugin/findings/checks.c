@@ -58,6 +58,19 @@ static const char *join_limits(const struct kafka_finding_report *report, enum k
                                                                                     : wmem_strbuf_get_str(text);
 }
 
+static void append_redaction(const struct kafka_finding_report *report, wmem_strbuf_t *text)
+{
+    uint64_t count = report->uncompared_records;
+
+    wmem_strbuf_append_printf(text, "%srecord contents (the capture is redacted, so poison-pill could not run",
+                              wmem_strbuf_get_len(text) > 0 ? ", " : "");
+    if (count > 0) {
+        wmem_strbuf_append_printf(text, "; %" PRIu64 " record%s could not be compared for duplicates, loops or keys",
+                                  count, kafka_plural((int64_t)count));
+    }
+    wmem_strbuf_append_c(text, ')');
+}
+
 const char *kafka_checks_describe_limits(const struct kafka_finding_report *report)
 {
     wmem_strbuf_t *text = wmem_strbuf_new(report->scope, "");
@@ -72,6 +85,9 @@ const char *kafka_checks_describe_limits(const struct kafka_finding_report *repo
         if (check + 1 == KAFKA_CHECKS || strcmp(limits, join_limits(report, check + 1)) != 0) {
             wmem_strbuf_append_printf(text, " (%s)", limits);
         }
+    }
+    if (report->history->is_redacted) {
+        append_redaction(report, text);
     }
     return wmem_strbuf_get_str(text);
 }

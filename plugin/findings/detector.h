@@ -41,8 +41,9 @@ struct kafka_detector {
     void (*report)(const void *state, struct kafka_finding_report *report);
     /* Like `report`, for the events of the timeline (timeline.h). */
     void (*list_events)(const void *state, struct kafka_finding_report *report);
-    bool reads_logs;   /* the set, entry and record hooks also receive log files */
-    bool reports_last; /* `report` reads the findings of the other detectors */
+    bool reads_logs;      /* the set, entry and record hooks also receive log files */
+    bool reads_only_keys; /* on_record ignores values and headers */
+    bool reports_last;    /* `report` reads the findings of the other detectors */
 };
 
 #define KAFKA_DECLARE_DETECTOR(name) extern const struct kafka_detector kafka_##name##_detector;

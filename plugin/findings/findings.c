@@ -5,6 +5,7 @@
 #include "findings/fold.h"
 #include "findings/timeline.h"
 #include "history/fetch/internal_topics.h"
+#include "redact/serials.h"
 
 /* No check of messages passes if more than this fraction (1/n) of them is truncated. */
 #define MAX_TRUNCATED_SHARE 20
@@ -24,7 +25,8 @@ struct kafka_findings {
     struct instance for_logs[G_N_ELEMENTS(detectors) + 1];
     struct kafka_lru *inferred; /* topic and client ID (NULL for any) → the topic ID that it used */
     struct kafka_examined examined;
-    uint64_t truncated; /* messages */
+    uint64_t truncated;  /* messages */
+    uint64_t uncompared; /* redacted records that a detector had to skip */
     struct kafka_reader reader;
     size_t frame_bytes; /* of the current frame's record sets */
 };
@@ -78,15 +80,26 @@ static void dispatch_error(const struct dispatch *dispatch, const struct kafka_r
     }
 }
 
+/* In a redacted capture, a key or value can be compared with others only if it has a serial number. */
 static void dispatch_record(void *context, const struct kafka_data_record *record)
 {
     const struct dispatch *dispatch = context;
+    bool is_redacted = dispatch->findings->history->is_redacted;
+    bool lacks_key = is_redacted && kafka_lacks_serial(record->data, &record->key);
+    bool lacks_value = is_redacted && kafka_lacks_serial(record->data, &record->value);
+    bool is_skipped = false;
 
     for (const struct instance *each = dispatch->detectors; each->hooks != NULL; each++) {
-        if (each->wants_records && each->hooks->on_record != NULL) {
+        if (!each->wants_records || each->hooks->on_record == NULL) {
+            continue;
+        }
+        if (lacks_key || (lacks_value && !each->hooks->reads_only_keys)) {
+            is_skipped = true;
+        } else {
             each->hooks->on_record(each->state, dispatch->message, &dispatch->entries, record);
         }
     }
+    dispatch->findings->uncompared += is_skipped;
 }
 
 static void dispatch_entry(struct dispatch *dispatch)
@@ -273,7 +286,7 @@ struct kafka_finding_report kafka_findings_report(const struct kafka_findings *f
     struct kafka_finding_report report = {.scope = scope,
                                           .history = findings->history,
                                           .findings = wmem_array_new(scope, sizeof(struct kafka_finding *)),
-                                          .omits_contents = request.omits_contents};
+                                          .omits_contents = request.omits_contents || findings->history->is_redacted};
 
     kafka_backlogs_flush(findings->history, request.is_interim);
     collect(findings, false, &report);
@@ -287,6 +300,7 @@ struct kafka_finding_report kafka_findings_report(const struct kafka_findings *f
         }
     }
     limit_checks(findings, &report);
+    report.uncompared_records = findings->uncompared;
     report.findings = kafka_findings_fold(&report);
     return report;
 }
@@ -294,8 +308,9 @@ struct kafka_finding_report kafka_findings_report(const struct kafka_findings *f
 struct kafka_finding_report kafka_findings_timeline(const struct kafka_findings *findings, wmem_allocator_t *scope,
                                                     struct kafka_findings_request request)
 {
-    struct kafka_finding_report report = {
-        .scope = scope, .history = findings->history, .omits_contents = request.omits_contents};
+    struct kafka_finding_report report = {.scope = scope,
+                                          .history = findings->history,
+                                          .omits_contents = request.omits_contents || findings->history->is_redacted};
 
     for (const struct instance *each = findings->all; each->hooks != NULL; each++) {
         if (each->hooks->list_events != NULL) {

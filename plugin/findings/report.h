@@ -21,8 +21,9 @@ struct kafka_finding_report {
     const struct kafka_history *history;
     wmem_array_t *findings; /* struct kafka_finding * */
     struct kafka_check_result checks[KAFKA_CHECKS];
-    wmem_array_t *events;    /* struct kafka_timeline_event * (timeline.h), or NULL */
-    uint64_t omitted_events; /* changes of topics whose name exists in several clusters */
+    wmem_array_t *events;        /* struct kafka_timeline_event * (timeline.h), or NULL */
+    uint64_t omitted_events;     /* changes of topics whose name exists in several clusters */
+    uint64_t uncompared_records; /* redacted without serial numbers, and therefore skipped by a detector */
     /* The text must quote neither records, nor brokers' messages or clients' reasons, which may quote records. */
     bool omits_contents;
 };

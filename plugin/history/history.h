@@ -34,6 +34,7 @@ struct kafka_history {
     struct kafka_transactions *transactions;
     struct kafka_transaction_log *transaction_log;
     struct kafka_internal_log *internal;
+    bool is_redacted;                                /* kafka-pcap redact has replaced the contents of records */
     bool has_followers;                              /* a follower has sent a Fetch request */
     wmem_array_t *blocks;                            /* struct kafka_block * (fetch/blocked.h), or NULL */
     wmem_map_t *missing_topics;                      /* private to auto_create.c */

@@ -3,6 +3,9 @@
 
 #include <string.h>
 
+#include <epan/epan.h>
+#include <wiretap/wtap.h>
+
 #include "net/tls.h"
 #include "host/preferences.h"
 #include "host/takeover.h"
@@ -10,6 +13,9 @@
 
 #define IP_PROTOCOL_TCP 6
 #define TCP_HEADER_SIZE 20
+
+/* How kafka-pcap redact describes each interface. Unlike a file's comment, this survives merging and splitting. */
+#define REDACTED_INTERFACE "Redacted by kafka-pcap"
 
 static dissector_handle_t tcp_handle;
 static struct kafka_history *open_history;
@@ -119,12 +125,21 @@ static void announce_first_payload(packet_info *pinfo, const struct kafka_tcp_fl
     }
 }
 
+static void check_for_redaction(const packet_info *pinfo, const struct kafka_tcp_flow *flow)
+{
+    if (flow != NULL && flow->tcp->first_payload_frame == pinfo->num &&
+        (pinfo->rec->presence_flags & WTAP_HAS_INTERFACE_ID) != 0) {
+        open_history->is_redacted |= g_strcmp0(kafka_interface_description(pinfo), REDACTED_INTERFACE) == 0;
+    }
+}
+
 static int dissect_segment(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
 {
     bool is_new = !pinfo->fd->visited && !pinfo->flags.in_error_pkt && open_history != NULL;
     struct kafka_tcp_flow *flow = is_new ? track_segment(tvb, pinfo) : NULL;
 
     current_flow = flow;
+    check_for_redaction(pinfo, flow);
     announce_first_payload(pinfo, flow);
     int consumed = call_dissector_only(tcp_handle, tvb, pinfo, tree, data);
     if (flow != NULL) {

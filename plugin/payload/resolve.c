@@ -322,7 +322,8 @@ void kafka_payload_resolve(const struct kafka_payload_input *input, struct kafka
     uint64_t shortfalls = input->account->shortfalls;
 
     reset(input, payload);
-    if (!kafka_payload_spend(input, payload, 1 + (input->size + input->topic.length) / KAFKA_BYTES_PER_UNIT)) {
+    if (input->history->is_redacted ||
+        !kafka_payload_spend(input, payload, 1 + (input->size + input->topic.length) / KAFKA_BYTES_PER_UNIT)) {
         return;
     }
     const struct kafka_payload_rule *rule = kafka_payload_rules_find(input);

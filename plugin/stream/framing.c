@@ -32,6 +32,7 @@
 #include "host/preferences.h"
 #include "host/printed_fields.h"
 #include "stream/proxy.h"
+#include "stream/redaction.h"
 #include "host/tcp_hook.h"
 #include "history/track.h"
 #include "view/secrets.h"
@@ -386,6 +387,7 @@ static void show_pdu(struct kafka_call *call, size_t offset, const struct kafka_
         pdu != NULL ? kafka_infer_response(kafka_capture, call->connection, pdu, &bytes) : NULL;
     show_guarded(tvb, call, pdu, assumption);
     if (pdu != NULL && kafka_tap_is_wanted()) {
+        kafka_redaction_write(call, offset, tvb, pdu, assumption);
         if (decoded == NULL || assumption != NULL || size != boundary->size) {
             decoded = decode_again(call, pdu, &bytes, assumption);
         }
@@ -443,12 +445,14 @@ static void show_call(struct kafka_call *call)
             break;
         case KAFKA_BOUNDARY_BAD_LENGTH:
             show_bad_length(call, offset, boundary.size);
+            kafka_redaction_write_start(call, offset, false);
             break;
         case KAFKA_BOUNDARY_WAIT:
             if (call->first_pass) {
                 kafka_locate_wait(call, offset, boundary.needed);
                 track_start(call, offset);
                 track_incomplete_pdu(call, offset);
+                kafka_redaction_write_start(call, offset, true);
                 kafka_gap_leave(call, offset);
             }
             call->pinfo->desegment_offset = (int)offset;

@@ -116,12 +116,12 @@ static void on_set(void *context, const struct kafka_decoded *message, const str
     state->account.captured += kafka_captured_remaining(&set->records);
 }
 
-static bool on_entry(void *context, const struct kafka_decoded *message _U_, const struct kafka_entries *entries)
+static bool on_entry(void *context, const struct kafka_decoded *message, const struct kafka_entries *entries)
 {
     struct state *state = context;
 
     state->sample = kafka_lru_get(state->samples, &(struct kafka_key){.topic = entries->set->partition->topic});
-    return true;
+    return !message->history->is_redacted;
 }
 
 /* Returns whether the key or value was resolved, and if so sets the suspect's problem, baseline and shape. */

@@ -165,4 +165,9 @@ static void report_findings(const void *context, struct kafka_finding_report *re
 }
 
 const struct kafka_detector kafka_split_keys_detector = {
-    .create = create, .on_entry = on_entry, .on_record = on_record, .report = report_findings};
+    .create = create,
+    .on_entry = on_entry,
+    .on_record = on_record,
+    .report = report_findings,
+    .reads_only_keys = true,
+};

@@ -254,4 +254,5 @@ const struct kafka_detector kafka_hot_partition_detector = {
     .on_entry = on_entry,
     .on_record = on_record,
     .report = report_findings,
+    .reads_only_keys = true,
 };

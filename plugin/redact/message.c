@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "redact/message.h"
+
+#include "history/exchange_state.h"
+#include "history/fetch/internal_topics.h"
+#include "history/forwarded.h"
+#include "history/group/groups.h"
+#include "redact/fields.h"
+#include "redact/sasl.h"
+
+struct job {
+    struct kafka_redactor *redactor;
+    const struct kafka_unredacted *message;
+    const struct kafka_exchange_state *state; /* or NULL */
+    struct kafka_copy copy;
+    struct kafka_body_context context;
+    bool is_inner; /* inside an Envelope */
+};
+
+static void redact_request(struct job *job, const struct kafka_cursor *bytes)
+{
+    struct kafka_cursor cursor = *bytes;
+    struct kafka_request_header header;
+    struct kafka_body body;
+
+    if ((!kafka_can_be_request(bytes) && !kafka_has_request_shape(bytes)) ||
+        kafka_read_request_header(&cursor, &header) != KAFKA_OK) {
+        return;
+    }
+    size_t fixed_end = bytes->offset + KAFKA_REQUEST_FIXED_SIZE;
+    bool has_body = kafka_find_request_body(bytes, &body);
+    bool is_understood = has_body && kafka_redact_body(&job->copy, &body, &job->context);
+    kafka_keep(&job->copy, bytes->offset, MAX(fixed_end, header.client_id.offset));
+    /* Unless the body confirms the client ID's length, the ID must have no control characters at all. */
+    if (header.client_id_status == KAFKA_OK &&
+        (is_understood || kafka_is_plausible_request(bytes) || kafka_has_request_shape(bytes))) {
+        kafka_keep_text(&job->copy, &header.client_id);
+    }
+    if (is_understood && header.version == 2) {
+        kafka_redact_header_tags(&job->copy, &cursor);
+    } else if (header.version == 2 && header.client_id_status == KAFKA_OK && kafka_need(&cursor, 1) == KAFKA_OK &&
+               cursor.data[cursor.offset] == 0) {
+        kafka_keep(&job->copy, cursor.offset, cursor.offset + 1); /* no tagged fields */
+    }
+}
+
+/* `api` may be NULL. */
+static void redact_response(struct job *job, const struct kafka_cursor *bytes, const struct kafka_api *api,
+                            int16_t version)
+{
+    struct kafka_cursor tags = *bytes;
+    struct kafka_body body;
+
+    if (kafka_need(bytes, KAFKA_RESPONSE_FIXED_SIZE) != KAFKA_OK) {
+        return;
+    }
+    tags.offset += KAFKA_RESPONSE_FIXED_SIZE;
+    kafka_keep(&job->copy, bytes->offset, tags.offset);
+    if (api == NULL || !kafka_find_response_body(bytes, api, version, &body)) {
+        return;
+    }
+    if (!kafka_redact_body(&job->copy, &body, &job->context)) {
+        kafka_keep(&job->copy, body.cursor.offset, MIN(kafka_failed_body_end(&body), MIN(tags.limit, tags.captured)));
+    } else if (body.cursor.offset > tags.offset) {
+        kafka_redact_header_tags(&job->copy, &tags);
+    }
+}
+
+static void redact_token(struct job *job, const struct kafka_cursor *token)
+{
+    const struct kafka_unredacted *message = job->message;
+    const struct kafka_authentication *authentication =
+        kafka_authentications_find(message->connection->authentications, message->pdu->authentication);
+
+    if (authentication != NULL) {
+        kafka_redact_sasl(&job->redactor->serials, &job->copy, token, authentication, message->to_broker);
+    }
+}
+
+static void on_embedded(void *context, const struct kafka_leaf *leaf, const struct kafka_topic_ref *topic)
+{
+    struct job *job = context;
+    const struct kafka_cursor bytes = kafka_enter_span(&job->message->bytes, &leaf->value);
+    const struct kafka_forwarded *forwarded = job->state != NULL ? job->state->forwarded : NULL;
+    enum kafka_meaning meaning = leaf->field->meaning;
+
+    if (meaning == KAFKA_MEANING_RECORDS) {
+        kafka_redact_records(job->redactor, &job->copy, &bytes,
+                             kafka_internal_topic_find(job->message->history->model->topic_ids, topic),
+                             leaf->field->path != KAFKA_PATH_FetchSnapshotResponse_Topics_Partitions_UnalignedRecords);
+    } else if (meaning == KAFKA_MEANING_SASL_BYTES) {
+        redact_token(job, &bytes);
+    } else if (meaning == KAFKA_MEANING_ENVELOPE_REQUEST && !job->is_inner) {
+        job->is_inner = true;
+        redact_request(job, &bytes);
+    } else if (meaning == KAFKA_MEANING_ENVELOPE_RESPONSE && !job->is_inner && forwarded != NULL) {
+        job->is_inner = true;
+        redact_response(job, &bytes, kafka_api_find(forwarded->api_key), forwarded->api_version);
+    }
+}
+
+static struct kafka_group_protocol find_group_protocol(const struct kafka_exchange_state *state)
+{
+    const struct kafka_classic_protocol *known = state != NULL && state->group != NULL ? state->group->group : NULL;
+
+    if (known == NULL) {
+        return (struct kafka_group_protocol){0};
+    }
+    return (struct kafka_group_protocol){known->type, known->type != NULL ? strlen(known->type) : 0, known->name,
+                                         known->name != NULL ? strlen(known->name) : 0};
+}
+
+size_t kafka_redact_message(struct kafka_redactor *redactor, const struct kafka_unredacted *message, uint8_t *out)
+{
+    const struct kafka_cursor *bytes = &message->bytes;
+    const struct kafka_pdu *pdu = message->pdu;
+    const struct kafka_exchange *exchange = pdu->exchange;
+    struct job job = {redactor, message, exchange != NULL ? exchange->state : NULL,
+                      .copy = {bytes->data, memset(out, KAFKA_FILLER, bytes->captured), 0}};
+    int16_t api_key = -1;
+    int16_t version = 0;
+
+    /* After packet loss, the supposed length may be part of a record. Real ones do not begin with a letter or digit. */
+    if (bytes->captured < KAFKA_LENGTH_SIZE || (exchange == NULL && g_ascii_isprint((char)bytes->data[0]))) {
+        return 0;
+    }
+    kafka_keep(&job.copy, 0, KAFKA_LENGTH_SIZE);
+    redactor->budget = (struct kafka_read_budget){0};
+    job.context = (struct kafka_body_context){message->to_broker, exchange != NULL && !exchange->is_suspect,
+                                              find_group_protocol(job.state), on_embedded, &job};
+    if (pdu->kind == KAFKA_PDU_REQUEST) {
+        redact_request(&job, bytes);
+    } else if (pdu->kind == KAFKA_PDU_RESPONSE) {
+        (void)kafka_response_api(pdu, message->assumption, &api_key, &version);
+        redact_response(&job, bytes, kafka_api_find(api_key), version);
+    } else if (pdu->kind == KAFKA_PDU_SASL_TOKEN) {
+        redact_token(&job, bytes);
+    }
+    return job.copy.kept;
+}
