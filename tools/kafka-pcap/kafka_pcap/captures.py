@@ -36,6 +36,8 @@ PCAP = {
 }
 PCAPNG = b"\n\r\r\n"
 INTERFACE, OLD_PACKET, SIMPLE_PACKET, NAMES, STATISTICS, PACKET, SECRETS = 1, 2, 3, 4, 5, 6, 10
+SECTION = 0x0A0D0D0A
+TIME_RESOLUTION = 9  # The option if_tsresol.
 COMPRESSED_SUFFIX = r"(\.(gz|xz|bz2|zst|lz4))?$"
 CAPTURE_NAME = re.compile(r"\.(pcap|pcapng|cap|snoop|erf)[-_.\d]*" + COMPRESSED_SUFFIX, re.IGNORECASE)
 
@@ -138,56 +140,74 @@ def _read(file: BinaryIO, size: int) -> bytes:
     return data
 
 
-def _pcap_blocks(file: BinaryIO, magic: bytes, capture: Capture) -> Iterator[Block]:
-    order, unit = PCAP[magic]
-    header, offset = magic + _read(file, 20), 24
+def pcap_records(file: BinaryIO, order: str) -> Iterator[tuple[int, int, bytes]]:
+    """Yields the seconds, their fraction, and the record with its 16-byte header. Raises one of READ_ERRORS."""
     unpack = struct.Struct(order + "IIII").unpack
     while head := file.read(16):
         seconds, fraction, size, _ = unpack(head)
         if not 0 < size <= 262144:  # Wireshark's limit for the link types that carry TCP.
             raise ValueError("invalid length")
-        data = head + _read(file, size)
+        yield seconds, fraction, head + _read(file, size)
+
+
+def _pcap_blocks(file: BinaryIO, magic: bytes, capture: Capture) -> Iterator[Block]:
+    order, unit = PCAP[magic]
+    header, offset = magic + _read(file, 20), 24
+    for seconds, fraction, data in pcap_records(file, order):
         capture.end = seconds + fraction * unit
         yield header, offset, data, True
-        offset += 16 + size
+        offset += len(data)
+
+
+def pcapng_blocks(file: BinaryIO) -> Iterator[tuple[str, int, bytes]]:
+    """Yields the byte order, type and bytes of each block. The magic has been read. Raises one of READ_ERRORS."""
+    head = PCAPNG + _read(file, 8)
+    while head:
+        if head.startswith(PCAPNG):
+            order = "<" if head[8:9] == b"\x4d" else ">"
+        kind, size, _ = struct.unpack(order + "III", head)
+        data = head + _read(file, size - 12)
+        if data[-4:] != head[4:8]:
+            raise ValueError("invalid length")
+        yield order, kind, data
+        head = file.read(12)
+
+
+def options(block: bytes, offset: int, order: str) -> Iterator[tuple[int, bytes]]:
+    """Yields the code and value of each option of a pcapng block, starting at `offset`."""
+    while offset + 8 < len(block):
+        code, size = struct.unpack_from(order + "HH", block, offset)
+        yield code, block[offset + 4 : offset + 4 + size]
+        offset += 4 + size + -size % 4
 
 
 def time_unit(interface: bytes, order: str) -> float:
     """Returns the if_tsresol option of an interface description, in seconds."""
-    offset = 16
-    while offset + 8 < len(interface):
-        code, size, value = struct.unpack_from(order + "HHB", interface, offset)
-        if code == 9:
-            return 2.0 ** -(value & 127) if value & 128 else 10.0**-value
-        offset += 4 + size + -size % 4
-    return 1e-6
+    value = (dict(options(interface, 16, order)).get(TIME_RESOLUTION) or b"\6")[0]
+    return 2.0 ** -(value & 127) if value & 128 else 10.0**-value
 
 
-def _pcapng_blocks(file: BinaryIO, magic: bytes, capture: Capture) -> Iterator[Block]:
-    head, offset = magic + _read(file, 8), 0
-    while head:
-        if section := head.startswith(PCAPNG):
-            order, header, units = "<" if head[8:9] == b"\x4d" else ">", b"", []
-        kind, size, interface = struct.unpack(order + "III", head)
-        data = head + _read(file, size - 12)
-        if data[-4:] != head[4:8]:
-            raise ValueError("invalid length")
+def _pcapng_blocks(file: BinaryIO, capture: Capture) -> Iterator[Block]:
+    offset = 0
+    for order, kind, data in pcapng_blocks(file):
+        if kind == SECTION:
+            header, units = b"", []
         if kind == PACKET:
-            high, low, captured = struct.unpack_from(order + "III", data, 12)
-            if interface >= len(units) or captured > size - 32:
+            interface, high, low, captured = struct.unpack_from(order + "IIII", data, 8)
+            if interface >= len(units) or captured > len(data) - 32:
                 raise ValueError("invalid packet header")
             capture.end = (high << 32 | low) * units[interface]
             yield header, offset, data, True
-        elif (section or kind == INTERFACE) and len(header) < MAX_HEADER:
+        elif kind in (SECTION, INTERFACE) and len(header) < MAX_HEADER:
             header += data
-            if not section:
+            if kind == INTERFACE:
                 units.append(time_unit(data, order))
         elif kind in (OLD_PACKET, SIMPLE_PACKET, NAMES, STATISTICS, SECRETS):
             capture.has_secrets |= kind == SECRETS
             yield header, offset, data, kind in (OLD_PACKET, SIMPLE_PACKET)
         else:
             raise UnknownFraming  # Whether other blocks have frame numbers depends on Wireshark's version.
-        head, offset = file.read(12), offset + size
+        offset += len(data)
 
 
 def _blocks(capture: Capture) -> Iterator[Block]:
@@ -198,7 +218,7 @@ def _blocks(capture: Capture) -> Iterator[Block]:
             if magic in PCAP:
                 yield from _pcap_blocks(file, magic, capture)
             elif magic == PCAPNG:
-                yield from _pcapng_blocks(file, magic, capture)
+                yield from _pcapng_blocks(file, capture)
             elif magic:
                 raise UnknownFraming
     except (EOFError, struct.error):

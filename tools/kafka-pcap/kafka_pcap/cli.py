@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Records the Kafka traffic of an application, and turns captures into a report or into Parquet tables for SQL."""
+"""Records the Kafka traffic of an application, and turns captures into a report, a redacted copy or tables for SQL."""
 
 import argparse
 import os
@@ -10,11 +10,13 @@ import duckdb
 from kafka_pcap import ingest, sql
 from kafka_pcap.console import Error, log
 from kafka_pcap.record import command as record
+from kafka_pcap.redact import command as redact
 from kafka_pcap.report import command as report
 
 COMMANDS = (
     ("record", record, "run an application and capture its traffic, with the TLS keys"),
     ("report", report, "write an HTML report"),
+    ("redact", redact, "write a copy of a capture without record contents or credentials"),
     ("ingest", ingest, "convert captures to tables"),
     ("sql", sql, "query the tables"),
 )

@@ -17,3 +17,7 @@ def printable(text: str) -> str:
 def log(message: str) -> None:
     with suppress(OSError):  # The work continues if the terminal is gone.
         print(f"kafka-pcap: {printable(message)}", file=sys.stderr)
+
+
+def plural(number: int, one: str, several: str) -> str:
+    return f"{number:,} {one if number == 1 else several}"

@@ -69,10 +69,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     parser.set_defaults(records=False)
     add = parser.add_argument
     add("captures", nargs="+", type=Path, metavar="CAPTURE", help="a capture, possibly compressed, or a folder of them")
-    add("--ports", help="the brokers' TCP ports, such as 9092,19092-19094")
-    add("--keylog", type=Path, metavar="FILE", help="TLS key log; each capture or ring is then processed whole")
-    add("--pref", action="append", default=[], metavar="NAME:VALUE", help="a Wireshark preference, like tshark -o")
-    add("--tshark", default="tshark", metavar="PATH", help="the tshark program")
+    add_tshark_options(parser, "TLS key log; each capture or ring is then processed whole")
     size = partial(add, type=_size, metavar="SIZE")
     size("--chunk-size", default=f"{CHUNK_SIZE >> 20}M", help="chunk size, with 1K added per packet (%(default)s)")
     size("--overlap", default=f"{OVERLAP >> 20}M", help="how much is read before each chunk (%(default)s)")
@@ -82,20 +79,34 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     where("--scheduler", metavar="ADDRESS", help="run on a Dask cluster whose workers see the same paths")
 
 
-def _keylog(args: argparse.Namespace) -> Path | None:
+def add_tshark_options(parser: argparse.ArgumentParser, keylog_help: str) -> None:
+    add = parser.add_argument
+    add("--ports", help="the brokers' TCP ports, such as 9092,19092-19094")
+    add("--keylog", type=Path, metavar="FILE", help=keylog_help)
+    add("--pref", action="append", default=[], metavar="NAME:VALUE", help="a Wireshark preference, like tshark -o")
+    add("--tshark", default="tshark", metavar="PATH", help="the tshark program")
+
+
+def find_keylog(args: argparse.Namespace) -> Path | None:
     path = args.keylog or dict(pref.partition(":")[::2] for pref in args.pref).get("tls.keylog_file", "").strip()
     return Path(os.path.realpath(path)) if path else None
 
 
-def _job(args: argparse.Namespace, output: Path) -> Job:
-    """Checks the installation and the options."""
-    preferences, digest = list(args.pref), hashlib.sha256()
+def tshark_arguments(args: argparse.Namespace) -> tuple[str, ...]:
+    """Returns the -o arguments for the options of add_tshark_options()."""
+    preferences = list(args.pref)
     if args.ports:
         preferences.append(f"kafka.tcp.ports:{args.ports}")
-    if keylog := _keylog(args):
+    if keylog := find_keylog(args):
         preferences.append(f"tls.keylog_file:{keylog}")
+    return tuple(word for preference in preferences for word in ("-o", preference))
+
+
+def _job(args: argparse.Namespace, output: Path) -> Job:
+    """Checks the installation and the options."""
+    arguments, digest = tshark_arguments(args), hashlib.sha256()
+    if keylog := find_keylog(args):
         digest.update(keylog.read_bytes())
-    arguments = tuple(word for preference in preferences for word in ("-o", preference))
     names = [name for name in (*plugin.TABLES, *plugin.EXAMINATIONS) if name != "records" or args.records]
     with ThreadPoolExecutor() as threads:
         columns = threads.map(lambda name: plugin.columns(args.tshark, name, arguments), names)
@@ -152,7 +163,7 @@ def _decode(job: Job, paths: list[Path], args: argparse.Namespace, count: int) -
     with _pool(args, count) as pool:
         indexed = workers.run(pool, "Indexing", index, paths, [p.stat().st_size if p.exists() else 0 for p in paths])
         chunks, notes, warnings = plan(
-            indexed, args.chunk_size, args.overlap, _keylog(args) is not None, args.window_size
+            indexed, args.chunk_size, args.overlap, find_keylog(args) is not None, args.window_size
         )
         for note in notes:
             log(note)

@@ -27,6 +27,10 @@ SQL_TYPES = {
     "JSON": "JSON",
 }
 EMPTY_PCAP = struct.pack("<IHHiIII", 0xA1B2C3D4, 2, 4, 0, 0, 65535, 1)
+MISSING = (
+    "the Kafka plugin is missing from {tshark} or too old; run install.sh and check `tshark -G plugins` "
+    "(as root, tshark ignores personal plugins and WIRESHARK_PLUGIN_DIR)"
+)
 TIMEOUT = 120  # Seconds.
 # The installers for macOS and Windows do not extend PATH.
 INSTALL_FOLDER = r"C:\Program Files\Wireshark" if os.name == "nt" else "/Applications/Wireshark.app/Contents/MacOS"
@@ -72,10 +76,7 @@ def ask(tshark: str, *arguments: str, capture: bytes = EMPTY_PCAP) -> str:
     except subprocess.TimeoutExpired as error:
         raise Error(f"{tshark} did not finish in {TIMEOUT} seconds") from error
     if b"Invalid -z argument" in result.stderr:
-        raise Error(
-            f"the Kafka plugin is missing from {tshark} or too old; run install.sh and check `tshark -G plugins` "
-            "(as root, tshark ignores personal plugins and WIRESHARK_PLUGIN_DIR)"
-        )
+        raise Error(MISSING.format(tshark=tshark))
     if result.returncode != 0:
         raise Error(" ".join(diagnostics(result.stderr)[:3]) or f"{tshark} failed with status {result.returncode}")
     return result.stdout.decode(errors="replace")

@@ -19,7 +19,7 @@ from pathlib import Path
 import psutil
 
 from kafka_pcap import plugin
-from kafka_pcap.console import Error, log
+from kafka_pcap.console import Error, log, plural
 from kafka_pcap.record import loggers, results
 from kafka_pcap.record.application import Application, count_processes, handling_signals, leaving_sudo
 from kafka_pcap.record.connections import Connections
@@ -190,7 +190,7 @@ def _record(args: argparse.Namespace, stack: ExitStack) -> tuple[int, Connection
             log(f"error: the capture has stopped, and the application continues: {failure}")
         status = application.wait()
     if count := count_processes(loggers.KEY_LOG_VARIABLE, str(key_log)):
-        log(f"warning: the command left {results.plural(count, 'process', 'processes')} in the background")
+        log(f"warning: the command left {plural(count, 'process', 'processes')} in the background")
         log("they are no longer recorded; restart any that use Python or Java, because the key log is removed")
     results.print_counts(args.output, connections, dumpcap.dropped)
     monitor.report_ports(connections)

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from kafka_pcap import plugin, workers
 from kafka_pcap.captures import PACKET_COST
-from kafka_pcap.console import Error, log
+from kafka_pcap.console import Error, log, plural
 from kafka_pcap.record.application import Application
 from kafka_pcap.record.connections import Connection, Connections, Outcome
 from kafka_pcap.record.packets import Endpoint, describe
@@ -87,10 +87,6 @@ def _includes(ports: list[range], port: int) -> bool:
 
 def format_ports(ports: list[range]) -> str:
     return ",".join(f"{span[0]}-{span[-1]}" if len(span) > 1 else str(span[0]) for span in ports)
-
-
-def plural(number: int, one: str, several: str) -> str:
-    return f"{number:,} {one if number == 1 else several}"
 
 
 def print_counts(output: str, connections: Connections, dropped: int | None) -> None:

@@ -3,16 +3,12 @@
 
 import argparse
 import json
-import os
-import signal
 import tempfile
-from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
 
 import duckdb
 
-from kafka_pcap import ingest
+from kafka_pcap import files, ingest
 from kafka_pcap.console import Error, log
 from kafka_pcap.merge import ERROR, NOTE, UNFINISHED, check_path
 from kafka_pcap.report import page
@@ -30,9 +26,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 def _check_output(output: Path) -> Path:
     """Returns the real path. Raises Error before the long work begins, and if a slip would overwrite a capture."""
-    path = Path(os.path.realpath(output))
-    if not path.parent.is_dir() or not os.access(path.parent, os.W_OK):
-        raise Error(f"cannot write to the folder {path.parent}")
+    path = files.check_output(output)
     if path.exists() and not (path.is_file() and path.suffix.lower() in (".html", ".htm")):
         raise Error(f"{output} exists and is not an HTML file; choose another name")
     return path
@@ -48,39 +42,14 @@ def _check_tables(directory: Path) -> Path:
     return folder
 
 
-@contextmanager
-def _workspace() -> Iterator[Path]:
-    """Provides a private folder. It will hold copies of packets, so it is also removed after SIGTERM and SIGHUP."""
-    numbers = [getattr(signal, name) for name in ("SIGTERM", "SIGHUP") if hasattr(signal, name)]
-    numbers = [number for number in numbers if signal.getsignal(number) == signal.SIG_DFL]  # Respects nohup.
-    try:
-        for number in numbers:
-            signal.signal(number, signal.default_int_handler)
-        with tempfile.TemporaryDirectory(prefix="kafka-pcap-") as folder:
-            yield check_path(Path(folder))
-    finally:
-        for number in numbers:
-            signal.signal(number, signal.SIG_DFL)
-
-
-def _write(path: Path, document: str) -> None:
-    """Replaces the file at once, with one that only the user can read."""
-    with tempfile.TemporaryDirectory(prefix=".kafka-pcap-", dir=path.parent) as folder:
-        draft = Path(folder, "report.html")
-        with draft.open("wb") as file:
-            file.write(document.encode())
-            file.flush()
-            os.fsync(file.fileno())
-        draft.replace(path)
-
-
 def run(args: argparse.Namespace) -> int:
     """Writes the report. Returns 1 if a part of the input could not be read, else 0. Raises Error or OSError."""
     output = _check_output(args.output)
     ingested = [path for path in args.captures if (path / ingest.MARKER).exists()]
     if ingested and len(args.captures) > 1:
         raise Error(f"{ingested[0]} was written by kafka-pcap ingest, so it must be the only input")
-    with _workspace() as workspace:
+    with files.interruptible(), tempfile.TemporaryDirectory(prefix="kafka-pcap-") as temporary:
+        workspace = check_path(Path(temporary))
         directory = check_path(ingested[0]) if ingested else workspace / "ingest"
         if not ingested:
             ingest.ingest(args, directory)
@@ -93,6 +62,8 @@ def run(args: argparse.Namespace) -> int:
         config = {"memory_limit": "900MB", "threads": 2, "temp_directory": str(workspace / "spill")}
         with duckdb.connect(config=config) as db:
             db.execute("SET enable_progress_bar = false; SET TimeZone = 'UTC'")
-            _write(output, page.render(Tables(db, folder), problems, remarks))
+            document = page.render(Tables(db, folder), problems, remarks)
+        with files.replacing(output) as file:
+            file.write(document.encode())
     log(f"wrote {args.output}")
     return 1 if any(problem.startswith(ERROR) for problem in problems) else 0
