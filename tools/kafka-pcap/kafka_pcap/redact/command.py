@@ -155,9 +155,10 @@ def run(args: argparse.Namespace) -> int:
         with findings.examine(tshark, source) as original_findings:
             sessions = tls.Sessions(capture.key_log + keys)
             counters = _redact(capture, sessions, tshark)
+            new_keys = sessions.encrypt()
             counts = _keep_tls_framing(capture, sessions)
             with files.replacing(output) as file, _progress(desc="Writing", total=len(capture), unit=" packets") as bar:
-                capture.write(file, sessions.encrypt(), bar.update)
+                capture.write(file, new_keys, bar.update)
             log(f"wrote {plural(len(capture), 'packet', 'packets')} to {args.output}")
             _print_counts(capture, counts, counters)
             del capture, sessions

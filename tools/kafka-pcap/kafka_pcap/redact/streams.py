@@ -131,9 +131,7 @@ class Connections:
         flow = self._latest.get((source, destination))
         is_syn = bool(flags & SYN)
         sequence += is_syn
-        if flow is None or (
-            is_syn and flow.origin not in (None, sequence) and not (flags & ACK and not flow.stream.pieces)
-        ):
+        if flow is None or (is_syn and flow.origin not in (None, sequence) and (flow.stream.pieces or not flags & ACK)):
             flow = self._open(source, destination)
         if flags & RST:  # Its sequence number can be anything, and its payload is not part of the stream.
             return Stream(), 0

@@ -176,20 +176,18 @@ class Decrypted(NamedTuple):
     alert: bytes
 
 
-def _redact_handshake(messages: bytes) -> bytes:
-    """Keeps the certificates and extensions. Tickets and Finished are derived from the original secrets."""
-    clean, offset = bytearray(FILLER * len(messages)), 0
+def _public_ranges(messages: bytes) -> Iterator[tuple[int, int]]:
+    """Yields the parts of handshake messages to keep. Tickets and Finished are derived from the original secrets."""
+    offset = 0
     while offset + 4 <= len(messages):
         end = offset + 4 + int.from_bytes(messages[offset + 1 : offset + 4])
-        kept = [(offset, end if messages[offset] in PUBLIC_MESSAGES else offset + 4)]
+        yield offset, end if messages[offset] in PUBLIC_MESSAGES else offset + 4
         if messages[offset] == NEW_TICKET and offset + 13 <= min(end, len(messages)):
             ticket = offset + 13 + messages[offset + 12]
             extensions = ticket + 2 + int.from_bytes(messages[ticket : ticket + 2])
-            kept += [(offset + 4, offset + 8), (offset + 12, offset + 13), (ticket, ticket + 2), (extensions, end)]
-        for first, last in kept:
-            clean[first:last] = messages[first:last]
+            # The lifetime, the lengths of the nonce and of the ticket, and the extensions.
+            yield from ((offset + 4, offset + 8), (offset + 12, offset + 13), (ticket, ticket + 2), (extensions, end))
         offset = end
-    return bytes(clean)
 
 
 @dataclass
@@ -233,7 +231,10 @@ class Side:
 
     def encrypt(self, secrets: dict[bytes, bytes]) -> None:
         """Writes the redacted records. `secrets` maps the original ones in the key log to the new ones."""
-        handshake, in_handshake, in_data = _redact_handshake(self.handshake), 0, 0
+        handshake, in_handshake, in_data = bytearray(FILLER * len(self.handshake)), 0, 0
+        for first, last in _public_ranges(self.handshake):
+            handshake[first:last] = public = self.handshake[first:last]
+            self.encrypted.kept += len(public)
         cipher, original = None, None
         for offset, header, keys, kind, size, suffix, alert in self.records:
             if keys is not original:
@@ -311,11 +312,7 @@ class Sessions:
                 side.decrypt(self._candidates(client, server, hello is client, recent))
             if side.records and (keys := side.records[0].keys).randoms and keys.secret not in recent:
                 recent.appendleft(keys.secret)
-        # A server that does not use TLS may still reply with something.
-        if server or not any(
-            flow.stream.pieces for flow, hello in zip(connection.flows, hellos, strict=True) if not hello
-        ):
-            self.all[connection] = Session(client[6:38], sides)
+        self.all[connection] = Session(client[6:38], sides)
 
     def encrypt(self) -> bytes:
         """Writes the redacted data to the encrypted streams. Returns the key log with the new secrets."""
