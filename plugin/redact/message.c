@@ -110,11 +110,36 @@ static struct kafka_group_protocol find_group_protocol(const struct kafka_exchan
                                          known->name != NULL ? strlen(known->name) : 0};
 }
 
+/* Without its request, a response may fit several APIs. A byte is kept only if it is safe in all of them. */
+static void redact_ambiguous_response(struct job *job, const struct kafka_assumption *assumption)
+{
+    const struct kafka_cursor *bytes = &job->message->bytes;
+    struct kafka_copy *result = &job->copy;
+    struct job trial = *job;
+    size_t kept = bytes->captured;
+
+    trial.copy.out = g_malloc(bytes->captured);
+    trial.context.on_embedded = NULL;
+    for (size_t i = 0; i < assumption->count; i++) {
+        const struct kafka_guess *guess = &assumption->guesses[i];
+        memset(trial.copy.out, KAFKA_FILLER, bytes->captured);
+        trial.copy.kept = 0;
+        redact_response(&trial, bytes, guess->api, kafka_guess_min_version(guess));
+        kept = MIN(kept, trial.copy.kept);
+        for (size_t at = bytes->offset; at < bytes->captured; at++) {
+            result->out[at] = i == 0 || result->out[at] == trial.copy.out[at] ? trial.copy.out[at] : KAFKA_FILLER;
+        }
+    }
+    result->kept += kept;
+    g_free(trial.copy.out);
+}
+
 size_t kafka_redact_message(struct kafka_redactor *redactor, const struct kafka_unredacted *message, uint8_t *out)
 {
     const struct kafka_cursor *bytes = &message->bytes;
     const struct kafka_pdu *pdu = message->pdu;
     const struct kafka_exchange *exchange = pdu->exchange;
+    const struct kafka_assumption *assumption = message->assumption;
     struct job job = {redactor, message, exchange != NULL ? exchange->state : NULL,
                       .copy = {bytes->data, memset(out, KAFKA_FILLER, bytes->captured), 0}};
     int16_t api_key = -1;
@@ -130,8 +155,10 @@ size_t kafka_redact_message(struct kafka_redactor *redactor, const struct kafka_
                                               find_group_protocol(job.state), on_embedded, &job};
     if (pdu->kind == KAFKA_PDU_REQUEST) {
         redact_request(&job, bytes);
+    } else if (assumption != NULL && assumption->count > 1 && assumption->count <= KAFKA_MAX_GUESSES) {
+        redact_ambiguous_response(&job, assumption);
     } else if (pdu->kind == KAFKA_PDU_RESPONSE) {
-        (void)kafka_response_api(pdu, message->assumption, &api_key, &version);
+        (void)kafka_response_api(pdu, assumption, &api_key, &version);
         redact_response(&job, bytes, kafka_api_find(api_key), version);
     } else if (pdu->kind == KAFKA_PDU_SASL_TOKEN) {
         redact_token(&job, bytes);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Fuzzes first-pass state tracking in plugin/history, the queries on that state and the detectors. The input is a
- * sequence of messages, each a struct spec followed by the bytes from which the body is generated.
+ * Fuzzes first-pass state tracking in plugin/history, the queries on that state, the detectors and the redaction. The
+ * input is a sequence of messages, each a struct spec followed by the bytes from which the body is generated.
  */
 #include "message_generator.h"
 #include "status_invariants.h"
@@ -34,6 +34,7 @@
 #include "model/partitions.h"
 #include "model/progress.h"
 #include "payload/store/registry.h"
+#include "redact/message.h"
 
 #define CONNECTIONS  4
 #define MAX_MESSAGES 64
@@ -503,6 +504,26 @@ static unsigned check_findings(const struct capture *capture)
     return count;
 }
 
+static void redact(const struct capture *capture, const struct kafka_received_pdu *received)
+{
+    const struct kafka_unredacted message = {
+        .history = capture->history,
+        .connection = received->connection,
+        .pdu = received->pdu,
+        .assumption = kafka_infer_response(capture->history, received->connection, received->pdu, &received->bytes),
+        .bytes = received->bytes,
+        .to_broker = received->to_broker,
+    };
+    uint8_t *out = g_malloc(message.bytes.captured);
+    struct kafka_redactor redactor;
+
+    kafka_redactor_init(&redactor,
+                        &(struct kafka_options){.max_decompressed_batch = 1 << 16, .max_decompressed_packet = 1 << 18});
+    fuzz_sink = (unsigned)kafka_redact_message(&redactor, &message, out);
+    kafka_redactor_clear(&redactor);
+    g_free(out);
+}
+
 /* Runs the first pass over a message, then frees its bytes to catch tracked state that still points into them. */
 static void track(struct capture *capture, const struct spec *spec, const struct generator *generator)
 {
@@ -530,6 +551,7 @@ static void track(struct capture *capture, const struct spec *spec, const struct
     message->pdu->exchange = exchange;
     track_and_detect(capture, message);
     query_message(capture->history, message, false);
+    redact(capture, message);
     free((void *)message->bytes.data);
     message->bytes = copy_captured(&bytes);
 }

@@ -29,6 +29,7 @@ fuzz() {
     module=${target#fuzz_}
     mkdir -p "$build/corpus/$module" "$build/crashes"
     committed=$top/tests/fuzz/corpus/$module
+    [ "$module" != redact ] || committed=$top/tests/fuzz/corpus/record_set
     [ -d "$committed" ] || committed=
     if [ "$mode" ]; then
         # Exclude what varies between runs: directory order, compared values (they include addresses) and the

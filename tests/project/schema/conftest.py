@@ -39,6 +39,7 @@ def make_schema(tmp_path: Path) -> Callable[..., Path]:
             "error-descriptions",
             "error-severities",
             "error-causes",
+            "privacy",
             "removed",
         ):
             table = tables.get(name.replace("-", "_"), "")

@@ -224,10 +224,10 @@ ETHER_TYPES = {
 PROTOCOLS = {
     0: Headers.ipv6_options,
     1: Headers.icmp,
-    4: Headers.ipv4,
+    4: Headers.ip,
     6: Headers.tcp,
     17: Headers.udp,
-    41: Headers.ipv6,
+    41: Headers.ip,
     47: Headers.gre,
     58: Headers.icmp,
     60: Headers.ipv6_options,
