@@ -6,7 +6,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/system.sh
 
-CHECKS=(sweeps windows schema conformance avro protobuf transport record sanitizers fuzz bookworm trixie forky)
+CHECKS=(sweeps windows schema conformance avro protobuf transport record redact sanitizers fuzz bookworm trixie forky)
 
 usage() {
     cat <<'END'
@@ -22,6 +22,7 @@ Runs the given checks (default: all) and stops at the first failure. Missing pac
   protobuf      the Protobuf decoder against protoc on new schemas (KAFKA_PROTOBUF_SEED, default random)
   transport     the transport suite with more captures
   record        kafka-pcap record and the recipes of docs/tls.md, with real clients and a real broker; needs root
+  redact        Kafka's classes read the batches of all sample and drill captures after kafka-pcap redact
   sanitizers    all tests under the sanitizers
   fuzz          every fuzz target with a random seed (KAFKA_FUZZ_SECONDS per target, default 120)
   bookworm      install, unit tests and removal on a minimal Debian bookworm (Wireshark 4.0); needs root
@@ -81,6 +82,13 @@ run_check() {
             cmake --build --preset release --target kafka
             build/venv/bin/python -m tests.kafka_pcap.record_clients.check download
             build/venv/bin/python -m tests.kafka_pcap.record_clients.check run
+            ;;
+        redact)
+            install_java
+            create_venv
+            cmake --preset release
+            cmake --build --preset release --target kafka
+            build/venv/bin/python -m tests.kafka_pcap.redact.kafka_classes all
             ;;
         sanitizers)
             ./test.sh --sanitize

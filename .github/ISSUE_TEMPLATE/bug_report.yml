@@ -8,8 +8,9 @@ body:
         **Captures contain secrets, and attachments are public as soon as you upload them.**
 
         The plugin masks credentials only in its own output. Capture files, log segments, hex dumps and screenshots of
-        the Packet Bytes pane still contain passwords, tokens and record data. Never attach production captures or TLS
-        key logs. Reproduce the problem on a test cluster, or paste text that you have checked.
+        the Packet Bytes pane still contain passwords, tokens and record data. Never attach original production
+        captures or TLS key logs. Attach a copy made with `kafka-pcap redact incident.pcapng -o shareable.pcapng`, which
+        still has addresses and names (see `docs/secrets.md`), or reproduce the problem on a test cluster.
 
         Report crashes, hangs and unmasked credentials privately, as described in `SECURITY.md`.
   - type: textarea

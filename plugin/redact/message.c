@@ -17,6 +17,14 @@ struct job {
     bool is_inner; /* inside an Envelope */
 };
 
+/* Unless the body confirms them, a header's tagged fields may be anything. Usually there are none. */
+static void redact_tags(struct job *job, const struct kafka_cursor *tags, bool is_body_understood)
+{
+    if (is_body_understood || (kafka_need(tags, 1) == KAFKA_OK && tags->data[tags->offset] == 0)) {
+        kafka_redact_header_tags(&job->copy, tags);
+    }
+}
+
 static void redact_request(struct job *job, const struct kafka_cursor *bytes)
 {
     struct kafka_cursor cursor = *bytes;
@@ -36,11 +44,8 @@ static void redact_request(struct job *job, const struct kafka_cursor *bytes)
         (is_understood || kafka_is_plausible_request(bytes) || kafka_has_request_shape(bytes))) {
         kafka_keep_text(&job->copy, &header.client_id);
     }
-    if (is_understood && header.version == 2) {
-        kafka_redact_header_tags(&job->copy, &cursor);
-    } else if (header.version == 2 && header.client_id_status == KAFKA_OK && kafka_need(&cursor, 1) == KAFKA_OK &&
-               cursor.data[cursor.offset] == 0) {
-        kafka_keep(&job->copy, cursor.offset, cursor.offset + 1); /* no tagged fields */
+    if (header.version == 2 && header.client_id_status == KAFKA_OK) {
+        redact_tags(job, &cursor, is_understood);
     }
 }
 
@@ -59,10 +64,12 @@ static void redact_response(struct job *job, const struct kafka_cursor *bytes, c
     if (api == NULL || !kafka_find_response_body(bytes, api, version, &body)) {
         return;
     }
-    if (!kafka_redact_body(&job->copy, &body, &job->context)) {
+    bool is_understood = kafka_redact_body(&job->copy, &body, &job->context);
+    if (!is_understood) {
         kafka_keep(&job->copy, body.cursor.offset, MIN(kafka_failed_body_end(&body), MIN(tags.limit, tags.captured)));
-    } else if (body.cursor.offset > tags.offset) {
-        kafka_redact_header_tags(&job->copy, &tags);
+    }
+    if (body.cursor.offset > tags.offset) {
+        redact_tags(job, &tags, is_understood);
     }
 }
 

@@ -58,7 +58,7 @@ void kafka_redaction_write_start(const struct kafka_call *call, size_t offset, b
         return;
     }
     uint32_t length = has_valid_length ? kafka_load32(call->data + offset) : 0;
-    if (length > kafka_size_limit(call->to_broker) || call->direction->sync == KAFKA_SYNC_LOST) {
+    if (length > kafka_size_limit(call->to_broker) || (has_valid_length && call->direction->sync == KAFKA_SYNC_LOST)) {
         return;
     }
     struct kafka_cursor bytes = kafka_pdu_at(call, offset, (int32_t)length);

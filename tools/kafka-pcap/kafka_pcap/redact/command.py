@@ -148,7 +148,9 @@ def run(args: argparse.Namespace) -> int:
         raise Error(f"{args.capture} is not a file")
     key_log = ingest.find_keylog(args)
     keys = key_log.read_bytes() + b"\n" if key_log else b""
-    tshark = [plugin.find_tshark(args.tshark), *ingest.tshark_arguments(args)]
+    arguments = ingest.tshark_arguments(args)
+    plugin.columns(args.tshark, "findings", arguments)  # Checks the installation and the preferences.
+    tshark = [plugin.find_tshark(args.tshark), *arguments]
     gc.disable()  # It would spend more time on the millions of packets than all the rest.
     with files.interruptible():
         capture = _read(source)

@@ -26,6 +26,8 @@ ITEM_HEADER = struct.Struct("!IIII")
 RAW_IP_PCAP = struct.pack("<IHHiIII", 0xA1B2C3D4, 2, 4, 0, 0, 65535, 101)
 MAX_SEGMENT = 65000
 MAX_PORTS = 200
+# A batch that exceeds this limit becomes unreadable, so it is as high as that for a packet. The user can override it.
+BATCH_LIMIT = f"kafka.max_decompressed_batch:{256 << 20}"
 # These override the user's settings.
 PREFERENCES = (
     "kafka.use_builtin:FALSE",
@@ -133,7 +135,7 @@ def redact(
     `command` is tshark with the user's preferences. `ports` are decoded as Kafka, whatever Wireshark expects there.
     `on_progress` receives the number of further packets.
     """
-    command = [*command, "-n", "-q", "-r", "-", "-z", "kafka,redaction"]
+    command = [command[0], "-o", BATCH_LIMIT, *command[1:], "-n", "-q", "-r", "-", "-z", "kafka,redaction"]
     command += [word for preference in PREFERENCES for word in ("-o", preference)]
     command += [word for port in sorted(ports)[:MAX_PORTS] for word in ("-d", f"tcp.port=={port},kafka")]
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "bufsize": 1 << 20}
