@@ -126,7 +126,7 @@ static void redact_ambiguous_response(struct job *job, const struct kafka_assump
     size_t kept = bytes->captured;
 
     trial.copy.out = g_malloc(bytes->captured);
-    trial.context.on_embedded = NULL;
+    trial.context.context = &trial;
     for (size_t i = 0; i < assumption->count; i++) {
         const struct kafka_guess *guess = &assumption->guesses[i];
         memset(trial.copy.out, KAFKA_FILLER, bytes->captured);

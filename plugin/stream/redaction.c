@@ -11,6 +11,7 @@
 #include "host/preferences.h"
 #include "host/process.h"
 #include "redact/message.h"
+#include "stream/foreign.h"
 #include "view/capture.h"
 #include "view/secrets.h"
 
@@ -59,6 +60,9 @@ void kafka_redaction_write_start(const struct kafka_call *call, size_t offset, b
     }
     uint32_t length = has_valid_length ? kafka_load32(call->data + offset) : 0;
     if (length > kafka_size_limit(call->to_broker) || (has_valid_length && call->direction->sync == KAFKA_SYNC_LOST)) {
+        return;
+    }
+    if (kafka_foreign_protocol(call->data + offset, call->captured - offset) != NULL) {
         return;
     }
     struct kafka_cursor bytes = kafka_pdu_at(call, offset, (int32_t)length);
