@@ -38,6 +38,7 @@ struct dispatch {
     const struct kafka_decoded *message;
     struct kafka_entries entries;
     uint32_t max_items;
+    bool has_serials; /* redaction has replaced the contents of the current entry */
 };
 
 static void dispatch_event(void *context, const struct kafka_event *event)
@@ -80,13 +81,27 @@ static void dispatch_error(const struct dispatch *dispatch, const struct kafka_r
     }
 }
 
+static bool lacks_value_serials(const struct kafka_data_record *record)
+{
+    struct kafka_record_headers headers = {0};
+    struct kafka_record_header header;
+    bool is_lacking = kafka_lacks_serial(record->data, &record->value);
+
+    if (record->v2 != NULL) {
+        kafka_record_headers_init(&headers, record->v2, record->data);
+    }
+    while (!is_lacking && kafka_record_headers_next(&headers, &header)) {
+        is_lacking = kafka_lacks_serial(record->data, &header.value);
+    }
+    return is_lacking;
+}
+
 /* In a redacted capture, a key or value can be compared with others only if it has a serial number. */
 static void dispatch_record(void *context, const struct kafka_data_record *record)
 {
     const struct dispatch *dispatch = context;
-    bool is_redacted = dispatch->findings->history->is_redacted;
-    bool lacks_key = is_redacted && kafka_lacks_serial(record->data, &record->key);
-    bool lacks_value = is_redacted && kafka_lacks_serial(record->data, &record->value);
+    bool lacks_key = dispatch->has_serials && kafka_lacks_serial(record->data, &record->key);
+    bool lacks_value = dispatch->has_serials && lacks_value_serials(record);
     bool is_skipped = false;
 
     for (const struct instance *each = dispatch->detectors; each->hooks != NULL; each++) {
@@ -113,9 +128,11 @@ static void dispatch_entry(struct dispatch *dispatch)
         wants_records = wants_records || each->wants_records;
     }
     if (wants_records) {
-        kafka_entries_read(
-            entries, kafka_internal_topic_find(dispatch->message->history->model->topic_ids, &entries->set->ref.topic),
-            dispatch_record, dispatch);
+        const struct kafka_history *history = dispatch->message->history;
+        const struct kafka_record_topic *internal =
+            kafka_internal_topic_find(history->model->topic_ids, &entries->set->ref.topic);
+        dispatch->has_serials = history->is_redacted && internal == NULL;
+        kafka_entries_read(entries, internal, dispatch_record, dispatch);
     }
     for (const struct instance *each = dispatch->detectors; each->hooks != NULL; each++) {
         if (each->hooks->on_entry_end != NULL) {

@@ -30,8 +30,7 @@ static inline void kafka_keep(struct kafka_copy *copy, size_t start, size_t end)
     }
 }
 
-/* Copies a fully captured name unless it is binary, as it would be if a corrupt length extended it over other fields.
- */
+/* Copies a fully captured name, unless it is binary: a corrupt length may have extended it over other fields. */
 static inline void kafka_keep_text(struct kafka_copy *copy, const struct kafka_span *text)
 {
     if (kafka_is_text(copy->data + text->offset, text->length)) {
@@ -48,7 +47,7 @@ static inline bool kafka_span_equals(const uint8_t *data, const struct kafka_spa
  * Checks bytes that should be big-endian numbers, but may be misaligned. Real ones never have eight consecutive bytes
  * other than 0 and 255, whereas text and random data do. `run` is initially 0 and carries over to adjacent bytes.
  */
-static inline bool kafka_look_like_numbers(const uint8_t *bytes, size_t size, unsigned *run)
+static inline bool kafka_looks_like_numbers(const uint8_t *bytes, size_t size, unsigned *run)
 {
     for (size_t i = 0; i < size && *run < sizeof(int64_t); i++) {
         *run = bytes[i] == 0 || bytes[i] == UINT8_MAX ? 0 : *run + 1;

@@ -14,7 +14,7 @@ struct check {
     bool is_request;
     bool has_failed;
     bool has_odd_numbers;
-    unsigned run; /* for kafka_look_like_numbers() */
+    unsigned run; /* for kafka_looks_like_numbers() */
 };
 
 static bool is_sized(const struct kafka_field *field)
@@ -31,7 +31,7 @@ static void check_leaf(void *context, const struct kafka_leaf *leaf)
         check->has_odd_numbers |= leaf->field->type == KAFKA_TYPE_UUID && kafka_is_text(bytes, leaf->length);
         check->run = 0;
     } else {
-        check->has_odd_numbers |= !kafka_look_like_numbers(bytes, leaf->length, &check->run);
+        check->has_odd_numbers |= !kafka_looks_like_numbers(bytes, leaf->length, &check->run);
     }
 }
 
@@ -122,9 +122,12 @@ static void redact_nested(const struct walk *outer, const struct kafka_span *val
 
 static bool is_keyword(const uint8_t *data, const struct kafka_span *value)
 {
-    static const char *const keywords[] = {"compact",  "delete",       "compact,delete", "CreateTime", "LogAppendTime",
-                                           "producer", "uncompressed", "gzip",           "snappy",     "lz4",
-                                           "zstd"};
+    static const char *const keywords[] = {
+        "compact",  "delete",   "CreateTime",    "LogAppendTime", "producer", "uncompressed",
+        "gzip",     "snappy",   "lz4",           "zstd",          "broker",   "controller",
+        "classic",  "consumer", "share",         "streams",       "none",     "requested",
+        "required", "TLSv1.2",  "TLSv1.3",       "PLAINTEXT",     "SSL",      "SASL_PLAINTEXT",
+        "SASL_SSL", "PLAIN",    "SCRAM-SHA-256", "SCRAM-SHA-512", "GSSAPI",   "OAUTHBEARER"};
 
     for (size_t i = 0; i < G_N_ELEMENTS(keywords); i++) {
         if (kafka_span_equals(data, value, keywords[i])) {
@@ -132,6 +135,22 @@ static bool is_keyword(const uint8_t *data, const struct kafka_span *value)
         }
     }
     return false;
+}
+
+static bool is_keyword_list(const uint8_t *data, const struct kafka_span *value)
+{
+    struct kafka_span word = {.offset = value->offset};
+
+    for (size_t at = value->offset; at < value->offset + value->length; at++) {
+        if (data[at] != ',') {
+            word.length++;
+        } else if (is_keyword(data, &word)) {
+            word = (struct kafka_span){.offset = at + 1};
+        } else {
+            return false;
+        }
+    }
+    return is_keyword(data, &word);
 }
 
 /* Any other value could be a credential under the wrong name, or a URL that contains one. */
@@ -142,7 +161,7 @@ static bool is_public_config(struct walk *walk, const struct kafka_leaf *leaf)
 
     return !kafka_is_secret(&walk->config, data, leaf, captured) && leaf->offset + leaf->length <= captured &&
            kafka_is_plain_config((const char *)data + walk->config.name.offset, walk->config.name.length) &&
-           (kafka_is_harmless_config_value(data, &leaf->value, captured) || is_keyword(data, &leaf->value));
+           (kafka_is_harmless_config_value(data, &leaf->value, captured) || is_keyword_list(data, &leaf->value));
 }
 
 /* A reason may quote an exception, and thus a record. The poll-interval finding needs only this phrase. */

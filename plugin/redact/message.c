@@ -39,9 +39,10 @@ static void redact_request(struct job *job, const struct kafka_cursor *bytes)
     bool has_body = kafka_find_request_body(bytes, &body);
     bool is_understood = has_body && kafka_redact_body(&job->copy, &body, &job->context);
     kafka_keep(&job->copy, bytes->offset, MAX(fixed_end, header.client_id.offset));
-    /* Unless the body confirms the client ID's length, the ID must have no control characters at all. */
-    if (header.client_id_status == KAFKA_OK &&
-        (is_understood || kafka_is_plausible_request(bytes) || kafka_has_request_shape(bytes))) {
+    /* Unless the body confirms the client ID, it needs a known message boundary and no control characters at all. */
+    bool is_plausible = job->message->connection->lost_frame == 0 &&
+                        (kafka_is_plausible_request(bytes) || kafka_has_request_shape(bytes));
+    if (header.client_id_status == KAFKA_OK && (is_understood || is_plausible)) {
         kafka_keep_text(&job->copy, &header.client_id);
     }
     if (header.version == 2 && header.client_id_status == KAFKA_OK) {

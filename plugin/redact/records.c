@@ -9,14 +9,21 @@
 
 #define CRC_SIZE 4
 
-/* What gets a serial number. A compressed entry has the first level that fits. */
-enum serial_level { SERIALS_ALL, SERIALS_KEYS, SERIALS_NONE, SERIAL_LEVELS };
+/* What the records keep. A compressed entry has the first level that fits. */
+enum level {
+    ALL_SERIALS,
+    KEY_SERIALS,
+    NO_SERIALS,
+    ZEROS, /* instead of filler, because they form runs with the adjacent fields, as the original's may have done */
+    NO_HEADER_NAMES,
+    LEVELS
+};
 
 struct job {
     struct kafka_redactor *redactor;
     struct kafka_copy *copy;
     const struct kafka_record_topic *topic;
-    enum serial_level level;
+    enum level level;
     bool is_inner; /* inside a legacy wrapper */
     /* Of the current entry. Both are false if its checksum cannot be verified. */
     bool is_valid;
@@ -85,7 +92,7 @@ static bool redact_internal(const struct job *job, const struct kafka_span *key,
            in_key != NULL;
 }
 
-static void write_serial(const struct job *job, const struct kafka_span *value, enum serial_level up_to)
+static void write_serial(const struct job *job, const struct kafka_span *value, enum level up_to)
 {
     if (job->level <= up_to) {
         kafka_write_serial(&job->redactor->serials, job->copy, value);
@@ -99,8 +106,8 @@ static void redact_contents(const struct job *job, const struct kafka_span *key,
     if ((attributes & KAFKA_ATTRIBUTE_CONTROL) != 0) {
         redact_control(job, key, value);
     } else if (job->topic == NULL || job->is_corrupt || !redact_internal(job, key, value)) {
-        write_serial(job, key, SERIALS_KEYS);
-        write_serial(job, value, SERIALS_ALL);
+        write_serial(job, key, KEY_SERIALS);
+        write_serial(job, value, ALL_SERIALS);
     }
 }
 
@@ -140,13 +147,13 @@ static void redact_record(const struct job *job, const struct kafka_record *reco
     redact_contents(job, &record->key, &record->value, records->batch->attributes);
     headers.offset = record->bounds[KAFKA_RECORD_HEADERS];
     for (int32_t i = 0; i < record->header_count && keep_length(job->copy, &headers, &span); i++) {
-        if (!job->is_corrupt) {
+        if (!job->is_corrupt && job->level < NO_HEADER_NAMES) {
             kafka_keep_text(job->copy, &span);
         }
         if (!keep_length(job->copy, &headers, &span)) {
             break;
         }
-        write_serial(job, &span, SERIALS_ALL);
+        write_serial(job, &span, ALL_SERIALS);
     }
 }
 
@@ -169,7 +176,7 @@ static void redact_set(struct job job, struct kafka_cursor cursor, bool is_align
 static void redact_decompressed(struct job job, const struct kafka_record_set_entry *entry,
                                 const struct kafka_buffer *plain, uint8_t *out)
 {
-    struct kafka_copy copy = {plain->data, memset(out, KAFKA_FILLER, plain->size), 0};
+    struct kafka_copy copy = {plain->data, memset(out, job.level < ZEROS ? KAFKA_FILLER : 0, plain->size), 0};
     struct kafka_record_iterator records;
 
     job.copy = &copy;
@@ -202,23 +209,23 @@ static bool redact_compressed(struct job job, const struct kafka_record_set_entr
     compression.input = redacted;
     compression.input_size = plain.size;
     compression.size = is_complete ? result.consumed : size;
-    for (job.level = is_readable ? SERIALS_ALL : SERIAL_LEVELS; job.level < SERIAL_LEVELS; job.level++) {
+    for (job.level = is_readable ? ALL_SERIALS : LEVELS; job.level < LEVELS; job.level++) {
         redact_decompressed(job, entry, &plain, redacted);
         if (kafka_compress_exactly(redactor->compressor, &compression)) {
             break;
         }
     }
-    if (job.level == SERIAL_LEVELS) {
+    if (job.level == LEVELS) {
         memset(compression.output, KAFKA_FILLER, size);
     }
     if (job.is_valid && (is_complete || is_too_large)) {
         redactor->compressed++;
-        redactor->without_serials += job.level > SERIALS_ALL && job.level < SERIAL_LEVELS;
-        redactor->unreadable += job.level == SERIAL_LEVELS;
+        redactor->without_serials += job.level > ALL_SERIALS && job.level < LEVELS;
+        redactor->unreadable += job.level == LEVELS;
     }
     g_free(redacted);
     kafka_buffer_free(&plain);
-    return job.level < SERIAL_LEVELS;
+    return job.level < LEVELS;
 }
 
 /* The original checksum would confirm a guessed value. If it cannot be verified, equal ones at least stay equal. */
@@ -231,11 +238,10 @@ static void write_crc(const struct job *job, const struct kafka_record_set_entry
         uint32_t crc = kafka_crc(type, job->copy->out + start, entry->offset + entry->size - start);
         kafka_store(job->copy->out + offset, job->is_valid ? crc : ~crc, CRC_SIZE);
     } else if (start <= entry->offset + entry->captured) {
-        write_serial(job, &(struct kafka_span){.offset = offset, .length = CRC_SIZE}, SERIALS_NONE);
+        write_serial(job, &(struct kafka_span){.offset = offset, .length = CRC_SIZE}, NO_SERIALS);
     }
 }
 
-/* This and the next return whether the contents confirm the entry's length. */
 static bool redact_batch(const struct job *job, const struct kafka_record_set_entry *entry)
 {
     const struct kafka_batch *batch = &entry->batch;
@@ -290,9 +296,10 @@ static bool has_plausible_header(const struct kafka_record_set_entry *entry, con
 
     return entry->captured >= KAFKA_BATCH_LEADER_EPOCH &&
            (kafka_load16(header) == 0 || kafka_load16(header) == UINT16_MAX) &&
-           kafka_look_like_numbers(header, MIN(size, entry->captured), &run);
+           kafka_looks_like_numbers(header, MIN(size, entry->captured), &run);
 }
 
+/* Returns whether the entry's contents confirm its length. */
 static bool redact_entry(const struct job *job, const struct kafka_record_set_entry *entry)
 {
     if (entry->kind == KAFKA_ENTRY_OTHER || entry->captured <= KAFKA_BATCH_MAGIC) {

@@ -6,9 +6,21 @@
 /* Limits the table to about 150 MB. */
 #define MAX_VALUES 4000000
 
-/* Without the filler. */
-static const char digits[] = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwyz";
-#define BASE (sizeof digits - 1)
+/* A number that is shorter than this needs all byte values. The digits are never the filler or 0. */
+#define MIN_TEXT_WIDTH 3
+static const char text_digits[] = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwyz";
+
+static unsigned base_of(size_t width)
+{
+    return width >= MIN_TEXT_WIDTH ? sizeof text_digits - 1 : UINT8_MAX - 1;
+}
+
+static uint8_t digit_of(uint64_t number, size_t width)
+{
+    unsigned digit = (unsigned)(number % base_of(width));
+
+    return (uint8_t)(width >= MIN_TEXT_WIDTH ? (unsigned)text_digits[digit] : digit + 1 + (digit + 1 >= KAFKA_FILLER));
+}
 
 static uint64_t random64(void)
 {
@@ -34,7 +46,7 @@ static uint64_t find_number(struct kafka_serials *serials, uint64_t hash, size_t
     uint64_t capacity = 1;
 
     for (size_t i = 0; i < width; i++) {
-        capacity *= BASE;
+        capacity *= base_of(width);
     }
     if (number != 0 || serials->counts[width] == capacity) {
         return number;
@@ -57,7 +69,8 @@ void kafka_write_serial(struct kafka_serials *serials, const struct kafka_copy *
     }
     uint64_t number =
         find_number(serials, kafka_fingerprint(serials->key, copy->data + value->offset, value->length), width);
-    for (uint64_t rest = serials->start + number; number != 0 && width > 0; rest /= BASE) {
-        copy->out[value->offset + --width] = (uint8_t)digits[rest % BASE];
+    uint64_t rest = serials->start + number;
+    for (size_t i = width; number != 0 && i > 0; i--, rest /= base_of(width)) {
+        copy->out[value->offset + i - 1] = digit_of(rest, width);
     }
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Replaces equal values with the same serial number, and different values with different ones. Values are recognized by
- * a hash with a random key. Neither is ever written, so a guessed value cannot be confirmed. Unlike hashes, serial
+ * a hash with a random key. Neither is ever written, so a number cannot be computed from a guess. Unlike hashes, serial
  * numbers do not collide when they are short, and they compress well enough to fit into the original batch.
  */
 #ifndef KAFKA_REDACT_SERIALS_H
@@ -30,7 +30,7 @@ void kafka_write_serial(struct kafka_serials *serials, const struct kafka_copy *
 /* Returns whether a value in a redacted capture lacks a serial number, so that it cannot be compared with others. */
 static inline bool kafka_lacks_serial(const uint8_t *data, const struct kafka_span *value)
 {
-    return value->length > 0 && data[value->offset] == KAFKA_FILLER;
+    return value->length > 0 && (data[value->offset] == KAFKA_FILLER || data[value->offset] == 0);
 }
 
 #endif

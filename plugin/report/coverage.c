@@ -7,6 +7,7 @@
 
 #include "host/preferences.h"
 #include "host/tcp_hook.h"
+#include "report/names.h"
 
 /* A warning reads "[at least] <count> <unit>[s] [to port <port>] was|were <text>". */
 static const struct wording {
@@ -112,9 +113,13 @@ static char *describe(const struct kafka_coverage *coverage, enum kafka_omitted_
     if (wording->form == WITH_PORT) {
         g_string_append_printf(line, " to port %u%s", omitted->port, omitted->has_other_ports ? " and others" : "");
     }
-    g_string_append_printf(line, " %s %s", omitted->count == 1 ? "was" : "were",
-                           wording->text_with_key_log != NULL && has_key_log() ? wording->text_with_key_log
-                                                                               : wording->text);
+    const char *text = wording->text_with_key_log != NULL && has_key_log() ? wording->text_with_key_log : wording->text;
+    const struct kafka_history *history = kafka_report_history();
+    if (wording->text_with_key_log != NULL && history != NULL && history->is_redacted) {
+        text = "not decrypted, and overwritten by the redaction; do not share the keys, but redact the original again "
+               "with --keylog";
+    }
+    g_string_append_printf(line, " %s %s", omitted->count == 1 ? "was" : "were", text);
     if (kind == KAFKA_OMITTED_REORDERED &&
         (coverage->omitted[KAFKA_OMITTED_LOST].count > 0 || coverage->omitted[KAFKA_OMITTED_TRUNCATED].count > 0)) {
         g_string_append(line, " and compare, because it drops everything after a missing or truncated segment");

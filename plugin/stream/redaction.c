@@ -21,11 +21,21 @@
 static struct kafka_redactor redactor;
 static bool is_active;
 
-static void write_item(uint32_t frame, uint32_t sequence, size_t kept, const void *data, size_t size)
-{
-    const uint32_t header[] = {g_htonl(frame), g_htonl(sequence), g_htonl((uint32_t)kept), g_htonl((uint32_t)size)};
+struct item {
+    uint32_t frame;
+    uint32_t sequence;
+    uint32_t size;
+    uint32_t request_sequence;
+    size_t kept;
+};
 
-    if (fwrite(header, sizeof header, 1, stdout) != 1 || fwrite(data, size, 1, stdout) != 1) {
+static void write_item(const struct item *item, const void *data, size_t size)
+{
+    const uint32_t header[] = {g_htonl(item->frame),          g_htonl(item->sequence),
+                               g_htonl(item->size),           g_htonl(item->request_sequence),
+                               g_htonl((uint32_t)item->kept), g_htonl((uint32_t)size)};
+
+    if (fwrite(header, sizeof header, 1, stdout) != 1 || fwrite(data, 1, size, stdout) != size) {
         exit(EXIT_FAILURE); /* the reader is gone */
     }
 }
@@ -47,10 +57,12 @@ void kafka_redaction_write(const struct kafka_call *call, size_t offset, tvbuff_
         .to_broker = call->to_broker,
     };
     uint8_t *out = wmem_alloc(call->pinfo->pool, captured);
-    size_t kept = kafka_redact_message(&redactor, &message, out);
-    if (kept > 0) {
-        write_item(call->pinfo->num, kafka_sequence_at(call, offset), kept, out, captured);
-    }
+    uint32_t sequence = kafka_sequence_at(call, offset);
+    bool is_paired = pdu->kind == KAFKA_PDU_RESPONSE && pdu->exchange != NULL;
+    const struct item item = {call->pinfo->num, sequence, pdu->size,
+                              is_paired ? pdu->exchange->request_sequence : sequence,
+                              kafka_redact_message(&redactor, &message, out)};
+    write_item(&item, out, captured);
 }
 
 void kafka_redaction_write_start(const struct kafka_call *call, size_t offset, bool has_valid_length)
@@ -66,7 +78,8 @@ void kafka_redaction_write_start(const struct kafka_call *call, size_t offset, b
         return;
     }
     struct kafka_cursor bytes = kafka_pdu_at(call, offset, (int32_t)length);
-    struct kafka_pdu pdu = {.kind = call->to_broker ? KAFKA_PDU_REQUEST : KAFKA_PDU_RESPONSE};
+    struct kafka_pdu pdu = {.kind = call->to_broker ? KAFKA_PDU_REQUEST : KAFKA_PDU_RESPONSE,
+                            .size = KAFKA_LENGTH_SIZE + length};
     int32_t correlation_id;
     if (!has_valid_length || call->connection->sasl_tokens) {
         pdu.kind = KAFKA_PDU_SKIP;
@@ -85,7 +98,7 @@ static void on_draw(void *data _U_)
                                  FORMAT_VERSION, redactor.compressed, redactor.without_serials, redactor.unreadable,
                                  redactor.serials.restarts);
 
-    write_item(0, 0, 0, text, strlen(text));
+    write_item(&(struct item){0}, text, strlen(text));
     g_free(text);
 }
 

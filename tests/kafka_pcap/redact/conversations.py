@@ -131,7 +131,7 @@ def fetch(topic: str, records: bytes) -> Messages:
     ]
 
 
-def internal_topics(markers: Markers, damage: Callable[[bytes], bytes] = bytes) -> Iterator[Messages]:
+def internal_topics(markers: Markers, change: Callable[[bytes], bytes] = bytes) -> Iterator[Messages]:
     """Yields every version of every internal record, and application records that were written to internal topics."""
     (path,) = expected.CORPUS.glob("records-*.jsonl.gz")
     records = expected.read_records(path)
@@ -141,7 +141,7 @@ def internal_topics(markers: Markers, damage: Callable[[bytes], bytes] = bytes) 
             for part in (record.key, record.value)
         )
         headers = [(b"name", markers.either("internal header"))]
-        planted = [Record(0, key or markers.either("unused key"), damage(value), headers)]
+        planted = [Record(0, key or markers.either("unused key"), change(value), headers)]
         codec = markers.random.choice((0, *COMPRESSORS))
         yield fetch(record.topic, bytes(compressed_batch(planted, codec) if codec else Batch(planted)))
     for topic in sorted({record.topic for record in records}):
@@ -300,8 +300,8 @@ def mutated(random: Random, talks: Iterable[Messages]) -> Iterator[Messages]:
 
 def mutated_records(markers: Markers) -> Iterator[Messages]:
     """Yields records that were mutated before compression, in batches with correct checksums."""
-    damage = functools.partial(mutate, markers.random)
-    yield from internal_topics(markers, damage)
+    change = functools.partial(mutate, markers.random)
+    yield from internal_topics(markers, change)
     for codec in [0, *COMPRESSORS] * 60:
-        data = damage(record_set(markers, 2, 0)[BATCH_HEADER:])
+        data = change(record_set(markers, 2, 0)[BATCH_HEADER:])
         yield fetch("topic", bytes(Batch(payload=COMPRESSORS.get(codec, bytes)(data), attributes=codec, count=2)))

@@ -22,7 +22,7 @@ from tests.common.messages import produce_request, produce_response
 from tests.common.pcap_reader import frames
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import GZIP, Batch, Record, compressed_batch, encode_records
-from tests.common.tables import run_table, table
+from tests.common.tables import run_table, table, to_hex
 from tests.common.tls import Tls
 from tests.common.tshark import REPO, Tshark, scratch_dir
 from tests.kafka_pcap.redact.running import COMMAND, redact, run
@@ -80,13 +80,25 @@ def test_equal_values_stay_equal_within_one_capture_only() -> None:
     assert again[0]["payload"] != values[0]
 
 
-def test_records_without_room_for_serial_numbers_are_not_compared() -> None:
+def test_records_without_space_for_serial_numbers_are_not_compared() -> None:
     records = [Record(0, None, b"x" * 500)]
     tight = compressed_batch(records, GZIP, zlib.compress(encode_records(records), 9, 31))
     output, messages = redact(produce(tight))
-    assert "1 compressed batch without room" in messages
+    assert "1 of 1 compressed batch had no space" in messages
     assert [row["payload"] for row in table(output, "records")] == ["x" * 500]
     assert "1 record could not be compared" in run_table(output, "findings", output_format="text").text
+
+
+@pytest.mark.parametrize("size", [1000, 500_000])
+def test_a_batch_of_zeros_stays_valid(size: int) -> None:
+    records = [Record(0, None, bytes(size))]
+    output, _ = redact(produce(compressed_batch(records, GZIP, zlib.compress(encode_records(records), 9, 31))))
+    assert [row["problem"] for row in table(output, "batches")] == [None]
+
+
+def test_short_values_stay_distinct() -> None:
+    output, _ = redact(produce(Batch([Record(i, None, bytes([i])) for i in range(250)])))
+    assert len({to_hex(row, "payload") for row in table(output, "records")}) == 250
 
 
 def test_a_corrupt_batch_stays_corrupt() -> None:
@@ -132,17 +144,19 @@ def test_tls_1_2_ciphers(cipher: str) -> None:
     output, messages = redact(path, "--keylog", key_log)
     is_aead = cipher != "AES128-SHA256"
     assert len(table(output, "records", check_stderr=False)) == (len(RECORDS) if is_aead else 0)
-    assert ("1 TLS connection encrypted again" if is_aead else "1 TLS connection overwritten") in messages
+    assert ("TLS was encrypted again" if is_aead else "warning: 1 connection to port 9092: TLS was not") in messages
+    if not is_aead:
+        assert "do not share the keys" in run_table(output, "findings", check_stderr=False).stderr
     new_keys = key_log.with_name("new")
     new_keys.write_bytes(b"".join(re.findall(rb"CLIENT_RANDOM \w+ \w+\n", output.read_bytes())))
     assert table(path, "records", ["-o", f"tls.keylog_file:{new_keys}"], check_stderr=False) == []
 
 
-def test_a_file_that_is_cut_short_is_redacted_with_a_warning() -> None:
+def test_a_file_that_is_truncated_is_redacted_with_a_warning() -> None:
     path = scratch_dir() / "short.pcapng"
     path.write_bytes(SAMPLE.read_bytes()[:10000])
     output, messages = redact(path)
-    assert f"is cut short after frame {len(list(frames(output)))}," in messages
+    assert f"is truncated after frame {len(list(frames(output)))}," in messages
     assert "neither file has any findings" in messages
 
 

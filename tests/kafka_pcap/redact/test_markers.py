@@ -63,7 +63,7 @@ def late_start(random: Random, segments: Iterable[Segment]) -> Iterator[Segment]
         yield replace(segment, offset=segment.offset + skipped, data=segment.data[skipped:])
 
 
-DAMAGE = {
+IMPAIRMENTS = {
     "lossy": replace(PLAIN, size=fixed(150), transforms=(lossy,), limitation=INCOMPLETE),
     "late start": replace(PLAIN, syn=False, transforms=(late_start,), limitation=INCOMPLETE),
     "truncated": replace(PLAIN, encapsulation=Encapsulation(snaplen=230), limitation=INCOMPLETE),
@@ -81,14 +81,14 @@ class Planted:
         self.decodable: dict[str, slice] = {}  # the frames that must keep their messages and records
 
     def add(
-        self, talks: Iterable[Messages], scenario: Scenario = PLAIN, damage: Callable[[bytes], bytes] = bytes
+        self, talks: Iterable[Messages], scenario: Scenario = PLAIN, change: Callable[[bytes], bytes] = bytes
     ) -> None:
-        """Sends each conversation over a connection of its own. `damage` changes each frame."""
+        """Sends each conversation over a connection of its own. `change` is applied to each frame."""
         writes = [replay.Write(0, i, side == CLIENT, data) for i, talk in enumerate(talks) for side, data in talk]
         endpoints = [((1, 40000 + i), (2, scenarios.KAFKA_PORT)) for i in range(writes[-1].connection + 1)]
-        self.replay(SimpleNamespace(writes=writes, endpoints=endpoints), scenario, damage)
+        self.replay(SimpleNamespace(writes=writes, endpoints=endpoints), scenario, change)
 
-    def replay(self, traffic: replay.Traffic, scenario: Scenario, damage: Callable[[bytes], bytes] = bytes) -> None:
+    def replay(self, traffic: replay.Traffic, scenario: Scenario, change: Callable[[bytes], bytes] = bytes) -> None:
         self.networks += 1
         random, first, link = self.markers.random, self.file.packet_count, scenario.encapsulation
         writes = replay.tcp_writes(traffic, scenario, random, self.key_log)
@@ -102,7 +102,7 @@ class Planted:
         for segment in segments:
             ends = scenario.endpoints(segment.connection, traffic.endpoints[segment.connection])
             for frame in link.frames(segment, ends, self.networks, self.file.packet_count):
-                self.add_frame(damage(frame), link)
+                self.add_frame(change(frame), link)
         if not scenario.limitation and not scenario.options:
             self.decodable[self.markers.scope] = slice(first, self.file.packet_count)
 
@@ -170,7 +170,7 @@ def test_every_message(planted: Planted) -> None:
 
 
 def test_incomplete_messages(planted: Planted) -> None:
-    for name, scenario in DAMAGE.items():
+    for name, scenario in IMPAIRMENTS.items():
         for kind in ALL_KINDS:
             planted.markers.scope = f"{name}, {kind.__name__}"
             planted.add(kind(planted.markers), scenario)
@@ -194,14 +194,14 @@ def test_mutated_messages(planted: Planted, seed: int) -> None:
 def test_mutated_packet_headers(planted: Planted) -> None:
     random = Random(0)
 
-    def damage(frame: bytes) -> bytes:
+    def change(frame: bytes) -> bytes:
         position = random.randrange(12, 400)
         return frame[:position] + random.randbytes(1) + frame[position + 1 :] if position < len(frame) else frame
 
     for link in packets.LINKS:
         planted.markers.scope = link
         scenario = replace(MALFORMED, size=fixed(100), encapsulation=Encapsulation(link))
-        planted.add([talk for _ in range(4) for talk in everyday(planted.markers)], scenario, damage)
+        planted.add([talk for _ in range(4) for talk in everyday(planted.markers)], scenario, change)
     planted.check(visible=0.7)
 
 
@@ -235,7 +235,7 @@ def test_tls(planted: Planted, keys: str) -> None:
             planted.markers.scope = name
             planted.add(everyday(planted.markers), scenario)
     for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
-        for name, scenario in DAMAGE.items():
+        for name, scenario in IMPAIRMENTS.items():
             planted.markers.scope = f"{version.name}, {name}"
             planted.add(everyday(planted.markers), replace(scenario, tls={"version": version, "record": fixed(400)}))
     planted.check(visible=0.5, keys=keys)
@@ -243,7 +243,7 @@ def test_tls(planted: Planted, keys: str) -> None:
 
 def test_bytes_outside_tcp_payloads(planted: Planted) -> None:
     new, file = planted.markers.either, planted.file
-    planted.add(everyday(planted.markers), damage=lambda frame: frame + new("Ethernet trailer"))
+    planted.add(everyday(planted.markers), change=lambda frame: frame + new("Ethernet trailer"))
     for label, options in (("unknown TCP option", b"\1\1\xfd\x1a"), ("TCP option padding", bytes(4))):
         planted.markers.scope = label
         planted.add(everyday(planted.markers), Scenario(encapsulation=Encapsulation(options=options + new(label))))
@@ -283,7 +283,7 @@ def test_real_traffic(planted: Planted) -> None:
         contents = map(bytes.fromhex if field in REAL_BYTES else str.encode, values[field] - {"<MISSING>"})
         assert [planted.markers.add(field, value[:200]) for value in contents if len(set(value[:200])) >= 8]
     planted.markers.exempt(name for field in NAMES for name in values[field])
-    for name, scenario in (DAMAGE | {"TLS": replace(PLAIN, tls={"version": ssl.TLSVersion.TLSv1_3})}).items():
+    for name, scenario in (IMPAIRMENTS | {"TLS": replace(PLAIN, tls={"version": ssl.TLSVersion.TLSv1_3})}).items():
         planted.markers.scope = name
         planted.replay(traffic, scenario)
     planted.check()

@@ -7,7 +7,16 @@ from pathlib import Path
 from typing import BinaryIO
 
 from kafka_pcap import captures
-from kafka_pcap.captures import INTERFACE, OLD_PACKET, PACKET, SECRETS, SECTION, SIMPLE_PACKET, TIME_RESOLUTION
+from kafka_pcap.captures import (
+    INTERFACE,
+    OLD_PACKET,
+    PACKET,
+    PACKET_COST,
+    SECRETS,
+    SECTION,
+    SIMPLE_PACKET,
+    TIME_RESOLUTION,
+)
 from kafka_pcap.console import Error
 from kafka_pcap.record.packets import TLS_KEY_LOG
 from kafka_pcap.redact.headers import FILLER, LINK_TYPES, TCP_CHECKSUM, Headers, checksum
@@ -17,6 +26,7 @@ COMMENT, DESCRIPTION, FCS_LENGTH, TIME_OFFSET = 1, 3, 13, 14  # Option codes.
 MARK = b"Redacted by kafka-pcap"  # The plugin recognizes this description of an interface.
 NOTICE = MARK + b": record contents, credentials and everything that was not understood have been overwritten."
 PROGRESS_STEP = 4096  # Packets.
+PROGRESS_BYTES = 4 << 20
 PACKET_HEADER = struct.Struct("<IIIIIII")
 
 # The interface, the timestamp's high and low half, and the size on the wire.
@@ -38,10 +48,10 @@ class Capture:
 
     def __init__(self) -> None:
         self.connections = Connections()
-        self.key_log = b""  # The embedded TLS keys.
-        self.is_cut_short = False
+        self.key_log = bytearray()  # The embedded TLS keys.
+        self.is_truncated = False
         self.other_packets = 0  # Those without a TCP segment.
-        self.other_bytes = 0  # What was overwritten in those, and after TCP segments.
+        self.other_bytes = 0  # What was overwritten in those.
         self.removed_blocks = 0
         self._link_types: list[int] = []
         self._interfaces: list[bytes] = []  # Their blocks for the output.
@@ -73,7 +83,8 @@ class Capture:
         ]
         self._add_interface(link_type, snapshot_length, *options)
 
-    def _read_pcapng(self, file: BinaryIO) -> Iterator[tuple[Stamp, bytes]]:
+    def _read_pcapng(self, file: BinaryIO) -> Iterator[tuple[Stamp | None, bytes]]:
+        """Yields the packets, and the other blocks without a stamp."""
         first = 0  # The index of the section's first interface.
         for order, kind, block in captures.pcapng_blocks(file):
             if kind in (PACKET, OLD_PACKET):
@@ -93,14 +104,16 @@ class Capture:
                 self.removed_blocks += 1
                 if kind == SECRETS and struct.unpack_from(order + "I", block, 8)[0] == TLS_KEY_LOG:
                     self.key_log += block[16:-4].rstrip(b"\0") + b"\n"
+            if kind not in (PACKET, OLD_PACKET, SIMPLE_PACKET):
+                yield None, block
 
     def _add_packet(self, stamp: Stamp, frame: bytes) -> None:
         if stamp[0] >= len(self._link_types):
             raise ValueError("invalid packet header")
         headers = Headers(self._link_types[stamp[0]], frame, stamp[3])
         segment, payload = headers.segment, None
-        self.other_bytes += len(frame) - len(headers.clean)
         if segment is None:
+            self.other_bytes += len(frame) - len(headers.clean)
             self.other_packets += 1
         else:
             captured = len(segment.payload)
@@ -108,27 +121,29 @@ class Capture:
             addresses = int.from_bytes(segment.source[:-2] + segment.destination[:-2]) % 0xFFFF
             total = addresses + 6 + tcp_size if captured == segment.size else None
             payload = (*self.connections.add(segment, len(self._packets)), captured, segment.header, total)
-            self.other_bytes -= captured
         self._packets.append((stamp, headers.clean, len(frame), payload))
 
-    def read(self, path: Path, on_progress: Callable[[int], None]) -> None:
-        """Reports the decompressed bytes read so far. Raises Error if the file is corrupt, but not if cut short."""
+    def read(self, path: Path, on_progress: Callable[[int, int], None]) -> None:
+        """Reports the decompressed bytes and the blocks so far. Raises Error if the file is corrupt, not truncated."""
         with captures.open_capture(path) as file:
             try:
                 magic = file.read(4)
                 if magic != captures.PCAPNG and magic not in captures.PCAP:
-                    raise Error(f"{path} is neither pcap nor pcapng; editcap converts other capture formats")
+                    raise Error(f"{path} is neither pcap nor pcapng; editcap converts other packet captures")
                 pcap = captures.PCAP.get(magic)
-                for stamp, frame in self._read_pcap(file, *pcap) if pcap else self._read_pcapng(file):
-                    self._add_packet(stamp, frame)
-                    if len(self._packets) % PROGRESS_STEP == 0:
-                        on_progress(file.tell())
-                on_progress(file.tell())
+                blocks = self._read_pcap(file, *pcap) if pcap else self._read_pcapng(file)
+                unreported = 0
+                for count, (stamp, frame) in enumerate(blocks, 1):
+                    if stamp is not None:
+                        self._add_packet(stamp, frame)
+                    if (unreported := unreported + len(frame) + PACKET_COST) > PROGRESS_BYTES:
+                        on_progress(file.tell(), count)
+                        unreported = 0
             except (EOFError, struct.error) as error:
                 # An invalid length looks the same, if it reaches past the end of the file.
-                self.is_cut_short = True
+                self.is_truncated = True
                 if not self._interfaces:
-                    raise Error(f"{path} is cut short before its first packet") from error
+                    raise Error(f"{path} is truncated before its first packet") from error
             except captures.READ_ERRORS as error:
                 raise Error(f"{path} is corrupt after frame {len(self)} ({error})") from error
         if self._link_types and not LINK_TYPES.keys() & self._link_types:

@@ -24,7 +24,8 @@ def _describe(row: dict) -> Iterator[str]:
 def examine(command: list[str], capture: Path) -> Iterator[Callable[[], Findings]]:
     """Starts tshark, and provides a function that waits for the findings. That raises Error if tshark has failed."""
     table = "kafka,findings,contents=no,format=json"
-    command = [*command, "-o", "kafka.detect_findings:auto", "-n", "-q", "-r", str(capture), "-z", table]
+    command = [*command, "-o", "kafka.detect_findings:auto", "-o", "kafka.use_builtin:FALSE"]
+    command += ["-n", "-q", "-r", str(capture), "-z", table]
     with tempfile.TemporaryFile() as output, tempfile.TemporaryFile() as errors:
 
         def wait() -> Findings:

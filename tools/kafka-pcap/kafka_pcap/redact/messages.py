@@ -12,17 +12,18 @@ import tempfile
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from operator import itemgetter
 from typing import BinaryIO
 
 from kafka_pcap import plugin
 from kafka_pcap.console import Error
+from kafka_pcap.redact.boundaries import Message, confirmed
 from kafka_pcap.redact.headers import ACK, SYN
 from kafka_pcap.redact.streams import Connection, Flow, Stream, distance
 
 FORMAT_VERSION = 1  # Of the plugin's output, which plugin/stream/redaction.h describes.
-ITEM_HEADER = struct.Struct("!IIII")
+ITEM_HEADER = struct.Struct("!IIIIII")
 RAW_IP_PCAP = struct.pack("<IHHiIII", 0xA1B2C3D4, 2, 4, 0, 0, 65535, 101)
 MAX_SEGMENT = 65000
 MAX_PORTS = 200
@@ -48,6 +49,8 @@ class Sender:
     stream: Stream  # Decrypted, if the flow is encrypted.
     peer: "Sender | None" = None
     next: int = 0  # The sequence number after its latest segment, or 0.
+    messages: dict[int, Message] = field(default_factory=dict)  # By offset.
+    paired: set[int] = field(default_factory=set)  # The sequence numbers of those with a matching request or response.
 
     def sequence(self, offset: int) -> int:
         return ((self.flow.origin or 0) + offset) % (1 << 32)
@@ -104,23 +107,20 @@ def _send(pipe: BinaryIO, packets: list[Packet]) -> None:
 
 
 def _receive(pipe: BinaryIO, packets: list[Packet], on_progress: Callable[[int], None]) -> dict[str, int] | None:
-    """Writes the messages to their streams. Returns the plugin's counters, or None if its output is incomplete."""
-    latest: dict[Stream, tuple[int, int, int]] = {}  # The offset, size and kept bytes of the last message.
+    """Adds the messages to their senders. Returns the plugin's counters, or None if its output is incomplete."""
     reported = 0
     while len(header := pipe.read(ITEM_HEADER.size)) == ITEM_HEADER.size:
-        frame, sequence, kept, size = ITEM_HEADER.unpack(header)
-        if frame > len(packets) or len(data := pipe.read(size)) < size:
+        frame, sequence, size, request, kept, captured = ITEM_HEADER.unpack(header)
+        if frame > len(packets) or len(data := pipe.read(captured)) < captured:
             break
         if frame == 0:
             return json.loads(data)
         _, sender, offset, _, _ = packets[frame - 1]
         offset += distance(sequence, sender.sequence(offset))
-        stream = sender.stream
-        if (previous := latest.get(stream)) and previous[0] == offset:  # That was the start of this message.
-            stream.decoded -= previous[1]
-            stream.kept -= previous[2]
-        latest[stream] = offset, size, kept
-        stream.write(offset, data, kept)
+        sender.messages[offset] = Message(offset, offset + size, sequence, kept, data)  # It replaces its own start.
+        if request != sequence:
+            sender.paired.add(sequence)
+            sender.peer.paired.add(request)
         if frame > reported + 1000:
             on_progress(frame - reported)
             reported = frame
@@ -153,4 +153,10 @@ def redact(
         raise Error(" ".join(["tshark failed:", *plugin.diagnostics(stderr)[:3]]) + f" (status {tshark.returncode})")
     if counters is None or counters["version"] != FORMAT_VERSION:
         raise Error(plugin.MISSING.format(tshark=command[0]))
+    counters["messages"] = 0
+    for sender in {packet[1] for packet in packets}:
+        for message in confirmed(sender.stream, sorted(sender.messages.values()), sender.paired):
+            sender.stream.write(message.offset, message.data, message.kept)
+            counters["messages"] += 1
+        sender.messages.clear()
     return counters

@@ -37,7 +37,7 @@ class Stream:
             return
         index = bisect_right(pieces, offset, key=_offset)
         position = max(offset, pieces[index - 1][1]) if index else offset
-        while position < end:
+        while position < offset + len(data):  # This bounds the work by the captured bytes.
             limit = min(pieces[index][0], end) if index < len(pieces) else end
             if position < limit:
                 pieces.insert(index, (position, limit, frame, data[position - offset : limit - offset]))
@@ -57,15 +57,16 @@ class Stream:
         index = bisect_right(self.pieces, offset, key=_offset)
         return self.pieces[index] if index < len(self.pieces) else None
 
-    def frame_at(self, offset: int) -> int:
-        return self.pieces[bisect_right(self.pieces, offset, key=_offset) - 1][2]
+    def piece_at(self, offset: int) -> Piece | None:
+        index = bisect_right(self.pieces, offset, key=_offset) - 1
+        return self.pieces[index] if index >= 0 and offset < self.pieces[index][1] else None
 
     @property
     def captured(self) -> int:
         return sum(len(piece[3]) for piece in self.pieces)
 
-    def begin_redaction(self) -> None:
-        """Creates the redacted copy, as filler. No more segments may be added."""
+    def _create_copy(self) -> None:
+        """Creates the redacted copy, as filler. No more segments may be added afterward."""
         for offset, _, _, data in self.pieces:
             if not self._runs or offset != self._starts[-1] + len(self._runs[-1]):
                 self._starts.append(offset)
@@ -83,6 +84,8 @@ class Stream:
 
     def write(self, offset: int, data: bytes, kept: int) -> None:
         """Puts redacted bytes into the copy. `kept` of them are from the original."""
+        if not self._runs:
+            self._create_copy()
         self.kept += kept
         self.decoded += len(data)
         for run, in_run, in_data in self._overlaps(offset, len(data)):
@@ -107,16 +110,25 @@ class Flow:
     syn_frame: int | None = None
     is_client: bool = False  # It has sent a SYN without an ACK.
     proxy_size: int = 0  # Of a proxy's handshake at the start of the stream.
+    has_messages: bool = False  # Of plaintext Kafka.
+    is_tls: bool = False
 
 
 @dataclass(eq=False)
 class Connection:
     flows: tuple[Flow, Flow]  # The first one sent the first packet.
 
+    @property
+    def server_port(self) -> int:
+        """The lower port, unless the handshake was captured."""
+        targets = [flow.destination for flow in self.flows if flow.is_client] or [f.destination for f in self.flows]
+        return min(int.from_bytes(target[-2:]) for target in targets)
+
 
 class Connections:
     def __init__(self) -> None:
         self.all: list[Connection] = []
+        self.reset_bytes = 0  # The payload of RST segments.
         self._latest: dict[tuple[bytes, bytes], Flow] = {}
 
     def _open(self, source: bytes, destination: bytes) -> Flow:
@@ -134,6 +146,7 @@ class Connections:
         if flow is None or (is_syn and flow.origin not in (None, sequence) and (flow.stream.pieces or not flags & ACK)):
             flow = self._open(source, destination)
         if flags & RST:  # Its sequence number can be anything, and its payload is not part of the stream.
+            self.reset_bytes += len(payload)
             return Stream(), 0
         if flow.origin is None or (is_syn and not flow.stream.pieces):
             flow.origin, flow.latest = sequence, 0

@@ -208,7 +208,7 @@ class Side:
         if kind == HANDSHAKE:
             self.handshake += plain[:size]
         elif kind == DATA and size:
-            frame = self.encrypted.frame_at(record.offset + HEADER_SIZE + len(record.body) - 1)
+            frame = self.encrypted.piece_at(record.offset + HEADER_SIZE + len(record.body) - 1)[2]
             self.plain.add(self.plain.pieces[-1][1] if self.plain.pieces else 0, size, frame, plain[:size])
 
     def decrypt(self, candidates: list[Keys]) -> None:
@@ -227,7 +227,6 @@ class Side:
                 if cipher is not None or skipped > MAX_SKIPPED:
                     break
         self.plain.start = 0
-        self.plain.begin_redaction()
 
     def encrypt(self, secrets: dict[bytes, bytes]) -> None:
         """Writes the redacted records. `secrets` maps the original ones in the key log to the new ones."""
@@ -310,6 +309,8 @@ class Sessions:
         for side, hello in zip(sides, hellos, strict=True):
             if hello:
                 side.decrypt(self._candidates(client, server, hello is client, recent))
+            elif side.encrypted.pieces and side.encrypted.original(side.encrypted.pieces[0][0], 1) != bytes([ALERT]):
+                side.is_complete = False
             if side.records and (keys := side.records[0].keys).randoms and keys.secret not in recent:
                 recent.appendleft(keys.secret)
         self.all[connection] = Session(client[6:38], sides)
