@@ -11,6 +11,7 @@ from typing import NamedTuple
 from kafka_pcap.redact.streams import Stream
 
 LENGTH_SIZE = 4  # An invalid length is reported as a message of this size.
+MAX_UNRECOGNIZED = 8  # The bytes that are kept of anything: a length and a correlation ID.
 
 
 class Message(NamedTuple):
@@ -30,6 +31,12 @@ def _chains(messages: list[Message]) -> Iterator[list[Message]]:
             start = index
 
 
+def _ends_write(stream: Stream, offset: int, largest: int) -> bool:
+    """Whether a segment ends here, other than because it has the maximum size."""
+    piece = stream.piece_at(offset - 1)
+    return piece is not None and piece[1] == offset and (offset - piece[0] < largest or not stream.piece_at(offset))
+
+
 def confirmed(stream: Stream, messages: list[Message], paired: set[int]) -> Iterator[Message]:
     """Yields the messages that are known to start at a real boundary.
 
@@ -38,19 +45,16 @@ def confirmed(stream: Stream, messages: list[Message], paired: set[int]) -> Iter
     largest = max((end - start for start, end, _, _ in stream.pieces), default=0)
     for chain in _chains(messages):
         first, *rest = chain
-        end = chain[-1].end
-        last = stream.piece_at(end - 1)
-        # A record's value is followed by more of its segment, which is not a message.
-        ends_well = end - chain[-1].offset > LENGTH_SIZE and (
-            (last is not None and last[1] == end) or bool(rest and not stream.original(end, 1))
+        last = chain[-1]
+        # A value is followed by the rest of its record, whereas a series of messages ends with a write or at a gap.
+        is_series = (
+            (last.end - last.offset > LENGTH_SIZE and _ends_write(stream, last.end, largest))
+            or (not stream.original(last.end, 1) and any(message.kept > MAX_UNRECOGNIZED for message in rest))
+            or any(message.sequence in paired for message in rest)
         )
-        is_series = ends_well or any(message.sequence in paired for message in rest)
-        # After a segment of the maximum size, the sender may have been anywhere in a message.
-        previous = stream.piece_at(first.offset - 1)
-        starts_well = previous is None or (previous[1] == first.offset and previous[1] - previous[0] < largest)
+        starts_write = stream.piece_at(first.offset - 1) is None or _ends_write(stream, first.offset, largest)
         # Each of these can happen by chance: a counter can equal a correlation ID, and a value can end its message.
-        evidence = is_series + starts_well + (first.sequence in paired)
-        if first.offset == stream.start or evidence >= 2:
+        if first.offset == stream.start or is_series + starts_write + (first.sequence in paired) >= 2:
             yield from chain
         elif is_series:
             yield from rest
