@@ -9,7 +9,7 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 FILLER = b"x"  # As in the plugin.
-FIN, SYN, RST, ACK = 0x01, 0x02, 0x04, 0x10
+SYN, RST, ACK = 0x02, 0x04, 0x10
 MAX_LAYERS = 24
 TCP_HEADER = struct.Struct("!4sI4xBB")
 TCP_CHECKSUM = 16
