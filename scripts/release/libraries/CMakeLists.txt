@@ -10,7 +10,7 @@ add_compile_options("$<$<COMPILE_LANGUAGE:C,CXX>:${c_options}>")
 include_directories("${CMAKE_BINARY_DIR}/include")
 
 set(dir "${SOURCES}/libzstd/lib")
-file(GLOB files "${dir}/common/*.c" "${dir}/decompress/*.c")
+file(GLOB files "${dir}/common/*.c" "${dir}/compress/*.c" "${dir}/decompress/*.c")
 add_library(zstd OBJECT ${files})
 target_compile_definitions(zstd PRIVATE ZSTD_DISABLE_ASM ZSTD_NO_TRACE ZSTDLIB_VISIBLE= ZSTDERRORLIB_VISIBLE=)
 file(COPY "${dir}/zstd.h" "${dir}/zstd_errors.h" DESTINATION include)
@@ -18,12 +18,17 @@ file(COPY "${dir}/zstd.h" "${dir}/zstd_errors.h" DESTINATION include)
 set(dir "${SOURCES}/lz4/lib")
 add_library(lz4 OBJECT "${dir}/lz4.c" "${dir}/lz4hc.c" "${dir}/lz4frame.c" "${dir}/xxhash.c")
 target_compile_definitions(lz4 PRIVATE LZ4LIB_VISIBILITY= LZ4FLIB_VISIBILITY=)
-file(COPY "${dir}/lz4frame.h" DESTINATION include)
+file(COPY "${dir}/lz4.h" "${dir}/lz4hc.h" "${dir}/lz4frame.h" DESTINATION include)
+
+# The plugin uses zlib only to compress. It decompresses gzip with ISA-L.
+set(dir "${SOURCES}/zlib")
+add_library(zlib OBJECT "${dir}/adler32.c" "${dir}/crc32.c" "${dir}/deflate.c" "${dir}/trees.c" "${dir}/zutil.c")
+file(COPY "${dir}/zlib.h" "${dir}/zconf.h" DESTINATION include)
 
 set(dir "${SOURCES}/snappy")
 string(COMPARE NOTEQUAL "${CMAKE_SYSTEM_NAME}" Windows HAVE_SYS_UIO_H_01)
 configure_file("${dir}/snappy-stubs-public.h.in" include/snappy-stubs-public.h)
-add_library(snappy OBJECT snappy_decoder.cc)
+add_library(snappy OBJECT snappy_standalone.cc)
 target_include_directories(snappy PRIVATE "${dir}")
 target_compile_options(
     snappy PRIVATE
@@ -75,7 +80,7 @@ endif()
 file(COPY "${dir}/include/crc.h" "${dir}/include/igzip_lib.h" DESTINATION include/isa-l)
 
 add_library(third_party STATIC)
-target_link_libraries(third_party PRIVATE zstd lz4 snappy jansson isal)
+target_link_libraries(third_party PRIVATE zstd lz4 zlib snappy jansson isal)
 if(WIN32)
     target_sources(third_party PRIVATE stack_guard.c)
 endif()
