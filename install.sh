@@ -106,7 +106,7 @@ check_dependencies() {
     for name in "${compiler%% *}" cmake ninja pkg-config python3 tshark; do
         command -v "$name" >/dev/null || programs+=" $name"
     done
-    for name in glib-2.0 libzstd liblz4 libisal jansson; do
+    for name in glib-2.0 libzstd liblz4 zlib libisal jansson; do
         pkg-config --exists $name 2>/dev/null || libraries+=" $name"
     done
     has_header snappy-c.h || libraries+=" snappy"

@@ -5,19 +5,16 @@
 # Missing test dependencies must not prevent building the plugin.
 if(NOT KAFKA_FUZZ)
     pkg_check_modules(CMOCKA IMPORTED_TARGET cmocka)
-    # The tests compress with zlib, independently of the library that the plugin decompresses with.
-    pkg_check_modules(ZLIB IMPORTED_TARGET zlib)
-    if(CMOCKA_FOUND AND ZLIB_FOUND)
+    if(CMOCKA_FOUND)
         file(GLOB KAFKA_UNIT_TESTS CONFIGURE_DEPENDS unit/*/test_*.c)
     else()
-        message(STATUS "No unit tests: they need cmocka and zlib (on Debian and Ubuntu: libcmocka-dev zlib1g-dev)")
+        message(STATUS "No unit tests: they need cmocka (on Debian and Ubuntu: libcmocka-dev)")
     endif()
     foreach(source IN LISTS KAFKA_UNIT_TESTS)
         get_filename_component(name "${source}" NAME_WE)
         add_executable(${name} "${source}")
         target_include_directories(${name} PRIVATE unit)
-        target_link_libraries(
-            ${name} PRIVATE kafka_history kafka_wire kafka_compiler PkgConfig::CMOCKA PkgConfig::ZLIB)
+        target_link_libraries(${name} PRIVATE kafka_history kafka_wire kafka_compiler PkgConfig::CMOCKA)
         add_test(NAME ${name} COMMAND ${name})
         set_tests_properties(${name} PROPERTIES LABELS unit TIMEOUT 120)
     endforeach()
