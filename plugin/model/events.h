@@ -58,9 +58,8 @@ struct kafka_event {
             int64_t previous; /* the group's last known offset, or -1 */
         } offset;
         struct {
-            int64_t accepted; /* offsets, like the other two */
-            int64_t released;
-            int64_t rejected;
+            int64_t released; /* offsets */
+            int64_t rejected; /* offsets */
         } acknowledgment;
         const struct kafka_member_event *request;
         int16_t error;

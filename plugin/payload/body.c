@@ -125,7 +125,6 @@ bool kafka_payload_decode(const struct kafka_payload_input *input, struct kafka_
     if (!payload->is_decodable) {
         kafka_payload_fail(payload, status == KAFKA_VALUE_LIMIT ? KAFKA_PAYLOAD_LIMIT : KAFKA_PAYLOAD_MISMATCH,
                            wmem_strdup(input->scope, walk.error));
-        payload->error_offset = walk.error_offset;
     }
     return payload->is_decodable;
 }

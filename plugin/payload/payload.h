@@ -69,7 +69,6 @@ struct kafka_payload {
     uint64_t value_count;    /* in the body of an Avro container */
     enum kafka_payload_problem problem;
     const char *error;                             /* describes the problem; NULL if there is none */
-    size_t error_offset;                           /* MISMATCH: in the body */
     const struct kafka_payload_baseline *baseline; /* of the topic; lives as long as the history; may be NULL */
     enum kafka_payload_shape shape;
     const void *type; /* what the decoder needs of the schema, or NULL */

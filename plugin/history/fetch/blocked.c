@@ -29,7 +29,6 @@ static struct kafka_block *begin_block(const struct kafka_decoded *message, cons
 
     *block = (struct kafka_block){
         .partition = partition,
-        .connection = message->connection,
         .exchange = message->exchange,
         .first = message->info.at,
     };

@@ -18,13 +18,12 @@ struct kafka_read_progress {
 /* The period in which one connection waited at one last stable offset. All are listed in kafka_history.blocks. */
 struct kafka_block {
     const struct kafka_partition *partition; /* the topic as fetched, by name or by ID */
-    const struct kafka_connection *connection;
-    const struct kafka_exchange *exchange; /* the first blocked Fetch, which identifies the client */
-    struct kafka_read_progress progress;   /* in the latest response that listed the partition as blocked */
-    struct kafka_frame_time first;         /* first response that showed the block */
-    struct kafka_frame_time last;          /* latest response that confirmed it */
-    uint32_t end_frame;                    /* response that showed its end, or 0; the consumer may also have left */
-    bool is_queued;                        /* private to blocked.c */
+    const struct kafka_exchange *exchange;   /* the first blocked Fetch, which identifies the client */
+    struct kafka_read_progress progress;     /* in the latest response that listed the partition as blocked */
+    struct kafka_frame_time first;           /* first response that showed the block */
+    struct kafka_frame_time last;            /* latest response that confirmed it */
+    uint32_t end_frame;                      /* response that showed its end, or 0; the consumer may also have left */
+    bool is_queued;                          /* private to blocked.c */
 };
 
 /* Value of kafka_blocked_fetch.offset in a response that lists no partitions because nothing changed. */

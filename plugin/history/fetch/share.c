@@ -72,9 +72,9 @@ static void apply(const struct kafka_decoded *response, const struct acknowledgm
         progress->committed =
             (struct kafka_mark){MAX(progress->committed.offset, sum->accepted_end), response->info.at};
     }
-    kafka_decoded_publish(response, (struct kafka_event){KAFKA_EVENT_SHARE_ACKNOWLEDGED, .partition = sum->partition,
-                                                         .acknowledgment = {sum->counts[ACCEPT], sum->counts[RELEASE],
-                                                                            sum->counts[REJECT]}});
+    kafka_decoded_publish(response,
+                          (struct kafka_event){KAFKA_EVENT_SHARE_ACKNOWLEDGED, .partition = sum->partition,
+                                               .acknowledgment = {sum->counts[RELEASE], sum->counts[REJECT]}});
 }
 
 static void track_acquired(const struct kafka_decoded *response, const struct kafka_item *item)
