@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 ETHERNET = 1
-FIN, SYN, RST, ACK = 1, 2, 4, 16
+SYN, ACK = 2, 16
 
 
 @dataclass(frozen=True, slots=True)

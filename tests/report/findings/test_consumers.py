@@ -13,7 +13,6 @@ from tests.common.tables import pick, table
 from tests.common.tshark import Tshark, scratch_dir
 
 OFFSET_COMMIT, OFFSET_FETCH, JOIN_GROUP, HEARTBEAT, LEAVE_GROUP = 8, 9, 11, 12, 13
-UNKNOWN_MEMBER, REBALANCE = 25, 27
 
 EXPECTED = [
     ("poll-interval-java", "poll-interval", "pdf", "certain", "left 8 times"),

@@ -6,7 +6,7 @@ from tests.common.records import CONTROL, TRANSACTIONAL, Batch, marker
 from tests.common.traffic import Client, Traffic
 from tests.report.findings.sides import absent, certain, expect, likely
 
-UNKNOWN_MEMBER, REBALANCE = 25, 27
+UNKNOWN_MEMBER = 25
 
 
 @expect(

@@ -27,7 +27,7 @@ from tests.common.tshark import Tshark, scratch_dir
 
 LOST, RESET, DUPLICATES = "acked-records-lost", "offset-reset", "retry-duplicates"
 KINDS = (LOST, RESET, DUPLICATES, "corrupt-batch", "poison-pill")
-NOT_LEADER, TIMED_OUT, TOO_LARGE = 6, 7, 10
+NOT_LEADER, TIMED_OUT = 6, 7
 TOPIC_ID = bytes(range(16))
 FRAMED = [b"\0\0\0\0\7\2" + bytes([i]) for i in range(3)]
 
