@@ -44,6 +44,7 @@ class Run:
     expected: bytes = b""  # must occur in the standard output, so that two empty results do not pass
     status: int = 0
     is_exact: bool = False  # the line endings of the standard output must match too
+    is_random: bool = False  # only the size of the standard output must match, and both sides must contain `expected`
 
 
 def all_outputs(name: str, path: Path, *options: str) -> Run:
@@ -126,6 +127,13 @@ def option_runs() -> Iterator[Run]:
         yield Run(f"options/{name}", path, ["-q", "--export-objects", f"kafka,{OUTPUT}"])
 
 
+def redaction_runs() -> Iterator[Run]:
+    """Yields the only runs in which the plugin compresses. Their binary output contains random serial numbers."""
+    for codec in ("gzip", "lz4", "snappy", "zstd"):
+        path, counters = capture(f"java-4.4-produce-fetch-{codec}").path, b'"without_serials": 0, "unreadable": 0'
+        yield Run(f"redaction/{codec}", path, ["-q", "-zkafka,redaction"], counters, is_exact=True, is_random=True)
+
+
 class Native:
     def run(self, args: list[str]) -> tuple[int, bytes, bytes]:
         """Runs tshark and returns its exit status, standard output and standard error."""
@@ -143,6 +151,8 @@ class Native:
         files = {path.name: path.read_bytes() for path in OUTPUT.iterdir()}
         shutil.rmtree(OUTPUT)
         stdout = stdout if run.is_exact else self.normalize(stdout)
+        if run.is_random and run.expected in stdout:
+            stdout = b"%d bytes with %s" % (len(stdout), run.expected)
         return {"status": b"%d" % status, "stdout": stdout, "stderr": self.normalize(stderr), **files}
 
 
@@ -199,7 +209,7 @@ def main() -> int:
     parser.add_argument("--only", default="", metavar="REGEX", help="select runs by name")
     args = parser.parse_args()
     WORK.mkdir()
-    runs = [*option_runs(), gzip_run(), *extreme_runs(), *capture_runs(), *log_runs()]
+    runs = [*option_runs(), gzip_run(), *redaction_runs(), *extreme_runs(), *capture_runs(), *log_runs()]
     runs = [run for run in runs if re.search(args.only, run.name)]
     if not runs:
         parser.error(f"no run matches {args.only}")
