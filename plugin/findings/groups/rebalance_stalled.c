@@ -20,7 +20,7 @@ struct state {
     struct kafka_lru *waits; /* those that have not ended, by group and connection */
 };
 
-struct wait {
+struct join_wait {
     const struct kafka_member_event *join;
     const struct kafka_exchange *latest; /* request */
     struct kafka_frame_time answered;    /* the latest response */
@@ -30,7 +30,7 @@ struct wait {
 };
 
 struct group {
-    struct wait longest; /* that has ended */
+    struct join_wait longest; /* that has ended */
     /* The member that was slowest to rejoin while it sent heartbeats: */
     const struct kafka_member *laggard;
     struct kafka_evidence delay;
@@ -41,11 +41,11 @@ static void *create(struct kafka_history *history)
     struct state *state = wmem_new(history->scope, struct state);
 
     *state = (struct state){kafka_lru_new(history, sizeof(struct group), KAFKA_LRU_LIMIT),
-                            kafka_lru_new_window(history, sizeof(struct wait), KAFKA_LRU_LIMIT)};
+                            kafka_lru_new_window(history, sizeof(struct join_wait), KAFKA_LRU_LIMIT)};
     return state;
 }
 
-static bool is_classic(const struct wait *wait)
+static bool is_classic(const struct join_wait *wait)
 {
     return wait->latest->api_key == KAFKA_API_JOIN_GROUP || wait->latest->api_key == KAFKA_API_SYNC_GROUP;
 }
@@ -61,7 +61,7 @@ static void track_laggard(struct group *group, const struct kafka_member *member
     }
 }
 
-static void track_response(const struct state *state, struct group *group, struct wait *wait,
+static void track_response(const struct state *state, struct group *group, struct join_wait *wait,
                            const struct kafka_decoded *message)
 {
     const struct kafka_member *member = message->sender->member;
@@ -101,7 +101,7 @@ static void on_message(void *context, const struct kafka_decoded *message)
         return;
     }
     struct group *group = kafka_lru_get(state->groups, &(struct kafka_key){.group = key.group});
-    struct wait *wait = kafka_lru_find(state->waits, &key);
+    struct join_wait *wait = kafka_lru_find(state->waits, &key);
     if (api_key == KAFKA_API_HEARTBEAT) {
         if (message->sender->member != NULL) {
             track_laggard(group, message->sender->member, &message->info.at);
@@ -111,7 +111,7 @@ static void on_message(void *context, const struct kafka_decoded *message)
     } else if (event != NULL && message->info.is_request &&
                (wait == NULL || !wait->is_superseded ||
                 kafka_time_between(&wait->answered.time, &message->info.at.time) > SLACK)) {
-        *(struct wait *)kafka_lru_get(state->waits, &key) = (struct wait){event, .latest = message->exchange};
+        *(struct join_wait *)kafka_lru_get(state->waits, &key) = (struct join_wait){event, .latest = message->exchange};
     } else if (wait != NULL && message->info.is_request) {
         wait->latest = message->exchange;
     } else if (wait != NULL) {
@@ -120,7 +120,7 @@ static void on_message(void *context, const struct kafka_decoded *message)
 }
 
 /* Returns how long a wait has lasted so far, or 0 if the response may be missing from the capture. */
-static int64_t find_age(const struct wait *wait)
+static int64_t find_age(const struct join_wait *wait)
 {
     const struct kafka_connection *connection = wait->join->connection;
     const struct kafka_close_info close_info = kafka_tcp_close_info(connection);
@@ -137,7 +137,7 @@ static int64_t find_age(const struct wait *wait)
 }
 
 struct search {
-    const struct wait *wait;
+    const struct join_wait *wait;
     const struct kafka_member *dead;
 };
 
@@ -159,7 +159,7 @@ static void match_dead_member(void *name G_GNUC_UNUSED, void *value, void *conte
     }
 }
 
-static void report_wait(struct kafka_finding_report *report, const struct group *group, const struct wait *wait)
+static void report_wait(struct kafka_finding_report *report, const struct group *group, const struct join_wait *wait)
 {
     const struct kafka_member_event *join = wait->join;
     const struct kafka_key subject = {.client = join->identity->client, .group = kafka_lru_key(group)->group};
@@ -225,11 +225,11 @@ static void report_laggard(struct kafka_finding_report *report, const struct gro
 static void report_findings(const void *context, struct kafka_finding_report *report)
 {
     const struct state *state = context;
-    struct kafka_lru *pending = kafka_lru_new_totals(report->scope, sizeof(struct wait));
+    struct kafka_lru *pending = kafka_lru_new_totals(report->scope, sizeof(struct join_wait));
     uint32_t unfinished = 0;
 
-    for (const struct wait *each = NULL; (each = kafka_lru_next(state->waits, each)) != NULL;) {
-        struct wait *longest = kafka_lru_get(pending, &(struct kafka_key){.group = kafka_lru_key(each)->group});
+    for (const struct join_wait *each = NULL; (each = kafka_lru_next(state->waits, each)) != NULL;) {
+        struct join_wait *longest = kafka_lru_get(pending, &(struct kafka_key){.group = kafka_lru_key(each)->group});
         int64_t age = find_age(each);
         if (age > longest->duration) {
             *longest = *each;
@@ -237,7 +237,7 @@ static void report_findings(const void *context, struct kafka_finding_report *re
         }
     }
     for (const struct group *each = NULL; (each = kafka_lru_next(state->groups, each)) != NULL;) {
-        const struct wait *wait = kafka_lru_get(pending, kafka_lru_key(each));
+        const struct join_wait *wait = kafka_lru_get(pending, kafka_lru_key(each));
         unfinished += wait->duration > 0 && wait->duration < MIN_WAIT && is_classic(wait);
         wait = wait->duration > each->longest.duration ? wait : &each->longest;
         report->checks[KAFKA_CHECK_GROUPS].examined += kafka_lru_key(each)->group->type != KAFKA_GROUP_UNKNOWN;

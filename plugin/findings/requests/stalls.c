@@ -59,7 +59,7 @@ struct state {
 };
 
 /* One request, up to its response or else as far as the capture shows it. */
-struct wait {
+struct request_wait {
     const struct kafka_connection *connection;
     const struct kafka_exchange *exchange;
     struct kafka_frame_time end;
@@ -130,7 +130,7 @@ static bool is_reportable(const struct stalls *stalls, enum cause cause)
            stalls->timed_out > 0 || (is_series(stalls) && (cause != LONG_POLL || stalls->has_writes));
 }
 
-static struct kafka_key make_key(const struct wait *wait, enum cause cause)
+static struct kafka_key make_key(const struct request_wait *wait, enum cause cause)
 {
     struct kafka_key key = {.api_key = (int16_t)cause};
 
@@ -142,7 +142,7 @@ static struct kafka_key make_key(const struct wait *wait, enum cause cause)
     return key;
 }
 
-static struct stalls *add_wait(struct kafka_lru *map, const struct kafka_key *key, const struct wait *wait)
+static struct stalls *add_wait(struct kafka_lru *map, const struct kafka_key *key, const struct request_wait *wait)
 {
     const struct kafka_exchange *exchange = wait->exchange;
     struct stalls *stalls = kafka_lru_get(map, key);
@@ -188,7 +188,7 @@ static bool needs_controller(int16_t key)
 }
 
 /* Returns the cause for a request that was at the head of the queue. */
-static struct kafka_key classify(const struct wait *wait)
+static struct kafka_key classify(const struct request_wait *wait)
 {
     const struct kafka_times times = kafka_times_get(wait->exchange);
     const struct kafka_tcp *tcp = wait->connection->tcp;
@@ -240,7 +240,7 @@ static void note_unexplained_wait(const struct kafka_decoded *response)
 }
 
 static void track_delay(const struct state *state, struct connection *connection, const struct kafka_decoded *response,
-                        const struct wait *wait)
+                        const struct request_wait *wait)
 {
     const struct kafka_times times = kafka_times_get(wait->exchange);
 
@@ -281,7 +281,7 @@ static void track_response(const struct state *state, const struct kafka_decoded
                          ? times.queued
                          : kafka_periods_overlap(&connection->allowed,
                                                  (struct kafka_period){exchange->request_time, response->last});
-    struct wait wait = {message->connection, exchange, message->info.at, elapsed - own - queued, false};
+    struct request_wait wait = {message->connection, exchange, message->info.at, elapsed - own - queued, false};
 
     if (wait.delay >= MIN_DELAY) {
         track_delay(state, connection, message, &wait);
@@ -302,8 +302,8 @@ static void track_held_write(const struct state *state, const struct kafka_decod
 {
     const struct kafka_connection *connection = request->connection;
     const struct kafka_last_response *previous = &connection->last_response;
-    const struct wait wait = {connection, request->exchange, request->info.at,
-                              kafka_time_between(&connection->fetch_time, &previous->first), false};
+    const struct request_wait wait = {connection, request->exchange, request->info.at,
+                                      kafka_time_between(&connection->fetch_time, &previous->first), false};
 
     if (previous->api_key == KAFKA_API_FETCH && previous->frame != 0 && wait.delay >= HARMFUL_DELAY &&
         request->sender->client->last_delivery.frame != previous->frame &&
@@ -366,7 +366,7 @@ struct timeouts {
     int64_t age;
 };
 
-static void add_timeout(struct kafka_lru *map, const struct wait *wait, int64_t age)
+static void add_timeout(struct kafka_lru *map, const struct request_wait *wait, int64_t age)
 {
     const struct kafka_exchange *exchange = wait->exchange;
     const struct kafka_client *client = exchange->identity->client;
@@ -398,7 +398,7 @@ static void add_rejected_response(struct kafka_lru *map, const struct kafka_conn
     if (exchange != NULL && exchange->identity != NULL && exchange->partial_response != NULL &&
         exchange->is_first_of_version && close.by_client && connection->tcp->client->syn.frame != 0 &&
         kafka_api_find(exchange->api_key) != NULL) {
-        add_timeout(map, &(struct wait){connection, exchange, .end = {close.frame, close.time}}, 0);
+        add_timeout(map, &(struct request_wait){connection, exchange, .end = {close.frame, close.time}}, 0);
     }
 }
 
@@ -418,7 +418,7 @@ static void add_unanswered(struct kafka_lru *stalls, struct kafka_lru *timeouts,
     const struct kafka_period period = {exchange->request_time, kafka_tcp_observed_until(tcp->client)};
     int64_t age = kafka_period_length(period);
     int64_t handling = age - kafka_periods_overlap(&connection->allowed, period);
-    const struct wait wait = {
+    const struct request_wait wait = {
         connection->connection,
         exchange,
         {close.frame != 0 ? close.frame : MAX(tcp->flows[0].last.frame, tcp->flows[1].last.frame), period.end},
