@@ -221,6 +221,7 @@ static bool redact_compressed(struct job job, const struct kafka_record_set_entr
     if (job.is_valid && (is_complete || is_too_large)) {
         redactor->compressed++;
         redactor->without_serials += job.level > ALL_SERIALS && job.level < LEVELS;
+        redactor->without_header_names += job.level == NO_HEADER_NAMES;
         redactor->unreadable += job.level == LEVELS;
     }
     g_free(redacted);

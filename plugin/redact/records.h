@@ -15,6 +15,7 @@ struct kafka_redactor {
     struct kafka_read_budget budget; /* of the current message */
     uint64_t compressed;             /* valid compressed entries */
     uint64_t without_serials;        /* those in which not all serial numbers fit */
+    uint64_t without_header_names;   /* those in which the names of headers did not fit either */
     uint64_t unreadable;             /* those that were too large or did not fit at all, and are now filler */
 };
 

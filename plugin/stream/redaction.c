@@ -59,7 +59,7 @@ void kafka_redaction_write(const struct kafka_call *call, size_t offset, tvbuff_
     uint8_t *out = wmem_alloc(call->pinfo->pool, captured);
     uint32_t sequence = kafka_sequence_at(call, offset);
     bool is_paired = pdu->kind == KAFKA_PDU_RESPONSE && pdu->exchange != NULL;
-    const struct item item = {call->pinfo->num, sequence, pdu->size,
+    const struct item item = {call->pinfo->num, sequence, tvb_reported_length(tvb),
                               is_paired ? pdu->exchange->request_sequence : sequence,
                               kafka_redact_message(&redactor, &message, out)};
     write_item(&item, out, captured);
@@ -78,8 +78,7 @@ void kafka_redaction_write_start(const struct kafka_call *call, size_t offset, b
         return;
     }
     struct kafka_cursor bytes = kafka_pdu_at(call, offset, (int32_t)length);
-    struct kafka_pdu pdu = {.kind = call->to_broker ? KAFKA_PDU_REQUEST : KAFKA_PDU_RESPONSE,
-                            .size = KAFKA_LENGTH_SIZE + length};
+    struct kafka_pdu pdu = {.kind = call->to_broker ? KAFKA_PDU_REQUEST : KAFKA_PDU_RESPONSE};
     int32_t correlation_id;
     if (!has_valid_length || call->connection->sasl_tokens) {
         pdu.kind = KAFKA_PDU_SKIP;
@@ -93,10 +92,11 @@ void kafka_redaction_write_start(const struct kafka_call *call, size_t offset, b
 
 static void on_draw(void *data _U_)
 {
-    char *text = g_strdup_printf("{\"version\": %d, \"compressed\": %" PRIu64 ", \"without_serials\": %" PRIu64
-                                 ", \"unreadable\": %" PRIu64 ", \"restarts\": %u}",
-                                 FORMAT_VERSION, redactor.compressed, redactor.without_serials, redactor.unreadable,
-                                 redactor.serials.restarts);
+    char *text =
+        g_strdup_printf("{\"version\": %d, \"compressed\": %" PRIu64 ", \"without_serials\": %" PRIu64
+                        ", \"without_header_names\": %" PRIu64 ", \"unreadable\": %" PRIu64 ", \"restarts\": %u}",
+                        FORMAT_VERSION, redactor.compressed, redactor.without_serials, redactor.without_header_names,
+                        redactor.unreadable, redactor.serials.restarts);
 
     write_item(&(struct item){0}, text, strlen(text));
     g_free(text);

@@ -4,7 +4,7 @@
  * is private to the two. It is a series of items, each with these big-endian 32-bit numbers and then the data:
  *
  *   - the frame that completed the message;
- *   - the sequence number of its first byte, and its size in the stream;
+ *   - the sequence number of its first byte, and its size according to its length;
  *   - the sequence number of its request if it is a matched response, and otherwise its own again;
  *   - the number of bytes kept, and the size of the data, which is less than the message's if that is truncated.
  *

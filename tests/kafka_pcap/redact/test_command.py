@@ -71,7 +71,7 @@ def test_the_built_in_dissector_reads_the_records() -> None:
 def test_equal_values_stay_equal_within_one_capture_only() -> None:
     path = produce(Batch(RECORDS), compressed_batch(RECORDS, GZIP, zlib.compress(encode_records(RECORDS), 0, 31)))
     rows, again = (table(redact(path)[0], "records") for _ in range(2))
-    keys, values = ([row[name] for row in rows] for name in ("key", "payload"))
+    keys, values = [to_hex(row, "key") for row in rows], [row["payload"] for row in rows]
     assert (keys[:4], values[:4]) == (keys[4:], values[4:])
     assert keys[0] == keys[2] != keys[1] and keys[3] is None
     assert values[0] == values[2] != values[1] and values[3] == ""

@@ -30,6 +30,7 @@ VALUES: list[Callable[[int], bytes]] = [
     lambda number: int64(number) + string(SECRET) + int64(5),
     lambda number: framed(int64(number) + string(SECRET) + int16(1) + int32(1000) + int32(0)),
     lambda number: metadata_request(number, [SECRET.decode()]),
+    lambda number: metadata_request(number, [SECRET.decode()]) * 2,
 ]
 SEGMENT_SIZE = 1448
 
@@ -64,6 +65,28 @@ def test_a_value_is_not_taken_for_a_message(tshark: Tshark, has_start: bool) -> 
     assert SECRET.decode() in original
     assert re.findall(rb"SECRET|1{8}", data) == []
     assert redacted.count("after") >= original.count("after") > 0
+
+
+def test_a_value_does_not_end_a_truncated_message(tshark: Tshark) -> None:
+    capture = Capture(snaplen=1000)
+    for port, value in enumerate(VALUES, 30000):
+        connection = Connection(capture, port)
+        for number in range(100, 105):
+            connection.request(
+                produce_request(number, bytes(Batch([Record(i, None, value(i)) for i in range(80)]))), 9000
+            )
+            connection.response(produce_response(number))
+    _, redacted, data = topics(tshark, capture)
+    assert "topic" in redacted
+    assert re.findall(rb"SECRET|1{8}", data) == []
+
+
+def test_an_unanswered_request_after_the_end_of_another_remains(tshark: Tshark) -> None:
+    connection = Connection(capture := Capture())
+    connection.request(produce_request(1, bytes(Batch([Record(0, None, SECRET * 50)])))[-700:])
+    connection.request(metadata_request(2, ["orders"]))
+    original, redacted, _ = topics(tshark, capture)
+    assert original == redacted == ["orders"]
 
 
 def socks(user: bytes, password: bytes) -> list[bytes]:

@@ -11,7 +11,7 @@ from typing import NamedTuple
 from kafka_pcap.redact.streams import Stream
 
 LENGTH_SIZE = 4  # An invalid length is reported as a message of this size.
-MAX_UNRECOGNIZED = 8  # The bytes that are kept of anything: a length and a correlation ID.
+MIN_FULL_SEGMENT = 1200  # Bytes. Nearly every path allows more.
 
 
 class Message(NamedTuple):
@@ -22,39 +22,32 @@ class Message(NamedTuple):
     data: bytes
 
 
-def _chains(messages: list[Message]) -> Iterator[list[Message]]:
-    """Yields each series in which a message starts where the previous one ends."""
-    start = 0
-    for index, message in enumerate(messages, 1):
-        if index == len(messages) or messages[index].offset != message.end:
-            yield messages[start:index]
-            start = index
-
-
-def _ends_write(stream: Stream, offset: int, largest: int) -> bool:
-    """Whether a segment ends here, other than because it has the maximum size."""
+def _ends_write(stream: Stream, offset: int, full_size: int) -> bool:
+    """Whether a segment ends here, other than because it is full."""
     piece = stream.piece_at(offset - 1)
-    return piece is not None and piece[1] == offset and (offset - piece[0] < largest or not stream.piece_at(offset))
+    return piece is not None and piece[1] == offset and (offset - piece[0] < full_size or not stream.piece_at(offset))
 
 
 def confirmed(stream: Stream, messages: list[Message], paired: set[int]) -> Iterator[Message]:
-    """Yields the messages that are known to start at a real boundary.
+    """Yields the messages that start the stream, follow a real one, or have two signs of being real.
 
+    One sign can be chance: a counter can equal a correlation ID, and a value can be the last field of its message.
     `messages` is sorted. `paired` has the sequence numbers of the requests and responses that match each other.
     """
-    largest = max((end - start for start, end, _, _ in stream.pieces), default=0)
-    for chain in _chains(messages):
-        first, *rest = chain
-        last = chain[-1]
-        # A value is followed by the rest of its record, whereas a series of messages ends with a write or at a gap.
-        is_series = (
-            (last.end - last.offset > LENGTH_SIZE and _ends_write(stream, last.end, largest))
-            or (not stream.original(last.end, 1) and any(message.kept > MAX_UNRECOGNIZED for message in rest))
-            or any(message.sequence in paired for message in rest)
-        )
-        starts_write = stream.piece_at(first.offset - 1) is None or _ends_write(stream, first.offset, largest)
-        # Each of these can happen by chance: a counter can equal a correlation ID, and a value can end its message.
-        if first.offset == stream.start or is_series + starts_write + (first.sequence in paired) >= 2:
-            yield from chain
-        elif is_series:
-            yield from rest
+    full_size = max([MIN_FULL_SEGMENT, *(end - start for start, end, _, _ in stream.pieces)])
+    good_ends = set()  # From these offsets, a series of messages leads to the end of a write or to a paired one.
+    for offset, end, sequence, _, _ in reversed(messages):
+        if end - offset > LENGTH_SIZE and _ends_write(stream, end, full_size):
+            good_ends.add(end)
+        if end in good_ends or sequence in paired:
+            good_ends.add(offset)
+    expected = stream.start
+    for message in messages:
+        if message.offset != expected:
+            if expected is not None and message.offset < expected:
+                continue
+            starts_write = stream.piece_at(message.offset - 1) is None or _ends_write(stream, message.offset, full_size)
+            if starts_write + (message.end in good_ends) + (message.sequence in paired) < 2:
+                continue
+        expected = message.end
+        yield message

@@ -27,6 +27,7 @@ ITEM_HEADER = struct.Struct("!IIIIII")
 RAW_IP_PCAP = struct.pack("<IHHiIII", 0xA1B2C3D4, 2, 4, 0, 0, 65535, 101)
 MAX_SEGMENT = 65000
 MAX_PORTS = 200
+MAX_RESPONSE_HEADER = 9  # What the plugin keeps of a response that it does not understand.
 # A batch that exceeds this limit becomes unreadable, so it is as high as that for a packet. The user can override it.
 BATCH_LIMIT = f"kafka.max_decompressed_batch:{256 << 20}"
 # These override the user's settings.
@@ -118,7 +119,7 @@ def _receive(pipe: BinaryIO, packets: list[Packet], on_progress: Callable[[int],
         _, sender, offset, _, _ = packets[frame - 1]
         offset += distance(sequence, sender.sequence(offset))
         sender.messages[offset] = Message(offset, offset + size, sequence, kept, data)  # It replaces its own start.
-        if request != sequence:
+        if request != sequence and kept > MAX_RESPONSE_HEADER:  # The body fits the API of the request.
             sender.paired.add(sequence)
             sender.peer.paired.add(request)
         if frame > reported + 1000:
@@ -153,10 +154,12 @@ def redact(
         raise Error(" ".join(["tshark failed:", *plugin.diagnostics(stderr)[:3]]) + f" (status {tshark.returncode})")
     if counters is None or counters["version"] != FORMAT_VERSION:
         raise Error(plugin.MISSING.format(tshark=command[0]))
-    counters["messages"] = 0
+    counters["messages"] = counters["unconfirmed"] = 0
     for sender in {packet[1] for packet in packets}:
-        for message in confirmed(sender.stream, sorted(sender.messages.values()), sender.paired):
+        real = list(confirmed(sender.stream, sorted(sender.messages.values()), sender.paired))
+        for message in real:
             sender.stream.write(message.offset, message.data, message.kept)
-            counters["messages"] += 1
+        counters["messages"] += len(real)
+        counters["unconfirmed"] += len(sender.messages) - len(real)
         sender.messages.clear()
     return counters

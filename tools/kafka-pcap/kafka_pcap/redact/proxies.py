@@ -51,7 +51,7 @@ def _socks(data: bytes, is_client: bool) -> Redacted:
     """SOCKS 5 (RFC 1928): the methods, any user name and password (RFC 1929), and the request or the reply."""
     try:
         offset, secrets = 2 + (data[1] if is_client else 0), []
-        if data[0] != 5 or max(data[1:offset]) > 9:
+        if data[0] != 5 or max(data[1:offset], default=0) > 9:
             return None
         if data[offset] == 1:
             offset += 1 if is_client else 2

@@ -31,7 +31,7 @@ class Outcome(Enum):
         "warning: {}: TLS was not decrypted, so the copy and the findings lack its messages; that needs the keys "
         "(--keylog), the handshake and an AEAD cipher"
     )
-    OTHER = "{}: overwritten as another protocol; if it is Kafka, add --ports"
+    OTHER = "{}: overwritten, because no Kafka message was found; --ports adds other Kafka ports"
 
 
 def _classify(connection: Connection, session: Session | None) -> Outcome | None:
@@ -82,9 +82,13 @@ def print_all(capture: Capture, sessions: dict[Connection, Session], counters: d
         log(f"{plural(count, 'packet', 'packets')} overwritten after the headers: not TCP, or fragmented")
     if count := capture.removed_blocks:
         log(f"{plural(count, 'pcapng block', 'pcapng blocks')} removed: keys, names, statistics or unknown")
+    if count := counters["unconfirmed"]:
+        log(f"{plural(count, 'possible message', 'possible messages')} overwritten, because a record can look like one")
     total = plural(counters["compressed"], "compressed batch", "compressed batches")
     if count := counters["without_serials"]:
         log(f"{count:,} of {total} had no space to show which values are equal")
+    if count := counters["without_header_names"]:
+        log(f"{count:,} of {total} had no space for the names of headers")
     if count := counters["unreadable"]:
         log(f"warning: {count:,} of {total} became corrupt: too large, or too tightly compressed to rewrite")
     if counters["restarts"]:
