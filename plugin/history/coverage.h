@@ -45,6 +45,7 @@ struct kafka_coverage {
     uint64_t messages; /* messages and log file chunks that were read */
     struct kafka_omitted omitted[KAFKA_OMISSION_KINDS];
     bool follows_overlap;
+    bool is_redacted; /* keys cannot decrypt what was omitted */
 };
 
 /* A stretch of a stream as framed by the dissector. */

@@ -164,6 +164,7 @@ void kafka_tcp_hook_add_coverage(struct kafka_coverage *total)
 
     if (open_history != NULL) {
         kafka_coverage_count(open_history->coverage, open_history->tcp, &settings, total);
+        total->is_redacted |= open_history->is_redacted;
     }
 }
 

@@ -7,7 +7,6 @@
 
 #include "host/preferences.h"
 #include "host/tcp_hook.h"
-#include "report/names.h"
 
 /* A warning reads "[at least] <count> <unit>[s] [to port <port>] was|were <text>". */
 static const struct wording {
@@ -114,8 +113,7 @@ static char *describe(const struct kafka_coverage *coverage, enum kafka_omitted_
         g_string_append_printf(line, " to port %u%s", omitted->port, omitted->has_other_ports ? " and others" : "");
     }
     const char *text = wording->text_with_key_log != NULL && has_key_log() ? wording->text_with_key_log : wording->text;
-    const struct kafka_history *history = kafka_report_history();
-    if (wording->text_with_key_log != NULL && history != NULL && history->is_redacted) {
+    if (wording->text_with_key_log != NULL && coverage->is_redacted) {
         text = "not decrypted, and overwritten by the redaction; do not share the keys, but redact the original again "
                "with --keylog";
     }
