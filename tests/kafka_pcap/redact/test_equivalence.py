@@ -51,7 +51,8 @@ WITH_FINDINGS = {"findings", "summary", "timeline"}
 EXCEPTIONS = {
     "drills/healthy-capture-gaps": {"latency"},  # After a loss, a response begins in another segment.
     "drills/http-at-broker-port": WITH_FINDINGS,  # HTTP has become text.
-    "raw-4.4-apiversions-v99": {"summary"},  # So have the bytes after an invalid length.
+    "incidents/throttled": {"latency"},  # The capture starts within a response.
+    "raw-4.4-apiversions-v99": {"summary"},  # The bytes after an invalid length have become text.
 }
 SAMPLES = {sample.name: sample for sample in captures()}
 RECORDED = [path for folder in ("drills", "incidents", "staged") for path in sorted(CASES.glob(f"{folder}/*.pcap*"))]
