@@ -130,12 +130,15 @@ def test_the_counts_cover_the_payload(tshark: Tshark, name: str) -> None:
     assert kept + destroyed == sum(int(row["tcp.len"][0]) for row in lengths)
 
 
-@pytest.mark.parametrize("cipher", ["AES128-GCM-SHA256", "AES256-GCM-SHA384", "CHACHA20-POLY1305", "AES128-SHA256"])
+@pytest.mark.parametrize(
+    "cipher", ["AES128-GCM-SHA256", "AES256-GCM-SHA384", "CHACHA20-POLY1305", "AES256-CCM8", "AES128-SHA256"]
+)
 def test_tls_1_2_ciphers(cipher: str) -> None:
     key_log = scratch_dir() / "keys"
     key_log.touch()
     tls, traffic = Tls(key_log, ssl.TLSVersion.TLSv1_2), Capture()
-    tls.client.set_ciphers(f"ECDHE-RSA-{cipher}:ECDHE-ECDSA-{cipher}")
+    for context in tls.client, tls.server:
+        context.set_ciphers(f"ECDHE-ECDSA-{cipher}:@SECLEVEL=0")
     connection, send = Connection(traffic).open(), tls.connection()
     for is_client, data in send(True, produce_request(1, bytes(Batch(RECORDS)))) + send(False, produce_response(1)):
         (connection.request if is_client else connection.response)(data)
