@@ -31,12 +31,13 @@ DRILL_PORTS = range(9092, 9100)
 
 def pairs(path: Path, ports: frozenset[int] | range) -> bytes:
     """Returns the input of ReadBatches.java for the complete, unencrypted messages that can have records."""
-    redacted = {(pdu.stream, pdu.direction, pdu.offset): pdu.data for pdu in split(redact(path)[0], ports)}
+    output, _ = redact(path, "--ports", ",".join(map(str, ports)))
+    redacted = {(path, pdu.stream, pdu.direction, pdu.offset): pdu.data for pdu in split(output, ports)}
     return b"".join(
         len(data).to_bytes(4) + data
         for pdu in split(path, ports)
         if pdu.complete and pdu.api_key in (PRODUCE, FETCH, SHARE_FETCH)
-        for data in (pdu.data, redacted[pdu.stream, pdu.direction, pdu.offset])
+        for data in (pdu.data, redacted[path, pdu.stream, pdu.direction, pdu.offset])
     )
 
 
