@@ -39,6 +39,8 @@
 #include "stream/proxy.h"
 #include "stream/redaction.h"
 #include "view/analysis/brokers.h"
+#include "view/analysis/copies.h"
+#include "view/pdu/request_start.h"
 #include "view/analysis/auto_create.h"
 #include "view/analysis/times.h"
 #include "view/analysis/topic_ids.h"
@@ -87,7 +89,9 @@ static void register_protoinfo(void)
     kafka_times_register(proto_kafka);
     kafka_transactions_register();
     kafka_unanswered_register(proto_kafka);
+    kafka_request_start_register(proto_kafka);
     kafka_brokers_register();
+    kafka_copies_register();
     kafka_auto_create_register();
     kafka_findings_register(proto_kafka);
     kafka_conversations_register();
@@ -119,7 +123,7 @@ static void register_handoff(void)
     kafka_foreign_handoff(handles.stream);
     kafka_proxy_handoff();
     kafka_tcp_hook_handoff(kafka_tap_tls_failure);
-    kafka_tcp_hook_on_annotate(kafka_findings_show);
+    kafka_tcp_hook_on_annotate(kafka_annotate_segment);
     kafka_heuristics_handoff(handles.tcp, handles.stream);
 }
 

@@ -4,13 +4,16 @@
 #include "net/close.h"
 #include "wire/header.h"
 #include "history/authentications.h"
-#include "net/connections.h"
+#include "net/copies.h"
 #include "containers/list.h"
 #include "model/clients.h"
 
 /* Fewer missing bytes than these may be just a FIN or a TLS alert. */
 #define MIN_LOST_RESPONSE     8
 #define MIN_LOST_TLS_RESPONSE 45
+
+/* In PDUs of one connection, between a message and its copy. */
+#define MAX_COPY_DISTANCE 256U
 
 struct kafka_connection *kafka_connection_new(wmem_allocator_t *scope)
 {
@@ -160,6 +163,9 @@ void kafka_connection_complete_request(struct kafka_connection *connection, stru
 
     exchange->request_frame = now->frame;
     exchange->request_time = now->time;
+    if (connection->sending != NULL && connection->sending->exchange == exchange) {
+        connection->sending = NULL;
+    }
     if (kafka_read_request_header(&reader, &header) != KAFKA_OK) {
         return;
     }
@@ -174,6 +180,28 @@ void kafka_connection_complete_request(struct kafka_connection *connection, stru
             exchange->number == connection->request_count && connection->request_count > connection->last_answered;
         exchange->in_flight_after_request = connection->request_count - connection->last_answered;
     }
+}
+
+void kafka_connection_track_sending(const struct kafka_connection *connection, const struct kafka_tcp_segment *segment)
+{
+    const struct kafka_request_start *start = connection->sending;
+    const struct kafka_tcp_flow *client = connection->tcp->client;
+
+    if (start != NULL && start->exchange->response_frame == 0 && client->last_payload.frame == segment->at.frame &&
+        client->segment_end - segment->length < start->end) {
+        start->exchange->request_time = segment->at.time;
+        kafka_times_track_request(connection->scope, start->exchange, &start->at.time);
+    }
+}
+
+const struct kafka_exchange *kafka_unfinished_request(const struct kafka_connection *connection)
+{
+    const struct kafka_request_start *start = connection->sending;
+
+    return start != NULL && start->exchange == connection->last_request && start->exchange->response_frame == 0 &&
+                   connection->tcp->client->sent.end < start->end
+               ? start->exchange
+               : NULL;
 }
 
 struct kafka_exchange *kafka_connection_peek(const struct kafka_connection *connection, int32_t correlation_id)
@@ -288,6 +316,21 @@ static uint32_t find_frame_end(const struct kafka_connection *connection, uint32
 
     KAFKA_LOWER_BOUND(index, connection->pdu_count, kafka_connection_pdu(connection, index)->frame <= frame);
     return index;
+}
+
+const struct kafka_pdu *kafka_connection_find_original(const struct kafka_connection *copy, const struct kafka_pdu *pdu)
+{
+    const struct kafka_connection *original = kafka_tcp_original(&copy->tcp->flows[0])->tcp->connection;
+    uint32_t middle = original != NULL ? find_frame_end(original, pdu->frame) : 0;
+
+    for (uint32_t i = middle - MIN(middle, MAX_COPY_DISTANCE);
+         original != NULL && i < original->pdu_count && i < middle + MAX_COPY_DISTANCE; i++) {
+        const struct kafka_pdu *candidate = kafka_connection_pdu(original, i);
+        if (candidate->sequence == pdu->sequence && candidate->kind == pdu->kind) {
+            return candidate;
+        }
+    }
+    return NULL;
 }
 
 uint32_t kafka_connection_find_pdu(const struct kafka_connection *connection, uint32_t frame, uint32_t key,

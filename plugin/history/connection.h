@@ -107,9 +107,18 @@ struct kafka_direction {
 
 #define KAFKA_NO_PDU UINT32_MAX
 
+/* The first segment of a request that spans several. */
+struct kafka_request_start {
+    const struct kafka_connection *connection;
+    struct kafka_exchange *exchange; /* has an identity */
+    struct kafka_frame_time at;
+    int64_t end; /* offset in the client's TCP stream after the request; under TLS, it is slightly too low */
+};
+
 struct kafka_authentications;
 struct kafka_client_side;
 struct kafka_tcp;
+struct kafka_tcp_segment;
 struct tcp_analysis;
 
 /* The versions of one API used on a connection. Each new version adds a node to the list. */
@@ -135,6 +144,7 @@ struct kafka_connection {
     struct kafka_broker_peer broker;
     uint32_t proxy_size;                           /* size of the PROXY header before the first request */
     bool is_replication;                           /* a follower has sent a Fetch request on this connection */
+    bool is_from_relay;                            /* it repeats the batches of another connection (relays.h) */
     bool has_client_id;                            /* a request had a client ID, so all are expected to */
     bool sasl_handshake_pending;                   /* the last request was SaslHandshake v0 and is unanswered */
     bool sasl_tokens;                              /* raw tokens follow a SaslHandshake v0 response (KIP-43, KIP-152) */
@@ -148,6 +158,7 @@ struct kafka_connection {
     struct kafka_in_flight in_flight;
     const struct kafka_exchange *last_request;   /* NULL before the first */
     const struct kafka_exchange *last_acks_zero; /* latest Produce request with acks=0, or NULL */
+    const struct kafka_request_start *sending;   /* the latest request that spans segments, until it is reassembled */
     uint32_t request_count;                      /* number of requests that expect a response */
     uint32_t last_answered;                      /* number of the last answered request; brokers respond in order */
     const struct kafka_pdu *latest_response;     /* the response to the latest request that has one, or NULL */
@@ -190,6 +201,15 @@ struct kafka_exchange *kafka_connection_add_request(struct kafka_connection *con
  */
 void kafka_connection_complete_request(struct kafka_connection *connection, struct kafka_exchange *exchange,
                                        const struct kafka_frame_time *now, const struct kafka_cursor *cursor);
+
+/*
+ * Tracks a segment from the client. Even if a request cannot be reassembled, its response time starts with its last
+ * segment. First pass only.
+ */
+void kafka_connection_track_sending(const struct kafka_connection *connection, const struct kafka_tcp_segment *segment);
+
+/* Returns the request of which the client has sent only a part, according to TCP; or NULL. */
+const struct kafka_exchange *kafka_unfinished_request(const struct kafka_connection *connection);
 
 /* Sets exchange->identity from a request. `cursor` is positioned after the length prefix. First pass only. */
 void kafka_connection_track_identity(struct kafka_connection *connection, struct kafka_model *model,
@@ -241,6 +261,10 @@ struct kafka_pdu *kafka_pdu_store(struct kafka_connection *connection, uint32_t 
 
 /* `index` must be less than connection->pdu_count. */
 struct kafka_pdu *kafka_connection_pdu(const struct kafka_connection *connection, uint32_t index);
+
+/* Returns the same PDU on the connection that this one is a copy of. NULL if that has none, or has none yet. */
+const struct kafka_pdu *kafka_connection_find_original(const struct kafka_connection *copy,
+                                                       const struct kafka_pdu *pdu);
 
 /*
  * Returns the index of the PDU stored for `frame` and `key`, or KAFKA_NO_PDU. `previous` points to the result of the

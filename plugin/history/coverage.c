@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/coverage.h"
 
+#include "net/close.h"
+#include "net/copies.h"
+#include "net/tunnel.h"
 #include "wire/tls.h"
 
 /* The port of the TLS listener in Kafka's documentation. */
@@ -77,6 +80,9 @@ void kafka_coverage_track(struct kafka_coverage *coverage, const struct kafka_fr
     bool is_message = pdu != NULL && (pdu->kind == KAFKA_PDU_REQUEST || pdu->kind == KAFKA_PDU_RESPONSE ||
                                       pdu->kind == KAFKA_PDU_SASL_TOKEN);
 
+    if (framed->flow != NULL && kafka_tcp_is_copy(framed->flow->tcp)) {
+        return;
+    }
     if (is_message) {
         track_message(coverage, framed);
     }
@@ -91,12 +97,13 @@ void kafka_coverage_track(struct kafka_coverage *coverage, const struct kafka_fr
     }
 }
 
-void kafka_coverage_end_overlap(struct kafka_coverage *coverage, struct kafka_tcp_connections *all)
+void kafka_coverage_end_overlap(struct kafka_coverage *coverage, struct kafka_tcp_connections *all, uint32_t last_frame)
 {
     if (coverage->follows_overlap) {
         return;
     }
-    *coverage = (struct kafka_coverage){.messages = coverage->messages, .follows_overlap = true};
+    *coverage = (struct kafka_coverage){
+        .messages = coverage->messages, .relay = coverage->relay, .follows_overlap = true, .overlap_frame = last_frame};
     for (struct kafka_tcp *tcp = all->newest; tcp != NULL; tcp = tcp->previous) {
         for (struct kafka_tcp_flow *flow = tcp->flows; flow < tcp->flows + 2; flow++) {
             flow->overlap_end = flow->sent.end;
@@ -110,6 +117,7 @@ struct counter {
     struct kafka_coverage *total;
     const struct kafka_tcp_connections *all;
     bool follows_overlap;
+    uint32_t overlap_frame;
     uint16_t port; /* server port of the current connection */
 };
 
@@ -170,6 +178,12 @@ static void count_undecoded(const struct counter *counter, const struct kafka_tc
     }
 }
 
+/* Counts the message that the flow is in the middle of, unless only the capture ended there. */
+static void count_incomplete(const struct counter *counter, const struct kafka_tcp_flow *flow)
+{
+    add(counter, KAFKA_OMITTED_INCOMPLETE, kafka_tcp_find_close_for(flow).frame > counter->overlap_frame);
+}
+
 static void count_plaintext(const struct counter *counter, const struct kafka_tcp_flow *flow)
 {
     struct kafka_tcp_span rest = flow->sent;
@@ -179,8 +193,10 @@ static void count_plaintext(const struct counter *counter, const struct kafka_tc
         rest.start = MAX(rest.start, flow->decoded.spans[i].end);
     }
     if (flow->awaited.start >= rest.start && flow->awaited.end > rest.end) {
-        /* The capture or the connection ended inside this message. */
         rest.end = flow->awaited.start;
+        if (flow->is_framed || kafka_tcp_peer(flow)->is_framed) {
+            count_incomplete(counter, flow);
+        }
     }
     /* TCP does not deliver the single byte of a window probe. */
     if (rest.end - rest.start > 1) {
@@ -213,8 +229,13 @@ static bool has_undecrypted_data(const struct kafka_tcp_flow *flow)
 static bool count_decrypted(const struct counter *counter, const struct kafka_tcp_flow *flow)
 {
     bool has_loss = first_loss(flow, flow->sent) < flow->sent.end;
+    bool has_stopped =
+        count_capture_errors(counter, flow, has_loss ? flow->sent : undecrypted(flow)) || has_undecrypted_data(flow);
 
-    return count_capture_errors(counter, flow, has_loss ? flow->sent : undecrypted(flow)) || has_undecrypted_data(flow);
+    if (!has_stopped && flow->awaited.end > flow->awaited.start) {
+        count_incomplete(counter, flow);
+    }
+    return has_stopped;
 }
 
 static void count_kafka(const struct counter *counter, const struct kafka_tcp *tcp)
@@ -222,7 +243,7 @@ static void count_kafka(const struct counter *counter, const struct kafka_tcp *t
     bool is_partly_decrypted = false;
 
     for (const struct kafka_tcp_flow *flow = tcp->flows; flow < tcp->flows + 2; flow++) {
-        add(counter, KAFKA_OMITTED_TRUNCATED, flow->truncated_packets);
+        add(counter, flow->was_cut ? KAFKA_OMITTED_CUT : KAFKA_OMITTED_TRUNCATED, flow->truncated_packets);
         if (flow->last.frame == 0) {
             /* The first few packets of a capture may acknowledge data that preceded it. */
             add(counter, KAFKA_OMITTED_ONE_WAY,
@@ -261,7 +282,8 @@ static uint16_t server_port(const struct counter *counter, const struct kafka_tc
 
 static enum kafka_omitted_kind classify_encrypted(const struct counter *counter, const struct kafka_tcp *tcp)
 {
-    if (!kafka_is_related_port(counter->all, counter->settings, counter->port)) {
+    if (!kafka_is_related_port(counter->all, counter->settings, counter->port) &&
+        !kafka_is_related_port(counter->all, counter->settings, tcp->translated.port)) {
         return KAFKA_OMITTED_TLS_OTHER;
     }
     if (!tcp->has_tls_handshake) {
@@ -284,17 +306,26 @@ static bool may_be_kafka(const struct counter *counter, const struct kafka_tcp *
 void kafka_coverage_count(const struct kafka_coverage *tracked, const struct kafka_tcp_connections *all,
                           const struct kafka_coverage_settings *settings, struct kafka_coverage *total)
 {
-    struct counter counter = {
-        .settings = settings, .total = total, .all = all, .follows_overlap = tracked->follows_overlap};
+    struct counter counter = {.settings = settings,
+                              .total = total,
+                              .all = all,
+                              .follows_overlap = tracked->follows_overlap,
+                              .overlap_frame = tracked->overlap_frame};
 
     total->messages += tracked->messages;
+    total->relay = tracked->relay.messages > total->relay.messages ? tracked->relay : total->relay;
+    total->tunnel_port = MAX(total->tunnel_port, kafka_tunnel_find_unread(all));
     for (size_t i = 0; i < KAFKA_OMISSION_KINDS; i++) {
         total->omitted[i].count += tracked->omitted[i].count;
     }
     for (const struct kafka_tcp *tcp = all->newest; tcp != NULL; tcp = tcp->previous) {
         bool is_readable = tcp->messages > 0 || tcp->is_decrypted;
         counter.port = server_port(&counter, tcp);
-        if (!is_readable && tcp->tls_failure != NULL && kafka_is_related_port(all, settings, counter.port)) {
+        total->has_copies |= tcp->has_copy && (is_readable || kafka_is_related_port(all, settings, counter.port) ||
+                                               kafka_is_related_port(all, settings, tcp->translated.port));
+        if (!is_readable && tcp->has_request && tcp->connection == NULL) {
+            add(&counter, KAFKA_OMITTED_OTHER_DISSECTOR, 1);
+        } else if (!is_readable && tcp->tls_failure != NULL && kafka_is_related_port(all, settings, counter.port)) {
             add(&counter, KAFKA_OMITTED_TLS_FAILED, 1);
         } else if (!is_readable && (tcp->has_tls_handshake || tcp->has_tls_data)) {
             add(&counter, classify_encrypted(&counter, tcp), 1);

@@ -16,16 +16,19 @@ enum kafka_omitted_kind {
     KAFKA_OMITTED_NO_REASSEMBLY,  /* reassembly was off */
     KAFKA_OMITTED_BEFORE_OVERLAP, /* began before a chunk's overlap and ended after it */
     /* Messages. */
+    KAFKA_OMITTED_INCOMPLETE,   /* the connection ended first */
     KAFKA_OMITTED_UNKNOWN,      /* unknown API or version */
     KAFKA_OMITTED_UNIDENTIFIED, /* responses whose request is missing and whose API could not be inferred */
     KAFKA_OMITTED_UNCHECKED,    /* read without a TCP flow, so the omissions around them cannot be counted */
     /* Packets. */
-    KAFKA_OMITTED_TRUNCATED,
+    KAFKA_OMITTED_TRUNCATED, /* by the snapshot length */
+    KAFKA_OMITTED_CUT,       /* truncated before they were captured */
     /* Bytes. */
     KAFKA_OMITTED_STALLED, /* held back behind a gap by out-of-order reassembly */
     KAFKA_OMITTED_SKIPPED, /* captured, but not recognized as messages */
     /* Connections. The TLS kinds must come last. */
     KAFKA_OMITTED_ONE_WAY,
+    KAFKA_OMITTED_OTHER_DISSECTOR,
     KAFKA_OMITTED_TLS_NO_KEYS,
     KAFKA_OMITTED_TLS_NO_HANDSHAKE,
     KAFKA_OMITTED_TLS_PARTIAL,
@@ -40,10 +43,23 @@ struct kafka_omitted {
     bool has_other_ports;
 };
 
+/* What the connections from a TCP relay to the brokers show (relays.h). */
+struct kafka_relay {
+    uint64_t messages;                 /* that were also on a connection from a client */
+    struct kafka_endpoint source;      /* of the first such connection */
+    struct kafka_endpoint brokers[16]; /* the first ones that this address connects to */
+    unsigned broker_count;
+    bool shares_endpoints; /* a client's connection has the same addresses and broker port */
+};
+
 /* Contains no pointers, so it can outlive the history. Must be zero-initialized. */
 struct kafka_coverage {
     uint64_t messages; /* messages and log file chunks that were read */
     struct kafka_omitted omitted[KAFKA_OMISSION_KINDS];
+    bool has_copies; /* of Kafka connections (net/copies.h) */
+    struct kafka_relay relay;
+    uint16_t tunnel_port;   /* see kafka_tunnel_find_unread() */
+    uint32_t overlap_frame; /* the last one of the previous chunk, or 0 */
     bool follows_overlap;
     bool is_redacted; /* keys cannot decrypt what was omitted */
 };
@@ -63,7 +79,8 @@ struct kafka_framed {
 void kafka_coverage_track(struct kafka_coverage *coverage, const struct kafka_framed *framed);
 
 /* Declares that the previous chunk of the capture has accounted for the packets so far. Only the first call counts. */
-void kafka_coverage_end_overlap(struct kafka_coverage *coverage, struct kafka_tcp_connections *all);
+void kafka_coverage_end_overlap(struct kafka_coverage *coverage, struct kafka_tcp_connections *all,
+                                uint32_t last_frame);
 
 struct kafka_coverage_settings {
     bool reassembles_out_of_order;

@@ -40,6 +40,8 @@ struct kafka_history {
     wmem_map_t *missing_topics;                      /* private to auto_create.c */
     wmem_map_t *attempts;                            /* private to produce/outcome.c */
     struct kafka_log_transactions *log_transactions; /* private to records/log_transactions.c */
+    struct kafka_relay_candidate *relay_candidates;  /* private to relays.c */
+    wmem_map_t *request_starts;                      /* frame → struct kafka_request_start; NULL until there is one */
     uint64_t extra_task_partitions;                  /* private to group/assignments.c */
     /* The layers above keep their state here, so that it has the same lifetime. */
     wmem_array_t *payload_rules;               /* private to payload/rules.c */

@@ -169,6 +169,9 @@ static void identify_leader(const struct kafka_decoded *response)
         if (peer->endpoint.length > 0) {
             kafka_brokers_add_address(response->history->model->brokers, &peer->endpoint, id, NULL);
         }
+        if (peer->translated != NULL && peer->translated->length > 0) {
+            kafka_brokers_add_address(response->history->model->brokers, peer->translated, id, NULL);
+        }
     }
 }
 

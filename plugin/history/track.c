@@ -23,7 +23,10 @@
 #include "history/produce/producers.h"
 #include "history/produce/request.h"
 #include "history/produce/transaction_log.h"
+#include "history/relays.h"
 #include "history/secrets.h"
+#include "containers/hash.h"
+#include "net/copies.h"
 #include "wire/header.h"
 #include "wire/key_fields.h"
 #include "wire/record/topic_records.h"
@@ -145,7 +148,6 @@ static void track_transaction_response(const struct kafka_decoded *response, str
 
 static void track_produce_response(const struct kafka_decoded *response, struct kafka_wait *wait)
 {
-    response->exchange->acks = kafka_acks_store(response);
     kafka_outcome_track_response(response->exchange);
     kafka_publish_writes(response);
     if (response->exchange->awaits_followers && response->history->has_followers) {
@@ -262,6 +264,41 @@ static void track_versions(const struct kafka_decoded *message)
     }
 }
 
+/* Tracks what is needed to decode and mask an exchange. This is all that a copy (net/copies.h) gets. */
+static void track_context(const struct kafka_decoded *message)
+{
+    bool is_request = message->info.is_request;
+
+    switch (message->info.api_key) {
+    case KAFKA_API_PRODUCE:
+        message->exchange->acks = is_request ? NULL : kafka_acks_store(message);
+        break;
+    case KAFKA_API_JOIN_GROUP:
+    case KAFKA_API_SYNC_GROUP:
+        track_protocol(message);
+        break;
+    case KAFKA_API_FIND_COORDINATOR:
+        if (is_request) {
+            track_coordinator_type(message);
+        }
+        break;
+    case KAFKA_API_CREATE_TOPICS:
+    case KAFKA_API_ALTER_CONFIGS:
+    case KAFKA_API_INCREMENTAL_ALTER_CONFIGS:
+        if (is_request) {
+            track_secrets(message);
+        }
+        break;
+    case KAFKA_API_ENVELOPE:
+        if (is_request) {
+            track_envelope(message);
+        }
+        break;
+    default:
+        break;
+    }
+}
+
 static void track_request(const struct kafka_decoded *request)
 {
     const struct kafka_contents *contents = kafka_contents(request);
@@ -277,6 +314,7 @@ static void track_request(const struct kafka_decoded *request)
     }
     switch (request->info.api_key) {
     case KAFKA_API_PRODUCE:
+        kafka_relays_track(request);
         kafka_track_produce_request(request);
         break;
     case KAFKA_API_FETCH:
@@ -304,16 +342,11 @@ static void track_request(const struct kafka_decoded *request)
         track_transactions(request);
         break;
     case KAFKA_API_JOIN_GROUP:
-        track_protocol(request);
         track_join_or_leave(request);
         kafka_rebalances_track(request);
         track_activity(request);
         break;
     case KAFKA_API_SYNC_GROUP:
-        track_protocol(request);
-        kafka_rebalances_track(request);
-        track_activity(request);
-        break;
     case KAFKA_API_HEARTBEAT:
         kafka_rebalances_track(request);
         track_activity(request);
@@ -329,9 +362,6 @@ static void track_request(const struct kafka_decoded *request)
         track_join_or_leave(request);
         kafka_rebalances_track(request);
         break;
-    case KAFKA_API_FIND_COORDINATOR:
-        track_coordinator_type(request);
-        break;
     case KAFKA_API_INIT_PRODUCER_ID:
     case KAFKA_API_ADD_PARTITIONS_TO_TXN:
     case KAFKA_API_ADD_OFFSETS_TO_TXN:
@@ -340,18 +370,8 @@ static void track_request(const struct kafka_decoded *request)
         track_transactions(request);
         break;
     case KAFKA_API_CREATE_TOPICS:
-        track_secrets(request);
-        kafka_auto_create_track_request(request);
-        break;
     case KAFKA_API_DELETE_TOPICS:
         kafka_auto_create_track_request(request);
-        break;
-    case KAFKA_API_ALTER_CONFIGS:
-    case KAFKA_API_INCREMENTAL_ALTER_CONFIGS:
-        track_secrets(request);
-        break;
-    case KAFKA_API_ENVELOPE:
-        track_envelope(request);
         break;
     default:
         break;
@@ -373,6 +393,7 @@ static void track_response(const struct kafka_decoded *response, struct kafka_wa
         track_produce_response(response, wait);
         break;
     case KAFKA_API_FETCH:
+        kafka_relays_track(response);
         kafka_track_fetch_response(response, wait);
         break;
     case KAFKA_API_SHARE_FETCH:
@@ -399,7 +420,6 @@ static void track_response(const struct kafka_decoded *response, struct kafka_wa
         break;
     case KAFKA_API_JOIN_GROUP:
     case KAFKA_API_SYNC_GROUP:
-        track_protocol(response);
         track_membership_response(response, wait);
         (void)kafka_members_track_activity(response);
         break;
@@ -486,6 +506,9 @@ static void track_message(struct kafka_decoded *message, struct kafka_pdu *pdu, 
         message->sender = kafka_connection_sender(connection, history->model, message->exchange);
     }
     if (info->body.message != NULL) {
+        track_context(message);
+    }
+    if (info->body.message != NULL && !kafka_tcp_is_copy(connection->tcp)) {
         if (kafka_topic_ids_api_has_names(history->model->topic_ids, info->api_key, info->is_request,
                                           message->exchange->api_version)) {
             kafka_metadata_track_names(message, &info->body);
@@ -533,6 +556,35 @@ const struct kafka_decoded *kafka_track(struct kafka_history *history, wmem_allo
     return message;
 }
 
+void kafka_track_request_start(struct kafka_history *history, struct kafka_connection *connection,
+                               struct kafka_exchange *exchange, int64_t missing)
+{
+    if (connection->tcp == NULL || exchange->identity == NULL) {
+        return;
+    }
+    struct kafka_request_start *start = wmem_new(history->scope, struct kafka_request_start);
+    *start = (struct kafka_request_start){connection,
+                                          exchange,
+                                          {exchange->request_frame, exchange->request_time},
+                                          connection->tcp->client->segment_end + missing};
+    connection->sending = start;
+    if (history->request_starts == NULL) {
+        history->request_starts = wmem_map_new(history->scope, kafka_direct_hash, g_direct_equal);
+    }
+    wmem_map_insert(history->request_starts, GUINT_TO_POINTER(start->at.frame), start);
+}
+
+const struct kafka_request_start *kafka_find_request_start(const struct kafka_history *history,
+                                                           const struct kafka_frame_time *packet)
+{
+    const struct kafka_request_start *start =
+        history->request_starts != NULL ? wmem_map_lookup(history->request_starts, GUINT_TO_POINTER(packet->frame))
+                                        : NULL;
+
+    /* The frame number of a packet that a read filter dropped is reused. */
+    return start != NULL && nstime_cmp(&start->at.time, &packet->time) == 0 ? start : NULL;
+}
+
 void kafka_track_segment(const struct kafka_history *history, const struct kafka_tcp_flow *flow,
                          const struct kafka_frame_time *now)
 {
@@ -540,7 +592,7 @@ void kafka_track_segment(const struct kafka_history *history, const struct kafka
     const struct kafka_coverage_settings settings = {.is_kafka_port = history->tcp->is_kafka_port};
     struct kafka_event event = {.kind = KAFKA_EVENT_CONNECTION_FAILED, .at = *now, .tcp = tcp};
 
-    if (!kafka_events_are_wanted(history->model) || tcp->client == NULL) {
+    if (!kafka_events_are_wanted(history->model) || tcp->client == NULL || kafka_tcp_is_copy(tcp)) {
         return;
     }
     const struct kafka_tcp_flow *server = kafka_tcp_peer(tcp->client);

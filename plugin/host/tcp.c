@@ -6,6 +6,7 @@
 #include <epan/conversation.h>
 #include <epan/dissectors/packet-tcp.h>
 #include "host/preferences.h"
+#include "net/connections.h"
 
 /* Bits of tcp_analysis.conversation_completeness, which Wireshark's headers do not define. SYN includes SYN-ACK. */
 #define TCP_SEEN_SYN 0x03
@@ -31,7 +32,8 @@ static const struct tcp_analysis *find_analysis(packet_info *pinfo)
 
 static const struct tcp_analysis *analysis_of(struct kafka_connection *connection, packet_info *pinfo)
 {
-    if (connection->tcp_analysis == NULL) {
+    /* The halves of a redirected connection are two conversations. */
+    if (connection->tcp_analysis == NULL || (connection->tcp != NULL && connection->tcp->is_redirected)) {
         connection->tcp_analysis = find_analysis(pinfo);
     }
     return connection->tcp_analysis;

@@ -6,18 +6,28 @@
 #include <epan/epan.h>
 #include <wiretap/wtap.h>
 
+#include "net/copies.h"
 #include "net/tls.h"
+#include "net/tunnel.h"
 #include "host/preferences.h"
 #include "host/takeover.h"
 #include "history/track.h"
 
-#define IP_PROTOCOL_TCP 6
-#define TCP_HEADER_SIZE 20
+#define TCP_HEADER_SIZE  20
+#define IPV4_HEADER_SIZE 20
+#define IPV6_HEADER_SIZE 40
+#define UDP_HEADER_SIZE  8
+
+/* An ICMP error quotes at least the ports and the sequence number (RFC 792). */
+#define QUOTED_SIZE 8
+
+enum { IP_ICMP = 1, IP_TCP = 6, IP_UDP = 17, IP_ICMPV6 = 58 };
 
 /* How kafka-pcap redact describes each interface. Unlike a file's comment, this survives merging and splitting. */
 #define REDACTED_INTERFACE "Redacted by kafka-pcap"
 
-static dissector_handle_t tcp_handle;
+static dissector_handle_t wrapped[IP_ICMPV6 + 1]; /* by IP protocol */
+static struct kafka_icmp current_error;
 static struct kafka_history *open_history;
 static struct kafka_tcp_flow *current_flow;
 static kafka_tls_failure_cb *tls_failure_callback;
@@ -37,7 +47,7 @@ struct kafka_endpoint kafka_endpoint_of(const address *addr, uint32_t port)
 }
 
 /* Parses the header (RFC 9293, section 3.1). Returns NULL if it is truncated or invalid. */
-static struct kafka_tcp_flow *track_segment(tvbuff_t *tvb, const packet_info *pinfo)
+static struct kafka_tcp_flow *track_segment(tvbuff_t *tvb, const packet_info *pinfo, bool was_cut)
 {
     uint32_t captured = tvb_captured_length(tvb);
     uint32_t length = tvb_reported_length(tvb);
@@ -61,13 +71,61 @@ static struct kafka_tcp_flow *track_segment(tvbuff_t *tvb, const packet_info *pi
         .length = length - header_size,
         .captured = captured - MIN(header_size, captured),
         .payload = bytes + MIN(header_size, captured),
+        .options_length = MIN(header_size, captured) - TCP_HEADER_SIZE,
+        .options = bytes + TCP_HEADER_SIZE,
     };
     if (kafka_overlap_frames() > 0 && pinfo->num > kafka_overlap_frames()) {
-        kafka_coverage_end_overlap(open_history->coverage, open_history->tcp);
+        kafka_coverage_end_overlap(open_history->coverage, open_history->tcp, kafka_overlap_frames());
     }
     struct kafka_tcp_flow *flow = kafka_tcp_track(open_history->tcp, &segment);
+    flow->was_cut |= was_cut;
+    kafka_copies_track(flow, &segment);
     kafka_tls_track(flow, &segment);
+    if (flow->tcp->connection != NULL && flow == flow->tcp->client) {
+        kafka_connection_track_sending(flow->tcp->connection, &segment);
+    }
     return flow;
+}
+
+static void track_quoted_segment(tvbuff_t *tvb, const packet_info *pinfo)
+{
+    if (current_error.at.frame != pinfo->num || current_error.kind == KAFKA_ICMP_OTHER ||
+        tvb_captured_length(tvb) < QUOTED_SIZE) {
+        return;
+    }
+    const struct kafka_endpoint source = kafka_endpoint_of(&pinfo->src, tvb_get_ntohs(tvb, 0));
+    const struct kafka_endpoint destination = kafka_endpoint_of(&pinfo->dst, tvb_get_ntohs(tvb, 2));
+    struct kafka_tcp_flow *flow = kafka_tcp_find(open_history->tcp, &source, &destination);
+    bool is_syn = tvb_captured_length(tvb) >= TCP_HEADER_SIZE &&
+                  (tvb_get_ptr(tvb, 0, TCP_HEADER_SIZE)[13] & (KAFKA_TCP_SYN | KAFKA_TCP_ACK)) == KAFKA_TCP_SYN;
+    /* If the client's own firewall rejects a SYN, the quote is all that is captured of it. */
+    if (is_syn && (flow == NULL || (flow->icmp != NULL && flow->icmp->at.frame == flow->last.frame))) {
+        flow = track_segment(tvb, pinfo, false);
+    }
+    if (flow != NULL) {
+        kafka_tcp_track_icmp(flow, tvb_get_ntohl(tvb, 4), &current_error);
+    }
+}
+
+/*
+ * A traffic mirror truncates a frame to fit its tunnel. Wireshark then takes the segment for a short one, and the rest
+ * for lost. Returns a tvbuff with the length that the IP header declares, or `tvb` if it has that already.
+ */
+static tvbuff_t *restore_length(tvbuff_t *tvb, const packet_info *pinfo)
+{
+    bool is_v6 = pinfo->src.type == AT_IPv6;
+    int size = is_v6 ? IPV6_HEADER_SIZE : IPV4_HEADER_SIZE;
+    int start = (int)tvb_raw_offset(tvb) - size;
+
+    if (start < 0 || pinfo->flags.in_error_pkt || pinfo->fragmented || tvb_captured_length(tvb) < TCP_HEADER_SIZE) {
+        return tvb;
+    }
+    const uint8_t *ip = tvb_get_ptr(tvb_get_ds_tvb(tvb), start, size);
+    bool is_plain = is_v6 ? ip[0] >> 4 == 6 && ip[6] == IP_TCP : ip[0] == 0x45 && ip[9] == IP_TCP;
+    int length = is_v6 ? kafka_load16(ip + 4) : kafka_load16(ip + 2) - size;
+    return is_plain && length > (int)tvb_reported_length(tvb)
+               ? tvb_new_subset_length_caplen(tvb, 0, (int)tvb_captured_length(tvb), length)
+               : tvb;
 }
 
 /* The TLS dissector passes no alerts to subdissectors, but adds each decrypted record as a data source. */
@@ -94,7 +152,8 @@ static void announce_tls_failure(packet_info *pinfo)
         wmem_map_lookup(open_history->tcp->tls_failures, GUINT_TO_POINTER(pinfo->num));
 
     /* The frame number of a packet that a read filter dropped is reused. */
-    if (failure != NULL && nstime_cmp(&failure->at.time, &pinfo->abs_ts) == 0) {
+    if (failure != NULL && nstime_cmp(&failure->at.time, &pinfo->abs_ts) == 0 &&
+        !kafka_tcp_is_copy(failure->client->tcp)) {
         tls_failure_callback(pinfo, failure);
     }
 }
@@ -114,13 +173,17 @@ void kafka_tcp_hook_on_annotate(kafka_segment_cb *callback)
     on_annotate = callback;
 }
 
-/* A SYN is excluded because TCP may be about to replace the conversation. */
-static void announce_first_payload(packet_info *pinfo, const struct kafka_tcp_flow *flow)
+/*
+ * A SYN is excluded because TCP may be about to replace the conversation. Each half of a redirected connection is a
+ * conversation.
+ */
+static void announce_first_payload(tvbuff_t *tvb, packet_info *pinfo, const struct kafka_tcp_flow *flow)
 {
-    if (flow != NULL && flow->tcp->first_payload_frame == pinfo->num && flow->syn.frame != pinfo->num) {
+    if (flow != NULL && flow->segments == 1 && flow->last_payload.frame == pinfo->num &&
+        (flow->tcp->first_payload_frame == pinfo->num || flow->tcp->is_redirected) && flow->syn.frame != pinfo->num) {
         pinfo->ptype = PT_TCP;
-        pinfo->srcport = flow->sender.port;
-        pinfo->destport = kafka_tcp_peer(flow)->sender.port;
+        pinfo->srcport = tvb_get_ntohs(tvb, 0);
+        pinfo->destport = tvb_get_ntohs(tvb, 2);
         on_first_payload(pinfo, flow);
     }
 }
@@ -133,15 +196,25 @@ static void check_for_redaction(const packet_info *pinfo, const struct kafka_tcp
     }
 }
 
-static int dissect_segment(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
+static bool is_first_pass(const packet_info *pinfo)
 {
-    bool is_new = !pinfo->fd->visited && !pinfo->flags.in_error_pkt && open_history != NULL;
-    struct kafka_tcp_flow *flow = is_new ? track_segment(tvb, pinfo) : NULL;
+    return !pinfo->fd->visited && open_history != NULL;
+}
 
+static int dissect_segment(tvbuff_t *packet, packet_info *pinfo, proto_tree *tree, void *data)
+{
+    tvbuff_t *tvb = restore_length(packet, pinfo);
+    struct kafka_tcp_flow *flow = NULL;
+
+    if (is_first_pass(pinfo) && pinfo->flags.in_error_pkt) {
+        track_quoted_segment(tvb, pinfo);
+    } else if (is_first_pass(pinfo)) {
+        flow = track_segment(tvb, pinfo, tvb != packet);
+    }
     current_flow = flow;
     check_for_redaction(pinfo, flow);
-    announce_first_payload(pinfo, flow);
-    int consumed = call_dissector_only(tcp_handle, tvb, pinfo, tree, data);
+    announce_first_payload(tvb, pinfo, flow);
+    int consumed = call_dissector_only(wrapped[IP_TCP], tvb, pinfo, tree, data);
     if (flow != NULL) {
         track_decryption(flow, pinfo);
         on_dissected(pinfo);
@@ -151,6 +224,39 @@ static int dissect_segment(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, 
         on_annotate(tvb, pinfo, tree);
     }
     return consumed;
+}
+
+/* The ICMP dissector passes the quoted segment to dissect_segment(). */
+static int dissect_error(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data, bool is_v6)
+{
+    if (is_first_pass(pinfo) && !pinfo->flags.in_error_pkt && tvb_captured_length(tvb) >= KAFKA_ICMP_HEADER_SIZE) {
+        current_error =
+            (struct kafka_icmp){.sender = kafka_endpoint_of(&pinfo->src, 0), .at = {pinfo->num, pinfo->abs_ts}};
+        kafka_icmp_read(&current_error, tvb_get_ptr(tvb, 0, KAFKA_ICMP_HEADER_SIZE), is_v6);
+    }
+    return call_dissector_only(wrapped[is_v6 ? IP_ICMPV6 : IP_ICMP], tvb, pinfo, tree, data);
+}
+
+static int dissect_icmp(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
+{
+    return dissect_error(tvb, pinfo, tree, data, false);
+}
+
+static int dissect_icmpv6(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
+{
+    return dissect_error(tvb, pinfo, tree, data, true);
+}
+
+static int dissect_datagram(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
+{
+    unsigned captured = tvb_captured_length(tvb);
+
+    if (is_first_pass(pinfo) && !pinfo->flags.in_error_pkt && captured > UDP_HEADER_SIZE) {
+        const uint8_t *bytes = tvb_get_ptr(tvb, 0, (int)captured);
+        kafka_tunnel_track(open_history->tcp, kafka_load16(bytes + 2), bytes + UDP_HEADER_SIZE,
+                           captured - UDP_HEADER_SIZE);
+    }
+    return call_dissector_only(wrapped[IP_UDP], tvb, pinfo, tree, data);
 }
 
 struct kafka_tcp_flow *kafka_tcp_hook_flow(const packet_info *pinfo)
@@ -173,6 +279,7 @@ static kafka_wmem_result on_history_freed(wmem_allocator_t *scope _U_, wmem_cb_e
 {
     open_history = NULL;
     current_flow = NULL;
+    current_error.at.frame = 0;
     return false;
 }
 
@@ -182,12 +289,20 @@ void kafka_tcp_hook_begin(struct kafka_history *history)
     wmem_register_callback(history->scope, on_history_freed, NULL);
 }
 
+/* A handle without a protocol adds no layer to frame.protocols and cannot be disabled. */
+static void wrap(uint8_t protocol, const char *name, const char *description, dissector_t dissector)
+{
+    wrapped[protocol] = dissector_get_default_uint_handle("ip.proto", protocol);
+    if (wrapped[protocol] != NULL) {
+        dissector_add_uint("ip.proto", protocol, register_dissector_with_description(name, description, dissector, -1));
+    }
+}
+
 void kafka_tcp_hook_handoff(kafka_tls_failure_cb *on_tls_failure)
 {
     tls_failure_callback = on_tls_failure;
-    tcp_handle = dissector_get_default_uint_handle("ip.proto", IP_PROTOCOL_TCP);
-    /* A handle without a protocol adds no layer to frame.protocols and cannot be disabled. */
-    dissector_add_uint("ip.proto", IP_PROTOCOL_TCP,
-                       register_dissector_with_description("kafka.plugin.tcp", "TCP (observed by the Kafka plugin)",
-                                                           dissect_segment, -1));
+    wrap(IP_TCP, "kafka.plugin.tcp", "TCP (observed by the Kafka plugin)", dissect_segment);
+    wrap(IP_UDP, "kafka.plugin.udp", "UDP (observed by the Kafka plugin)", dissect_datagram);
+    wrap(IP_ICMP, "kafka.plugin.icmp", "ICMP (observed by the Kafka plugin)", dissect_icmp);
+    wrap(IP_ICMPV6, "kafka.plugin.icmpv6", "ICMPv6 (observed by the Kafka plugin)", dissect_icmpv6);
 }

@@ -55,6 +55,13 @@ static struct listener *find_address(const struct kafka_brokers *brokers, const 
     return at->length > 0 ? wmem_map_lookup(brokers->all, at) : NULL;
 }
 
+static const struct listener *find_peer(const struct kafka_brokers *brokers, const struct kafka_broker_peer *peer)
+{
+    const struct listener *listener = find_address(brokers, &peer->endpoint);
+
+    return listener == NULL && peer->translated != NULL ? find_address(brokers, peer->translated) : listener;
+}
+
 bool kafka_brokers_is_known(const struct kafka_brokers *brokers, const struct kafka_endpoint *at)
 {
     return find_address(brokers, at) != NULL || wmem_map_contains(brokers->active, at);
@@ -107,7 +114,7 @@ void kafka_brokers_resolve(const struct kafka_brokers *brokers, struct kafka_bro
     if (peer->frame != 0 || peer->checked_generation == brokers->generation || is_bootstrap_api(api_key)) {
         return;
     }
-    const struct listener *listener = find_address(brokers, &peer->endpoint);
+    const struct listener *listener = find_peer(brokers, peer);
     peer->checked_generation = brokers->generation;
     if (listener != NULL && listener->id >= 0) {
         kafka_broker_peer_set_id(peer, listener->id, frame);
@@ -120,7 +127,7 @@ int32_t kafka_brokers_find(const struct kafka_brokers *brokers, const struct kaf
     if (peer->frame != 0) {
         return is_later_pass || peer->frame <= frame ? peer->id : -1;
     }
-    const struct listener *listener = is_later_pass ? find_address(brokers, &peer->endpoint) : NULL;
+    const struct listener *listener = is_later_pass ? find_peer(brokers, peer) : NULL;
     return listener != NULL ? listener->id : -1;
 }
 const char *kafka_brokers_host(const struct kafka_brokers *brokers, const struct kafka_endpoint *at, int32_t id)

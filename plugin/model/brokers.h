@@ -23,9 +23,10 @@ struct kafka_broker {
 /* The broker side of a connection. Must be zero-initialized. */
 struct kafka_broker_peer {
     struct kafka_endpoint endpoint;
-    uint32_t frame;              /* frame in which the broker was identified, or 0 */
-    int32_t id;                  /* broker ID, or -1 if messages conflict */
-    uint32_t checked_generation; /* generation of the address table at the last lookup */
+    const struct kafka_endpoint *translated; /* its address after translation; NULL or of length 0 if there is none */
+    uint32_t frame;                          /* frame in which the broker was identified, or 0 */
+    int32_t id;                              /* broker ID, or -1 if messages conflict */
+    uint32_t checked_generation;             /* generation of the address table at the last lookup */
 };
 
 struct kafka_brokers;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "containers/hash.h"
+#include "wire/guess.h"
 #include "wire/tls.h"
 
 /* The rest of one message can alternate with the peer's pipelined messages, of which there are five by default. */
@@ -11,6 +12,12 @@
 
 /* Data this far before the start of a flow exceeds common windows, so it is not a retransmission. */
 #define MAX_RETRANSMISSION_DISTANCE (INT64_C(64) * 1024 * 1024)
+
+/* Linux's default limits for the socket buffers are lower. */
+#define MAX_IN_FLIGHT (INT64_C(16) * 1024 * 1024)
+
+/* A client that is in the middle of a request usually begins another within this many segments. */
+#define MAX_PROBED_SEGMENTS 8
 
 /* TLS 1.3 disguises alerts and key updates as data records. With Java's padding, they have up to this length. */
 #define MAX_TLS_CONTROL_LENGTH 38
@@ -58,18 +65,19 @@ struct kafka_tcp_connections *kafka_tcp_connections_new(wmem_allocator_t *scope)
     all->scope = scope;
     all->by_endpoints = wmem_map_new(scope, hash_key, is_same_key);
     all->sources = wmem_map_new(scope, hash_endpoint, is_same_endpoint);
+    all->sightings = wmem_map_new(scope, kafka_int64_hash, g_int64_equal);
     all->tls_failures = wmem_map_new(scope, kafka_direct_hash, g_direct_equal);
     return all;
 }
 
-/* Converts a sequence number to the offset nearest to the end of the flow. The first one becomes offset 0. */
+/* The first sequence number becomes offset 0. */
 static int64_t offset_of(struct kafka_tcp_flow *flow, uint32_t sequence)
 {
     if (!flow->has_origin) {
         flow->has_origin = true;
         flow->origin = sequence;
     }
-    return flow->sent.end + (int32_t)(sequence - flow->origin - (uint32_t)flow->sent.end);
+    return kafka_tcp_offset(flow, sequence);
 }
 
 /* Returns whether the segment belongs to a new connection between the same endpoints. */
@@ -82,35 +90,120 @@ static bool reuses_ports(struct kafka_tcp_flow *flow, const struct kafka_tcp_seg
            offset_of(flow, segment->sequence) < -MAX_RETRANSMISSION_DISTANCE;
 }
 
-static struct kafka_tcp_flow *find_flow(struct kafka_tcp_connections *all, const struct kafka_tcp_segment *segment)
+int kafka_tcp_client_score(const struct kafka_tcp_flow *flow)
 {
-    const struct kafka_endpoint key[2] = {segment->source, segment->destination};
+    bool (*is_kafka_port)(uint16_t port) = flow->tcp->all->is_kafka_port;
+
+    if (flow->tcp->client != NULL) {
+        return flow->tcp->client == flow ? 3 : -3;
+    }
+    return is_kafka_port != NULL ? is_kafka_port(kafka_tcp_peer(flow)->sender.port) - is_kafka_port(flow->sender.port)
+                                 : 0;
+}
+
+struct kafka_tcp_flow *kafka_tcp_find(const struct kafka_tcp_connections *all, const struct kafka_endpoint *source,
+                                      const struct kafka_endpoint *destination)
+{
+    const struct kafka_endpoint key[2] = {*source, *destination};
     struct kafka_tcp *tcp = wmem_map_lookup(all->by_endpoints, key);
 
-    if (tcp != NULL) {
-        struct kafka_tcp_flow *flow = &tcp->flows[kafka_endpoints_equal(&tcp->flows[0].sender, &key[0]) ? 0 : 1];
-        if (!reuses_ports(flow, segment)) {
-            return flow;
+    if (tcp == NULL) {
+        return NULL;
+    }
+    /* In a redirected connection, only the client's endpoint may match. */
+    bool is_first = kafka_endpoints_equal(&tcp->flows[0].sender, source) ||
+                    kafka_endpoints_equal(&tcp->flows[1].sender, destination);
+    return &tcp->flows[is_first ? 0 : 1];
+}
+
+static void set_sender(struct kafka_tcp_flow *flow, const struct kafka_endpoint *sender)
+{
+    struct kafka_tcp_connections *all = flow->tcp->all;
+
+    flow->sender = *sender;
+    flow->source = wmem_map_lookup(all->sources, sender);
+    if (flow->source == NULL) {
+        flow->source = wmem_new0(all->scope, struct kafka_tcp_source);
+        wmem_map_insert(all->sources, wmem_memdup(all->scope, sender, sizeof *sender), flow->source);
+    }
+    flow->source->latest = flow;
+}
+
+/* Returns whether a segment with new endpoints fits a flow that has had no packets, according to the peer's. */
+static bool is_missing_half(const struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
+{
+    const struct kafka_tcp_flow *peer = kafka_tcp_peer(flow);
+
+    if (flow->last.frame != 0 || flow->rst.frame != 0 || peer->last.frame == 0 ||
+        (segment->flags & KAFKA_TCP_ACK) == 0) {
+        return false;
+    }
+    int64_t unacknowledged = peer->sent.end - kafka_tcp_offset(peer, segment->acknowledgment);
+    return flow->has_origin ? unacknowledged >= -1 && unacknowledged <= MAX_IN_FLIGHT &&
+                                  ABS(kafka_tcp_offset(flow, segment->sequence) - flow->sent.end) <= MAX_IN_FLIGHT
+                            : unacknowledged == 0;
+}
+
+/*
+ * If a host redirects its own connections, as for a sidecar, the client's packets are captured with the translated
+ * destination, and the server's with the address that the client used. Returns the flow that the segment completes.
+ */
+static struct kafka_tcp_flow *find_redirected(const struct kafka_tcp_connections *all,
+                                              const struct kafka_tcp_segment *segment)
+{
+    const struct kafka_endpoint *ends[] = {&segment->source, &segment->destination};
+
+    for (size_t i = 0; i < G_N_ELEMENTS(ends); i++) {
+        const struct kafka_tcp_source *source = wmem_map_lookup(all->sources, ends[i]);
+        struct kafka_tcp_flow *client = source != NULL ? source->latest : NULL;
+        if (client == NULL || !kafka_endpoints_equal(&client->sender, ends[i])) {
+            continue;
+        }
+        struct kafka_tcp_flow *server = kafka_tcp_peer(client);
+        int score = kafka_tcp_client_score(client);
+        bool is_client = score != 0 ? score > 0 : client->sender.port > server->sender.port;
+        if (is_client && !kafka_endpoints_equal(&server->sender, ends[1 - i]) &&
+            is_missing_half(i == 0 ? client : server, segment)) {
+            client->tcp->is_redirected = true;
+            client->tcp->translated = i == 0 ? segment->destination : server->sender;
+            if (i == 1) {
+                set_sender(server, &segment->source);
+            }
+            return i == 0 ? client : server;
         }
     }
-    tcp = wmem_new(all->scope, struct kafka_tcp);
+    return NULL;
+}
+
+static struct kafka_tcp_flow *add_connection(struct kafka_tcp_connections *all, const struct kafka_tcp_segment *segment)
+{
+    struct kafka_tcp *tcp = wmem_new(all->scope, struct kafka_tcp);
+
     *tcp = (struct kafka_tcp){
-        .all = all,
-        .first = segment->at,
-        .previous = all->newest,
-        .flows = {{.tcp = tcp, .sender = key[0]}, {.tcp = tcp, .sender = key[1]}},
-    };
-    for (struct kafka_tcp_flow *flow = tcp->flows; flow < tcp->flows + 2; flow++) {
-        flow->source = wmem_map_lookup(all->sources, &flow->sender);
-        if (flow->source == NULL) {
-            flow->source = wmem_new0(all->scope, struct kafka_tcp_source);
-            wmem_map_insert(all->sources, &flow->sender, flow->source);
-        }
+        .all = all, .first = segment->at, .previous = all->newest, .flows = {{.tcp = tcp}, {.tcp = tcp}}};
+    set_sender(&tcp->flows[0], &segment->source);
+    set_sender(&tcp->flows[1], &segment->destination);
+    if (all->newest != NULL) {
+        all->newest->next = tcp;
+    } else {
+        all->first_time = segment->at.time;
     }
-    all->first_time = all->newest == NULL ? segment->at.time : all->first_time;
     all->newest = tcp;
-    wmem_map_insert(all->by_endpoints, wmem_memdup(all->scope, key, sizeof key), tcp);
     return &tcp->flows[0];
+}
+
+static struct kafka_tcp_flow *ensure_flow(struct kafka_tcp_connections *all, const struct kafka_tcp_segment *segment)
+{
+    struct kafka_tcp_flow *flow = kafka_tcp_find(all, &segment->source, &segment->destination);
+
+    if (flow != NULL && !reuses_ports(flow, segment)) {
+        return flow;
+    }
+    const struct kafka_endpoint key[2] = {segment->source, segment->destination};
+    flow = find_redirected(all, segment);
+    flow = flow != NULL ? flow : add_connection(all, segment);
+    wmem_map_insert(all->by_endpoints, wmem_memdup(all->scope, key, sizeof key), flow->tcp);
+    return flow;
 }
 
 static void set_once(struct kafka_frame_time *event, const struct kafka_tcp_segment *segment)
@@ -222,6 +315,10 @@ static void track_payload(struct kafka_tcp_flow *flow, const struct kafka_tcp_se
         flow->has_preamble = segment->payload[0] != 0;
         flow->is_http = is_http(segment);
     }
+    if (tcp->messages == 0 && !tcp->has_request && flow->segments <= MAX_PROBED_SEGMENTS) {
+        tcp->has_request = kafka_starts_with_request(segment->payload, segment->captured);
+        tcp->client = tcp->client == NULL && tcp->has_request ? flow : tcp->client;
+    }
     if (flow->acknowledged >= span.start || flow->burst.frame == 0) {
         int64_t idle = tcp->talker != NULL ? kafka_time_between(&tcp->last_data, &segment->at.time) : 0;
         flow->burst = (struct kafka_tcp_burst){segment->at.frame, span.start, idle};
@@ -271,6 +368,17 @@ static void track_sequence(struct kafka_tcp_flow *flow, const struct kafka_tcp_s
             track_loss(flow, segment, (struct kafka_tcp_span){flow->segment_end, flow->segment_end + 1});
         }
         set_once(&flow->fin, segment);
+    }
+}
+
+/* RFC 5927, section 4.1. A SYN precedes offset 0. */
+void kafka_tcp_track_icmp(struct kafka_tcp_flow *flow, uint32_t sequence, const struct kafka_icmp *error)
+{
+    int64_t offset = kafka_tcp_offset(flow, sequence);
+
+    if (flow->has_origin && offset >= flow->acknowledged - 1 && offset <= flow->sent.end + 1) {
+        flow->icmp = flow->icmp != NULL ? flow->icmp : wmem_new(flow->tcp->all->scope, struct kafka_icmp);
+        *flow->icmp = *error;
     }
 }
 
@@ -375,6 +483,9 @@ static void track_acknowledgment(struct kafka_tcp_flow *flow, const struct kafka
     if (acknowledged > peer->acknowledged || flow->zero_window_since.frame != 0) {
         peer->progress = segment->at;
     }
+    if (peer->icmp != NULL && (acknowledged > peer->acknowledged || (segment->flags & KAFKA_TCP_SYN) != 0)) {
+        peer->icmp->is_resolved = true;
+    }
     peer->acknowledged = MAX(peer->acknowledged, acknowledged);
     extend(peer, acknowledged);
     if (segment->window == 0) {
@@ -387,7 +498,7 @@ static void track_acknowledgment(struct kafka_tcp_flow *flow, const struct kafka
 
 struct kafka_tcp_flow *kafka_tcp_track(struct kafka_tcp_connections *all, const struct kafka_tcp_segment *segment)
 {
-    struct kafka_tcp_flow *flow = find_flow(all, segment);
+    struct kafka_tcp_flow *flow = ensure_flow(all, segment);
 
     if (kafka_time_between(&all->last_time, &segment->at.time) > MAX_CAPTURE_PAUSE) {
         all->resumed_frame = segment->at.frame;

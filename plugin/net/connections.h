@@ -10,6 +10,7 @@
 #define KAFKA_NET_CONNECTIONS_H
 
 #include "net/endpoint.h"
+#include "net/icmp.h"
 #include "net/periods.h"
 #include "net/ranges.h"
 #include "net/tls_state.h"
@@ -29,6 +30,8 @@ struct kafka_tcp_segment {
     uint32_t length;   /* payload bytes on the wire */
     uint32_t captured; /* bytes at `payload` */
     const uint8_t *payload;
+    uint32_t options_length; /* bytes at `options` */
+    const uint8_t *options;
 };
 
 /* The data that one side has sent since the last time that all of its data was acknowledged. */
@@ -81,10 +84,17 @@ struct kafka_tcp_flow {
     uint64_t zero_window_total;                /* finished zero-window periods, in nanoseconds */
     uint32_t syn_count; /* with retransmissions, but without copies that another interface captured */
     uint32_t truncated_packets;
+    bool was_cut; /* they were truncated before they were captured */
     struct kafka_tcp_burst burst;
     struct kafka_tls_flow tls;
     struct kafka_tcp_waits waits;
     struct kafka_tcp_source *source; /* shared by the flows with this sender */
+    struct kafka_icmp *icmp;         /* the latest error about its packets, or NULL */
+
+    /* Address translation (copies.h). */
+    struct kafka_tcp_flow *original; /* NULL unless this is a copy; read it with kafka_tcp_original() */
+    int64_t counted_end;             /* earlier messages were read from a copy before that was recognized */
+    uint32_t sightings;
 
     struct kafka_frame_time progress;  /* since when the first unacknowledged byte has been outstanding */
     struct kafka_periods losses;       /* from `progress` to a retransmission of that byte */
@@ -122,17 +132,23 @@ struct kafka_connection;
 
 struct kafka_tcp {
     struct kafka_tcp_connections *all;
-    const struct kafka_connection *connection; /* the dissector's state; NULL if it received no data */
-    struct kafka_frame_time first;             /* first packet */
-    struct kafka_tcp *previous;                /* the connection that started before this one, or NULL */
-    struct kafka_tcp_flow flows[2];            /* [0] sent the first captured packet */
-    const struct kafka_tcp_flow *client;       /* according to the handshake or Kafka's messages; NULL if unknown */
-    const struct kafka_tcp_flow *talker;       /* sent the latest payload, or NULL */
-    uint32_t turns;                            /* number of times that `talker` changed */
-    uint32_t tls_turns;                        /* the same for TLS data records, starting with the client's first */
-    nstime_t last_data;                        /* time of the latest new payload; valid if there is a `talker` */
-    struct kafka_tls_failure *tls_failure;     /* NULL unless the handshake failed */
-    uint32_t first_payload_frame;              /* 0 if there was no payload */
+    struct kafka_connection *connection;   /* the dissector's state; NULL if it received no data */
+    struct kafka_frame_time first;         /* first packet */
+    struct kafka_tcp *previous;            /* the connection that started before this one, or NULL */
+    struct kafka_tcp *next;                /* the one that started after it, or NULL */
+    struct kafka_tcp_flow flows[2];        /* [0] sent the first captured packet */
+    const struct kafka_tcp_flow *client;   /* according to the handshake or Kafka's messages; NULL if unknown */
+    const struct kafka_tcp_flow *talker;   /* sent the latest payload, or NULL */
+    uint32_t turns;                        /* number of times that `talker` changed */
+    uint32_t tls_turns;                    /* the same for TLS data records, starting with the client's first */
+    nstime_t last_data;                    /* time of the latest new payload; valid if there is a `talker` */
+    struct kafka_tls_failure *tls_failure; /* NULL unless the handshake failed */
+    uint32_t first_payload_frame;          /* 0 if there was no payload */
+    struct kafka_endpoint translated;      /* the server after address translation; length 0 if there is none */
+    bool is_redirected;  /* the client's packets were captured with `translated` as their destination */
+    bool has_copy;       /* see copies.h */
+    bool is_client_side; /* private to copies.c */
+    bool has_request;    /* an early segment starts with a Kafka request, whichever dissector received it */
     bool is_tls_established;
     bool has_tls_handshake;
     bool has_tls_data;
@@ -143,14 +159,16 @@ struct kafka_tcp {
 
 struct kafka_tcp_connections {
     wmem_allocator_t *scope;
-    wmem_map_t *by_endpoints; /* the latest connection between two endpoints */
-    struct kafka_tcp *newest; /* list of all connections, or NULL */
-    wmem_map_t *sources;      /* endpoint → struct kafka_tcp_source */
-    bool has_empty_segments;  /* false if a capture filter has removed the packets without payload */
-    uint32_t resumed_frame;   /* the latest segment after a pause in which the capture may have stopped, or 0 */
-    nstime_t first_time;      /* of the first segment */
-    nstime_t last_time;       /* of the latest segment */
-    wmem_map_t *tls_failures; /* frame → struct kafka_tls_failure */
+    wmem_map_t *by_endpoints;    /* the latest connection between two endpoints */
+    struct kafka_tcp *newest;    /* list of all connections except copies, or NULL */
+    wmem_map_t *sources;         /* endpoint → struct kafka_tcp_source */
+    wmem_map_t *sightings;       /* private to copies.c */
+    struct kafka_tunnel *tunnel; /* private to tunnel.c */
+    bool has_empty_segments;     /* false if a capture filter has removed the packets without payload */
+    uint32_t resumed_frame;      /* the latest segment after a pause in which the capture may have stopped, or 0 */
+    nstime_t first_time;         /* of the first segment */
+    nstime_t last_time;          /* of the latest segment */
+    wmem_map_t *tls_failures;    /* frame → struct kafka_tls_failure */
     uint8_t broker_ports[(UINT16_MAX + 1) / 8]; /* bit set of the server ports with Kafka messages */
     bool (*is_kafka_port)(uint16_t port);       /* whether a port is configured for Kafka; may be NULL */
 };
@@ -158,8 +176,34 @@ struct kafka_tcp_connections {
 /* Allocates an empty set that lives as long as `scope`. */
 struct kafka_tcp_connections *kafka_tcp_connections_new(wmem_allocator_t *scope);
 
-/* Tracks a segment and returns its sender's flow. First pass only. */
+/*
+ * Tracks a segment and returns its sender's flow. The two directions of a redirected connection form one record,
+ * although they name different servers. First pass only.
+ */
 struct kafka_tcp_flow *kafka_tcp_track(struct kafka_tcp_connections *all, const struct kafka_tcp_segment *segment);
+
+/* Returns the flow of the latest connection from `source` to `destination`, or NULL. */
+struct kafka_tcp_flow *kafka_tcp_find(const struct kafka_tcp_connections *all, const struct kafka_endpoint *source,
+                                      const struct kafka_endpoint *destination);
+
+/* Records an ICMP error that quotes a sequence number of the flow. Ignores it unless the flow has sent that number. */
+void kafka_tcp_track_icmp(struct kafka_tcp_flow *flow, uint32_t sequence, const struct kafka_icmp *error);
+
+/* Returns the ICMP error about the packets that the flow has not delivered so far, or NULL. */
+static inline const struct kafka_icmp *kafka_tcp_pending_icmp(const struct kafka_tcp_flow *flow)
+{
+    return flow->icmp != NULL && !flow->icmp->is_resolved ? flow->icmp : NULL;
+}
+
+/* Converts a sequence number to the offset nearest to the end of the flow. The flow must have an origin. */
+static inline int64_t kafka_tcp_offset(const struct kafka_tcp_flow *flow, uint32_t sequence)
+{
+    return flow->sent.end + (int32_t)(sequence - flow->origin - (uint32_t)flow->sent.end);
+}
+
+/* Returns 3 if the flow is known to be the client's, 1 if a Kafka port suggests so, the negatives for a server, or 0.
+ */
+int kafka_tcp_client_score(const struct kafka_tcp_flow *flow);
 
 /* Returns the opposite direction. */
 static inline struct kafka_tcp_flow *kafka_tcp_peer(const struct kafka_tcp_flow *flow)

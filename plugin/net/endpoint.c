@@ -30,6 +30,13 @@ gboolean kafka_endpoints_equal(const void *one, const void *other)
     return a->port == b->port && kafka_addresses_equal(a, b);
 }
 
+bool kafka_endpoint_is_loopback(const struct kafka_endpoint *endpoint)
+{
+    static const struct kafka_endpoint ipv6 = {.address[15] = 1, .length = 16};
+
+    return endpoint->length == 4 ? endpoint->address[0] == 127 : kafka_addresses_equal(endpoint, &ipv6);
+}
+
 unsigned kafka_parse_endpoints(const char *host, uint16_t port, struct kafka_endpoint at[2])
 {
     bool is_local = g_ascii_strcasecmp(host, "localhost") == 0;

@@ -22,6 +22,9 @@ gboolean kafka_endpoints_equal(const void *one, const void *other);
 /* Compares the addresses, ignoring the ports. Two unknown addresses are equal. */
 bool kafka_addresses_equal(const struct kafka_endpoint *one, const struct kafka_endpoint *other);
 
+/* Returns whether the address is in 127.0.0.0/8, or is ::1. */
+bool kafka_endpoint_is_loopback(const struct kafka_endpoint *endpoint);
+
 /* These return "10.0.0.1", and "10.0.0.1:9092" or "[::1]:9092", in `scope`. NULL if the address is unknown. */
 char *kafka_format_address(wmem_allocator_t *scope, const struct kafka_endpoint *endpoint);
 char *kafka_format_endpoint(wmem_allocator_t *scope, const struct kafka_endpoint *endpoint);

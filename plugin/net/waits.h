@@ -19,6 +19,7 @@ enum kafka_silence_kind {
 
 /* When an endpoint sent data, on any of its connections. Must be zero-initialized. */
 struct kafka_tcp_source {
+    struct kafka_tcp_flow *latest; /* its flow in the connection that started last */
     bool has_sent;
     bool is_plaintext; /* it has sent a Kafka message without TLS */
     nstime_t last_data;

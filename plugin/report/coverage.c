@@ -30,6 +30,8 @@ static const struct wording {
     [KAFKA_OMITTED_BEFORE_OVERLAP] = {"message",
                                       "not read because the overlap between chunks is too short; increase --overlap",
                                       .form = AT_LEAST},
+    [KAFKA_OMITTED_INCOMPLETE] = {"message", "incomplete when the connection ended; see -z kafka,unanswered",
+                                  .form = EXACT},
     [KAFKA_OMITTED_UNKNOWN] = {"message", "not read because the API or version is unknown; update the plugin",
                                .form = EXACT},
     [KAFKA_OMITTED_UNIDENTIFIED] =
@@ -42,6 +44,9 @@ static const struct wording {
                                  .form = EXACT},
     [KAFKA_OMITTED_TRUNCATED] = {"packet", "truncated by the snapshot length; capture again with tcpdump -s 0",
                                  .form = EXACT},
+    [KAFKA_OMITTED_CUT] =
+        {"packet", "truncated before the capture; if a traffic mirror did this, raise its MTU or capture on the host",
+         .form = EXACT},
     [KAFKA_OMITTED_STALLED] = {"byte",
                                "held back behind a missing TCP segment; use -o tcp.reassemble_out_of_order:FALSE",
                                .form = EXACT},
@@ -52,6 +57,7 @@ static const struct wording {
     [KAFKA_OMITTED_ONE_WAY] =
         {"connection", "captured in one direction only; capture again with a filter and interface that see both",
          .form = WITH_PORT},
+    [KAFKA_OMITTED_OTHER_DISSECTOR] = {"Kafka connection", "not decoded as Kafka", .form = WITH_PORT},
     [KAFKA_OMITTED_TLS_NO_KEYS] =
         {"TLS connection", "not decrypted; if this is Kafka traffic, supply its keys with -o tls.keylog_file:FILE",
          WITH_PORT,
@@ -73,6 +79,9 @@ static const struct wording {
          WITH_PORT,
          "not decrypted or carried no Kafka messages; decryption needs the handshake and its keys in the key log"},
 };
+
+/* Fewer equal batches may be a coincidence. */
+#define MIN_RELAYED_MESSAGES 3
 
 static struct kafka_coverage before_resets;
 static unsigned reset_count;
@@ -122,7 +131,62 @@ static char *describe(const struct kafka_coverage *coverage, enum kafka_omitted_
         (coverage->omitted[KAFKA_OMITTED_LOST].count > 0 || coverage->omitted[KAFKA_OMITTED_TRUNCATED].count > 0)) {
         g_string_append(line, " and compare, because it drops everything after a missing or truncated segment");
     }
+    if (kind == KAFKA_OMITTED_OTHER_DISSECTOR) {
+        g_string_append_printf(line, "; use -d tcp.port==%u,kafka", omitted->port);
+    }
     return g_string_free(line, FALSE);
+}
+
+/* Appends a value to a display filter's set, unless it has it already. */
+static void add_to_set(wmem_strbuf_t *set, const char *value, wmem_allocator_t *scope)
+{
+    const char *all = wmem_strdup_printf(scope, ",%s,", wmem_strbuf_get_str(set));
+
+    if (strstr(all, wmem_strdup_printf(scope, ",%s,", value)) == NULL) {
+        wmem_strbuf_append_printf(set, "%s%s", wmem_strbuf_get_len(set) > 0 ? "," : "", value);
+    }
+}
+
+/* The advice removes the leg from the relay to the brokers. A sidecar's legs differ only in that one is on loopback. */
+static char *describe_relay(const struct kafka_relay *relay)
+{
+    wmem_allocator_t *scope = wmem_allocator_new(WMEM_ALLOCATOR_SIMPLE);
+    wmem_strbuf_t *addresses = wmem_strbuf_new(scope, "");
+    wmem_strbuf_t *ports = wmem_strbuf_new(scope, "");
+    const char *field = relay->source.length == 4 ? "ip.addr" : "ipv6.addr";
+    const char *source = kafka_format_address(scope, &relay->source);
+
+    for (unsigned i = 0; i < relay->broker_count; i++) {
+        add_to_set(addresses, kafka_format_address(scope, &relay->brokers[i]), scope);
+        add_to_set(ports, wmem_strdup_printf(scope, "%u", relay->brokers[i].port), scope);
+    }
+    char *line =
+        g_strdup_printf("counts are doubled because a relay at %s repeats the batches; keep one leg with tshark -r "
+                        "FILE -w NEW -Y '!(%s)'",
+                        source,
+                        relay->shares_endpoints
+                            ? "sll.hatype == 772"
+                            : wmem_strdup_printf(scope, "%s == %s && %s in {%s} && tcp.port in {%s}", field, source,
+                                                 field, wmem_strbuf_get_str(addresses), wmem_strbuf_get_str(ports)));
+    wmem_destroy_allocator(scope);
+    return line;
+}
+
+static void add_setup_warnings(GPtrArray *lines, const struct kafka_coverage *coverage)
+{
+    if (coverage->tunnel_port != 0) {
+        g_ptr_array_add(lines,
+                        g_strdup_printf("Kafka traffic in a VXLAN tunnel was not read; use -d udp.port==%u,vxlan",
+                                        coverage->tunnel_port));
+    }
+    if (coverage->relay.messages >= MIN_RELAYED_MESSAGES) {
+        g_ptr_array_add(lines, describe_relay(&coverage->relay));
+    }
+    if (coverage->has_copies) {
+        g_ptr_array_add(
+            lines, g_strdup(KAFKA_NOTE_PREFIX
+                            "connections were captured before and after address translation; the copies were omitted"));
+    }
 }
 
 /* Wireshark silently ignores a key log that it cannot open. */
@@ -151,13 +215,17 @@ char **kafka_coverage_warnings(enum kafka_extent extent)
         bool is_encrypted =
             coverage.omitted[KAFKA_OMITTED_TLS_NO_KEYS].count + coverage.omitted[KAFKA_OMITTED_TLS_NO_HANDSHAKE].count >
             0;
-        g_ptr_array_add(
-            lines,
-            g_strconcat("no Kafka messages were found",
-                        is_encrypted ? " outside TLS"
-                                     : "; check the capture filter, and that kafka.tcp.ports lists the brokers' ports",
-                        NULL));
+        if (coverage.tunnel_port == 0 && coverage.omitted[KAFKA_OMITTED_OTHER_DISSECTOR].count == 0) {
+            g_ptr_array_add(
+                lines,
+                g_strconcat("no Kafka messages were found",
+                            is_encrypted
+                                ? " outside TLS"
+                                : "; check the capture filter, and that kafka.tcp.ports lists the brokers' ports",
+                            NULL));
+        }
     }
+    add_setup_warnings(lines, &coverage);
     for (enum kafka_omitted_kind kind = 0; kind < KAFKA_OMISSION_KINDS; kind++) {
         if (coverage.omitted[kind].count > 0) {
             g_ptr_array_add(lines, describe(&coverage, kind));

@@ -7,6 +7,9 @@
 
 #include "history/coverage.h"
 
+/* Starts a line that is only informational: the result is still complete. */
+#define KAFKA_NOTE_PREFIX "note: "
+
 /* The two are the same unless tshark resets its state (-M). */
 enum kafka_extent { KAFKA_WHOLE_INPUT, KAFKA_SINCE_RESET };
 

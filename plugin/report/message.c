@@ -9,6 +9,7 @@
 #include "history/records/log_transactions.h"
 #include "host/registration.h"
 #include "containers/list.h"
+#include "net/copies.h"
 
 /* Key of the packet's last tapped message in its protocol data. */
 #define LAST_MESSAGE_KEY UINT32_MAX
@@ -84,12 +85,25 @@ void kafka_tap_message(packet_info *pinfo, const struct kafka_tapped *message)
     }
 }
 
-void kafka_tap_tls_failure(packet_info *pinfo, const struct kafka_tls_failure *failure)
+static void tap_without_message(packet_info *pinfo, struct kafka_tapped tapped)
 {
     static const struct kafka_pdu empty = {.kind = KAFKA_PDU_SKIP};
-    const struct kafka_tapped tapped = {.pinfo = pinfo, .pdu = &empty, .tls_failure = failure};
 
+    tapped.pinfo = pinfo;
+    tapped.pdu = &empty;
     tap_queue_packet(taps[0], pinfo, wmem_memdup(pinfo->pool, &tapped, sizeof tapped));
+}
+
+void kafka_tap_tls_failure(packet_info *pinfo, const struct kafka_tls_failure *failure)
+{
+    tap_without_message(pinfo, (struct kafka_tapped){.tls_failure = failure});
+}
+
+void kafka_tap_request_start(packet_info *pinfo, const struct kafka_request_start *start)
+{
+    if (!kafka_tcp_is_copy(start->connection->tcp)) {
+        tap_without_message(pinfo, (struct kafka_tapped){.request_start = start});
+    }
 }
 
 bool kafka_tapped_api(const struct kafka_tapped *message, int16_t *api_key, int16_t *version)

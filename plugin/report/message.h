@@ -27,14 +27,15 @@ struct kafka_tapped {
     struct kafka_history *history;
     struct kafka_connection *connection; /* NULL in a log file */
     const struct kafka_pdu *pdu;
-    const struct kafka_assumption *assumption;   /* of a response without a request, or NULL */
-    struct kafka_cursor bytes;                   /* the message after its length prefix, or a chunk's record set */
-    const struct kafka_partition_ref *stored;    /* the partition of a log file; NULL in a capture */
-    int64_t position;                            /* file offset of the chunk */
-    bool is_corrupt;                             /* the chunk contains no recognizable entry */
-    struct kafka_chunk_problems problems;        /* of the chunk */
-    wmem_array_t *sets;                          /* the chunk as a struct kafka_record_set; use kafka_scan_sets() */
-    const struct kafka_tls_failure *tls_failure; /* if not NULL, only pinfo and an empty pdu are set too */
+    const struct kafka_assumption *assumption;       /* of a response without a request, or NULL */
+    struct kafka_cursor bytes;                       /* the message after its length prefix, or a chunk's record set */
+    const struct kafka_partition_ref *stored;        /* the partition of a log file; NULL in a capture */
+    int64_t position;                                /* file offset of the chunk */
+    bool is_corrupt;                                 /* the chunk contains no recognizable entry */
+    struct kafka_chunk_problems problems;            /* of the chunk */
+    wmem_array_t *sets;                              /* the chunk as a struct kafka_record_set; use kafka_scan_sets() */
+    const struct kafka_tls_failure *tls_failure;     /* if not NULL, only pinfo and an empty pdu are set too */
+    const struct kafka_request_start *request_start; /* likewise */
     /* Set by kafka_tap_message(). */
     uint64_t packet;    /* identifies the packet; unlike frame numbers, it does not restart with tshark -M */
     bool is_later_pass; /* pinfo->fd->visited is always set by the time taps run */
@@ -64,6 +65,9 @@ void kafka_tap_warn_about_aborts(struct kafka_warnings *warnings);
 
 /* Queues a failed TLS handshake, so that the tables receive it in frame order and subject to their filters. */
 void kafka_tap_tls_failure(packet_info *pinfo, const struct kafka_tls_failure *failure);
+
+/* Likewise queues the first segment of a request, which may never be completed. */
+void kafka_tap_request_start(packet_info *pinfo, const struct kafka_request_start *start);
 
 /* Gets the API and version of a request or response, including an assumed one. Returns false if they are unknown. */
 bool kafka_tapped_api(const struct kafka_tapped *message, int16_t *api_key, int16_t *version);

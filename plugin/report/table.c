@@ -130,7 +130,9 @@ static void deliver(struct kafka_report *report, const struct kafka_tapped *mess
 
     if (message->tls_failure != NULL && table->on_tls_failure != NULL) {
         table->on_tls_failure(report, message->pinfo, message->tls_failure);
-    } else if (message->tls_failure == NULL && table->on_message != NULL) {
+    } else if (message->request_start != NULL && table->on_request_start != NULL) {
+        table->on_request_start(report, message->request_start);
+    } else if (message->decoded != NULL && table->on_message != NULL) {
         kafka_scan_begin(&report->scan, message);
         table->on_message(report, message);
     }

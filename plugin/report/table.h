@@ -56,6 +56,7 @@ struct kafka_table {
     void (*on_message)(struct kafka_report *report, const struct kafka_tapped *message);
     void (*on_tls_failure)(struct kafka_report *report, const packet_info *pinfo,
                            const struct kafka_tls_failure *failure);
+    void (*on_request_start)(struct kafka_report *report, const struct kafka_request_start *start);
     /* Adds the rows that have become final. Called in a live report, at the first packet after each interval. */
     void (*update)(struct kafka_report *report);
     /* Adds the remaining rows and warnings after the last packet of a period. The capture state is still valid. */

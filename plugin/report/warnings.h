@@ -5,9 +5,6 @@
 
 #include "report/coverage.h"
 
-/* Starts a line that is only informational: the result is still complete. */
-#define KAFKA_NOTE_PREFIX "note: "
-
 /* Must be zero-initialized, and freed with kafka_warnings_clear(). */
 struct kafka_warnings {
     GSList *lines; /* strings that are safe to print, in the order added */

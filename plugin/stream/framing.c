@@ -28,6 +28,8 @@
 #include "view/packet.h"
 #include "view/pdu/columns.h"
 #include "view/pdu/pdu.h"
+#include "view/pdu/request_start.h"
+#include "net/copies.h"
 #include "host/escape.h"
 #include "host/preferences.h"
 #include "host/printed_fields.h"
@@ -316,11 +318,14 @@ static const struct kafka_decoded *track_pdu(struct kafka_call *call, size_t off
         .to_broker = call->to_broker,
     };
     struct kafka_findings_packet packet;
-    bool has_detectors = kafka_findings_prepare(call->pinfo, &packet);
+    bool is_copy = kafka_tcp_is_copy(call->connection->tcp);
+    bool has_detectors = !is_copy && kafka_findings_prepare(call->pinfo, &packet);
 
     kafka_scan_share_reads(call->pinfo, kafka_capture);
     const struct kafka_decoded *message = kafka_track(kafka_capture, call->pinfo->pool, &received);
-    kafka_registry_track(message);
+    if (!is_copy) {
+        kafka_registry_track(message);
+    }
     if (has_detectors) {
         kafka_findings_track(kafka_capture->findings, &packet, message);
     }
@@ -337,7 +342,7 @@ static void show_guarded(tvbuff_t *tvb, const struct kafka_call *call, const str
 
     TRY
     {
-        kafka_pdu_show(tvb, call->pinfo, tree, pdu, assumption, call->to_broker);
+        kafka_pdu_show(tvb, call->pinfo, tree, call->connection, pdu, assumption, call->to_broker);
     }
     CATCH_NONFATAL_ERRORS
     {
@@ -365,6 +370,14 @@ static const struct kafka_decoded *decode_again(const struct kafka_call *call, c
     return message;
 }
 
+/* A capture that starts with a response has it on the broker's leg first, before that turns out to be the copy. */
+static bool is_counted_elsewhere(const struct kafka_call *call, size_t offset)
+{
+    return kafka_tcp_is_copy(call->connection->tcp) ||
+           (call->first_pass && call->flow != NULL && call->flow->counted_end > 0 && call->has_sequence &&
+            call->flow_offset + (int64_t)offset < call->flow->counted_end);
+}
+
 static void show_pdu(struct kafka_call *call, size_t offset, const struct kafka_boundary *boundary)
 {
     size_t declared = KAFKA_LENGTH_SIZE + (size_t)kafka_load32(call->data + offset);
@@ -388,6 +401,9 @@ static void show_pdu(struct kafka_call *call, size_t offset, const struct kafka_
     show_guarded(tvb, call, pdu, assumption);
     if (pdu != NULL && kafka_tap_is_wanted()) {
         kafka_redaction_write(call, offset, tvb, pdu, assumption);
+        if (is_counted_elsewhere(call, offset)) {
+            return;
+        }
         if (decoded == NULL || assumption != NULL || size != boundary->size) {
             decoded = decode_again(call, pdu, &bytes, assumption);
         }
@@ -399,6 +415,23 @@ static void show_pdu(struct kafka_call *call, size_t offset, const struct kafka_
                                              .bytes = bytes};
         kafka_tap_message(call->pinfo, &message);
     }
+}
+
+/* Returns the exchange for a request of which only the start is available, or NULL if its header is implausible. */
+static struct kafka_exchange *start_request(const struct kafka_call *call, size_t offset)
+{
+    int32_t length = (int32_t)kafka_load32(call->data + offset);
+    const struct kafka_cursor bytes = kafka_pdu_at(call, offset, MAX(length, 0));
+    struct kafka_exchange *exchange = kafka_is_plausible_request(&bytes) && kafka_request_has_client_id(&bytes)
+                                          ? add_request(call, offset, &bytes)
+                                          : NULL;
+
+    if (exchange != NULL) {
+        kafka_connection_track_identity(call->connection, kafka_capture->model, exchange, &bytes);
+        kafka_track_request_start(kafka_capture, call->connection, exchange,
+                                  (int64_t)bytes.limit - (int64_t)call->length);
+    }
+    return exchange;
 }
 
 /*
@@ -415,17 +448,14 @@ static void track_incomplete_pdu(struct kafka_call *call, size_t offset)
         (direction->partial_request != NULL && (!call->has_sequence || direction->partial_request_sequence == start))) {
         return;
     }
-    struct kafka_cursor bytes = kafka_pdu_at(call, offset, (int32_t)kafka_load32(call->data + offset));
-    const struct kafka_frame_time now = kafka_get_frame_time(call->pinfo);
-    if (!call->to_broker) {
-        kafka_connection_begin_response(call->connection, &now, &bytes);
-    } else if (kafka_is_plausible_request(&bytes) && kafka_request_has_client_id(&bytes)) {
-        direction->partial_request = add_request(call, offset, &bytes);
+    if (call->to_broker) {
+        direction->partial_request = start_request(call, offset);
         direction->partial_request_sequence = start;
-        if (direction->partial_request != NULL) {
-            kafka_connection_track_identity(call->connection, kafka_capture->model, direction->partial_request, &bytes);
-        }
+        return;
     }
+    const struct kafka_cursor bytes = kafka_pdu_at(call, offset, (int32_t)kafka_load32(call->data + offset));
+    const struct kafka_frame_time now = kafka_get_frame_time(call->pinfo);
+    kafka_connection_begin_response(call->connection, &now, &bytes);
 }
 
 static void show_call(struct kafka_call *call)
@@ -446,6 +476,10 @@ static void show_call(struct kafka_call *call)
         case KAFKA_BOUNDARY_BAD_LENGTH:
             show_bad_length(call, offset, boundary.size);
             kafka_redaction_write_start(call, offset, false);
+            /* By default, a request that is too large for the plugin is also too large for the broker. */
+            if (call->first_pass && call->to_broker && offset + boundary.size >= call->length) {
+                (void)start_request(call, offset);
+            }
             break;
         case KAFKA_BOUNDARY_WAIT:
             if (call->first_pass) {
@@ -491,6 +525,13 @@ static void attach_flow(struct kafka_call *call, const struct tcpinfo *tcp)
     call->connection->tcp = flow->tcp;
     flow->tcp->connection = call->connection;
     flow->tcp->client = call->to_broker ? flow : kafka_tcp_peer(flow);
+    if (flow->tcp->translated.length > 0 || kafka_tcp_is_copy(flow->tcp)) {
+        struct kafka_tcp_flow *client = kafka_tcp_original(call->to_broker ? flow : kafka_tcp_peer(flow));
+        call->connection->client_endpoint = client->sender;
+        call->connection->broker.endpoint = kafka_tcp_peer(client)->sender;
+        /* A redirect usually leads to a proxy for all brokers. */
+        call->connection->broker.translated = client->tcp->is_redirected ? NULL : &client->tcp->translated;
+    }
     if (tcp != NULL) {
         /* Inside a tunnel, only differences between sequence numbers are reliable. nxtseq excludes a SYN. */
         uint32_t end = kafka_tcp_absolute_sequence(call->connection, call->pinfo, tcp->nxtseq);
@@ -571,6 +612,10 @@ static void append_foreign_info(tvbuff_t *tvb, packet_info *pinfo)
 
 int kafka_dissect_tcp(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
 {
+    /* An ICMP error only quotes the start of an earlier packet. */
+    if (pinfo->flags.in_error_pkt) {
+        return (int)tvb_captured_length(tvb);
+    }
     /* Fast path: a length below 16 MiB starts with a zero byte, which PROXY headers and TLS records never do. */
     if (tvb_captured_length(tvb) > 0 && *tvb_get_ptr(tvb, 0, 1) == 0) {
         return dissect(tvb, pinfo, tree, data);
@@ -591,6 +636,18 @@ int kafka_dissect_tcp(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void 
         append_foreign_info(tvb, pinfo);
     }
     return consumed;
+}
+
+void kafka_annotate_segment(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
+{
+    const struct kafka_request_start *start =
+        kafka_find_request_start(kafka_capture, &(struct kafka_frame_time){pinfo->num, pinfo->abs_ts});
+
+    if (start != NULL && !pinfo->flags.in_error_pkt) {
+        kafka_request_start_show(tvb, pinfo, tree, start);
+        kafka_tap_request_start(pinfo, start);
+    }
+    kafka_findings_show(tvb, pinfo, tree);
 }
 
 int kafka_dissect_stream(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data _U_)

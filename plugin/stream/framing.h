@@ -14,4 +14,7 @@ int kafka_dissect_tcp(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void 
 /* Dissects decrypted TLS data or any other stream without sequence numbers. */
 int kafka_dissect_stream(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data);
 
+/* Adds what TCP does not call a subdissector for: the start of a request, and findings. Call after TCP's dissector. */
+void kafka_annotate_segment(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree);
+
 #endif

@@ -17,6 +17,7 @@
 #include "wire/fit.h"
 #include "wire/guess.h"
 #include "wire/header.h"
+#include "net/copies.h"
 #include "stream/roles.h"
 #include "view/packet.h"
 #include "view/item/fields.h"
@@ -71,7 +72,8 @@ static void set_sender_as_client(packet_info *pinfo)
 
 static kafka_heuristic_result recognize_tcp(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
 {
-    if (kafka_options().use_builtin || !is_certain_request(tvb, kafka_proxy_header_size(tvb))) {
+    if (kafka_options().use_builtin || pinfo->flags.in_error_pkt ||
+        !is_certain_request(tvb, kafka_proxy_header_size(tvb))) {
         return false;
     }
     /*
@@ -85,9 +87,23 @@ static kafka_heuristic_result recognize_tcp(tvbuff_t *tvb, packet_info *pinfo, p
     return kafka_dissect_tcp(tvb, pinfo, tree, data) > 0;
 }
 
+/* Returns whether another half or leg of the connection shows that a broker sends this flow. */
+static bool is_translated_broker(const struct kafka_tcp_flow *server)
+{
+    const struct kafka_tcp *tcp = server->tcp;
+    const struct kafka_tcp *original = kafka_tcp_is_copy(tcp) ? server->original->tcp : tcp;
+
+    return kafka_tcp_client_score(server) < 0 && (original->has_copy || tcp->is_redirected) &&
+           (original->messages > 0 || kafka_is_configured_port(original->translated.port) ||
+            (tcp->is_redirected && kafka_is_configured_port(server->sender.port)));
+}
+
 /* Returns whether a known broker sends this flow, and TCP's port table may fail to select this dissector for it. */
 static bool needs_assignment(const struct kafka_tcp_flow *server)
 {
+    if (is_translated_broker(server)) {
+        return true;
+    }
     if (server == server->tcp->client || !kafka_brokers_is_known(kafka_capture->model->brokers, &server->sender)) {
         return false;
     }
@@ -110,8 +126,13 @@ static void recognize_broker(packet_info *pinfo, const struct kafka_tcp_flow *fl
     }
     conversation_t *conversation = kafka_conversation_get(pinfo);
     struct kafka_connection *connection = kafka_connection_get(pinfo);
-    if (conversation_get_dissector(conversation, pinfo->num) == NULL && connection->client == NULL) {
+    if (conversation_get_dissector(conversation, pinfo->num) != NULL) {
+        return;
+    }
+    if (connection->client == NULL || flow->tcp->is_redirected) {
         conversation_set_dissector(conversation, tcp_handle);
+    }
+    if (connection->client == NULL) {
         kafka_connection_set_client(connection, pinfo, to_broker);
     }
 }

@@ -141,10 +141,7 @@ static void track_coverage(const struct kafka_call *call, size_t start, size_t e
         .can_reassemble = call->pinfo->can_desegment > 0 || call->captured < call->length,
     };
 
-    /* An ICMP error only quotes an earlier packet. */
-    if (!call->pinfo->flags.in_error_pkt) {
-        kafka_coverage_track(kafka_capture->coverage, &framed);
-    }
+    kafka_coverage_track(kafka_capture->coverage, &framed);
 }
 
 void kafka_locate_wait(const struct kafka_call *call, size_t offset, uint32_t needed)

@@ -8,6 +8,7 @@
 
 #include "view/item/fields.h"
 #include "host/tcp.h"
+#include "host/tcp_hook.h"
 
 /*
  * Key for conversation and packet data. The protocol ID cannot be used: the built-in dissector stores different data
@@ -30,9 +31,12 @@ struct kafka_connection *kafka_connection_get(packet_info *pinfo)
 {
     conversation_t *conversation = kafka_conversation_get(pinfo);
     struct kafka_connection *connection = conversation_get_proto_data(conversation, PROTO_DATA_KEY);
+    const struct kafka_tcp_flow *flow = kafka_tcp_hook_flow(pinfo);
+    /* The two conversations of a redirected connection share their state. */
+    struct kafka_connection *shared = flow != NULL && flow->tcp->is_redirected ? flow->tcp->connection : NULL;
 
-    if (connection == NULL) {
-        connection = kafka_connection_new(wmem_file_scope());
+    if (connection == NULL || (shared != NULL && shared != connection)) {
+        connection = shared != NULL ? shared : kafka_connection_new(wmem_file_scope());
         conversation_add_proto_data(conversation, PROTO_DATA_KEY, connection);
     }
     return connection;

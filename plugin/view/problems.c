@@ -8,6 +8,7 @@
 #include "wire/header.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
+#include "view/packet.h"
 #include "view/secrets.h"
 
 const char *kafka_truncated_reason(const packet_info *pinfo)
@@ -179,14 +180,6 @@ void kafka_show_problem(struct kafka_show *show, proto_tree *tree, const struct 
     }
 }
 
-static bool is_loopback_address(const address *address)
-{
-    static const uint8_t ipv6[16] = {[15] = 1};
-
-    return (address->type == AT_IPv4 && *(const uint8_t *)address->data == 127) ||
-           (address->type == AT_IPv6 && memcmp(address->data, ipv6, sizeof ipv6) == 0);
-}
-
 static bool is_loopback_host(const char *host, size_t length)
 {
     static const char *const names[] = {"localhost", "::1"};
@@ -211,8 +204,9 @@ void kafka_check_host(const struct kafka_value *value)
 {
     const struct kafka_show *show = value->show;
 
-    if (!show->is_request && !show->is_inner && !is_loopback_address(&show->pinfo->dst) &&
-        is_loopback_host((const char *)show->data + value->captured.offset, value->captured.length)) {
+    if (!show->is_request && !show->is_inner &&
+        is_loopback_host((const char *)show->data + value->captured.offset, value->captured.length) &&
+        !kafka_endpoint_is_loopback(&kafka_connection_get(show->pinfo)->client_endpoint)) {
         add_note(show, value->item, &ei_kafka_loopback_host);
     }
 }

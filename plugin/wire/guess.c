@@ -164,3 +164,13 @@ bool kafka_request_is_unambiguous(const struct kafka_cursor *bytes)
     return (key == KAFKA_API_METADATA || key == KAFKA_API_FIND_COORDINATOR || key == KAFKA_API_API_VERSIONS) &&
            kafka_fit_request_strict(bytes) == KAFKA_FIT_COMPLETE;
 }
+
+bool kafka_starts_with_request(const uint8_t *data, size_t size)
+{
+    if (size < KAFKA_LENGTH_SIZE + KAFKA_REQUEST_FIXED_SIZE || data[0] != 0) {
+        return false;
+    }
+    size_t end = KAFKA_LENGTH_SIZE + (size_t)kafka_load32(data);
+    const struct kafka_cursor bytes = {data, KAFKA_LENGTH_SIZE, end, end < size ? end : size};
+    return kafka_request_has_client_id(&bytes) && kafka_request_is_unambiguous(&bytes);
+}

@@ -49,4 +49,7 @@ enum kafka_fit kafka_fit_any_response(const struct kafka_cursor *bytes, struct k
  */
 bool kafka_request_is_unambiguous(const struct kafka_cursor *bytes);
 
+/* Returns whether `size` bytes start with the length prefix of an unambiguous request that has a client ID. */
+bool kafka_starts_with_request(const uint8_t *data, size_t size);
+
 #endif

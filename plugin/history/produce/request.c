@@ -51,6 +51,9 @@ static void track_batch(struct request *request, const struct kafka_partition *p
         return;
     }
     track_transaction(request, batch->producer_id, batch->producer_epoch);
+    if (message->connection->is_from_relay) {
+        return;
+    }
     struct kafka_exchange *original =
         kafka_producers_track_batch(message->history->producers, partition, batch, message->exchange,
                                     batch->offset - message->info.start, &request->anomalies);

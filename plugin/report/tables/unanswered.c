@@ -43,6 +43,7 @@ static const struct kafka_option options[] = {
 struct request {
     const struct kafka_exchange *exchange;
     const struct kafka_connection *connection;
+    bool is_start; /* only its first segment was seen so far */
 };
 
 struct unanswered {
@@ -55,43 +56,57 @@ static bool is_answered(const struct kafka_exchange *exchange)
     return exchange->response_frame != 0 && exchange->partial_response == NULL;
 }
 
-/* Drops the requests that have been answered in the meantime. */
+/* Drops the requests that have been answered in the meantime, and the starts of those that were completed. */
 static void drop_answered(GArray *requests)
 {
     unsigned count = 0;
 
     for (unsigned i = 0; i < requests->len; i++) {
         struct request *request = &g_array_index(requests, struct request, i);
-        if (!is_answered(request->exchange)) {
+        if (request->is_start ? kafka_unfinished_request(request->connection) == request->exchange
+                              : !is_answered(request->exchange)) {
             g_array_index(requests, struct request, count++) = *request;
         }
     }
     requests->len = count;
 }
 
-static void on_message(struct kafka_report *report, const struct kafka_tapped *message)
+static void add_request(struct unanswered *unanswered, struct request request)
 {
-    struct unanswered *unanswered = report->state;
-    const struct kafka_exchange *exchange = message->pdu->exchange;
-
-    if (message->pdu->kind != KAFKA_PDU_REQUEST || exchange == NULL || !exchange->expects_response ||
-        is_answered(exchange)) {
-        return;
-    }
     if (unanswered->requests->len >= unanswered->prune_at) {
         drop_answered(unanswered->requests);
         unanswered->prune_at = 2 * unanswered->requests->len + 1024;
     }
-    const struct request request = {exchange, message->connection};
     g_array_append_val(unanswered->requests, request);
+}
+
+static void on_message(struct kafka_report *report, const struct kafka_tapped *message)
+{
+    const struct kafka_exchange *exchange = message->pdu->exchange;
+
+    if (message->pdu->kind == KAFKA_PDU_REQUEST && exchange != NULL && exchange->expects_response &&
+        !is_answered(exchange)) {
+        add_request(report->state, (struct request){exchange, message->connection, false});
+    }
+}
+
+static void on_request_start(struct kafka_report *report, const struct kafka_request_start *start)
+{
+    add_request(report->state, (struct request){start->exchange, start->connection, true});
 }
 
 /* Returns why there is no response, or NULL if the broker may still be processing the request. */
 static const char *find_reason(wmem_allocator_t *scope, const struct request *request)
 {
     const struct kafka_close_info closed = kafka_tcp_close_info(request->connection);
+    const struct kafka_tcp *tcp = request->connection->tcp;
+    const struct kafka_icmp *icmp = tcp != NULL ? kafka_tcp_pending_icmp(tcp->client) : NULL;
     bool is_reordered = kafka_responses_are_reordered(request->connection);
 
+    if (request->is_start) {
+        return wmem_strdup_printf(scope, "request incomplete; %s by the %s", closed.description,
+                                  kafka_close_side(&closed));
+    }
     if (request->exchange->partial_response != NULL) {
         if (is_reordered && request->exchange->number < request->connection->last_answered) {
             return "response segments out of order";
@@ -114,6 +129,9 @@ static const char *find_reason(wmem_allocator_t *scope, const struct request *re
         return wmem_strdup_printf(scope, "%s by the %s", closed.description, kafka_close_side(&closed));
     case KAFKA_UNANSWERED_PENDING:
         break;
+    }
+    if (icmp != NULL) {
+        return kafka_icmp_describe(scope, icmp);
     }
     if (closed.is_one_way) {
         return "no packets from the broker";
@@ -146,6 +164,9 @@ static void finish(struct kafka_report *report)
     drop_answered(unanswered->requests);
     for (unsigned i = 0; i < unanswered->requests->len; i++) {
         struct request *request = &g_array_index(unanswered->requests, struct request, i);
+        if (request->is_start && kafka_tcp_close_info(request->connection).frame == 0) {
+            continue; /* the capture ended during it */
+        }
         const char *reason = find_reason(report->scope, request);
         int64_t age = kafka_unanswered_age(request->exchange, request->connection);
         if (report->options[OPTION_POLLS].number == 0 && is_long_poll(request, reason, age)) {
@@ -196,6 +217,7 @@ const struct kafka_table kafka_unanswered_table = {
     .state_size = sizeof(struct unanswered),
     .init = init,
     .on_message = on_message,
+    .on_request_start = on_request_start,
     .finish = finish,
     .clear = clear,
 };

@@ -9,6 +9,7 @@
 #include "view/item/fields.h"
 #include "host/value_items.h"
 #include "view/analysis/brokers.h"
+#include "view/analysis/copies.h"
 #include "view/analysis/auto_create.h"
 #include "view/analysis/sessions.h"
 #include "view/analysis/times.h"
@@ -52,6 +53,9 @@ void kafka_pdu_end_header(struct kafka_pdu_view *view)
 {
     if (!view->show.is_inner) {
         kafka_brokers_show(&view->show);
+    }
+    if (view->is_copy) {
+        kafka_copies_show(&view->show);
     }
     view->last_header_item = kafka_tree_last_item(view->show.tree);
 }

@@ -16,6 +16,7 @@ struct kafka_pdu_view {
     struct kafka_show show;
     struct kafka_cursor cursor;
     bool wants_header;                         /* cached result of kafka_wants_header() */
+    bool is_copy;                              /* see net/copies.h; only what is needed to decode it was tracked */
     size_t header_offset;                      /* offset of the header */
     bool has_header;                           /* at least the fixed part of a request header was parsed */
     struct kafka_request_header header;        /* valid if has_header is set */

@@ -3,6 +3,7 @@
 
 #include "view/pdu/pdu.h"
 
+#include "net/copies.h"
 #include "history/inference.h"
 #include "history/forwarded.h"
 #include "history/exchange_state.h"
@@ -133,6 +134,7 @@ static void add_info(const struct kafka_pdu_view *view, struct kafka_summary *su
     struct kafka_text line;
 
     kafka_text_init(&line, info, sizeof info);
+    kafka_text_string(&line, view->is_copy ? "[Copy] " : "");
     kafka_text_put(&line, view->title.bytes, view->title.used);
     kafka_text_begin(&line);
     kafka_text_string(&line, kafka_summary_end(summary));
@@ -140,7 +142,7 @@ static void add_info(const struct kafka_pdu_view *view, struct kafka_summary *su
         kafka_text_begin(&line);
         kafka_unanswered_append_reason(&view->show, &line);
     }
-    if (view->show.pdu->kind == KAFKA_PDU_RESPONSE && exchange != NULL) {
+    if (view->show.pdu->kind == KAFKA_PDU_RESPONSE && exchange != NULL && !view->is_copy) {
         kafka_times_append_slow_reason(&line, view->show.pinfo, exchange);
     }
     kafka_columns_add(view->show.pinfo, info);
@@ -164,8 +166,8 @@ void kafka_pdu_show_minimal(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
     proto_tree_add_item(tree, proto_kafka, tvb, 0, -1, ENC_NA);
 }
 
-void kafka_pdu_show(tvbuff_t *packet, packet_info *pinfo, proto_tree *tree, const struct kafka_pdu *pdu,
-                    const struct kafka_assumption *assumption, bool to_broker)
+void kafka_pdu_show(tvbuff_t *packet, packet_info *pinfo, proto_tree *tree, const struct kafka_connection *connection,
+                    const struct kafka_pdu *pdu, const struct kafka_assumption *assumption, bool to_broker)
 {
     const struct kafka_pdu untracked = {.kind = to_broker ? KAFKA_PDU_REQUEST : KAFKA_PDU_RESPONSE};
 
@@ -203,6 +205,7 @@ void kafka_pdu_show(tvbuff_t *packet, packet_info *pinfo, proto_tree *tree, cons
                  .show_inner = show_inner},
         .cursor = {.offset = KAFKA_LENGTH_SIZE, .limit = tvb_reported_length(tvb), .captured = captured},
         .assumption = assumption,
+        .is_copy = kafka_tcp_is_copy(connection->tcp),
     };
     view.cursor.data = view.show.data;
     view.wants_header = kafka_wants_header(view.show.tree);

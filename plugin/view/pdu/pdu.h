@@ -11,8 +11,8 @@
  * bytes may be captured. `pdu` is the first-pass result, or NULL if the first pass did not see the PDU. `assumption`
  * holds the candidate APIs of a response whose request was not captured, or is NULL.
  */
-void kafka_pdu_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, const struct kafka_pdu *pdu,
-                    const struct kafka_assumption *assumption, bool to_broker);
+void kafka_pdu_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, const struct kafka_connection *connection,
+                    const struct kafka_pdu *pdu, const struct kafka_assumption *assumption, bool to_broker);
 
 /* Returns whether the Info column, any Kafka field or expert infos are wanted for this packet. */
 bool kafka_pdu_is_wanted(packet_info *pinfo, proto_tree *tree);

@@ -33,7 +33,9 @@ static void show_response_time(struct kafka_pdu_view *view, const struct kafka_e
         time = proto_tree_add_time(view->show.tree, hf_kafka_time, view->show.tvb, 0, 0, &elapsed);
         proto_item_set_generated(time);
     }
-    kafka_times_show(&view->show, time, exchange, &elapsed);
+    if (!view->is_copy) {
+        kafka_times_show(&view->show, time, exchange, &elapsed);
+    }
 }
 
 /* Shows the fields derived from the matching request. Returns the API version item. */

@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "history/relays.h"
+
+#include "containers/hash.h"
+#include "history/close.h"
+#include "history/coverage.h"
+
+/* A collision only delays the recognition by one batch. */
+#define SLOTS 4096
+
+#define MAX_DELAY (100 * KAFKA_MILLISECOND)
+
+/* In every record format, these include the first offset, the length and the checksum. */
+#define COMPARED_BYTES 24
+
+/* A message on one connection. */
+struct kafka_relay_candidate {
+    uint64_t fingerprint;
+    struct kafka_connection *connection;
+    const struct kafka_exchange *exchange;
+};
+
+static bool is_on_broker_host(const struct kafka_connection *connection)
+{
+    return kafka_endpoint_is_loopback(&connection->client_endpoint) ||
+           kafka_addresses_equal(&connection->client_endpoint, &connection->broker.endpoint);
+}
+
+/* Replicas of one application may exchange equal messages too, but with the same listener. */
+static bool has_different_route(const struct kafka_connection *outer, const struct kafka_connection *inner)
+{
+    return !kafka_endpoints_equal(&outer->broker.endpoint, &inner->broker.endpoint) ||
+           outer->tcp->is_redirected != inner->tcp->is_redirected ||
+           (is_on_broker_host(inner) && !is_on_broker_host(outer));
+}
+
+/* `outer` is the leg from the client. Its request comes first, and its response last. */
+static bool is_relayed(const struct kafka_relay_candidate *outer, const struct kafka_relay_candidate *inner)
+{
+    const struct kafka_exchange *first = outer->exchange;
+    const struct kafka_exchange *second = inner->exchange;
+    bool is_prompt = kafka_time_between(&first->request_time, &second->request_time) <= MAX_DELAY;
+    bool has_same_id = first->correlation_id == second->correlation_id;
+
+    if (first->request_frame >= second->request_frame || !has_different_route(outer->connection, inner->connection)) {
+        return false;
+    }
+    if (first->api_key == KAFKA_API_FETCH) {
+        return is_prompt && has_same_id && first->request_size == second->request_size;
+    }
+    /* A client retries only after a response or a close. */
+    return first->expects_response ? (is_prompt || has_same_id) && first->response_frame == 0 &&
+                                         kafka_tcp_close_info(outer->connection).frame == 0
+                                   : is_prompt;
+}
+
+static bool has_address(const struct kafka_connection *connection, const struct kafka_endpoint *at)
+{
+    return kafka_addresses_equal(at, &connection->client_endpoint) ||
+           kafka_addresses_equal(at, &connection->broker.endpoint);
+}
+
+static void add_legs(struct kafka_relay *relay, const struct kafka_connection *outer, struct kafka_connection *inner)
+{
+    const struct kafka_endpoint *broker = &inner->broker.endpoint;
+    unsigned index = 0;
+
+    inner->is_from_relay = true;
+    if (relay->messages++ == 0) {
+        relay->source = inner->client_endpoint;
+    }
+    relay->shares_endpoints |= has_address(outer, &inner->client_endpoint) && has_address(outer, broker) &&
+                               outer->broker.endpoint.port == broker->port;
+    while (index < relay->broker_count && !kafka_endpoints_equal(&relay->brokers[index], broker)) {
+        index++;
+    }
+    if (index == relay->broker_count && index < G_N_ELEMENTS(relay->brokers) &&
+        kafka_addresses_equal(&relay->source, &inner->client_endpoint)) {
+        relay->brokers[relay->broker_count++] = *broker;
+    }
+}
+
+/* Returns 0 if the message has no records. */
+static uint64_t fingerprint_first_batch(const struct kafka_decoded *message)
+{
+    KAFKA_FOR_EACH_ITEM (item, message) {
+        const struct kafka_cursor records = kafka_item_records(message, item);
+        if (item->has_records && kafka_captured_remaining(&records) >= COMPARED_BYTES) {
+            return kafka_fingerprint((uint64_t)item->partition->index << 32 | (uint16_t)message->info.api_key,
+                                     records.data + records.offset, COMPARED_BYTES);
+        }
+    }
+    return 0;
+}
+
+void kafka_relays_track(const struct kafka_decoded *message)
+{
+    struct kafka_history *history = message->history;
+    const struct kafka_relay_candidate now = {fingerprint_first_batch(message), message->connection, message->exchange};
+
+    if (now.fingerprint == 0 || now.connection->tcp == NULL) {
+        return;
+    }
+    if (history->relay_candidates == NULL) {
+        history->relay_candidates = wmem_alloc0_array(history->scope, struct kafka_relay_candidate, SLOTS);
+    }
+    struct kafka_relay_candidate *earlier = &history->relay_candidates[now.fingerprint % SLOTS];
+    const struct kafka_relay_candidate *outer = message->info.is_request ? earlier : &now;
+    const struct kafka_relay_candidate *inner = message->info.is_request ? &now : earlier;
+    if (earlier->fingerprint == now.fingerprint && earlier->exchange->api_key == now.exchange->api_key &&
+        is_relayed(outer, inner)) {
+        add_legs(&history->coverage->relay, outer->connection, inner->connection);
+    }
+    *earlier = now;
+}

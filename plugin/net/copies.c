@@ -1,0 +1,164 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "net/copies.h"
+
+#include "containers/hash.h"
+#include "wire/cursor.h"
+
+/* The legs of a connection appear at about the same time, so it suffices to remember how each flow began. */
+#define MAX_SIGHTINGS 4
+
+/* Between two copies of a segment: queues and clock offsets if it has a timestamp, otherwise only forwarding. */
+#define MAX_DELAY            (2000 * KAFKA_MILLISECOND)
+#define MAX_FORWARDING_DELAY (KAFKA_MILLISECOND / 2)
+
+#define COMPARED_BYTES 64
+
+enum { OPTION_END, OPTION_NOP, OPTION_TIMESTAMPS = 8 };
+
+/* The latest segment with a sequence and an acknowledgment number. */
+struct sighting {
+    int64_t numbers;
+    uint64_t content; /* its timestamp, or else a fingerprint of its flags and payload */
+    bool has_timestamp;
+    struct kafka_frame_time at;
+    struct kafka_tcp_flow *flow;
+};
+
+/* Reads TSval (RFC 7323, section 3.2). Returns false if there is none. */
+static bool read_timestamp(const struct kafka_tcp_segment *segment, uint64_t *value)
+{
+    const uint8_t *options = segment->options;
+
+    for (uint32_t i = 0; i + 6 <= segment->options_length && options[i] != OPTION_END;
+         i += options[i] == OPTION_NOP ? 1U : MAX(options[i + 1], 2U)) {
+        if (options[i] == OPTION_TIMESTAMPS) {
+            *value = kafka_load32(options + i + 2);
+            return true;
+        }
+    }
+    return false;
+}
+
+static void read_content(struct sighting *sighting, const struct kafka_tcp_segment *segment)
+{
+    sighting->has_timestamp = read_timestamp(segment, &sighting->content);
+    if (!sighting->has_timestamp) {
+        sighting->content = kafka_fingerprint(segment->flags & (KAFKA_TCP_SYN | KAFKA_TCP_FIN), segment->payload,
+                                              MIN(segment->captured, COMPARED_BYTES));
+    }
+}
+
+struct kafka_tcp_flow *kafka_tcp_original(const struct kafka_tcp_flow *leg)
+{
+    struct kafka_tcp_flow *flow = kafka_tcp_peer(kafka_tcp_peer(leg));
+
+    while (flow->original != NULL) {
+        /* Shortens the path for the next call. */
+        flow->original = flow->original->original != NULL ? flow->original->original : flow->original;
+        flow = flow->original;
+    }
+    return flow;
+}
+
+/* Returns whether two legs of one flow belong to the client. Either leg may show it. */
+static bool is_client(const struct kafka_tcp_flow *one, const struct kafka_tcp_flow *other)
+{
+    int score = kafka_tcp_client_score(one) + kafka_tcp_client_score(other);
+
+    return score != 0 ? score > 0
+                      : MAX(one->sender.port, other->sender.port) >
+                            MAX(kafka_tcp_peer(one)->sender.port, kafka_tcp_peer(other)->sender.port);
+}
+
+/* Without timestamps, the first bytes of two connections may be equal by chance, so more must agree. */
+static bool is_same_segment(const struct sighting *first, const struct sighting *second)
+{
+    const struct kafka_tcp_flow *receiver = kafka_tcp_peer(first->flow);
+    int64_t delay = ABS(kafka_time_between(&first->at.time, &second->at.time));
+
+    if (first->content != second->content || first->has_timestamp != second->has_timestamp) {
+        return false;
+    }
+    if (first->has_timestamp) {
+        return delay <= MAX_DELAY;
+    }
+    bool is_answered = MAX(receiver->last.frame, receiver->rst.frame) > first->at.frame;
+    bool has_own_handshake =
+        first->flow->syn.frame != 0 && second->flow->syn.frame != 0 && second->flow->syn.frame != second->at.frame;
+    return delay <= MAX_FORWARDING_DELAY && !is_answered && !has_own_handshake;
+}
+
+/* Both arguments are the client's flows of originals. */
+static void make_copy(struct kafka_tcp_flow *client, struct kafka_tcp_flow *original)
+{
+    struct kafka_tcp *copy = client->tcp;
+    struct kafka_tcp_flow *flows[][2] = {{client, original}, {kafka_tcp_peer(client), kafka_tcp_peer(original)}};
+    const struct kafka_endpoint *server = copy->translated.length > 0 ? &copy->translated : &flows[1][0]->sender;
+
+    if (!kafka_endpoints_equal(server, &flows[1][1]->sender)) {
+        original->tcp->translated = *server;
+    }
+    original->tcp->has_copy = true;
+    for (size_t i = 0; i < G_N_ELEMENTS(flows); i++) {
+        struct kafka_tcp_flow *from = flows[i][0];
+        struct kafka_tcp_flow *to = flows[i][1];
+        int64_t end = from->decoded.count > 0 ? from->decoded.spans[from->decoded.count - 1].end : 0;
+        if (MAX(end, from->counted_end) > 0 && to->has_origin) {
+            to->counted_end = kafka_tcp_offset(to, from->origin + (uint32_t)MAX(end, from->counted_end));
+        }
+        from->original = to;
+        from->source = wmem_new0(copy->all->scope, struct kafka_tcp_source);
+    }
+    if (copy->previous != NULL) {
+        copy->previous->next = copy->next;
+    }
+    *(copy->next != NULL ? &copy->next->previous : &copy->all->newest) = copy->previous;
+}
+
+/* The leg nearest to the client is the first to see the client's segments, and the last to see the server's. */
+static void link_legs(struct kafka_tcp_flow *first, struct kafka_tcp_flow *second)
+{
+    bool is_from_client = is_client(first, second);
+    struct kafka_tcp_flow *one = is_from_client ? first : kafka_tcp_peer(first);
+    struct kafka_tcp_flow *other = is_from_client ? second : kafka_tcp_peer(second);
+
+    /* A client's port changes only together with its address. */
+    if (kafka_addresses_equal(&one->sender, &other->sender) && one->sender.port != other->sender.port) {
+        return;
+    }
+    one->tcp->is_client_side |= is_from_client;
+    if (one->tcp->is_client_side) {
+        make_copy(other, one);
+    } else {
+        make_copy(one, other);
+    }
+}
+
+void kafka_copies_track(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
+{
+    struct kafka_tcp_connections *all = flow->tcp->all;
+    struct sighting now = {(int64_t)((uint64_t)segment->sequence << 32 | segment->acknowledgment), .at = segment->at,
+                           .flow = flow};
+    /* The numbers in an RST may be zero. */
+    bool is_usable = (segment->flags & KAFKA_TCP_RST) == 0 && flow->original == NULL;
+    bool is_early = flow->sightings < MAX_SIGHTINGS || (segment->flags & KAFKA_TCP_SYN) != 0;
+    struct sighting *earlier = is_usable ? wmem_map_lookup(all->sightings, &now.numbers) : NULL;
+
+    if (!is_usable || (earlier == NULL && !is_early)) {
+        return;
+    }
+    read_content(&now, segment);
+    if (earlier == NULL) {
+        earlier = wmem_memdup(all->scope, &now, sizeof now);
+        wmem_map_insert(all->sightings, &earlier->numbers, earlier);
+        flow->sightings++;
+        return;
+    }
+    struct kafka_tcp_flow *first = kafka_tcp_original(earlier->flow);
+    if (first->tcp != flow->tcp && is_same_segment(earlier, &now)) {
+        link_legs(first, flow);
+    }
+    if (is_early && flow->original == NULL) {
+        *earlier = now;
+    }
+}
