@@ -25,6 +25,9 @@ struct kafka_findings {
     struct instance for_logs[G_N_ELEMENTS(detectors) + 1];
     struct kafka_lru *inferred; /* topic and client ID (NULL for any) → the topic ID that it used */
     struct kafka_examined examined;
+    unsigned requested;  /* bit set of the checks that a request has concerned */
+    unsigned answered;   /* likewise for matched responses */
+    bool has_unmatched;  /* a response had no request */
     uint64_t truncated;  /* messages */
     uint64_t uncompared; /* redacted records that a detector had to skip */
     struct kafka_reader reader;
@@ -210,6 +213,26 @@ static void count_message(struct kafka_findings *findings, const struct kafka_fi
     findings->examined.last = packet->at;
 }
 
+static void track_direction(struct kafka_findings *findings, const struct kafka_decoded *message)
+{
+    unsigned checks = 1U << KAFKA_CHECK_REQUESTS;
+
+    if (message->info.api_key == KAFKA_API_PRODUCE) {
+        checks |= 1U << KAFKA_CHECK_WRITES;
+    } else if (message->info.api_key == KAFKA_API_FETCH || message->info.api_key == KAFKA_API_SHARE_FETCH) {
+        checks |= message->connection->is_replication ? 0 : 1U << KAFKA_CHECK_READS;
+    } else if (message->sender->member != NULL) {
+        checks |= 1U << KAFKA_CHECK_GROUPS;
+    }
+    if (message->exchange == NULL) {
+        findings->has_unmatched |= !message->info.is_request;
+    } else if (message->info.is_request) {
+        findings->requested |= checks;
+    } else {
+        findings->answered |= checks;
+    }
+}
+
 void kafka_findings_track(struct kafka_findings *findings, const struct kafka_findings_packet *packet,
                           const struct kafka_decoded *message)
 {
@@ -217,6 +240,7 @@ void kafka_findings_track(struct kafka_findings *findings, const struct kafka_fi
         return;
     }
     count_message(findings, packet);
+    track_direction(findings, message);
     if (message->exchange == NULL || message->info.body.message == NULL) {
         return;
     }
@@ -293,6 +317,14 @@ static void limit_checks(const struct kafka_findings *findings, struct kafka_fin
             *result = (struct kafka_check_result){.has_findings = result->has_findings};
             kafka_check_add_limit(report, check, "%" PRIu64 " truncated message%s", findings->truncated,
                                   kafka_plural((int64_t)findings->truncated));
+        } else if (!needs_tcp && result->examined == 0 && result->limits == NULL && !result->has_findings) {
+            if ((findings->requested & ~findings->answered & 1U << check) != 0) {
+                kafka_check_add_limit(report, check, "no responses captured");
+            } else if (findings->requested == 0 && findings->has_unmatched) {
+                kafka_check_add_limit(report, check, "no requests captured");
+            } else if (findings->examined.messages == 0) {
+                kafka_check_add_limit(report, check, "no messages read");
+            }
         }
     }
 }

@@ -52,6 +52,15 @@ void kafka_finding_quote(const struct kafka_finding_report *report, struct kafka
     }
 }
 
+void kafka_finding_add_icmp(const struct kafka_finding_report *report, struct kafka_finding *finding,
+                            const struct kafka_icmp *error)
+{
+    if (error != NULL) {
+        kafka_finding_append(report, finding, "%s", kafka_icmp_describe(report->scope, error));
+        kafka_evidence_add_frame(&finding->evidence, error->at.frame);
+    }
+}
+
 bool kafka_report_has_kind(const struct kafka_finding_report *report, enum kafka_finding_kind kind)
 {
     for (unsigned i = 0; i < wmem_array_get_count(report->findings); i++) {

@@ -7,6 +7,7 @@
 
 #include "findings/finding.h"
 #include "model/brokers.h"
+#include "net/icmp.h"
 #include "net/waits.h"
 
 /* What one check has covered. Must be zero-initialized. */
@@ -42,6 +43,10 @@ void kafka_finding_append(const struct kafka_finding_report *report, struct kafk
 
 /* Appends a broker's error message, unless it is NULL or the report omits contents. */
 void kafka_finding_quote(const struct kafka_finding_report *report, struct kafka_finding *finding, const char *message);
+
+/* Appends an ICMP error, unless it is NULL, and adds its frame to the evidence. */
+void kafka_finding_add_icmp(const struct kafka_finding_report *report, struct kafka_finding *finding,
+                            const struct kafka_icmp *error);
 
 /* Returns whether a finding of this kind has been added. Linear in their number. */
 bool kafka_report_has_kind(const struct kafka_finding_report *report, enum kafka_finding_kind kind);

@@ -29,9 +29,10 @@ struct outage {
     const struct kafka_silence *silence;
     const struct kafka_endpoint *endpoint;
     struct kafka_evidence evidence;
-    int64_t attempts; /* SYNs that were not accepted */
-    int64_t stuck;    /* connections that retransmitted data in vain */
-    bool has_data;    /* the endpoint sent data on a connection that it accepted in this silence */
+    int64_t attempts;              /* SYNs that were not accepted */
+    int64_t stuck;                 /* connections that retransmitted data in vain */
+    const struct kafka_icmp *icmp; /* about one of these failures, or NULL */
+    bool has_data;                 /* the endpoint sent data on a connection that it accepted in this silence */
 };
 
 struct scan {
@@ -82,6 +83,15 @@ static struct outage *get_outage(const struct scan *scan, const struct kafka_end
     return NULL;
 }
 
+static void add_icmp(struct outage *outage, const struct kafka_tcp_flow *client)
+{
+    const struct kafka_icmp *error = kafka_tcp_pending_icmp(client);
+
+    if (error != NULL && (outage->icmp == NULL || outage->icmp->kind == KAFKA_ICMP_UNREACHABLE)) {
+        outage->icmp = error;
+    }
+}
+
 static void scan_attempt(const struct scan *scan, const struct kafka_tcp_flow *client)
 {
     const struct kafka_tcp_flow *server = kafka_tcp_peer(client);
@@ -93,6 +103,7 @@ static void scan_attempt(const struct scan *scan, const struct kafka_tcp_flow *c
     outage->has_data |= server->sent.end > 1;
     if (!server->has_origin) {
         outage->attempts += client->syn_count;
+        add_icmp(outage, client);
         kafka_evidence_add(&outage->evidence, &client->syn);
         kafka_evidence_add(&outage->evidence, &client->last);
     }
@@ -109,6 +120,7 @@ static void scan_retransmissions(const struct scan *scan, const struct kafka_tcp
     /* After a long pause, a firewall may merely have forgotten the connection. */
     if (outage != NULL && ABS(kafka_time_between(&outage->silence->start.time, &loss->start)) < MIN_UNCONFIRMED) {
         outage->stuck++;
+        add_icmp(outage, client);
         kafka_evidence_add(&outage->evidence, &outage->silence->start);
         kafka_evidence_add(&outage->evidence, &(struct kafka_frame_time){client->loss_frame, loss->end});
     }
@@ -212,7 +224,8 @@ static void report_down(const struct scan *scan, const struct outage *outage)
         describe_led(report, leader, is_leader ? "was still the leader of" : "had been the leader of"));
     finding->broker = id;
     finding->count = outage->attempts;
-    finding->is_likely = !is_leader || outage->attempts == 0;
+    kafka_finding_add_icmp(report, finding, outage->icmp);
+    finding->is_likely = !is_leader || outage->attempts == 0 || outage->icmp != NULL;
     finding->address = kafka_format_address(report->scope, outage->endpoint);
 }
 
@@ -248,6 +261,7 @@ static void report_unreachable(struct kafka_finding_report *report, const struct
                           kafka_describe_duration(report, kafka_evidence_duration(&evidence)),
                           is_alive ? "" : "; the broker itself may be down", describe_led(report, leader, "leads"));
     finding->count = outage->attempts;
+    kafka_finding_add_icmp(report, finding, outage->icmp);
     finding->is_likely = is_named || !is_alive;
     finding->address = kafka_format_address(report->scope, outage->endpoint);
     finding->broker = leader->id;
@@ -313,7 +327,9 @@ static void for_each_outage(const void *state, struct kafka_finding_report *repo
         }
     }
     for (const struct outage *each = NULL; (each = kafka_lru_next(scan.outages, each)) != NULL;) {
+        /* A filter or an MTU says nothing about the broker. The detectors in network/ report them. */
         if ((each->attempts >= MIN_ATTEMPTS || each->stuck > 0) &&
+            (each->icmp == NULL || each->icmp->kind == KAFKA_ICMP_UNREACHABLE) &&
             kafka_evidence_duration(&each->evidence) >= KAFKA_MIN_SILENCE) {
             callback(&scan, each);
         }

@@ -176,6 +176,7 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
         host->has_several_servers |= !kafka_addresses_equal(&host->first->server->sender, &link->server->sender);
         host->failed_frame = link->server->has_origin ? host->failed_frame : link->client->syn.frame;
         (void)kafka_lru_get(hosts, &(struct kafka_key){.endpoint = link->server->sender});
+        (void)kafka_lru_get(hosts, &(struct kafka_key){.endpoint = link->tcp->translated});
     }
     for (const struct client *client = NULL; (client = kafka_lru_next(state, client)) != NULL;) {
         if (client->misrouted_count >= MIN_MISROUTED) {

@@ -19,6 +19,7 @@
 
 /* Why a run of failures is reported. */
 enum diagnosis {
+    FILTERED,      /* an ICMP error shows that a filter rejects the attempts */
     BLOCKED,       /* the listener kept serving older connections */
     CRASHED,       /* it had stopped without closing its TLS connections */
     NO_CONTROLLER, /* the client is a broker, and reaches nothing else on that port */
@@ -120,6 +121,9 @@ static enum diagnosis find_diagnosis(const struct scan *scan, const struct run *
     const struct kafka_link *link = run->links.first;
     const struct kafka_key any_server = kafka_route_key(scan->report, link, (struct kafka_endpoint){0});
 
+    if (run->links.icmp != NULL && run->links.icmp->kind == KAFKA_ICMP_REJECTED) {
+        return FILTERED;
+    }
     if (kafka_evidence_duration(&run->while_serving) >= MIN_DURATION) {
         return BLOCKED;
     }
@@ -151,7 +155,8 @@ static void end_run(const struct scan *scan, const struct route *route, bool has
         return;
     }
     enum diagnosis diagnosis = find_diagnosis(scan, run, has_recovered);
-    if (diagnosis != BLOCKED && kafka_evidence_duration(&run->links.evidence) < MIN_OUTAGE) {
+    if (diagnosis != BLOCKED &&
+        kafka_evidence_duration(&run->links.evidence) < (diagnosis == FILTERED ? MIN_DURATION : MIN_OUTAGE)) {
         if (has_recovered) {
             return;
         }
@@ -187,15 +192,19 @@ static void report_total(struct kafka_finding_report *report, const struct route
     const char *outcome = "failed";
 
     for (enum failure failure = 0; failure < FAILURE_KINDS; failure++) {
-        outcome = run->attempts[failure] == count_attempts(run) ? outcomes[failure] : outcome;
+        outcome =
+            run->attempts[failure] == count_attempts(run) && run->links.icmp == NULL ? outcomes[failure] : outcome;
     }
     struct kafka_finding *finding = kafka_link_tally_report(
         report, KAFKA_FINDING_CONNECTION_FAILING, &run->links, "%" PRId64 " connection attempts in %s from %s to %s %s",
         count_attempts(run), kafka_describe_duration(report, kafka_evidence_duration(&run->links.evidence)),
         kafka_link_tally_clients(report, &run->links), kafka_link_tally_servers(report, &run->links), outcome);
     finding->count = count_attempts(run);
-    finding->is_likely = diagnosis != BLOCKED;
-    if (diagnosis == BLOCKED) {
+    finding->is_likely = diagnosis != BLOCKED && diagnosis != FILTERED;
+    if (diagnosis == FILTERED) {
+        kafka_finding_append(report, finding, "check the firewall rules");
+        finding->settings = NULL;
+    } else if (diagnosis == BLOCKED) {
         append_block(report, finding, total);
     } else if (diagnosis == CRASHED) {
         kafka_finding_append(report, finding, "it had stopped without closing TLS, as in a crash or a network failure");

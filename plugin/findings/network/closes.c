@@ -26,14 +26,15 @@
 /* A client repeats ApiVersions if the broker rejects its version. */
 #define MAX_FIRST_REQUEST 3
 
-/* Brokers accept 512 KiB even before authentication. */
-#define MIN_LARGE_REQUEST (512 * 1024)
+/* The sizes of shorter requests are not tracked. */
+#define MIN_TRACKED_SIZE 4096
 
 #define MAX_API_KEYS 128
 
 /* What the responses of a listener show. */
 struct listener {
-    bool is_open; /* it answered a connection's first request without SASL */
+    uint32_t max_answered; /* bytes of the largest request */
+    bool is_open;          /* it answered a connection's first request without SASL */
     struct {
         bool is_known;
         int16_t min;
@@ -47,6 +48,7 @@ enum cause {
     NOT_OFFERED, /* the version is outside the listener's range */
     REMOVED,     /* Kafka has removed the version */
     MISSING_SASL,
+    OVERSIZED, /* the request is larger than any that the listener has answered */
     ACKS_ZERO,
     AFTER_IDLE,  /* the first request after a pause is reset or never acknowledged */
     UNDELIVERED, /* the same, without a pause */
@@ -113,14 +115,17 @@ static void on_version(void *context, const struct kafka_partition_ref *partitio
 
 static void on_message(void *state, const struct kafka_decoded *message)
 {
-    if (message->info.is_request || message->exchange->number > MAX_FIRST_REQUEST) {
+    bool is_early = message->exchange->number <= MAX_FIRST_REQUEST;
+
+    if (message->info.is_request || (!is_early && message->exchange->request_size < MIN_TRACKED_SIZE)) {
         return;
     }
     struct listener *listener =
         kafka_lru_get(state, &(struct kafka_key){.endpoint = message->connection->broker.endpoint});
+    listener->max_answered = MAX(listener->max_answered, message->exchange->request_size);
     if (message->info.api_key == KAFKA_API_API_VERSIONS && !kafka_contents(message)->has_errors) {
         (void)kafka_walk_partitions(&message->info.body, on_version, &(struct version_walk){listener, -1});
-    } else if (!listener->is_open) {
+    } else if (is_early && !listener->is_open) {
         listener->is_open = kafka_is_first_without_sasl(message->connection, message->exchange);
     }
 }
@@ -200,7 +205,7 @@ static struct drop classify(const struct kafka_lru *listeners, const struct kafk
     }
     if (kafka_flow_stuck_time(link->client) > 0 && (!is_closed || link->closed.frame > link->client->progress.frame)) {
         drop.at = link->client->progress;
-        drop.cause = drop.idle >= MIN_IDLE ? AFTER_IDLE : UNDELIVERED;
+        drop.cause = drop.idle >= MIN_IDLE && kafka_tcp_pending_icmp(link->client) == NULL ? AFTER_IDLE : UNDELIVERED;
         return drop;
     }
     if (!is_closed) {
@@ -210,9 +215,15 @@ static struct drop classify(const struct kafka_lru *listeners, const struct kafk
         drop.request = NULL;
     }
     bool is_prompt = kafka_time_between(&link->tcp->last_data, &link->closed.time) <= PROMPT;
+    const struct kafka_exchange *large = kafka_link_large_request(link);
     if (is_reset(link) && is_prompt && drop.idle >= MIN_IDLE &&
         link->client->acknowledged <= link->client->burst.start) {
         drop.cause = AFTER_IDLE;
+    } else if (large != NULL && is_prompt && large->request_frame < link->closed.frame &&
+               large->request_size > find_listener(listeners, link)->max_answered) {
+        drop.request = large;
+        drop.cause = explain_request(find_listener(listeners, link), link, large);
+        drop.cause = drop.cause == UNEXPLAINED ? OVERSIZED : drop.cause;
     } else if (connection != NULL && connection->last_acks_zero != NULL &&
                kafka_may_be_rejected(connection->last_acks_zero, &link->closed)) {
         drop.request = connection->last_acks_zero;
@@ -340,6 +351,12 @@ static void append_cause(const struct kafka_lru *listeners, struct kafka_finding
         finding->is_likely = true;
         finding->settings = "security.protocol, sasl.mechanism, listener.security.protocol.map";
         break;
+    case OVERSIZED:
+        kafka_finding_append(report, finding, "the smallest had %" PRIu32 " bytes, which may exceed the broker's limit",
+                             series->min_size - KAFKA_LENGTH_SIZE);
+        finding->is_likely = true;
+        finding->settings = "socket.request.max.bytes, max.request.size";
+        break;
     case ACKS_ZERO:
         kafka_finding_append(
             report, finding,
@@ -357,13 +374,6 @@ static void append_cause(const struct kafka_lru *listeners, struct kafka_finding
         break;
     case UNEXPLAINED:
         append_time_limit(report, finding, series);
-        if (request != NULL && series->min_size >= MIN_LARGE_REQUEST) {
-            kafka_finding_append(report, finding,
-                                 "each time, a request of %" PRIu32
-                                 " bytes or more was pending, which may exceed a size limit",
-                                 series->min_size);
-            finding->settings = "socket.request.max.bytes, max.request.size";
-        }
         finding->is_likely = series->links.first->is_encrypted;
         break;
     default:
@@ -376,6 +386,8 @@ static const char *describe_drops(const struct series *series)
     switch (series->first.cause) {
     case MISSING_SASL:
         return "closed by the broker at the first request after ApiVersions, as happens when a client omits SASL";
+    case OVERSIZED:
+        return "closed from the broker's side during large requests";
     case ACKS_ZERO:
         return "closed by the broker after a Produce request with acks=0";
     case AFTER_IDLE:

@@ -12,6 +12,9 @@
 /* Shorter segments fit through common tunnels. */
 #define MIN_LARGE_SEGMENT 1200
 
+/* Brokers accept 512 KiB even before authentication. */
+#define MIN_LARGE_REQUEST (512 * 1024)
+
 /* Further listeners and controllers conventionally use 9093 to 9099, 19092, 29093 and so on. */
 static bool is_conventional_port(uint16_t port)
 {
@@ -26,7 +29,7 @@ static bool is_server(const struct kafka_history *history, const struct kafka_tc
     if (tcp->client == flow) {
         return false;
     }
-    return (tcp->client != NULL && tcp->messages > 0) ||
+    return (tcp->client != NULL && (tcp->messages > 0 || tcp->has_request)) ||
            kafka_brokers_is_known(history->model->brokers, &flow->sender) ||
            kafka_is_related_port(history->tcp, &settings, flow->sender.port) ||
            (is_conventional_port(flow->sender.port) &&
@@ -88,6 +91,17 @@ struct kafka_key kafka_route_key(const struct kafka_finding_report *report, cons
                               .endpoint = server};
 }
 
+const struct kafka_exchange *kafka_link_large_request(const struct kafka_link *link)
+{
+    const struct kafka_exchange *last = link->connection != NULL ? link->connection->last_request : NULL;
+
+    return last != NULL &&
+                   ((last->expects_response && last->response_frame == 0 && last->request_size >= MIN_LARGE_REQUEST) ||
+                    kafka_unfinished_request(link->connection) != NULL)
+               ? last
+               : NULL;
+}
+
 bool kafka_link_is_rejected(const struct kafka_link *link)
 {
     const struct kafka_tcp_source *server = link->server->source;
@@ -95,6 +109,7 @@ bool kafka_link_is_rejected(const struct kafka_link *link)
     /* A plaintext listener rejects every TLS client. */
     return !(link->tcp->tls_failure != NULL && server->is_plaintext) && link->server->syn.frame != 0 &&
            link->closed.frame != 0 && !link->closed.by_client && link->server->sent.end <= 1 && !link->is_foreign &&
+           kafka_link_large_request(link) == NULL &&
            (link->tcp->talker != NULL || kafka_time_between(&link->tcp->first.time, &link->closed.time) < MIN_IDLE);
 }
 
@@ -136,6 +151,9 @@ bool kafka_flow_is_stuck_at_size(const struct kafka_tcp_flow *flow)
     if (kafka_flow_stuck_time(flow) == 0) {
         return false;
     }
+    if (kafka_tcp_pending_icmp(flow) != NULL) {
+        return flow->icmp->kind == KAFKA_ICMP_TOO_BIG;
+    }
     int64_t length = flow->loss_frame > flow->progress.frame ? flow->loss_length : hole_length(flow);
     bool is_receiver_alive = kafka_tcp_peer(flow)->last.frame > flow->progress.frame;
     return length >= MIN_LARGE_SEGMENT && (length > flow->max_delivered || is_receiver_alive) &&
@@ -148,6 +166,7 @@ void kafka_link_tally_merge(struct kafka_link_tally *tally, const struct kafka_l
 
     tally->first = tally->first != NULL ? tally->first : link;
     tally->sender = tally->sender != NULL ? tally->sender : other->sender;
+    tally->icmp = tally->icmp != NULL ? tally->icmp : other->icmp;
     tally->has_other_clients |= other->has_other_clients || (other->sender != NULL && other->sender != tally->sender) ||
                                 !kafka_addresses_equal(&link->client->sender, &tally->first->client->sender);
     tally->has_other_servers |=
@@ -158,7 +177,11 @@ void kafka_link_tally_merge(struct kafka_link_tally *tally, const struct kafka_l
 
 void kafka_link_tally_add(struct kafka_link_tally *tally, const struct kafka_link *link)
 {
-    kafka_link_tally_merge(tally, &(struct kafka_link_tally){.first = link, .sender = link->sender, .count = 1});
+    const struct kafka_icmp *icmp = kafka_tcp_pending_icmp(link->client);
+
+    icmp = icmp != NULL ? icmp : kafka_tcp_pending_icmp(link->server);
+    kafka_link_tally_merge(tally,
+                           &(struct kafka_link_tally){.first = link, .sender = link->sender, .icmp = icmp, .count = 1});
 }
 
 const char *kafka_link_tally_clients(const struct kafka_finding_report *report, const struct kafka_link_tally *tally)
@@ -198,6 +221,7 @@ struct kafka_finding *kafka_link_tally_report(struct kafka_finding_report *repor
     struct kafka_finding *finding = kafka_finding_add(report, kind, &subject, &tally->evidence, "%s",
                                                       wmem_strdup_vprintf(report->scope, format, arguments));
     va_end(arguments);
+    kafka_finding_add_icmp(report, finding, tally->icmp);
     finding->count = tally->count;
     finding->broker = tally->has_other_servers ? -1 : find_broker_id(report, tally->first);
     finding->host = kafka_format_address(report->scope, &tally->first->client->sender);

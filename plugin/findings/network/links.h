@@ -39,7 +39,10 @@ static inline struct kafka_frame_time kafka_link_end(const struct kafka_link *li
     return (struct kafka_frame_time){link->closed.frame, link->closed.time};
 }
 
-/* Returns whether the server accepted the connection, but closed it without sending any data. */
+/* Returns the latest request if it has no response, and either is very large or was not sent completely; else NULL. */
+const struct kafka_exchange *kafka_link_large_request(const struct kafka_link *link);
+
+/* Returns whether the server accepted the connection, but closed it without sending data or receiving much. */
 bool kafka_link_is_rejected(const struct kafka_link *link);
 
 /* Returns for how many nanoseconds the flow's data has demonstrably not arrived, at its end; 0 if only briefly. */
@@ -52,6 +55,7 @@ bool kafka_flow_is_stuck_at_size(const struct kafka_tcp_flow *flow);
 struct kafka_link_tally {
     const struct kafka_link *first;
     const struct kafka_client *sender; /* the first known one, or NULL */
+    const struct kafka_icmp *icmp;     /* the first one about undelivered packets, or NULL */
     bool has_other_clients;
     bool has_other_servers;
     int64_t count;
@@ -65,7 +69,10 @@ void kafka_link_tally_merge(struct kafka_link_tally *tally, const struct kafka_l
 const char *kafka_link_tally_clients(const struct kafka_finding_report *report, const struct kafka_link_tally *tally);
 const char *kafka_link_tally_servers(const struct kafka_finding_report *report, const struct kafka_link_tally *tally);
 
-/* Adds a finding with the tally's evidence, count and subjects. Its address is the client's if brokers differ. */
+/*
+ * Adds a finding with the tally's evidence, count, subjects and ICMP error. Its address is the client's if brokers
+ * differ.
+ */
 struct kafka_finding *kafka_link_tally_report(struct kafka_finding_report *report, enum kafka_finding_kind kind,
                                               const struct kafka_link_tally *tally, const char *format, ...)
     G_GNUC_PRINTF(4, 5);

@@ -87,7 +87,12 @@ static void add_link(struct path *path, const struct kafka_link *link, enum prob
     path->any = link;
     path->segments += (int64_t)link->client->segments + link->server->segments;
     if (delays.count > 0) {
+        const struct kafka_icmp *icmp = link->client->icmp != NULL ? link->client->icmp : link->server->icmp;
         kafka_link_tally_add(&path->links, link);
+        /* TCP adapts to an MTU at once. */
+        if (problem == LOSS && path->links.icmp == NULL && icmp != NULL && icmp->kind != KAFKA_ICMP_TOO_BIG) {
+            path->links.icmp = icmp;
+        }
         kafka_tcp_delays_merge(&path->delays, &delays);
     }
 }
@@ -244,14 +249,15 @@ static void report_black_holes(struct kafka_finding_report *report, struct kafka
         kafka_evidence_add(&hole->links.evidence, &flow->last);
     }
     for (const struct black_hole *hole = NULL; (hole = kafka_lru_next(all, hole)) != NULL;) {
-        if (hole->is_confirmed) {
+        const struct kafka_icmp *icmp = hole->links.icmp;
+        if (icmp != NULL || hole->is_confirmed) {
             kafka_link_tally_report(report, KAFKA_FINDING_MTU_BLACK_HOLE, &hole->links,
-                                    "%" PRId64 " connection%s between %s and %s got stuck at a full-size packet while "
-                                    "smaller ones arrived; check the path MTU",
+                                    "%" PRId64 " connection%s between %s and %s got stuck at a full-size packet%s",
                                     hole->links.count, kafka_plural(hole->links.count),
                                     kafka_link_tally_clients(report, &hole->links),
-                                    kafka_link_tally_servers(report, &hole->links))
-                ->is_likely = true;
+                                    kafka_link_tally_servers(report, &hole->links),
+                                    icmp == NULL ? " while smaller ones arrived; check the path MTU" : "")
+                ->is_likely = icmp == NULL;
         }
     }
 }

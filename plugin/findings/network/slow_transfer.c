@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* slow-transfer: a consumer that is behind spends its time receiving Fetch responses, so the path limits it. */
+/*
+ * slow-transfer: the path limits a client. A consumer that is behind spends its time receiving Fetch responses, or a
+ * request takes seconds to send.
+ */
 #include "findings/network/links.h"
 
 #define MIN_RESPONSES 3
@@ -11,14 +14,14 @@
 #define MIN_BUFFER     (32 * 1024)
 #define MAX_BUFFER     (256 * 1024)
 
-/* The slow responses on one connection that left records to fetch. */
+/* The slow requests on one connection, or its slow responses that left records to fetch. */
 struct transfers {
     const struct kafka_client *client;
     struct kafka_evidence evidence;
     int64_t count;
     double seconds;
     double bytes;
-    const struct kafka_partition *partition; /* the first that lagged */
+    const struct kafka_partition *partition; /* the first that lagged; NULL for requests */
     int64_t first_lag;
     int64_t last_lag;
 };
@@ -26,6 +29,30 @@ struct transfers {
 static void *create(struct kafka_history *history)
 {
     return kafka_lru_new(history, sizeof(struct transfers), KAFKA_LRU_LIMIT);
+}
+
+/* The response comes even if the request could not be reassembled. */
+static void on_message(void *state, const struct kafka_decoded *message)
+{
+    const struct kafka_exchange *exchange = message->exchange;
+    const struct kafka_tcp *tcp = message->connection->tcp;
+    int64_t transfer = exchange->times != NULL ? exchange->times->request_transfer : 0;
+
+    if (message->info.is_request == exchange->expects_response || transfer < KAFKA_MIN_STALL || tcp == NULL) {
+        return;
+    }
+    /* If the broker did not read for a time, that may be the reason. */
+    if (kafka_tcp_zero_window(kafka_tcp_peer(tcp->client), &message->info.at.time) > (uint64_t)transfer / 10) {
+        return;
+    }
+    struct transfers *transfers =
+        kafka_lru_get(state, &(struct kafka_key){.connection = message->connection, .number = 1});
+    transfers->client = message->sender->client;
+    transfers->count++;
+    transfers->seconds += (double)transfer / 1e9;
+    transfers->bytes += exchange->request_size;
+    kafka_evidence_add(&transfers->evidence,
+                       &(struct kafka_frame_time){exchange->request_frame, exchange->request_time});
 }
 
 static void on_set(void *state, const struct kafka_decoded *message, const struct kafka_record_set *set)
@@ -52,7 +79,21 @@ static void on_set(void *state, const struct kafka_decoded *message, const struc
     }
 }
 
-static void report_transfers(struct kafka_finding_report *report, const struct transfers *transfers)
+static struct kafka_finding *report_requests(struct kafka_finding_report *report, const struct transfers *transfers)
+{
+    struct kafka_finding *finding = kafka_finding_add(
+        report, KAFKA_FINDING_SLOW_TRANSFER, &(struct kafka_key){.client = transfers->client}, &transfers->evidence,
+        "%s took %.1f s to send %" PRId64 " request%s to %s (%.0f kB at %.0f kB/s)",
+        kafka_describe_client(report, transfers->client), transfers->seconds, transfers->count,
+        kafka_plural(transfers->count), kafka_describe_broker(report, &kafka_lru_key(transfers)->connection->broker),
+        transfers->bytes / 1000, transfers->bytes / transfers->seconds / 1000);
+
+    finding->settings = NULL;
+    return finding;
+}
+
+/* Returns NULL if the responses are not worth a finding. */
+static struct kafka_finding *report_responses(struct kafka_finding_report *report, const struct transfers *transfers)
 {
     const struct kafka_connection *connection = kafka_lru_key(transfers)->connection;
     const struct kafka_tcp_flow *flows = connection->tcp->flows;
@@ -60,7 +101,7 @@ static void report_transfers(struct kafka_finding_report *report, const struct t
 
     if (transfers->count < MIN_RESPONSES || duration < MIN_DURATION ||
         2 * transfers->seconds < (double)duration / 1e9) {
-        return;
+        return NULL;
     }
     /* The point of capture divides the round trip between the two flows. */
     int64_t round_trip = flows[0].timer.minimum + flows[1].timer.minimum;
@@ -88,20 +129,26 @@ static void report_transfers(struct kafka_finding_report *report, const struct t
         kafka_finding_append(report, finding, "this matters only if it must catch up sooner");
         finding->severity = KAFKA_FINDING_NOTE;
     }
-    finding->count = transfers->count;
-    finding->broker = kafka_finding_broker_id(report, &connection->broker);
-    finding->address = kafka_format_address(report->scope, &connection->broker.endpoint);
+    return finding;
 }
 
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
     for (const struct transfers *each = NULL; (each = kafka_lru_next(state, each)) != NULL;) {
-        report_transfers(report, each);
+        const struct kafka_broker_peer *broker = &kafka_lru_key(each)->connection->broker;
+        struct kafka_finding *finding =
+            each->partition != NULL ? report_responses(report, each) : report_requests(report, each);
+        if (finding != NULL) {
+            finding->count = each->count;
+            finding->broker = kafka_finding_broker_id(report, broker);
+            finding->address = kafka_format_address(report->scope, &broker->endpoint);
+        }
     }
 }
 
 const struct kafka_detector kafka_slow_transfer_detector = {
     .create = create,
+    .on_message = on_message,
     .on_set = on_set,
     .report = report_findings,
 };

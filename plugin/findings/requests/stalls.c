@@ -356,7 +356,10 @@ static const struct kafka_exchange *find_unanswered(const struct kafka_connectio
     bool has_stopped = oldest->partial_response != NULL && kafka_tcp_is_complete(broker) &&
                        client->zero_window_since.frame == 0 && kafka_period_length(silence) >= KAFKA_MIN_STALL;
     bool has_sent = broker->last_payload.frame > MAX(oldest->request_frame, connection->response_frame) && !has_stopped;
-    return !may_be_queued && !has_sent && kafka_tcp_is_delivered(client, oldest->request_frame) ? oldest : NULL;
+    /* The broker has to wait for the rest of a request, unless it has stopped reading. */
+    bool is_sending = kafka_unfinished_request(connection) == oldest && broker->zero_window_since.frame == 0;
+    return !may_be_queued && !has_sent && !is_sending && kafka_tcp_is_delivered(client, oldest->request_frame) ? oldest
+                                                                                                               : NULL;
 }
 
 /* Successive requests of one client and API that it abandoned at about the same age, or during the response. */
