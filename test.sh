@@ -45,7 +45,7 @@ install_packages "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}"
 # kafka-pcap's dependencies come from PyPI. CMake registers its test suite if this environment exists.
 if [ $dir = build ] && [ "${KAFKA_SKIP_PCAP:-}" != 1 ]; then
     command -v chromium >/dev/null || install_packages chromium fonts-liberation # to open its reports
-    install_packages libssl-dev
+    install_packages libssl-dev iproute2 mount sudo tcpdump # for the tests of record and of the capture recipes
     create_venv
 fi
 

@@ -2,6 +2,7 @@
 """Records scripts that talk to the broker of peers.py, with the real dumpcap and preload library."""
 
 import contextlib
+import hashlib
 import os
 import pty
 import re
@@ -21,10 +22,12 @@ import pytest
 
 from kafka_pcap.console import Error
 from kafka_pcap.record import loggers, trial
+from kafka_pcap.record.dumpcap import Dumpcap
 from kafka_pcap.record.output import PipeOutput
 from kafka_pcap.record.packets import secrets_block
 from tests.common.broker import wait_until
 from tests.common.coverage import OUT_OF_ORDER
+from tests.common.sudo import USER, as_sudoer
 from tests.common.tables import table
 from tests.common.tshark import NOBODY_UID, REPO, plugin_dir, scratch_dir
 from tests.kafka_pcap.record import peers
@@ -42,6 +45,7 @@ class Recorder:
         self.port = port
         self.folder, self.temporary = scratch_dir(), scratch_dir()
         self.capture = self.folder / "app.pcapng"
+        self.program = [sys.executable, "-m", "kafka_pcap"]
         self.process: subprocess.Popen | None = None
         self.environment = {
             **os.environ,
@@ -56,7 +60,7 @@ class Recorder:
         """A string is Python code that may use the names in peers.py. `prefix` is a command that runs kafka-pcap."""
         if isinstance(command, str):
             command = [sys.executable, "-c", f"from {peers.__name__} import *\n{textwrap.dedent(command)}"]
-        record = [sys.executable, "-m", "kafka_pcap", "record", "-o", self.capture, f"--port={self.port}"]
+        record = [*self.program, "record", "-o", self.capture, f"--port={self.port}"]
         if not java:
             record.append("--no-java-agent")
         defaults = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "start_new_session": True, "umask": 0o027}
@@ -430,6 +434,18 @@ def test_capture_is_readable_after_sigkill(recorder) -> None:
     assert len(secrets(recorder.capture)) < len(secrets(key_log))
 
 
+def test_idle_dumpcap_ends_after_sigkill(recorder) -> None:
+    recorder.start("pause()")
+    recorder.wait_for_pause()
+    dumpcap = recorder.dumpcap()
+    os.killpg(recorder.process.pid, signal.SIGKILL)
+    try:
+        wait_until(lambda: has_ended(dumpcap), "dumpcap's exit", 20)
+    finally:
+        with contextlib.suppress(psutil.NoSuchProcess):
+            dumpcap.kill()
+
+
 def test_loss_of_dumpcap_is_an_error(recorder) -> None:
     recorder.start("produce(connect(tls()), 'a'); pause()")
     recorder.wait_for_pause()
@@ -476,17 +492,60 @@ def test_dropped_packets_are_counted(recorder) -> None:
     assert re.search(r"; [1-9][\d,]* dropped", recorder.messages)
 
 
+def script_at(path: Path, text: str) -> Path:
+    path.write_text(text)
+    path.chmod(0o755)
+    return path
+
+
+def use_sudo(recorder: Recorder, defaults: str = "") -> tuple[Path, tuple[str, ...]]:
+    """Returns a launcher of kafka-pcap, and the prefix for a user whose only sudo rule is for its command record."""
+    command = shlex.join(["env", f"PYTHONPATH={os.environ['PYTHONPATH']}", sys.executable, "-Bm", "kafka_pcap"])
+    launcher = script_at(scratch_dir() / "kafka-pcap", f'#!/bin/sh\nexec {command} "$@"')
+    recorder.environment.update(WIRESHARK_PLUGIN_DIR=str(plugin_copy()), HOME=str(scratch_dir()))
+    recorder.environment.update(PATH=f"{os.defpath}:/usr/sbin:/sbin")  # Without the tshark that changes its user.
+    return launcher, (*as_sudoer(f"{launcher} record *", defaults), "sudo", "-n")
+
+
 def test_sudo_runs_the_application_as_the_user_with_the_original_environment(recorder) -> None:
-    sudo = shutil.copy("/bin/sh", recorder.folder / "sudo")
-    invocation = f'env -u JAVA_TOOL_OPTIONS SUDO_UID={NOBODY_UID} SUDO_GID={NOBODY_UID} "$@"; exit $?'
-    recorder.environment.update(JAVA_TOOL_OPTIONS="-Xmx1g", WIRESHARK_PLUGIN_DIR=str(plugin_copy()))
-    recorder.environment.update(PATH=os.defpath, HOME=str(scratch_dir()))  # Without the tshark that changes its user.
-    script = 'echo $JAVA_TOOL_OPTIONS; grep -E "^(Uid|Gid|CapEff)" /proc/self/status'
-    output = recorder.run(["sh", "-c", script], prefix=(sudo, "-c", invocation, "sudo"))
+    """The link makes SUDO_COMMAND look like that of a root shell."""
+    launcher, sudo = use_sudo(recorder)
+    (link := recorder.folder / "su x" / launcher.name).parent.mkdir()
+    link.symlink_to(launcher)
+    recorder.program = [link]
+    recorder.environment.update(JAVA_TOOL_OPTIONS="-Xmx1g", MAIL="/own/mail")
+    script = 'echo $JAVA_TOOL_OPTIONS $MAIL $USER; umask; grep -E "^(Uid|Gid|CapEff)" /proc/self/status'
+    output = recorder.run(["sh", "-c", script], prefix=sudo, umask=0o007).split()
     ids = [str(NOBODY_UID)] * 4
-    assert output.split() == ["-Xmx1g", "Uid:", *ids, "Gid:", *ids, "CapEff:", "0" * 16]
+    assert output[4:] == ["Uid:", *ids, "Gid:", *ids, "CapEff:", "0" * 16]
+    assert output[:4] == ["-Xmx1g", "/own/mail", USER, "0027"]  # sudo adds 022 to the umask.
     assert recorder.capture.stat().st_uid == NOBODY_UID
     assert "; 0 dropped" in recorder.messages
+
+
+def test_sudo_ignores_a_dumpcap_on_the_users_path(recorder) -> None:
+    launcher, sudo = use_sudo(recorder, "!secure_path, ")
+    script_at(recorder.folder / "dumpcap", "#!/bin/sh -p\nid >&2")
+    recorder.program = [launcher]
+    recorder.environment["PATH"] = f"{recorder.folder}:{recorder.environment['PATH']}"
+    recorder.start(["sh", "-c", "echo paused; read line"], "--no-preload", prefix=sudo)
+    recorder.wait_for_pause()
+    processes = psutil.Process(recorder.process.pid).children(recursive=True)
+    (dumpcap,) = (process for process in processes if process.name() == "dumpcap")
+    assert {process.uids().effective for process in processes if process.name() != "sudo"} == {NOBODY_UID}
+    dumpcap.parent().kill()
+    wait_until(lambda: has_ended(dumpcap), "dumpcap's exit", 20)
+
+
+def test_sudo_rejects_a_dumpcap_that_the_user_can_replace(scratch, monkeypatch) -> None:
+    monkeypatch.setattr(os, "getuid", lambda: NOBODY_UID)
+    monkeypatch.setattr("kafka_pcap.record.dumpcap.SYSTEM_FOLDERS", (str(scratch),))
+    program = script_at(scratch / "dumpcap", "#!/bin/sh\necho started >&2")
+    for path in program, scratch:
+        os.chown(path, NOBODY_UID, -1)
+        with pytest.raises(Error, match="root must own it"):
+            Dumpcap(["lo"], [range(9, 10)])
+        os.chown(path, 0, -1)
 
 
 def plugin_copy() -> Path:
@@ -512,9 +571,24 @@ def test_errors_precede_the_application(recorder, options, prefix, message) -> N
 
 def test_altered_agent_is_not_loaded(scratch) -> None:
     (scratch / loggers.AGENT_FILE).write_bytes(b"PK")
+    (scratch / loggers.AGENT_FILE).chmod(0o600)
     with pytest.raises(Error, match="checksum"):
-        loggers.java_agent(scratch)
+        loggers.java_agent(scratch_dir(), scratch)
     assert not (scratch / loggers.AGENT_FILE).exists()
+
+
+def test_replacing_the_cache_does_not_change_what_is_loaded(scratch, monkeypatch) -> None:
+    monkeypatch.setattr(loggers, "AGENT_SHA256", hashlib.sha256(b"agent").hexdigest())
+    (scratch / loggers.AGENT_FILE).write_bytes(b"agent")
+    (scratch / loggers.AGENT_FILE).chmod(0o600)
+    loaded = [loggers.java_agent(scratch_dir(), scratch), loggers.preload_library(scratch_dir(), scratch)]
+    before = [path.read_bytes() for path in loaded]
+    for path in loaded:
+        assert (scratch / path.name).read_bytes() == path.read_bytes()
+        (scratch / path.name).write_bytes(b"replaced")
+        os.chown(scratch / path.name, NOBODY_UID, -1)
+    assert [path.read_bytes() for path in loaded] == before
+    assert loggers.preload_library(scratch_dir(), scratch).read_bytes().startswith(b"\x7fELF")
 
 
 def test_missing_maven_is_a_warning(recorder) -> None:

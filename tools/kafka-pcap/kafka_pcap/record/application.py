@@ -2,7 +2,6 @@
 """Runs the user's command as if the shell had started it."""
 
 import os
-import re
 import signal
 import subprocess
 import time
@@ -47,17 +46,18 @@ def leaving_sudo(variables: dict[str, str]) -> Iterator[None]:
     """Under sudo, becomes the invoking user, and restores that user's environment in `variables` and os.environ.
 
     Only processes that start within the block have root's privileges, and the user can still send them signals.
+    A root shell is no exception, because the invoking user can forge its signs: SUDO_COMMAND and the parent process.
     """
     import pwd  # Windows lacks it.
 
     uid = int(variables.get("SUDO_UID") or 0)
-    is_root_shell = re.fullmatch(r"\S*/(\w*sh|su( .*)?)", variables.get("SUDO_COMMAND", ""))  # As after sudo -i.
-    if os.geteuid() != 0 or uid == 0 or is_root_shell:
+    if os.geteuid() != 0 or uid == 0:
         yield
         return
     user = pwd.getpwuid(uid)
     log(f"running as {user.pw_name}, who invoked sudo; only dumpcap is privileged")
     original = _variables_before_sudo()
+    variables.pop("MAIL", None)  # It names root's mailbox.
     restored = {name: value for name, value in original.items() if name not in variables or name in ("PATH", "SHELL")}
     restored.update(HOME=original.get("HOME", user.pw_dir), USER=user.pw_name, LOGNAME=user.pw_name)
     gid = int(variables.get("SUDO_GID") or user.pw_gid)

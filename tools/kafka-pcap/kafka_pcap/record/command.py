@@ -91,23 +91,23 @@ def _open_output(name: str) -> int:
     return output
 
 
-def _obtain(provide: Callable[[Path], Path], cache: Path, consequence: str) -> Path | None:
-    try:
-        return provide(cache)
-    except (Error, OSError) as error:
-        log(f"warning: {consequence}: {error}")
-        return None
-
-
 def _key_logging(args: argparse.Namespace, variables: dict[str, str], key_log: Path) -> dict[str, str]:
     """Returns the application's environment. Warns about the kinds of client whose keys cannot be logged."""
-    cache = loggers.cache_folder(key_log.parent)
+    cache = loggers.cache_folder()
+
+    def obtain(provide: Callable[[Path, Path | None], Path], consequence: str) -> Path | None:
+        try:
+            return provide(key_log.parent, cache)
+        except (Error, OSError) as error:
+            log(f"warning: {consequence}: {error}")
+            return None
+
     library, agent = None, args.java_agent
     if not args.no_preload:
-        library = _obtain(loggers.preload_library, cache, "without the preload library, librdkafka cannot be decrypted")
+        library = obtain(loggers.preload_library, "without the preload library, librdkafka cannot be decrypted")
     has_java = shutil.which("java") or "JAVA_HOME" in variables or any(Path(w).name == "java" for w in args.command)
-    if not agent and not args.no_java_agent and (has_java or (cache / loggers.AGENT_FILE).exists()):
-        agent = _obtain(loggers.java_agent, cache, "without --java-agent, Java clients cannot be decrypted")
+    if not agent and not args.no_java_agent and (has_java or (cache and os.path.exists(cache / loggers.AGENT_FILE))):
+        agent = obtain(loggers.java_agent, "without --java-agent, Java clients cannot be decrypted")
     return loggers.environment(variables, key_log, library, agent)
 
 

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Runs dumpcap and reads its output."""
 
+import os
 import queue
 import re
 import select
@@ -11,6 +12,7 @@ import sys
 import threading
 from collections.abc import Iterator
 from contextlib import suppress
+from pathlib import Path
 
 import psutil
 
@@ -21,6 +23,8 @@ from kafka_pcap.record.packets import split_blocks
 KERNEL_BUFFER = 64  # MiB
 READ_SIZE = 1 << 16  # The capacity of a pipe.
 MAX_BACKLOG = 4096  # Reads that may wait for the caller.
+SYSTEM_FOLDERS = ("/usr/local/bin", "/usr/bin", "/usr/sbin", INSTALL_FOLDER)
+WATCHDOG = 'read line; kill -KILL "$0"'  # Ends a process when its own input is closed.
 PRIVILEGES = """dumpcap may not capture packets. Either:
 - run this command with sudo, which still runs the application as you: sudo "$(which kafka-pcap)" record ...
 - on Debian or Ubuntu, run `sudo dpkg-reconfigure wireshark-common`, join the group wireshark and log in again
@@ -39,16 +43,25 @@ def default_interfaces() -> list[str]:
     ]
 
 
+def _find_dumpcap() -> str:
+    """Raises Error if there is none. Under sudo, the invoking user must not choose the program that runs as root."""
+    if os.geteuid() != os.getuid():
+        for path in (Path(os.path.realpath(Path(folder, "dumpcap"))) for folder in SYSTEM_FOLDERS):
+            if path.is_file() and all(part.stat().st_uid == 0 for part in (path, *path.parents)):
+                return str(path)
+        raise Error(f"under sudo, dumpcap must be in {' or '.join(SYSTEM_FOLDERS)}, and root must own it")
+    if path := shutil.which("dumpcap") or shutil.which("dumpcap", path=INSTALL_FOLDER):
+        return path
+    # Debian's can be run only by the group wireshark.
+    raise Error(PRIVILEGES if shutil.which("dumpcap", mode=0) else "dumpcap was not found; install Wireshark's tshark")
+
+
 class Dumpcap:
     """A running capture. The constructor returns once packets are being captured, or raises Error."""
 
     def __init__(self, interfaces: list[str], ports: list[range]) -> None:
-        path = shutil.which("dumpcap") or shutil.which("dumpcap", path=INSTALL_FOLDER)
-        if path is None:  # Debian's can be run only by the group wireshark.
-            missing = "dumpcap was not found; install Wireshark's tshark"
-            raise Error(PRIVILEGES if shutil.which("dumpcap", mode=0) else missing)
         capture_filter = " or ".join(f"tcp portrange {span[0]}-{span[-1]}" for span in ports)
-        command = [path, "-q", "-p", "-B", str(KERNEL_BUFFER), "-f", capture_filter, "-w", "-"]
+        command = [_find_dumpcap(), "-q", "-p", "-B", str(KERNEL_BUFFER), "-f", capture_filter, "-w", "-"]
         command += [word for name in interfaces for word in ("-i", name)]
         self.has_ended = False
         self._messages = ""
@@ -61,6 +74,11 @@ class Dumpcap:
         threading.Thread(target=self._read, daemon=True).start()
         for line in self._process.stderr:
             if line.startswith(b"File: "):
+                # If this process is killed, dumpcap would notice it only when it writes the next packet.
+                command = ["/bin/sh", "-c", WATCHDOG, str(self._process.pid)]
+                self._watchdog = subprocess.Popen(
+                    command, stdin=subprocess.PIPE, env={}, user=os.getuid(), start_new_session=True
+                )
                 return
             self._messages += line.decode(errors="replace")
         self._process.wait()
@@ -97,8 +115,10 @@ class Dumpcap:
         self._process.send_signal(signal.SIGINT)
 
     def kill(self) -> None:
-        self._process.kill()
-        self._process.wait()
+        for process in self._process, self._watchdog:
+            process.kill()
+            process.wait()
+        self._watchdog.stdin.close()
 
     @property
     def failure(self) -> str:

@@ -27,26 +27,36 @@ AGENT_SHA256 = "61ed4b679700a5e32433fda1a15bf843efd86b53954f63f661d2f6295f28a208
 TIMEOUT = 90  # Seconds for Maven or the compiler.
 
 
-def cache_folder(fallback: Path) -> Path:
-    """Returns the user's cache, or `fallback` if that is unusable. LD_PRELOAD cannot quote a path."""
+def cache_folder() -> Path | None:
+    """Returns the user's cache, or None if it cannot be created. Other users may control it, as with HOME=/tmp."""
     with suppress(OSError, RuntimeError):
         folder = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "kafka-pcap").absolute()
-        if set(str(folder)).isdisjoint(' :="'):
-            folder.mkdir(parents=True, exist_ok=True)
-            if folder.stat().st_uid == os.geteuid() and os.access(folder, os.W_OK):
-                return folder
-    return fallback
+        folder.mkdir(parents=True, exist_ok=True)
+        return folder
+    return None
 
 
-def _cached(folder: Path, name: str, create: Callable[[Path], None]) -> Path:
-    """Returns a file that was installed or cached. Otherwise `create` writes it, in an empty folder."""
-    if os.access(INSTALLED / name, os.R_OK):
-        return INSTALLED / name
-    if not (folder / name).exists():
-        with tempfile.TemporaryDirectory(dir=folder) as scratch:
-            create(Path(scratch, name))
-            Path(scratch, name).replace(folder / name)
-    return folder / name
+def _provide(path: Path, cache: Path | None, create: Callable[[Path], None]) -> Path:
+    """Returns the installed file of that name, or else `path`: a copy from the cache, or what `create` writes there.
+
+    Nothing is loaded from the cache itself, where it could be replaced while the application runs.
+    """
+    if os.access(INSTALLED / path.name, os.R_OK):
+        return INSTALLED / path.name
+    if cache:
+        flags = os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK
+        with suppress(OSError), open(os.open(cache / path.name, flags), "rb") as cached:
+            status = os.fstat(cached.fileno())
+            if status.st_uid == os.geteuid() and not status.st_mode & 0o022:
+                path.write_bytes(cached.read())
+                return path
+    create(path)
+    if cache:
+        with suppress(OSError), tempfile.NamedTemporaryFile(dir=cache) as draft:
+            draft.write(path.read_bytes())
+            draft.flush()
+            os.replace(draft.name, cache / path.name)
+    return path
 
 
 def _run(command: list[str | Path], **options) -> bytes:
@@ -66,22 +76,18 @@ def _compile(path: Path) -> None:
     _run(["cc", "-std=c17", "-O2", "-shared", "-fPIC", "-U_FORTIFY_SOURCE", "-o", path, SOURCE])
 
 
-def preload_library(cache: Path) -> Path:
-    """Returns the library, which is compiled on first use. Raises Error or OSError if it is not available."""
+def preload_library(folder: Path, cache: Path | None = None) -> Path:
+    """Returns the library, which is compiled on first use. Raises Error or OSError if it is not available.
+
+    Unless it is installed, it is put into `folder`, which other users must be unable to change.
+    """
     if platform.libc_ver()[0] != "glibc":
         raise Error("it needs Linux with glibc")
     version = hashlib.sha256(SOURCE.read_bytes()).hexdigest()[:12]
-    path = _cached(cache, f"preload-{platform.machine()}-{version}.so", _compile)
+    path = _provide(folder / f"preload-{platform.machine()}-{version}.so", cache, _compile)
     # The loader would complain in every process, for example about a file system that is mounted with noexec.
     if complaint := _run(["/bin/sh", "-c", ":"], env={"LD_PRELOAD": str(path)}):
         raise Error(complaint.decode(errors="replace").strip())
-    return path
-
-
-def _verify_agent(path: Path) -> Path:
-    if hashlib.sha256(path.read_bytes()).hexdigest() != AGENT_SHA256:
-        path.unlink()
-        raise Error(f"{AGENT_FILE} had the wrong checksum and was deleted")
     return path
 
 
@@ -89,13 +95,20 @@ def _download_agent(path: Path) -> None:
     if not shutil.which("mvn"):
         raise Error(f"Maven is needed to download {AGENT}")
     log("downloading the Java agent; --no-java-agent skips this")
+    (path.parent / ".mvn").mkdir()  # Otherwise Maven takes options from that of a parent folder, such as /tmp/.mvn.
     goal = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy"
     _run(["mvn", "-q", "-B", goal, f"-Dartifact={AGENT}", f"-DoutputDirectory={path.parent}"], cwd=path.parent)
 
 
-def java_agent(cache: Path) -> Path:
-    """Returns the agent, which is downloaded on first use. Raises Error or OSError if it is not available."""
-    return _verify_agent(_cached(cache, AGENT_FILE, _download_agent))
+def java_agent(folder: Path, cache: Path | None = None) -> Path:
+    """Like preload_library(), for the agent, which is downloaded on first use."""
+    path = _provide(folder / AGENT_FILE, cache, _download_agent)
+    if hashlib.sha256(path.read_bytes()).hexdigest() != AGENT_SHA256:
+        path.unlink()
+        if cache:
+            (cache / AGENT_FILE).unlink(missing_ok=True)
+        raise Error(f"{AGENT_FILE} had the wrong checksum and was deleted")
+    return path
 
 
 def environment(original: dict[str, str], key_log: Path, library: Path | None, agent: Path | None) -> dict[str, str]:

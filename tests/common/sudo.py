@@ -1,0 +1,20 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Runs commands as an ordinary user who may use the real sudo. The caller must be root."""
+
+from tests.common.tshark import NOBODY_UID, scratch_dir
+
+USER = "nobody"
+SETUP = 'mount --bind "$0" /etc/sudoers.d && ip link set lo up && exec "$@"'
+
+
+def as_sudoer(commands: str = "ALL", defaults: str = "") -> tuple[str, ...]:
+    """Returns a command prefix. `commands` and `defaults` are in the syntax of sudoers, such as "!secure_path,".
+
+    The rule and the loopback network exist only in the command's own namespaces, so nothing is left behind.
+    """
+    folder = scratch_dir()
+    folder.chmod(0o755)
+    (folder / "rule").write_text(f"Defaults {defaults}!fqdn, !syslog\n{USER} ALL=(root) NOPASSWD: {commands}\n")
+    (folder / "rule").chmod(0o440)
+    user = ("setpriv", f"--reuid={NOBODY_UID}", f"--regid={NOBODY_UID}", "--init-groups")
+    return ("unshare", "--mount", "--net", "sh", "-c", SETUP, str(folder), *user)
