@@ -4,7 +4,7 @@
 from tests.common.tshark import NOBODY_UID, scratch_dir
 
 USER = "nobody"
-SETUP = 'mount --bind "$0" /etc/sudoers.d && ip link set lo up && exec "$@"'
+OWN_NETWORK = ("unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh")  # A command prefix.
 
 
 def as_sudoer(commands: str = "ALL", defaults: str = "") -> tuple[str, ...]:
@@ -17,4 +17,5 @@ def as_sudoer(commands: str = "ALL", defaults: str = "") -> tuple[str, ...]:
     (folder / "rule").write_text(f"Defaults {defaults}!fqdn, !syslog\n{USER} ALL=(root) NOPASSWD: {commands}\n")
     (folder / "rule").chmod(0o440)
     user = ("setpriv", f"--reuid={NOBODY_UID}", f"--regid={NOBODY_UID}", "--init-groups")
-    return ("unshare", "--mount", "--net", "sh", "-c", SETUP, str(folder), *user)
+    rule = ("unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/sudoers.d && exec "$@"', str(folder))
+    return (*OWN_NETWORK, *rule, *user)

@@ -27,10 +27,10 @@ from kafka_pcap.record.output import PipeOutput
 from kafka_pcap.record.packets import secrets_block
 from tests.common.broker import wait_until
 from tests.common.coverage import OUT_OF_ORDER
-from tests.common.sudo import USER, as_sudoer
+from tests.common.sudo import OWN_NETWORK, USER, as_sudoer
 from tests.common.tables import table
 from tests.common.tshark import NOBODY_UID, REPO, plugin_dir, scratch_dir
-from tests.kafka_pcap.record import peers
+from tests.kafka_pcap.record import icmp, peers
 from tests.kafka_pcap.test_kills import has_ended
 from tests.stream.heuristics.conversations import CONVERSATIONS
 
@@ -203,6 +203,17 @@ def test_refused_connections_and_other_ports_are_named(recorder) -> None:
         recorder.finish()
     assert "1 connection: 1 refused" in recorder.messages
     assert f"ports that are not captured: {broker_port}\n" in recorder.messages
+
+
+def test_only_icmp_errors_about_the_ports_are_kept(recorder, tshark) -> None:
+    script = f"import {icmp.__name__} as icmp; icmp.send_unrelated(9092); icmp.send_errors(9092)"
+    recorder.port = 9092
+    recorder.run(script, "--no-preload", prefix=OWN_NETWORK)
+    recorder.capture.chmod(0o644)
+    assert icmp.captured(tshark.fields(recorder.capture, icmp.FIELDS)) == icmp.ERRORS
+    assert f"wrote {len(icmp.ERRORS)} packets" in recorder.messages
+    assert "connection from 10.0.0.1:1001 to 10.0.0.2:9092: unreachable (ICMP error)" in recorder.messages
+    assert "2 connections: 2 unreachable (ICMP error)" in recorder.messages
 
 
 def test_missing_keys_are_reported_at_once_and_may_come_later(recorder) -> None:

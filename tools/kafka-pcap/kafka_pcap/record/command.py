@@ -164,6 +164,7 @@ def _record(args: argparse.Namespace, stack: ExitStack) -> tuple[int, Connection
     monitor = Monitor(args.port)
     connections = Connections(
         (PipeOutput if is_live else FileOutput)(file.fileno()),
+        args.port,
         KeyLogs([key_log, Path(variables["SSLKEYLOGFILE"]), *args.keylog]),
         args.tshark,
         OTHER_KEYS_DELAY if args.keylog else OWN_KEYS_DELAY,

@@ -47,6 +47,7 @@ class Outcome(Enum):
     HANDSHAKE_ONLY = "with only a TLS handshake"
     NO_DATA = "without data"
     REFUSED = "refused"
+    UNREACHABLE = "unreachable (ICMP error)"
     UNANSWERED = "not answered"
 
 
@@ -70,15 +71,16 @@ class Connection:
 
 
 class Connections:
-    """Passes pcapng blocks to `output`, and adds keys from `key_logs`.
+    """Passes pcapng blocks to `output`, and adds keys from `key_logs`. Of ICMP, only errors about `ports` pass.
 
     Keys are expected within `key_timeout` seconds of their use. Otherwise `on_unreadable` is called, although a file
-    still gets keys that come later. It is also called for a connection that is refused.
+    still gets keys that come later. It is also called for a connection that is refused or unreachable.
     """
 
     def __init__(
         self,
         output: Output,
+        ports: list[range],
         key_logs: KeyLogs,
         tshark: str,
         key_timeout: float,
@@ -88,7 +90,7 @@ class Connections:
         self.latest_time = 0.0  # The Unix time of the latest packet.
         self.outcomes: Counter[Outcome] = Counter()
         self.server_ports: set[int] = set()
-        self._output, self._key_logs, self._tshark = output, key_logs, tshark
+        self._output, self._ports, self._key_logs, self._tshark = output, ports, key_logs, tshark
         self._key_timeout, self._on_unreadable = key_timeout, on_unreadable
         self._header = b""
         self._link_types: list[int] = []
@@ -102,10 +104,15 @@ class Connections:
         kind, connection = packets.block_type(block), None
         if kind == PACKET:
             self.latest_time = packets.timestamp(block, self._time_units)
-            if segment := packets.parse_segment(block, self._link_types):
+            segment = packets.parse_segment(block, self._link_types)
+            if segment and not segment.is_quoted:
                 connection = self._connection(segment)
                 if connection.sample is not None:
                     self._track(connection, segment, block)
+            elif segment and any(segment.source[1] in span or segment.destination[1] in span for span in self._ports):
+                connection = self._track_error(segment)
+            else:
+                return
         elif kind == INTERFACE or block.startswith(PCAPNG):
             self._header += block
             if kind == INTERFACE:
@@ -134,6 +141,16 @@ class Connections:
         self.outcomes[outcome] += 1
         connection.outcome = outcome
 
+    def _track_error(self, quoted: Segment) -> Connection | None:
+        """If a local firewall rejects a SYN, the error has the only copy of it."""
+        if quoted.flags & (SYN | ACK) == SYN:
+            self._connection(quoted)
+        connection = self._connections.get(frozenset((quoted.source, quoted.destination)))
+        if connection and connection.outcome is Outcome.UNANSWERED:
+            self._set_outcome(connection, Outcome.UNREACHABLE)
+            self._on_unreadable(connection)
+        return connection
+
     def _track(self, connection: Connection, segment: Segment, block: bytes) -> None:
         sample, head, now = connection.sample, segment.head, time.monotonic()
         if len(sample) >= MAX_SAMPLE_PACKETS or sum(map(len, sample.values())) >= MAX_SAMPLE_SIZE:
@@ -144,7 +161,7 @@ class Connections:
         if segment.flags & (FIN | RST):
             connection.sample_ended = min(connection.sample_ended, now)
 
-        if connection.outcome is Outcome.UNANSWERED and segment.flags & ACK:
+        if connection.outcome in (Outcome.UNANSWERED, Outcome.UNREACHABLE) and segment.flags & ACK:
             self._set_outcome(connection, Outcome.REFUSED if segment.flags & RST else Outcome.NO_DATA)
             if connection.outcome is Outcome.REFUSED:
                 self._on_unreadable(connection)

@@ -57,10 +57,10 @@ def _find_dumpcap() -> str:
 
 
 class Dumpcap:
-    """A running capture. The constructor returns once packets are being captured, or raises Error."""
+    """A capture of TCP ports and of all ICMP. The constructor returns once it is running, or raises Error."""
 
     def __init__(self, interfaces: list[str], ports: list[range]) -> None:
-        capture_filter = " or ".join(f"tcp portrange {span[0]}-{span[-1]}" for span in ports)
+        capture_filter = " or ".join([*(f"tcp portrange {span[0]}-{span[-1]}" for span in ports), "icmp", "icmp6"])
         command = [_find_dumpcap(), "-q", "-p", "-B", str(KERNEL_BUFFER), "-f", capture_filter, "-w", "-"]
         command += [word for name in interfaces for word in ("-i", name)]
         self.has_ended = False

@@ -18,6 +18,9 @@ VLAN_TYPES = (b"\x81\x00", b"\x88\xa8")
 # The header size of each link type: BSD loopback, Ethernet, raw IP and Linux cooked captures.
 LINK_HEADER_SIZES = {0: 4, 108: 4, ETHERNET: 14, 12: 0, 101: 0, 228: 0, 229: 0, 113: 16, 276: 20}
 TCP = 6
+ICMP_HEADER_SIZE = 8
+# By protocol: the types for unreachable, packet too big and time exceeded (RFC 792 and 4443).
+ICMP_ERRORS = {1: (3, 11), 58: (1, 2, 3)}
 
 Endpoint = tuple[bytes, int]  # An address and a port.
 
@@ -28,6 +31,7 @@ class Segment(NamedTuple):
     sequence: int
     flags: int
     head: bytes  # The first bytes of the payload, which suffice for the identifiers in a TLS hello message.
+    is_quoted: bool  # In an ICMP error. The quote may end before the flags, which are then 0.
 
 
 def describe(endpoint: Endpoint) -> str:
@@ -67,8 +71,31 @@ def secrets_block(key_log: bytes, size: int = 0) -> bytes:
     return struct.pack("=I", SECRETS) + length + body + length
 
 
+def _parse_ip(packet: bytes, ip: int, end: int, is_quoted: bool = False) -> Segment | None:
+    """Parses the bytes from offset `ip` to `end`. Raises struct.error or IndexError if they are truncated."""
+    if packet[ip] >> 4 == 4:
+        size, fragment, protocol, source, destination = struct.unpack_from("!2xH2xHxB2x4s4s", packet, ip)
+        start, limit = ip + (packet[ip] & 15) * 4, ip + size
+    else:
+        size, protocol, source, destination = struct.unpack_from("!4xHBx16s16s", packet, ip)
+        fragment, start, limit = 0, ip + 40, ip + 40 + size
+    if size:  # With segmentation offload, it can be 0.
+        end = min(end, limit)
+    if fragment & 0x1FFF or start + 8 > end:
+        return None
+    if packet[start] in ICMP_ERRORS.get(protocol, ()) and not is_quoted:
+        return _parse_ip(packet, start + ICMP_HEADER_SIZE, end, is_quoted=True)
+    if protocol != TCP:
+        return None
+    header = packet[start : min(start + 14, end)].ljust(14, b"\0")
+    source_port, destination_port, sequence, offset, flags = struct.unpack("!HHI4xBB", header)
+    start += (offset >> 4) * 4
+    head = packet[start : min(start + 80, end)]
+    return Segment((source, source_port), (destination, destination_port), sequence, flags, head, is_quoted)
+
+
 def parse_segment(packet: bytes, link_types: list[int]) -> Segment | None:
-    """Returns the TCP segment in an Enhanced Packet Block, or None if it has none or is malformed.
+    """Returns the TCP segment in an Enhanced Packet Block, even if an ICMP error quotes it, or else None.
 
     `link_types` has an element of LINK_HEADER_SIZES for each interface.
     """
@@ -77,18 +104,6 @@ def parse_segment(packet: bytes, link_types: list[int]) -> Segment | None:
         ip = PACKET_HEADER_SIZE + LINK_HEADER_SIZES[link_types[interface]]
         while link_types[interface] == ETHERNET and packet[ip - 2 : ip] in VLAN_TYPES:
             ip += 4
-        if packet[ip] >> 4 == 4:
-            size, fragment, protocol, source, destination = struct.unpack_from("!2xH2xHxB2x4s4s", packet, ip)
-            tcp, end = ip + (packet[ip] & 15) * 4, ip + size
-        else:
-            size, protocol, source, destination = struct.unpack_from("!4xHBx16s16s", packet, ip)
-            fragment, tcp, end = 0, ip + 40, ip + 40 + size
-        source_port, destination_port, sequence, offset, flags = struct.unpack_from("!HHI4xBB", packet, tcp)
+        return _parse_ip(packet, ip, PACKET_HEADER_SIZE + captured)
     except (struct.error, IndexError):
         return None
-    if protocol != TCP or fragment & 0x1FFF:
-        return None
-    start = tcp + (offset >> 4) * 4
-    # With segmentation offload, the size in the IP header can be 0.
-    head = packet[start : min(start + 80, PACKET_HEADER_SIZE + captured, end if size else len(packet))]
-    return Segment((source, source_port), (destination, destination_port), sequence, flags, head)
