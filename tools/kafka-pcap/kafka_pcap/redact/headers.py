@@ -16,6 +16,7 @@ TCP_CHECKSUM = 16
 # The valid sizes of MSS, window scale, SACK permitted, SACK and timestamps (RFC 9293, 7323 and 2018).
 TCP_OPTIONS = {2: (4,), 3: (3,), 4: (2,), 5: (10, 18, 26, 34), 8: (10,)}
 TIMESTAMPS_ONLY = b"\x01\x01\x08\x0a"
+ICMPV6 = 58
 ICMP_ERRORS = {4: (3, 11), 16: (1, 2, 3)}  # By address size: unreachable, packet too big and time exceeded.
 
 
@@ -48,7 +49,7 @@ def _clean_tcp_options(options: bytes) -> bytes:
 class Headers:
     """Parses one frame. Each layer's method copies its header, and returns the next layer's method or None."""
 
-    __slots__ = ("_addresses", "_end", "_frame", "_is_quoted", "clean", "segment")
+    __slots__ = ("_addresses", "_end", "_frame", "_icmp", "_is_quoted", "clean", "segment")
 
     def __init__(self, link_type: int, frame: bytes, wire_size: int) -> None:
         self.clean = b""  # The start of the frame that may be shared.
@@ -57,6 +58,7 @@ class Headers:
         self._end = max(wire_size, len(frame))  # Of the innermost IP packet.
         self._addresses = b""
         self._is_quoted = False  # Inside an ICMP error.
+        self._icmp: tuple[int, bytes] | None = None  # The offset of an ICMP header, and the addresses before it.
         layer = LINK_TYPES.get(link_type)
         try:
             for _ in range(MAX_LAYERS):
@@ -65,6 +67,14 @@ class Headers:
                 layer = layer(self)
         except (EOFError, IndexError):
             pass
+        if self._icmp and self._end <= len(frame):
+            self._set_icmp_checksum(*self._icmp)
+
+    def _set_icmp_checksum(self, start: int, addresses: bytes) -> None:
+        """Covers the filler that will follow the headers. Only ICMPv6 has a pseudo-header."""
+        message = self.clean.ljust(self._end, FILLER)[start:]
+        total = int.from_bytes(addresses) % 0xFFFF + ICMPV6 + len(message) if len(addresses) == 32 else 0
+        self.clean = self.clean[: start + 2] + checksum(message, total).to_bytes(2) + self.clean[start + 4 :]
 
     def _peek(self, size: int) -> bytes:
         start = len(self.clean)
@@ -184,24 +194,26 @@ class Headers:
         self._clear(2)
         if self._is_quoted or kind not in ICMP_ERRORS[len(self._addresses) // 2]:
             return None
-        self._keep(4)
-        self._is_quoted = True
+        self._keep(4)  # It has the MTU.
+        self._icmp, self._is_quoted = (len(self.clean) - 8, self._addresses), True
         return Headers.ip
 
     def tcp(self) -> "Layer":
         start = len(self.clean)
-        if self._is_quoted:
-            self._keep(8)  # The ports and the sequence number.
+        if self._is_quoted and start + 20 > min(self._end, len(self._frame)):
+            self._keep(8)  # A quote has at least the ports and the sequence number (RFC 792).
             return None
         header = self._peek(20)
         ports, sequence, offset, flags = TCP_HEADER.unpack_from(header)
         size = (offset >> 4) * 4
-        if size < 20 or offset & 0x0E or start + size > self._end:
+        if size < 20 or offset & 0x0E or (start + size > self._end and not self._is_quoted):
             return None
-        options = self._frame[start + 20 : start + size]
+        options = self._frame[start + 20 : min(start + size, self._end)]
         if options and (size != 32 or not options.startswith(TIMESTAMPS_ONLY)):
             options = _clean_tcp_options(options)
         self.clean += header[:TCP_CHECKSUM] + b"\0\0" + header[TCP_CHECKSUM + 2 :] + options
+        if self._is_quoted:
+            return None
         half = len(self._addresses) // 2
         source, destination = self._addresses[:half] + ports[:2], self._addresses[half:] + ports[2:]
         payload = self._frame[start + size : self._end]
@@ -229,7 +241,7 @@ PROTOCOLS = {
     17: Headers.udp,
     41: Headers.ip,
     47: Headers.gre,
-    58: Headers.icmp,
+    ICMPV6: Headers.icmp,
     60: Headers.ipv6_options,
 }
 UDP_PORTS = {4789: Headers.vxlan, 8472: Headers.vxlan, 6081: Headers.geneve}
