@@ -24,7 +24,8 @@ struct job {
     struct kafka_copy *copy;
     const struct kafka_record_topic *topic;
     enum level level;
-    bool is_inner; /* inside a legacy wrapper */
+    bool is_inner;     /* inside a legacy wrapper */
+    bool may_be_value; /* after an entry of uncertain length, even a valid batch may be part of a record */
     /* Of the current entry. Both are false if its checksum cannot be verified. */
     bool is_valid;
     bool is_corrupt;
@@ -147,7 +148,7 @@ static void redact_record(const struct job *job, const struct kafka_record *reco
     redact_contents(job, &record->key, &record->value, records->batch->attributes);
     headers.offset = record->bounds[KAFKA_RECORD_HEADERS];
     for (int32_t i = 0; i < record->header_count && keep_length(job->copy, &headers, &span); i++) {
-        if (!job->is_corrupt && job->level < NO_HEADER_NAMES) {
+        if (!job->is_corrupt && !job->may_be_value && job->level < NO_HEADER_NAMES) {
             kafka_keep_text(job->copy, &span);
         }
         if (!keep_length(job->copy, &headers, &span)) {
@@ -316,6 +317,7 @@ static void redact_set(struct job job, struct kafka_cursor cursor, bool is_align
     struct kafka_record_set_entry entry;
 
     while (kafka_record_set_next(&cursor, &entry) != KAFKA_ITEM_END) {
+        job.may_be_value = job.may_be_value || !is_aligned;
         job.is_corrupt = kafka_entry_verify_crc(&entry, cursor.data, &job.is_valid) && !job.is_valid;
         bool is_entry = job.is_valid || (is_aligned && has_plausible_header(&entry, cursor.data));
         is_aligned = (is_entry && redact_entry(&job, &entry)) || job.is_valid;
