@@ -80,11 +80,12 @@ def _redact(capture: Capture, sessions: tls.Sessions, tshark: list[str]) -> dict
         return messages.redact(tshark, packets, ports, bar.update)
 
 
-def _keep_tls_framing(capture: Capture) -> None:
+def _keep_tls_framing(capture: Capture, sessions: tls.Sessions) -> None:
     """Completes the streams in which the plugin has found no messages."""
-    for flow in (flow for connection in capture.connections.all for flow in connection.flows):
-        flow.has_messages = flow.stream.decoded > flow.proxy_size
-        flow.is_tls = not flow.has_messages and tls.keep_framing(flow.stream)
+    for connection in capture.connections.all:
+        for flow in connection.flows:
+            flow.has_messages = flow.stream.decoded > flow.proxy_size
+            flow.is_tls = not flow.has_messages and tls.keep_framing(flow.stream, sessions.all.get(connection))
 
 
 def run(args: argparse.Namespace) -> int:
@@ -108,12 +109,12 @@ def run(args: argparse.Namespace) -> int:
         capture = _read(source, available)
         sessions = tls.Sessions(keys + capture.key_log)
         counters = _redact(capture, sessions, tshark)
-        _keep_tls_framing(capture)
+        _keep_tls_framing(capture, sessions)
         new_keys = sessions.encrypt()
         with files.replacing(output) as file, _progress(desc="Writing", total=len(capture), unit=" packets") as bar:
             capture.write(file, new_keys, bar.update)
         log(f"wrote {plural(len(capture), 'packet', 'packets')} to {args.output}")
-        summary.print_all(capture, sessions.all, counters)
+        summary.print_all(capture, sessions.all, counters, args.ports)
         try:
             # The original keys would take precedence over the new ones.
             with findings.examine([*tshark, "-o", "tls.keylog_file:"], output) as redacted_findings:

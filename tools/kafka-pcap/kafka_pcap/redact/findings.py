@@ -8,11 +8,17 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from typing import NamedTuple
 
 from kafka_pcap import plugin
 from kafka_pcap.console import Error, log
 
-Findings = Counter[str]
+COUNTS = {"requests": "requests", "produced": "produced records", "consumed": "consumed records"}  # Of kafka,summary.
+
+
+class Results(NamedTuple):
+    findings: Counter[str]
+    totals: dict  # The summary's row for the whole capture.
 
 
 def _describe(row: dict) -> Iterator[str]:
@@ -21,20 +27,22 @@ def _describe(row: dict) -> Iterator[str]:
 
 
 @contextmanager
-def examine(command: list[str], capture: Path) -> Iterator[Callable[[], Findings]]:
-    """Starts tshark, and provides a function that waits for the findings. That raises Error if tshark has failed."""
-    table = "kafka,findings,contents=no,format=json"
+def examine(command: list[str], capture: Path) -> Iterator[Callable[[], Results]]:
+    """Starts tshark, and provides a function that waits for the results. That raises Error if tshark has failed."""
     command = [*command, "-o", "kafka.detect_findings:auto", "-o", "kafka.use_builtin:FALSE"]
-    command += ["-n", "-q", "-r", str(capture), "-z", table]
+    command += ["-n", "-q", "-r", str(capture)]
+    command += ["-z", "kafka,findings,contents=no,format=json", "-z", "kafka,summary,contents=no,format=json"]
     with tempfile.TemporaryFile() as output, tempfile.TemporaryFile() as errors:
 
-        def wait() -> Findings:
+        def wait() -> Results:
             status = tshark.wait()
             output.seek(0)
             errors.seek(0)
             if status != 0 and b"cut short" not in (stderr := errors.read()):
                 raise Error(" ".join(plugin.diagnostics(stderr)[-2:]) or f"tshark ended with status {status}")
-            return Counter(text for line in output for text in _describe(json.loads(line)))
+            rows = [json.loads(line) for line in output]
+            findings = Counter(text for row in rows if "section" not in row for text in _describe(row))
+            return Results(findings, next((row for row in rows if row.get("section") == "capture"), {}))
 
         with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=errors) as tshark:
             try:
@@ -43,7 +51,11 @@ def examine(command: list[str], capture: Path) -> Iterator[Callable[[], Findings
                 tshark.kill()
 
 
-def compare(original: Findings, redacted: Findings) -> None:
+def compare(before: Results, after: Results) -> None:
+    counts = [(after.totals.get(name) or 0, before.totals.get(name) or 0, label) for name, label in COUNTS.items()]
+    if parts := [f"{new:,} of {old:,} {label}" for new, old, label in counts if old]:
+        log(f"the copy has {', '.join(parts)}")
+    original, redacted = before.findings, after.findings
     if original == redacted:
         log("the findings are the same as the original's" if original else "neither file has any findings")
         return

@@ -8,7 +8,7 @@ are from the original, or None if there is none.
 import re
 
 from kafka_pcap.redact.headers import FILLER
-from kafka_pcap.redact.streams import Connection
+from kafka_pcap.redact.streams import Connection, Stream
 
 MAX_SIZE = 32768
 MAX_HANDSHAKES = 8  # A client repeats CONNECT with credentials, and proxies can be chained.
@@ -18,6 +18,7 @@ PROXY_ADDRESS_SIZES = {0x11: 12, 0x21: 36}  # TCP over IPv4 and IPv6.
 PROXY_PADDING = b"\x04"  # The type PP2_TYPE_NOOP.
 HTTP_HEAD = re.compile(rb"(CONNECT [\w.:\[\]-]{1,270} HTTP/1\.[01]|HTTP/1\.[01] \d{3} ?)[^\r\n]*\r\n((?:.+\n)*?)\r\n")
 CONTENT_LENGTH = re.compile(rb"content-length: *(\d{1,5})\r\n", re.IGNORECASE)
+PAIRS = (set(b"CH"), {5})  # The first bytes of a request and its reply: CONNECT and HTTP, or the version of SOCKS.
 
 Redacted = tuple[bytes, int] | None
 
@@ -68,18 +69,34 @@ def _socks(data: bytes, is_client: bool) -> Redacted:
     return bytes(clean), len(clean) - sum(size for _, size in secrets)
 
 
-def redact(connection: Connection) -> None:
-    """Redacts the handshakes at the start of each stream, and moves that start past them."""
-    for flow in connection.flows:
-        stream, is_client = flow.stream, flow is connection.flows[0]
-        if not stream.pieces or stream.start not in (None, offset := stream.pieces[0][0]):
-            return
-        for _ in range(MAX_HANDSHAKES):
+def _handshakes(stream: Stream, is_client: bool) -> list[tuple[bytes, int]]:
+    """Returns the consecutive handshakes with which a stream begins, redacted."""
+    found = []
+    if stream.pieces and stream.start in (None, offset := stream.pieces[0][0]):
+        while len(found) < MAX_HANDSHAKES:
             data = stream.original(offset, MAX_SIZE) if stream.original(offset, 1) in b"PCH\r\5" else b""
             if not (redacted := _proxy_protocol(data) or _http_connect(data) or _socks(data, is_client)):
                 break
-            stream.write(offset, *redacted)
-            flow.proxy_size += len(redacted[0])
-            offset = stream.start = offset + len(redacted[0])
-        if not flow.proxy_size:
-            return  # Without a request, a reply is not that of a proxy.
+            found.append(redacted)
+            offset += len(redacted[0])
+    return found
+
+
+def redact(connection: Connection) -> None:
+    """Redacts the handshakes at the start of each stream, and moves that start past them.
+
+    Without its SYN, a stream may start in a value that resembles a handshake, so the other side must confirm that.
+    """
+    first, second = connection.flows
+    if not (requests := _handshakes(first.stream, is_client=True)):
+        return  # Without a request, a reply is not that of a proxy.
+    replies = _handshakes(second.stream, is_client=False)
+    is_answered = any({request[0], reply[0]} in PAIRS for request, _ in requests for reply, _ in replies[:1])
+    for flow, handshakes in (first, requests), (second, replies):
+        stream = flow.stream
+        if stream.start is None and not is_answered:
+            return
+        for clean, kept in handshakes:
+            stream.write(stream.pieces[0][0] + flow.proxy_size, clean, kept)
+            flow.proxy_size += len(clean)
+            stream.start = stream.pieces[0][0] + flow.proxy_size

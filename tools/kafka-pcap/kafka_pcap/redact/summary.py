@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Tells the user what was kept, what was destroyed, and what could not be handled."""
 
+import re
 from collections import Counter, defaultdict
 from enum import Enum
 
@@ -10,6 +11,7 @@ from kafka_pcap.redact.streams import Connection
 from kafka_pcap.redact.tls import Session
 
 MAX_PORTS = 5
+DEFAULT_PORT = "9092"  # The plugin's.
 REMAINS = (
     "the copy still shows addresses, host names and certificates; the names of topics, groups, clients, users, configs "
     "and headers; offsets, sizes and timing; and which keys and values are equal"
@@ -31,6 +33,7 @@ class Outcome(Enum):
         "warning: {}: TLS was not decrypted, so the copy and the findings lack its messages; that needs the keys "
         "(--keylog), the handshake and an AEAD cipher"
     )
+    NO_MESSAGE = "{}: overwritten, because no whole Kafka message was found"
     OTHER = "{}: overwritten, because no Kafka message was found; --ports adds other Kafka ports"
 
 
@@ -63,10 +66,15 @@ def _print_bytes(capture: Capture, sessions: dict[Connection, Session]) -> None:
             log(f"  {destroyed[kind]:,} {kind.value}")
 
 
-def _print_connections(capture: Capture, sessions: dict[Connection, Session]) -> None:
+def _print_connections(capture: Capture, sessions: dict[Connection, Session], kafka_ports: str) -> None:
     ports = defaultdict(Counter)
+    spans = [range(int(low), int(high or low) + 1) for low, high in re.findall(r"(\d+)(?:-(\d+))?", kafka_ports)]
+    found = {each.server_port for each in capture.connections.all if any(flow.has_messages for flow in each.flows)}
     for connection in capture.connections.all:
-        ports[_classify(connection, sessions.get(connection))][connection.server_port] += 1
+        outcome, port = _classify(connection, sessions.get(connection)), connection.server_port
+        if outcome is Outcome.OTHER and (port in found or any(port in span for span in spans)):
+            outcome = Outcome.NO_MESSAGE
+        ports[outcome][port] += 1
     for outcome in Outcome:
         if counts := ports[outcome]:
             listed = ", ".join(str(port) for port, _ in counts.most_common(MAX_PORTS))
@@ -74,16 +82,19 @@ def _print_connections(capture: Capture, sessions: dict[Connection, Session]) ->
             log(outcome.value.format(f"{plural(counts.total(), 'connection', 'connections')} to {where}"))
 
 
-def print_all(capture: Capture, sessions: dict[Connection, Session], counters: dict[str, int]) -> None:
-    """`counters` are the plugin's."""
+def print_all(
+    capture: Capture, sessions: dict[Connection, Session], counters: dict[str, int], ports: str | None
+) -> None:
+    """`counters` are the plugin's. `ports` is the value of --ports."""
     _print_bytes(capture, sessions)
-    _print_connections(capture, sessions)
+    _print_connections(capture, sessions, ports or DEFAULT_PORT)
     if count := capture.other_packets:
         log(f"{plural(count, 'packet', 'packets')} overwritten after the headers: not TCP, or fragmented")
     if count := capture.removed_blocks:
         log(f"{plural(count, 'pcapng block', 'pcapng blocks')} removed: keys, names, statistics or unknown")
     if count := counters["unconfirmed"]:
-        log(f"{plural(count, 'possible message', 'possible messages')} overwritten, because a record can look like one")
+        what = plural(count, "possible message", "possible messages")
+        log(f"{what} overwritten: after a gap or at the start of the capture, a record can look like a message")
     total = plural(counters["compressed"], "compressed batch", "compressed batches")
     if count := counters["without_serials"]:
         log(f"{count:,} of {total} had no space to show which values are equal")

@@ -56,7 +56,10 @@ class Record(NamedTuple):
 
 
 def _is_hello(body: bytes) -> bool:
-    return len(body) > 38 and body[0] in (CLIENT_HELLO, SERVER_HELLO) and body[1] == 0 and body[4] == 3
+    """Checks the type, the length, the version and the length of the session ID."""
+    return (
+        len(body) > 38 and body[0] in (CLIENT_HELLO, SERVER_HELLO) and (body[1], body[4]) == (0, 3) and body[38] <= 32
+    )
 
 
 def _records(stream: Stream) -> Iterator[Record]:
@@ -84,11 +87,16 @@ def _records(stream: Stream) -> Iterator[Record]:
         offset += HEADER_SIZE + size
 
 
-def keep_framing(stream: Stream) -> bool:
-    """Keeps the record headers, and the handshake and alerts that are not encrypted. Returns whether there are any."""
+def keep_framing(stream: Stream, session: "Session | None") -> bool:
+    """Keeps the record headers, and the handshake and alerts that are not encrypted. Returns whether there are any.
+
+    Without its SYN, a stream may start in a value that resembles a handshake, so the session must confirm that.
+    """
     before = stream.kept
+    is_confirmed = stream.start is not None or (session is not None and session.is_confirmed)
     for record in _records(stream) if stream.pieces else ():
-        kept = record.header + record.body if record.is_clear else record.header
+        is_public = record.is_clear and (is_confirmed or record.header[0] != HANDSHAKE)
+        kept = record.header + record.body if is_public else record.header
         stream.write(record.offset, kept, len(kept))
     return stream.kept > before
 
@@ -213,8 +221,12 @@ class Side:
 
     def decrypt(self, candidates: list[Keys]) -> None:
         """Decrypts up to the first gap, after which Wireshark cannot continue either."""
-        cipher, skipped = None, 0
+        cipher, skipped, expected = None, 0, 0
         for record in _records(self.encrypted):
+            if cipher is not None and record.offset != expected:  # After a key change, decryption would succeed.
+                self.is_complete = False
+                break
+            expected = record.offset + HEADER_SIZE + int.from_bytes(record.header[3:])
             if record.is_clear:
                 continue
             for attempt in chain([cipher] if cipher else [], map(Cipher, _successors(cipher, candidates))):
@@ -262,6 +274,7 @@ def _successors(cipher: Cipher | None, candidates: list[Keys]) -> Iterator[Keys]
 class Session:
     client_random: bytes
     sides: tuple[Side, Side]  # In the order of the connection's flows.
+    is_confirmed: bool  # The server has answered with a hello, or a record was decrypted.
 
 
 def _hello(stream: Stream) -> bytes:
@@ -313,7 +326,7 @@ class Sessions:
                 side.is_complete = False
             if side.records and (keys := side.records[0].keys).randoms and keys.secret not in recent:
                 recent.appendleft(keys.secret)
-        self.all[connection] = Session(client[6:38], sides)
+        self.all[connection] = Session(client[6:38], sides, bool(server) or any(side.records for side in sides))
 
     def encrypt(self) -> bytes:
         """Writes the redacted data to the encrypted streams. Returns the key log with the new secrets."""
