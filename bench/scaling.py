@@ -37,6 +37,7 @@ from tests.common.messages import (
 from tests.common.pcap_writer import CLIENT, SERVER, Capture, split_payload
 from tests.common.pcap_writer import Connection as BaseConnection
 from tests.common.records import BOMBS, GZIP, ZSTD, Batch, LegacyRecord, Record, compressed_batch
+from tests.common.translation import add_broker_leg
 from tests.common.tshark import Tshark, fork_server_library, scratch_dir
 
 INIT_PRODUCER_ID, ADD_PARTITIONS_TO_TXN, END_TXN = 22, 24, 26
@@ -72,6 +73,24 @@ def connections(count: int) -> Capture:
         exchange(connection, 1)
         connection.close()
     return capture
+
+
+def translated_connections(count: int) -> Capture:
+    """All connections are open at once, and each packet is captured before and after address translation."""
+    capture, numbers = Capture(), random.Random(1)
+    opened = [
+        Connection(
+            capture,
+            10000 + (i & 0x3FFF),
+            9092,
+            f"10.1.{i >> 14}.1",
+            first_seq={CLIENT: numbers.getrandbits(32), SERVER: numbers.getrandbits(32)},
+        ).open()
+        for i in range(count)
+    ]
+    for connection in opened:
+        exchange(connection, 0)
+    return add_broker_leg(capture.frames)
 
 
 def exchange(connection: Connection, number: int) -> None:
@@ -279,6 +298,7 @@ class Kind(NamedTuple):
 
 KINDS = {
     "connections": Kind("connections, two requests each", connections, 1000),
+    "copies": Kind("connections that are captured twice", translated_connections, 12500),
     "exchanges": Kind("requests and responses", exchanges, 4000),
     "requests": Kind("requests without response", requests_only, 5000),
     "unopened": Kind("requests only, capture started mid-connection", lambda n: requests_only(n, opened=False), 5000),

@@ -57,7 +57,10 @@ void kafka_finding_add_icmp(const struct kafka_finding_report *report, struct ka
 {
     if (error != NULL) {
         kafka_finding_append(report, finding, "%s", kafka_icmp_describe(report->scope, error));
-        kafka_evidence_add_frame(&finding->evidence, error->at.frame);
+        struct kafka_evidence evidence = {0};
+        kafka_evidence_add_frame(&evidence, error->at.frame);
+        kafka_evidence_merge(&evidence, &finding->evidence);
+        finding->evidence = evidence;
     }
 }
 

@@ -9,6 +9,9 @@
 /* Returns how the connection was closed, based on the packets dissected so far. */
 struct kafka_close_info kafka_tcp_close_info(const struct kafka_connection *connection);
 
+/* Returns whether the connection ended before the client had sent all of the request. */
+bool kafka_is_interrupted(const struct kafka_exchange *exchange, const struct kafka_connection *connection);
+
 /* Why a request has no response. If several reasons apply, the first one listed is used. */
 enum kafka_unanswered_reason {
     KAFKA_UNANSWERED_OTHER_PROTOCOL, /* the server replied in another protocol */

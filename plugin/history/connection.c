@@ -23,6 +23,30 @@ struct kafka_connection *kafka_connection_new(wmem_allocator_t *scope)
     return connection;
 }
 
+void kafka_connection_update_endpoints(struct kafka_connection *connection)
+{
+    const struct kafka_tcp *tcp = connection->tcp;
+
+    /* The other leg or half shows by the time both sides have sent data. */
+    connection->broker.is_provisional =
+        tcp->client->syn.frame == 0 && (tcp->client->segments == 0 || kafka_tcp_peer(tcp->client)->last.frame == 0);
+    if (tcp->translated.length > 0 || kafka_tcp_is_copy(tcp)) {
+        const struct kafka_tcp_flow *client = kafka_tcp_original(tcp->client);
+        connection->client_endpoint = client->sender;
+        connection->broker.endpoint = kafka_tcp_peer(client)->sender;
+        /* A redirect usually leads to one proxy for all brokers. */
+        connection->broker.translated = client->tcp->is_redirected ? NULL : &client->tcp->translated;
+    }
+}
+
+struct kafka_connection *kafka_connection_original(struct kafka_connection *connection)
+{
+    struct kafka_connection *original =
+        connection->tcp != NULL ? kafka_tcp_original(connection->tcp->client)->tcp->connection : NULL;
+
+    return original != NULL && kafka_tcp_is_copy(connection->tcp) ? original : connection;
+}
+
 /* Determines whether and when the broker responds to a request. `cursor` is positioned after the header. */
 static void read_acks(struct kafka_exchange *exchange, const struct kafka_cursor *cursor,
                       const struct kafka_request_header *header)
@@ -182,6 +206,17 @@ void kafka_connection_complete_request(struct kafka_connection *connection, stru
     }
 }
 
+void kafka_connection_begin_sending(struct kafka_connection *connection, struct kafka_exchange *exchange,
+                                    int64_t missing)
+{
+    const struct kafka_request_start start = {connection,
+                                              exchange,
+                                              {exchange->request_frame, exchange->request_time},
+                                              connection->tcp->client->segment_end + missing};
+
+    connection->sending = wmem_memdup(connection->scope, &start, sizeof start);
+}
+
 void kafka_connection_track_sending(const struct kafka_connection *connection, const struct kafka_tcp_segment *segment)
 {
     const struct kafka_request_start *start = connection->sending;
@@ -318,13 +353,13 @@ static uint32_t find_frame_end(const struct kafka_connection *connection, uint32
     return index;
 }
 
-const struct kafka_pdu *kafka_connection_find_original(const struct kafka_connection *copy, const struct kafka_pdu *pdu)
+const struct kafka_pdu *kafka_connection_find_original(struct kafka_connection *copy, const struct kafka_pdu *pdu)
 {
-    const struct kafka_connection *original = kafka_tcp_original(&copy->tcp->flows[0])->tcp->connection;
-    uint32_t middle = original != NULL ? find_frame_end(original, pdu->frame) : 0;
+    const struct kafka_connection *original = kafka_connection_original(copy);
+    uint32_t middle = find_frame_end(original, pdu->frame);
+    uint32_t end = original != copy ? MIN(original->pdu_count, middle + MAX_COPY_DISTANCE) : 0;
 
-    for (uint32_t i = middle - MIN(middle, MAX_COPY_DISTANCE);
-         original != NULL && i < original->pdu_count && i < middle + MAX_COPY_DISTANCE; i++) {
+    for (uint32_t i = middle - MIN(middle, MAX_COPY_DISTANCE); i < end; i++) {
         const struct kafka_pdu *candidate = kafka_connection_pdu(original, i);
         if (candidate->sequence == pdu->sequence && candidate->kind == pdu->kind) {
             return candidate;

@@ -110,7 +110,7 @@ struct kafka_direction {
 /* The first segment of a request that spans several. */
 struct kafka_request_start {
     const struct kafka_connection *connection;
-    struct kafka_exchange *exchange; /* has an identity */
+    struct kafka_exchange *exchange;
     struct kafka_frame_time at;
     int64_t end; /* offset in the client's TCP stream after the request; under TLS, it is slightly too low */
 };
@@ -187,6 +187,12 @@ struct kafka_connection {
 /* Allocates a connection that lives as long as `scope`. */
 struct kafka_connection *kafka_connection_new(wmem_allocator_t *scope);
 
+/* Applies what is known so far about address translation (net/copies.h). connection->tcp must be set. */
+void kafka_connection_update_endpoints(struct kafka_connection *connection);
+
+/* Returns the connection that this one is a copy of, if that has had Kafka data; otherwise `connection` itself. */
+struct kafka_connection *kafka_connection_original(struct kafka_connection *connection);
+
 /*
  * Creates the exchange for a request. `cursor` is positioned after the length prefix. Returns NULL if the request
  * header cannot be read. First pass only.
@@ -202,8 +208,12 @@ struct kafka_exchange *kafka_connection_add_request(struct kafka_connection *con
 void kafka_connection_complete_request(struct kafka_connection *connection, struct kafka_exchange *exchange,
                                        const struct kafka_frame_time *now, const struct kafka_cursor *cursor);
 
+/* Sets connection->sending to a new request that lacks `missing` bytes. connection->tcp must be set. */
+void kafka_connection_begin_sending(struct kafka_connection *connection, struct kafka_exchange *exchange,
+                                    int64_t missing);
+
 /*
- * Tracks a segment from the client. Even if a request cannot be reassembled, its response time starts with its last
+ * Tracks a segment of the connection. Even if a request cannot be reassembled, its response time starts with its last
  * segment. First pass only.
  */
 void kafka_connection_track_sending(const struct kafka_connection *connection, const struct kafka_tcp_segment *segment);
@@ -263,8 +273,7 @@ struct kafka_pdu *kafka_pdu_store(struct kafka_connection *connection, uint32_t 
 struct kafka_pdu *kafka_connection_pdu(const struct kafka_connection *connection, uint32_t index);
 
 /* Returns the same PDU on the connection that this one is a copy of. NULL if that has none, or has none yet. */
-const struct kafka_pdu *kafka_connection_find_original(const struct kafka_connection *copy,
-                                                       const struct kafka_pdu *pdu);
+const struct kafka_pdu *kafka_connection_find_original(struct kafka_connection *copy, const struct kafka_pdu *pdu);
 
 /*
  * Returns the index of the PDU stored for `frame` and `key`, or KAFKA_NO_PDU. `previous` points to the result of the

@@ -319,11 +319,12 @@ void kafka_coverage_count(const struct kafka_coverage *tracked, const struct kaf
         total->omitted[i].count += tracked->omitted[i].count;
     }
     for (const struct kafka_tcp *tcp = all->newest; tcp != NULL; tcp = tcp->previous) {
-        bool is_readable = tcp->messages > 0 || tcp->is_decrypted;
+        bool is_readable = tcp->messages > 0 || tcp->is_decrypted || (tcp->has_request && tcp->connection != NULL);
         counter.port = server_port(&counter, tcp);
         total->has_copies |= tcp->has_copy && (is_readable || kafka_is_related_port(all, settings, counter.port) ||
                                                kafka_is_related_port(all, settings, tcp->translated.port));
-        if (!is_readable && tcp->has_request && tcp->connection == NULL) {
+        total->has_requests |= tcp->has_request;
+        if (!is_readable && tcp->has_request) {
             add(&counter, KAFKA_OMITTED_OTHER_DISSECTOR, 1);
         } else if (!is_readable && tcp->tls_failure != NULL && kafka_is_related_port(all, settings, counter.port)) {
             add(&counter, KAFKA_OMITTED_TLS_FAILED, 1);

@@ -56,7 +56,8 @@ struct kafka_relay {
 struct kafka_coverage {
     uint64_t messages; /* messages and log file chunks that were read */
     struct kafka_omitted omitted[KAFKA_OMISSION_KINDS];
-    bool has_copies; /* of Kafka connections (net/copies.h) */
+    bool has_requests; /* at least the start of one was seen, even if `messages` is 0 */
+    bool has_copies;   /* of Kafka connections (net/copies.h) */
     struct kafka_relay relay;
     uint16_t tunnel_port;   /* see kafka_tunnel_find_unread() */
     uint32_t overlap_frame; /* the last one of the previous chunk, or 0 */

@@ -16,6 +16,7 @@
 /* A message on one connection. */
 struct kafka_relay_candidate {
     uint64_t fingerprint;
+    const struct kafka_partition *partition;
     struct kafka_connection *connection;
     const struct kafka_exchange *exchange;
 };
@@ -80,25 +81,27 @@ static void add_legs(struct kafka_relay *relay, const struct kafka_connection *o
     }
 }
 
-/* Returns 0 if the message has no records. */
-static uint64_t fingerprint_first_batch(const struct kafka_decoded *message)
+/* The partition is NULL if the message has no records. */
+static struct kafka_relay_candidate find_first_batch(const struct kafka_decoded *message)
 {
     KAFKA_FOR_EACH_ITEM (item, message) {
         const struct kafka_cursor records = kafka_item_records(message, item);
         if (item->has_records && kafka_captured_remaining(&records) >= COMPARED_BYTES) {
-            return kafka_fingerprint((uint64_t)item->partition->index << 32 | (uint16_t)message->info.api_key,
-                                     records.data + records.offset, COMPARED_BYTES);
+            uint64_t seed = (uint64_t)item->partition->index << 32 | (uint16_t)message->info.api_key;
+            return (struct kafka_relay_candidate){
+                kafka_fingerprint(seed, records.data + records.offset, COMPARED_BYTES), item->partition,
+                message->connection, message->exchange};
         }
     }
-    return 0;
+    return (struct kafka_relay_candidate){0};
 }
 
 void kafka_relays_track(const struct kafka_decoded *message)
 {
     struct kafka_history *history = message->history;
-    const struct kafka_relay_candidate now = {fingerprint_first_batch(message), message->connection, message->exchange};
+    const struct kafka_relay_candidate now = find_first_batch(message);
 
-    if (now.fingerprint == 0 || now.connection->tcp == NULL) {
+    if (now.partition == NULL || message->connection->tcp == NULL) {
         return;
     }
     if (history->relay_candidates == NULL) {
@@ -107,8 +110,7 @@ void kafka_relays_track(const struct kafka_decoded *message)
     struct kafka_relay_candidate *earlier = &history->relay_candidates[now.fingerprint % SLOTS];
     const struct kafka_relay_candidate *outer = message->info.is_request ? earlier : &now;
     const struct kafka_relay_candidate *inner = message->info.is_request ? &now : earlier;
-    if (earlier->fingerprint == now.fingerprint && earlier->exchange->api_key == now.exchange->api_key &&
-        is_relayed(outer, inner)) {
+    if (earlier->fingerprint == now.fingerprint && earlier->partition == now.partition && is_relayed(outer, inner)) {
         add_legs(&history->coverage->relay, outer->connection, inner->connection);
     }
     *earlier = now;

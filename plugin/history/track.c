@@ -556,22 +556,12 @@ const struct kafka_decoded *kafka_track(struct kafka_history *history, wmem_allo
     return message;
 }
 
-void kafka_track_request_start(struct kafka_history *history, struct kafka_connection *connection,
-                               struct kafka_exchange *exchange, int64_t missing)
+void kafka_track_request_start(struct kafka_history *history, const struct kafka_request_start *start)
 {
-    if (connection->tcp == NULL || exchange->identity == NULL) {
-        return;
-    }
-    struct kafka_request_start *start = wmem_new(history->scope, struct kafka_request_start);
-    *start = (struct kafka_request_start){connection,
-                                          exchange,
-                                          {exchange->request_frame, exchange->request_time},
-                                          connection->tcp->client->segment_end + missing};
-    connection->sending = start;
     if (history->request_starts == NULL) {
         history->request_starts = wmem_map_new(history->scope, kafka_direct_hash, g_direct_equal);
     }
-    wmem_map_insert(history->request_starts, GUINT_TO_POINTER(start->at.frame), start);
+    wmem_map_insert(history->request_starts, GUINT_TO_POINTER(start->at.frame), (void *)start);
 }
 
 const struct kafka_request_start *kafka_find_request_start(const struct kafka_history *history,

@@ -24,9 +24,8 @@ struct kafka_received_pdu {
 const struct kafka_decoded *kafka_track(struct kafka_history *history, wmem_allocator_t *pool,
                                         const struct kafka_received_pdu *received);
 
-/* Records the first segment of a request that lacks `missing` bytes. Call after its identity is tracked. */
-void kafka_track_request_start(struct kafka_history *history, struct kafka_connection *connection,
-                               struct kafka_exchange *exchange, int64_t missing);
+/* Records the first segment of a request that awaits reassembly. Its exchange must have an identity. */
+void kafka_track_request_start(struct kafka_history *history, const struct kafka_request_start *start);
 
 /* Returns what kafka_track_request_start() recorded for a packet, or NULL. */
 const struct kafka_request_start *kafka_find_request_start(const struct kafka_history *history,

@@ -81,7 +81,8 @@ static struct kafka_tcp_flow *track_segment(tvbuff_t *tvb, const packet_info *pi
     flow->was_cut |= was_cut;
     kafka_copies_track(flow, &segment);
     kafka_tls_track(flow, &segment);
-    if (flow->tcp->connection != NULL && flow == flow->tcp->client) {
+    if (flow->tcp->connection != NULL) {
+        kafka_connection_update_endpoints(flow->tcp->connection);
         kafka_connection_track_sending(flow->tcp->connection, &segment);
     }
     return flow;

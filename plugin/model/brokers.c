@@ -27,7 +27,7 @@ static unsigned hash_broker(const void *key)
 {
     const struct kafka_broker *broker = key;
 
-    return KAFKA_HASH_WORDS(broker->id, kafka_endpoint_hash(&broker->endpoint));
+    return KAFKA_HASH_WORDS(broker->id, kafka_endpoint_hash(&broker->endpoint), (uintptr_t)broker->provisional);
 }
 
 static gboolean is_same_broker(const void *a, const void *b)
@@ -35,7 +35,8 @@ static gboolean is_same_broker(const void *a, const void *b)
     const struct kafka_broker *one = a;
     const struct kafka_broker *other = b;
 
-    return one->id == other->id && kafka_endpoints_equal(&one->endpoint, &other->endpoint);
+    return one->id == other->id && one->provisional == other->provisional &&
+           kafka_endpoints_equal(&one->endpoint, &other->endpoint);
 }
 
 struct kafka_brokers *kafka_brokers_new(wmem_allocator_t *scope)
@@ -147,9 +148,10 @@ const char *kafka_brokers_rack(const struct kafka_brokers *brokers, int32_t id)
     return id >= 0 ? wmem_map_lookup(brokers->racks, GINT_TO_POINTER(id)) : NULL;
 }
 
-static const struct kafka_broker *intern(struct kafka_brokers *brokers, const struct kafka_endpoint *at, int32_t id)
+static const struct kafka_broker *intern(struct kafka_brokers *brokers, const struct kafka_endpoint *at, int32_t id,
+                                         const struct kafka_broker_peer *provisional)
 {
-    const struct kafka_broker key = {.endpoint = *at, .id = id};
+    const struct kafka_broker key = {.endpoint = *at, .id = id, .provisional = provisional};
     struct kafka_broker *broker = wmem_map_lookup(brokers->interned, &key);
 
     if (broker == NULL) {
@@ -164,13 +166,16 @@ const struct kafka_broker *kafka_broker_intern(struct kafka_brokers *brokers, co
 {
     int32_t id = peer->id >= 0 ? peer->id : ID_AMBIGUOUS;
 
-    return intern(brokers, &peer->endpoint, peer->frame != 0 ? id : ID_UNKNOWN);
+    return intern(brokers, &peer->endpoint, peer->frame != 0 ? id : ID_UNKNOWN, peer->is_provisional ? peer : NULL);
 }
 
 const struct kafka_broker *kafka_broker_resolve(struct kafka_brokers *brokers, const struct kafka_broker *broker)
 {
+    if (broker != NULL && broker->provisional != NULL) {
+        broker = intern(brokers, &broker->provisional->endpoint, broker->id, NULL);
+    }
     const struct listener *listener =
         broker != NULL && broker->id == ID_UNKNOWN ? find_address(brokers, &broker->endpoint) : NULL;
 
-    return listener != NULL && listener->id >= 0 ? intern(brokers, &broker->endpoint, listener->id) : broker;
+    return listener != NULL && listener->id >= 0 ? intern(brokers, &broker->endpoint, listener->id, NULL) : broker;
 }

@@ -16,14 +16,16 @@
  */
 struct kafka_broker {
     struct kafka_endpoint endpoint;
-    int32_t id;          /* negative if unknown */
-    const char *address; /* "10.0.0.1:9092" or "[::1]:9092"; NULL if the transport is not IP */
+    int32_t id;                                  /* negative if unknown */
+    const char *address;                         /* "10.0.0.1:9092" or "[::1]:9092"; NULL if the transport is not IP */
+    const struct kafka_broker_peer *provisional; /* the peer, if its endpoint may still change; otherwise NULL */
 };
 
 /* The broker side of a connection. Must be zero-initialized. */
 struct kafka_broker_peer {
     struct kafka_endpoint endpoint;
     const struct kafka_endpoint *translated; /* its address after translation; NULL or of length 0 if there is none */
+    bool is_provisional;                     /* `endpoint` may yet turn out to be a translated one */
     uint32_t frame;                          /* frame in which the broker was identified, or 0 */
     int32_t id;                              /* broker ID, or -1 if messages conflict */
     uint32_t checked_generation;             /* generation of the address table at the last lookup */
@@ -70,7 +72,7 @@ int32_t kafka_brokers_find(const struct kafka_brokers *brokers, const struct kaf
 /* Returns the broker of a connection, with the ID known so far; never NULL. */
 const struct kafka_broker *kafka_broker_intern(struct kafka_brokers *brokers, const struct kafka_broker_peer *peer);
 
-/* Returns the broker with its ID if that has become known since, otherwise `broker` itself, which may be NULL. */
+/* Returns the broker with the ID and endpoint that are known by now. `broker` may be NULL. */
 const struct kafka_broker *kafka_broker_resolve(struct kafka_brokers *brokers, const struct kafka_broker *broker);
 
 #endif

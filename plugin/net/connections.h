@@ -148,7 +148,7 @@ struct kafka_tcp {
     bool is_redirected;  /* the client's packets were captured with `translated` as their destination */
     bool has_copy;       /* see copies.h */
     bool is_client_side; /* private to copies.c */
-    bool has_request;    /* an early segment starts with a Kafka request, whichever dissector received it */
+    bool has_request;    /* a segment starts with a Kafka request, although `messages` may be 0 */
     bool is_tls_established;
     bool has_tls_handshake;
     bool has_tls_data;

@@ -211,19 +211,17 @@ char **kafka_coverage_warnings(enum kafka_extent extent)
     if (coverage.messages == 0 && kafka_options().use_builtin) {
         g_ptr_array_add(lines, g_strdup("no Kafka messages were read because the built-in dissector is selected; use "
                                         "-o kafka.use_builtin:FALSE"));
-    } else if (coverage.messages == 0 && before_resets.messages == 0) {
+    } else if (coverage.messages == 0 && before_resets.messages == 0 && !coverage.has_requests &&
+               coverage.tunnel_port == 0) {
         bool is_encrypted =
             coverage.omitted[KAFKA_OMITTED_TLS_NO_KEYS].count + coverage.omitted[KAFKA_OMITTED_TLS_NO_HANDSHAKE].count >
             0;
-        if (coverage.tunnel_port == 0 && coverage.omitted[KAFKA_OMITTED_OTHER_DISSECTOR].count == 0) {
-            g_ptr_array_add(
-                lines,
-                g_strconcat("no Kafka messages were found",
-                            is_encrypted
-                                ? " outside TLS"
-                                : "; check the capture filter, and that kafka.tcp.ports lists the brokers' ports",
-                            NULL));
-        }
+        g_ptr_array_add(
+            lines,
+            g_strconcat("no Kafka messages were found",
+                        is_encrypted ? " outside TLS"
+                                     : "; check the capture filter, and that kafka.tcp.ports lists the brokers' ports",
+                        NULL));
     }
     add_setup_warnings(lines, &coverage);
     for (enum kafka_omitted_kind kind = 0; kind < KAFKA_OMISSION_KINDS; kind++) {

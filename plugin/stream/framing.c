@@ -165,6 +165,9 @@ static struct kafka_exchange *add_request(const struct kafka_call *call, size_t 
         exchange->request_sequence = kafka_sequence_at(call, offset);
         exchange->request_size = (uint32_t)(bytes->limit - offset);
         exchange->follows_unseen = exchange->number == 1 && call->connection->lost_frame != 0;
+        if (call->flow != NULL && bytes->limit > call->length) {
+            kafka_connection_begin_sending(call->connection, exchange, (int64_t)(bytes->limit - call->length));
+        }
     }
     return exchange;
 }
@@ -426,10 +429,13 @@ static struct kafka_exchange *start_request(const struct kafka_call *call, size_
                                           ? add_request(call, offset, &bytes)
                                           : NULL;
 
-    if (exchange != NULL) {
-        kafka_connection_track_identity(call->connection, kafka_capture->model, exchange, &bytes);
-        kafka_track_request_start(kafka_capture, call->connection, exchange,
-                                  (int64_t)bytes.limit - (int64_t)call->length);
+    if (exchange == NULL) {
+        return NULL;
+    }
+    kafka_connection_track_identity(call->connection, kafka_capture->model, exchange, &bytes);
+    if (call->flow != NULL && exchange->identity != NULL && bytes.limit > call->length) {
+        call->flow->tcp->has_request = true;
+        kafka_track_request_start(kafka_capture, call->connection->sending);
     }
     return exchange;
 }
@@ -525,13 +531,7 @@ static void attach_flow(struct kafka_call *call, const struct tcpinfo *tcp)
     call->connection->tcp = flow->tcp;
     flow->tcp->connection = call->connection;
     flow->tcp->client = call->to_broker ? flow : kafka_tcp_peer(flow);
-    if (flow->tcp->translated.length > 0 || kafka_tcp_is_copy(flow->tcp)) {
-        struct kafka_tcp_flow *client = kafka_tcp_original(call->to_broker ? flow : kafka_tcp_peer(flow));
-        call->connection->client_endpoint = client->sender;
-        call->connection->broker.endpoint = kafka_tcp_peer(client)->sender;
-        /* A redirect usually leads to a proxy for all brokers. */
-        call->connection->broker.translated = client->tcp->is_redirected ? NULL : &client->tcp->translated;
-    }
+    kafka_connection_update_endpoints(call->connection);
     if (tcp != NULL) {
         /* Inside a tunnel, only differences between sequence numbers are reliable. nxtseq excludes a SYN. */
         uint32_t end = kafka_tcp_absolute_sequence(call->connection, call->pinfo, tcp->nxtseq);

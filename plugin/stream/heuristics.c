@@ -91,7 +91,7 @@ static kafka_heuristic_result recognize_tcp(tvbuff_t *tvb, packet_info *pinfo, p
 static bool is_translated_broker(const struct kafka_tcp_flow *server)
 {
     const struct kafka_tcp *tcp = server->tcp;
-    const struct kafka_tcp *original = kafka_tcp_is_copy(tcp) ? server->original->tcp : tcp;
+    const struct kafka_tcp *original = kafka_tcp_original(server)->tcp;
 
     return kafka_tcp_client_score(server) < 0 && (original->has_copy || tcp->is_redirected) &&
            (original->messages > 0 || kafka_is_configured_port(original->translated.port) ||

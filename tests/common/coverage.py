@@ -13,6 +13,7 @@ _KINDS = {
     "lost": r"at least (\d+) messages? \w+ not read because TCP segments are missing",
     "reordered": r"at least (\d+) messages? \w+ not reassembled .*tcp.reassemble_out_of_order:TRUE",
     "no reassembly": r"at least (\d+) messages? .* reassembly is off",
+    "incomplete": r"(\d+) messages? \w+ incomplete when the connection ended",
     "unknown": r"(\d+) messages? .* API or version is unknown",
     "malformed": r"(\d+) malformed messages? ",
     "unidentified": r"(\d+) responses? \w+ not identified",

@@ -59,9 +59,12 @@ class Connection:
     sent: dict[str, int] = field(default_factory=lambda: {CLIENT: 0, SERVER: 0})
 
     def open(self) -> "Connection":
-        self._frame(CLIENT, -1, SYN)
+        self.send_syn()
         self.complete_handshake()
         return self
+
+    def send_syn(self) -> None:
+        self._frame(CLIENT, -1, SYN)
 
     def complete_handshake(self) -> None:
         """Sends the SYN-ACK and the final ACK. Call it directly to simulate an uncaptured SYN."""

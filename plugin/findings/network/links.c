@@ -51,7 +51,7 @@ static struct kafka_link make_link(const struct kafka_tcp_flow *server)
         .sender = request != NULL && request->identity != NULL ? request->identity->client : NULL,
         .closed = kafka_tcp_find_close_for(client),
         .is_encrypted = is_encrypted,
-        .is_foreign = tcp->messages == 0 && !is_encrypted && client->has_preamble,
+        .is_foreign = tcp->messages == 0 && request == NULL && !is_encrypted && client->has_preamble,
     };
 }
 

@@ -4,6 +4,7 @@
 #include "report/tables/tables.h"
 
 #include "containers/hash.h"
+#include "history/close.h"
 #include "report/source.h"
 #include "wire/key_fields.h"
 
@@ -101,6 +102,7 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
 
 struct messages {
     GHashTable *pending; /* struct kafka_exchange that awaits its response → its struct kafka_connection */
+    GHashTable *started; /* likewise for the requests that have not been reassembled */
 };
 
 static void set_request(struct kafka_cell *row, wmem_allocator_t *scope, const struct kafka_exchange *exchange)
@@ -215,6 +217,9 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
     struct messages *messages = report->state;
     struct kafka_exchange *exchange = message->pdu->exchange;
 
+    if (g_hash_table_size(messages->started) > 0) {
+        g_hash_table_remove(messages->started, exchange);
+    }
     if (message->pdu->kind == KAFKA_PDU_RESPONSE) {
         g_hash_table_remove(messages->pending, exchange);
         add_response(report, message);
@@ -222,6 +227,18 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
         g_hash_table_insert(messages->pending, exchange, message->connection);
     } else if (exchange != NULL) {
         add_request(report, exchange, message->connection, "no_response_expected");
+    }
+}
+
+static void on_request_start(struct kafka_report *report, const struct kafka_request_start *start)
+{
+    g_hash_table_insert(((struct messages *)report->state)->started, start->exchange, (void *)start->connection);
+}
+
+static void add_if_interrupted(void *exchange, void *connection, void *pending)
+{
+    if (kafka_is_interrupted(exchange, connection)) {
+        g_hash_table_insert(pending, exchange, connection);
     }
 }
 
@@ -239,8 +256,9 @@ static int compare_requests(const void *a, const void *b)
 static void finish(struct kafka_report *report)
 {
     struct messages *messages = report->state;
-    GList *sorted = g_list_sort(g_hash_table_get_keys(messages->pending), compare_requests);
 
+    g_hash_table_foreach(messages->started, add_if_interrupted, messages->pending);
+    GList *sorted = g_list_sort(g_hash_table_get_keys(messages->pending), compare_requests);
     for (const GList *item = sorted; item != NULL; item = item->next) {
         const struct kafka_exchange *exchange = item->data;
         /* Otherwise, the filter excluded the response. */
@@ -254,12 +272,18 @@ static void finish(struct kafka_report *report)
 
 static void init(struct kafka_report *report)
 {
-    ((struct messages *)report->state)->pending = g_hash_table_new(kafka_direct_hash, g_direct_equal);
+    struct messages *messages = report->state;
+
+    messages->pending = g_hash_table_new(kafka_direct_hash, g_direct_equal);
+    messages->started = g_hash_table_new(kafka_direct_hash, g_direct_equal);
 }
 
 static void clear(struct kafka_report *report)
 {
-    g_hash_table_destroy(((struct messages *)report->state)->pending);
+    const struct messages *messages = report->state;
+
+    g_hash_table_destroy(messages->pending);
+    g_hash_table_destroy(messages->started);
 }
 
 const struct kafka_table kafka_messages_table = {
@@ -272,6 +296,7 @@ const struct kafka_table kafka_messages_table = {
     .state_size = sizeof(struct messages),
     .init = init,
     .on_message = on_message,
+    .on_request_start = on_request_start,
     .finish = finish,
     .clear = clear,
 };

@@ -329,7 +329,8 @@ static void settle_row(void *data, void *context)
     const struct topics *topics = report->state;
     struct row *row = data;
     struct kafka_model *model = kafka_report_history()->model;
-    struct kafka_connection *connection = row->key.connection;
+    struct kafka_connection *connection =
+        row->key.connection != NULL ? kafka_connection_original(row->key.connection) : NULL;
     struct key key = row->key;
 
     kafka_totals_settle(&row->totals);

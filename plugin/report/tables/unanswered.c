@@ -164,7 +164,7 @@ static void finish(struct kafka_report *report)
     drop_answered(unanswered->requests);
     for (unsigned i = 0; i < unanswered->requests->len; i++) {
         struct request *request = &g_array_index(unanswered->requests, struct request, i);
-        if (request->is_start && kafka_tcp_close_info(request->connection).frame == 0) {
+        if (request->is_start && !kafka_is_interrupted(request->exchange, request->connection)) {
             continue; /* the capture ended during it */
         }
         const char *reason = find_reason(report->scope, request);

@@ -5,9 +5,9 @@
 
 #include "history/close.h"
 #include "host/escape.h"
+#include "net/copies.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
-#include "view/packet.h"
 #include "view/title.h"
 
 static expert_field ei_interrupted = EI_INIT;
@@ -30,16 +30,17 @@ void kafka_request_start_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tre
                               const struct kafka_request_start *start)
 {
     const struct kafka_close_info closed = kafka_tcp_close_info(start->connection);
-    bool is_interrupted =
-        pinfo->fd->visited && closed.frame != 0 && kafka_unfinished_request(start->connection) == start->exchange;
+    bool is_interrupted = pinfo->fd->visited && kafka_is_interrupted(start->exchange, start->connection);
     const char *ending = is_interrupted ? wmem_strdup_printf(pinfo->pool, ", connection %s by the %s",
                                                              closed.description, kafka_close_side(&closed))
                                         : "";
 
     if (col_get_writable(pinfo->cinfo, COL_INFO)) {
         /* This replaces TCP's text, but not that of earlier messages. */
-        col_add_fstr(pinfo->cinfo, COL_INFO, "%s%s%s", kafka_frame_pdus_shown(pinfo) > 0 ? " | " : "",
-                     describe(pinfo, start->exchange), ending);
+        col_clear(pinfo->cinfo, COL_INFO);
+        col_append_sep_fstr(pinfo->cinfo, COL_INFO, " | ", "%s%s%s",
+                            kafka_tcp_is_copy(start->connection->tcp) ? "[Copy] " : "",
+                            describe(pinfo, start->exchange), ending);
     }
     if (is_interrupted) {
         /* Expert infos are attributed to the current protocol. */

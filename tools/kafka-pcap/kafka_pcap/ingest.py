@@ -206,6 +206,7 @@ def _stored_problems(job: Job, chunks: list[Chunk]) -> Problems:
         reports = list(filter(None, map(job.report, ring)))
         problems.warnings += [f"{_name(ring)}: {text}" for text in summarize([each["warnings"] for each in reports])]
         problems.errors += [text for report in reports for text in report["errors"]]
+        problems.notes = list(dict.fromkeys(problems.notes + [text for report in reports for text in report["notes"]]))
     return problems
 
 
@@ -240,7 +241,8 @@ def ingest(args: argparse.Namespace, output: Path) -> Problems:
         for more in decoding, examining, _stored_problems(job, chunks):
             problems.add(more)
         try:
-            gaps, notes = merge(job, chunks, [ERROR + text for text in problems.errors] + problems.warnings)
+            stored = [ERROR + text for text in problems.errors] + problems.warnings
+            gaps, notes = merge(job, chunks, stored + [NOTE + text for text in problems.notes])
             problems.add(Problems(gaps, notes=notes))
             _prune(job, list(map(job.folder, chunks)), paths)
         finally:

@@ -1,0 +1,111 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The legs of a TCP relay are separate connections. A warning says how to keep one."""
+
+import re
+from pathlib import Path
+
+import pytest
+
+from tests.common.fetch import fetch_request, fetch_response
+from tests.common.messages import produce_request, produce_response
+from tests.common.pcap_writer import CLIENT, SERVER, Connection
+from tests.common.tables import table_with_warnings
+from tests.common.traffic import Traffic
+from tests.common.tshark import Tshark
+from tests.report.translation.results import CAPTURES, Results, results
+
+
+def total(found: Results, column: str) -> int:
+    return sum(row[column] or 0 for row in found.tables["topics"])
+
+
+def keep_one_leg(tshark: Tshark, path: Path, output: Path) -> Results:
+    """Follows the advice of the warning."""
+    (warning,) = (line for line in results(path).warnings if line.startswith("counts are doubled"))
+    tshark.read(path, ["-w", output, "-Y", re.fullmatch(r".* tshark -r FILE -w NEW -Y '(.*)'", warning)[1]])
+    return results(output)
+
+
+@pytest.mark.parametrize("name", ["relay", "sidecar"])
+def test_real_relay(tshark: Tshark, scratch: Path, name: str) -> None:
+    path = CAPTURES / f"{name}.any.pcap.gz"
+    both, reference = results(path), results(CAPTURES / f"{name}.client.pcap.gz")
+    assert (total(both, "records"), total(both, "duplicate"), both.tables["findings"]) == (360, 0, [])
+    assert tshark.fields(path, ["frame.number"], ["-Y", "kafka.producer.duplicate || kafka.copy"]) == []
+    leg = keep_one_leg(tshark, path, scratch / "leg.pcapng")
+    assert total(leg, "records") == 180
+    assert [leg.tables[table] for table in ("topics", "findings")] == [
+        reference.tables[table] for table in ("topics", "findings")
+    ]
+    assert not [line for line in leg.warnings | reference.warnings if "relay" in line]
+
+
+def connect(traffic: Traffic, client: str, broker: str, port: int = 9092) -> Connection:
+    number = len(traffic.frames)
+    return Connection(
+        traffic, 40000 + number, port, client, broker, {CLIENT: number << 20, SERVER: number << 21}
+    ).open()
+
+
+def pass_through(traffic: Traffic, legs: list[Connection], request: bytes, response: bytes) -> None:
+    for leg in legs:
+        leg.request(request)
+        traffic.wait(1)
+    for leg in reversed(legs):
+        leg.response(response)
+        traffic.wait(1)
+
+
+def fetch(traffic: Traffic, number: int) -> tuple[bytes, bytes]:
+    records = bytes(traffic.batch(1, number))
+    return fetch_request(number, 0, -1, [("orders", [0])]), fetch_response(
+        number, 0, [("orders", [(0, number + 1, records)])]
+    )
+
+
+def test_consumer_and_several_brokers(tshark: Tshark, scratch: Path) -> None:
+    traffic = Traffic()
+    for broker in range(3):
+        legs = [
+            connect(traffic, "127.0.0.1", "127.0.0.1", 19092 + broker),
+            connect(traffic, "172.17.0.1", f"172.17.0.{broker + 2}"),
+        ]
+        for number in range(3 * broker, 3 * broker + 3):
+            pass_through(traffic, legs, *fetch(traffic, number))
+    leg = keep_one_leg(tshark, traffic.write(scratch / "relay.pcap"), scratch / "leg.pcapng")
+    assert [(row["address"], row["records"]) for row in leg.tables["topics"]] == [("127.0.0.1", 9)]
+
+
+@pytest.mark.parametrize(("relay", "is_warned"), [("127.0.0.6", True), ("10.0.1.1", True), ("10.0.0.2", False)])
+def test_legs_to_one_listener(scratch: Path, relay: str, is_warned: bool) -> None:
+    """A broker's sidecar connects from the broker's host. From elsewhere, this is another consumer."""
+    traffic = Traffic()
+    legs = [connect(traffic, address, "10.0.1.1") for address in ("10.0.0.1", relay)]
+    for number in range(5):
+        pass_through(traffic, legs, *fetch(traffic, number))
+    _, warnings = table_with_warnings(traffic.write(scratch / "relay.pcap"), "topics")
+    assert ["counts are doubled" in line for line in warnings] == [True] * is_warned
+
+
+def test_retry_through_a_relay_is_still_a_retry(tshark: Tshark, scratch: Path) -> None:
+    traffic = Traffic()
+    legs = [connect(traffic, "10.0.0.1", "10.0.0.9"), connect(traffic, "10.0.0.9", "10.0.1.1")]
+    batch = bytes(traffic.batch(producer_id=5, producer_epoch=0, base_sequence=0))
+    pass_through(traffic, legs, produce_request(1, batch), produce_response(1, error=19))
+    pass_through(traffic, legs, produce_request(2, batch), produce_response(2))
+    rows = tshark.fields(
+        traffic.write(scratch / "relay.pcap"), ["ip.src", "kafka.correlation_id"], ["-Y", "kafka.producer.duplicate"]
+    )
+    assert rows == [{"ip.src": ["10.0.0.1"], "kafka.correlation_id": ["2"]}]
+
+
+def test_prompt_retries_at_new_leaders_are_not_a_relay(tshark: Tshark, scratch: Path) -> None:
+    traffic = Traffic()
+    old, new = (connect(traffic, "10.0.0.1", f"10.0.1.{broker}") for broker in (1, 2))
+    for number in range(5):
+        batch = bytes(traffic.batch(producer_id=5, producer_epoch=0, base_sequence=number))
+        pass_through(traffic, [old], produce_request(number, batch), produce_response(number, error=6))
+        pass_through(traffic, [new], produce_request(number, batch), produce_response(number))
+    path = traffic.write(scratch / "retries.pcap")
+    assert table_with_warnings(path, "topics")[1] == []
+    assert len(tshark.fields(path, ["frame.number"], ["-Y", "kafka.producer.duplicate"])) == 5

@@ -1,0 +1,71 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Mirrors, tunnels, ports and filters that hide traffic. In each case, a producer writes 10 batches of 2 records."""
+
+import re
+from pathlib import Path
+
+import pytest
+
+from tests.common.cases import case
+from tests.common.marks import PASSES
+from tests.common.pcap_writer import Capture
+from tests.common.tables import run_table, table, table_with_warnings
+from tests.common.traffic import Client, Traffic
+from tests.common.translation import read_packets
+from tests.common.tshark import Tshark
+
+VXLAN_OVERHEAD = 14 + 20 + 8 + 8
+
+
+@PASSES
+def test_mirror_truncates_frames(tshark: Tshark, passes: tuple[str, ...]) -> None:
+    path = case("setups/mirror-truncates-jumbo-frames")
+    assert len(tshark.fields(path, ["frame.number"], [*passes, "-Y", "kafka.request_key == 0"])) == 10
+    rows, warnings = table_with_warnings(path, "topics", passes)
+    assert [row["records"] for row in rows] == [20]
+    assert "10 packets were truncated before the capture" in warnings[-1]
+    assert "tcpdump" not in str(warnings)
+
+
+@pytest.mark.parametrize(
+    ("name", "rule"), [("vxlan-on-port-8472", "udp.port==8472,vxlan"), ("broker-on-irc-port", "tcp.port==6667,kafka")]
+)
+def test_advice_works(name: str, rule: str) -> None:
+    rows, (warning,) = table_with_warnings(case(f"setups/{name}"), "topics")
+    assert (rows, warning.partition("; use ")[2]) == ([], f"-d {rule}")
+    assert [row["records"] for row in table(case(f"setups/{name}"), "topics", ["-d", rule])] == [20]
+
+
+@pytest.mark.parametrize(
+    ("name", "advice"), [("vxlan-on-port-8472", "8472,vxlan"), ("broker-on-irc-port", "6667,kafka")]
+)
+def test_hidden_traffic_beside_readable_traffic(scratch: Path, name: str, advice: str) -> None:
+    traffic = Traffic()
+    Client(traffic).heartbeat()
+    traffic.frames += read_packets(case(f"setups/{name}"))[7:]
+    rows, warnings = table_with_warnings(traffic.write(scratch / "mixed.pcap"), "clients")
+    assert len(rows) == 1
+    assert [line for line in warnings if line.endswith(advice)]
+
+
+def test_tunnel_whose_traffic_is_also_captured_outside(scratch: Path) -> None:
+    packets = read_packets(case("setups/vxlan-on-port-8472"))
+    both = [(time, frame) for time, data in packets for frame in (data, data[VXLAN_OVERHEAD:])]
+    assert [row["records"] for row in table(Capture(frames=both).write(scratch / "node.pcap"), "topics")] == [20]
+
+
+def not_checked(path: Path) -> str:
+    return re.search(r"Not checked: (.*)", run_table(path, "findings", output_format="text", check_stderr=False).text)[
+        1
+    ]
+
+
+def test_one_direction(scratch: Path) -> None:
+    assert "requests, writes (no responses captured)" in not_checked(case("setups/requests-only"))
+    responses = [
+        packet for packet in read_packets(case("setups/redirect-halves")) if packet[1][34:36] == (9092).to_bytes(2)
+    ]
+    assert "writes, reads, groups (no requests captured)" in not_checked(
+        Capture(frames=responses).write(scratch / "responses.pcap")
+    )
+    assert "seen" not in not_checked(case("setups/broker-on-irc-port"))
