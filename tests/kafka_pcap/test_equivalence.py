@@ -48,6 +48,16 @@ def test_rings_of_four_hosts_count_each_record_once(capsys):
         assert db.fetchall() == [("Fetch", n) for n in (181, 223, 207)] + [("Produce", n) for n in (178, 223, 199)]
 
 
+def test_translated_connections_count_once(capsys):
+    path = REPO / "tests/report/translation/captures/dnat-masquerade.any.pcap.gz"
+    db = ingest(path, "--chunk-size=400K", "--overlap=150K")
+    stderr = capsys.readouterr().err
+    assert "chunks: 1," not in stderr
+    assert stderr.count("note: connections were captured before and after address translation") == 1
+    db.execute("SELECT api, client_address, broker_address, sum(records) FROM batches GROUP BY ALL ORDER BY api")
+    assert db.fetchall() == [(api, "10.1.0.2", "10.96.0.10:9092", 90) for api in ("Fetch", "Produce")]
+
+
 @pytest.mark.parametrize(
     ("name", "size", "overlap"), [("hard-loss2pct", "150K", "60K"), ("incidents/not-enough-replicas", "2M", "1M")]
 )

@@ -14,6 +14,7 @@ import pytest
 from tests.common.messages import array, int16, int32, request, response, string
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import Batch, sample_records
+from tests.common.translation import add_broker_leg
 from tests.common.tshark import REPO, Item, Tshark, scratch_dir
 from tests.view.masking.scenarios import HARMLESS, RAW, REJECTION, SECRET, UNIT, build_capture, secret_records
 
@@ -96,6 +97,15 @@ def test_the_preference_shows_secrets(tshark: Tshark, capture: Path, names: list
 
 def test_no_value_has_a_secret(tshark: Tshark, capture: Path, names: list[str]) -> None:
     assert leaking_fields(tshark, capture, names) == set()
+
+
+def test_no_copy_has_a_secret(tshark: Tshark, scratch: Path, names: list[str]) -> None:
+    """Less is tracked for the copy of a translated connection."""
+    path = add_broker_leg(build_capture(262144, "10.0.0.1").frames).write(scratch / "copies.pcap")
+    assert "kafka.error_message" in leaking_fields(
+        tshark, path, names, "-Y", "kafka.copy", "-o", "kafka.show_passwords:TRUE"
+    )
+    assert leaking_fields(tshark, path, names) == set()
 
 
 def test_no_tree_has_a_secret(tshark: Tshark, capture: Path) -> None:
