@@ -298,6 +298,10 @@ static void show_records(struct tree_builder *builder, const struct kafka_leaf *
         kafka_lag_show_records(&builder->field_state.lag, show, tree, leaf);
         kafka_show_ages(show, tree, leaf);
     }
+    if (size <= 0) {
+        kafka_mark_rejection(show, item != NULL ? item : show->item,
+                             kafka_rejection_of_set(kafka_produce_request_of(show), 0));
+    }
     if (value.is_null) {
         if (item != NULL) {
             proto_item_set_text(item, "%s (null)", leaf->field->label);

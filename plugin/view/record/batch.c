@@ -27,14 +27,38 @@
 /* Items to attach expert infos to. A field that is not in the tree falls back to the batch item. */
 struct batch_items {
     proto_item *batch;
+    proto_item *base_offset;
+    proto_item *length;
     proto_item *magic;
     proto_item *attributes;
     proto_item *last_offset_delta;
     proto_item *max_timestamp;
     proto_item *producer_id;
+    proto_item *producer_epoch;
     proto_item *base_sequence;
     proto_item *count;
+    proto_item *records; /* spans the compressed data or the trailing bytes */
 };
+
+static void mark_rejection(const struct kafka_records_view *view, const struct batch_items *items,
+                           const struct kafka_rejection *rejection)
+{
+    if (rejection == NULL) {
+        return;
+    }
+    proto_item *const by_field[] = {
+        [KAFKA_BATCH_BASE_OFFSET] = items->base_offset,
+        [KAFKA_BATCH_LENGTH] = items->length,
+        [KAFKA_BATCH_ATTRIBUTES] = items->attributes,
+        [KAFKA_BATCH_LAST_OFFSET_DELTA] = items->last_offset_delta,
+        [KAFKA_BATCH_PRODUCER_EPOCH] = items->producer_epoch,
+        [KAFKA_BATCH_BASE_SEQUENCE] = items->base_sequence,
+        [KAFKA_BATCH_RECORD_COUNT] = items->count,
+        [KAFKA_BATCH_RECORDS] = items->records,
+    };
+    proto_item *item = by_field[rejection->field];
+    kafka_mark_rejection(view->show, item != NULL ? item : items->batch, rejection);
+}
 
 /* Appends the header summary for the batch label. */
 static void format_batch(const struct kafka_records_view *view, struct kafka_text *text,
@@ -197,7 +221,7 @@ static proto_item *show_attributes(const struct kafka_records_view *view, const 
 }
 
 /* In a Produce request, the broker-assigned offset replaces the producer's when it is known. */
-static void show_base_offset(const struct kafka_records_view *view, const struct kafka_batch *batch)
+static proto_item *show_base_offset(const struct kafka_records_view *view, const struct kafka_batch *batch)
 {
     size_t at = batch->offset + KAFKA_BATCH_BASE_OFFSET;
     proto_item *item = NULL;
@@ -215,6 +239,7 @@ static void show_base_offset(const struct kafka_records_view *view, const struct
         kafka_item_label_number(item, "Base Offset: ", batch->base_offset,
                                 kafka_view_has_offsets(view) ? "" : " (as sent)");
     }
+    return item;
 }
 
 static void show_fields(struct kafka_records_view *view, const struct kafka_batch *batch, struct batch_items *items)
@@ -224,8 +249,8 @@ static void show_fields(struct kafka_records_view *view, const struct kafka_batc
 
     proto_item *item;
 
-    show_base_offset(view, batch);
-    add_int(view, hf_kafka_message_size, at + KAFKA_BATCH_LENGTH, 4, batch->length, NULL);
+    items->base_offset = show_base_offset(view, batch);
+    items->length = add_int(view, hf_kafka_message_size, at + KAFKA_BATCH_LENGTH, 4, batch->length, NULL);
     add_int(view, hf_kafka_partition_leader_epoch, at + KAFKA_BATCH_LEADER_EPOCH, 4, batch->leader_epoch, NULL);
     items->magic = add_int(view, hf_kafka_message_magic, at + KAFKA_BATCH_MAGIC, 1, batch->magic, parent);
     show_crc(view, batch);
@@ -245,7 +270,8 @@ static void show_fields(struct kafka_records_view *view, const struct kafka_batc
     kafka_frame_set_producer(view->show->pinfo, batch->producer_id);
     item = add_int64(view, hf_kafka_batch_producer_id, at + KAFKA_BATCH_PRODUCER_ID, 8, batch->producer_id);
     items->producer_id = item != NULL ? item : parent;
-    add_int(view, hf_kafka_batch_producer_epoch, at + KAFKA_BATCH_PRODUCER_EPOCH, 2, batch->producer_epoch, NULL);
+    items->producer_epoch =
+        add_int(view, hf_kafka_batch_producer_epoch, at + KAFKA_BATCH_PRODUCER_EPOCH, 2, batch->producer_epoch, NULL);
     items->base_sequence =
         add_int(view, hf_kafka_batch_base_sequence, at + KAFKA_BATCH_BASE_SEQUENCE, 4, batch->base_sequence, parent);
     if (batch->base_sequence >= 0) {
@@ -258,8 +284,8 @@ static void show_fields(struct kafka_records_view *view, const struct kafka_batc
     items->count =
         add_uint(view, hf_kafka_batch_size, at + KAFKA_BATCH_RECORD_COUNT, 4, (uint32_t)batch->record_count, parent);
     if (kafka_attributes_codec(batch->attributes) != KAFKA_CODEC_NONE && batch->size > 0) {
-        kafka_add_compressed_size(view, at + KAFKA_BATCH_RECORDS, batch->captured - KAFKA_BATCH_RECORDS,
-                                  batch->size - KAFKA_BATCH_RECORDS);
+        items->records = kafka_add_compressed_size(
+            view, at + KAFKA_BATCH_RECORDS, batch->captured - KAFKA_BATCH_RECORDS, batch->size - KAFKA_BATCH_RECORDS);
     }
 }
 
@@ -308,6 +334,7 @@ static void check_header(const struct kafka_records_view *view, const struct kaf
     unsigned problems = kafka_batch_check_header(batch);
     enum kafka_codec codec = kafka_attributes_codec(batch->attributes);
 
+    mark_rejection(view, items, view->rejection);
     check_count(view, batch, problems, items);
     if ((problems & KAFKA_BATCH_UNUSED_ATTRIBUTES) != 0) {
         kafka_expert_add_format(pinfo, items->attributes, &ei_kafka_batch_attributes,
@@ -387,8 +414,9 @@ static void check_records(const struct kafka_records_view *view, const struct ka
     }
 }
 
-static void show_trailing_bytes(const struct kafka_records_view *view, const struct kafka_record_stats *seen,
-                                proto_item *item)
+/* Returns the item for the bytes, or `item` if they are not wanted. */
+static proto_item *show_trailing_bytes(const struct kafka_records_view *view, const struct kafka_record_stats *seen,
+                                       proto_item *item)
 {
     if (view->tree != NULL && kafka_is_wanted(view->show, hf_kafka_undecoded)) {
         item = kafka_add_raw_records(view, hf_kafka_undecoded, seen->trailing_offset, seen->trailing_bytes);
@@ -396,6 +424,7 @@ static void show_trailing_bytes(const struct kafka_records_view *view, const str
     kafka_expert_add_format(view->show->pinfo, item, &ei_kafka_records_trailing_bytes,
                             "%zu trailing byte%s after the last record", seen->trailing_bytes,
                             seen->trailing_bytes == 1 ? "" : "s");
+    return item;
 }
 
 /* Appends the type of a control record to the batch label. */
@@ -412,20 +441,21 @@ static void append_control_type(proto_item *item, const struct kafka_records_vie
 
 /* Decompresses the batch and points `view` and `records` at the result. Returns false if there is nothing to read. */
 static bool init_decompressed_records(struct kafka_records_view *view, const struct kafka_batch *batch,
-                                      enum kafka_codec codec, struct kafka_record_iterator *records)
+                                      enum kafka_codec codec, struct kafka_record_iterator *records,
+                                      struct kafka_decompress_result *result)
 {
     size_t compressed = batch->captured - KAFKA_BATCH_RECORDS;
-    bool is_complete = true;
 
     if (compressed == 0 && batch->record_count == 0) {
         /* Compaction may leave a compressed batch without records. */
         return false;
     }
     tvbuff_t *decompressed = kafka_decompress_records(view, view->item, codec, batch->offset + KAFKA_BATCH_RECORDS,
-                                                      compressed, batch->status == KAFKA_ITEM_TRUNCATED, &is_complete);
+                                                      compressed, batch->status == KAFKA_ITEM_TRUNCATED, result);
     if (decompressed == NULL) {
         return false;
     }
+    bool is_complete = result->error == KAFKA_DECOMPRESS_NONE && batch->status == KAFKA_ITEM_COMPLETE;
     kafka_add_data_source(view, decompressed);
     if (view->wants.visible && is_complete) {
         unsigned size = tvb_captured_length(decompressed);
@@ -433,14 +463,16 @@ static bool init_decompressed_records(struct kafka_records_view *view, const str
     }
     view->tvb = decompressed;
     view->data = tvb_get_ptr(decompressed, 0, (int)tvb_captured_length(decompressed));
-    kafka_records_init_decompressed(records, batch, view->data, tvb_captured_length(decompressed),
-                                    is_complete && batch->status == KAFKA_ITEM_COMPLETE);
+    kafka_records_init_decompressed(records, batch, view->data, tvb_captured_length(decompressed), is_complete);
     return true;
 }
 
-/* Shows the records of a batch. Modifies `view`, which must be the batch's private copy. */
-static void walk_records(struct kafka_records_view *view, const struct kafka_batch *batch,
-                         const struct batch_items *items)
+/*
+ * Shows the records of a batch, and fills in `contents` as far as they are read. Modifies `view`, which must be the
+ * batch's private copy.
+ */
+static void walk_records(struct kafka_records_view *view, const struct kafka_batch *batch, struct batch_items *items,
+                         struct kafka_batch_contents *contents)
 {
     enum kafka_codec codec = kafka_attributes_codec(batch->attributes);
     bool is_control = (batch->attributes & KAFKA_ATTRIBUTE_CONTROL) != 0;
@@ -457,7 +489,10 @@ static void walk_records(struct kafka_records_view *view, const struct kafka_bat
         return;
     }
     if (codec != KAFKA_CODEC_NONE) {
-        if (!init_decompressed_records(view, batch, codec, &records)) {
+        struct kafka_decompress_result result = {0};
+        bool has_data = init_decompressed_records(view, batch, codec, &records, &result);
+        *contents = (struct kafka_batch_contents){.error = result.error, .notes = result.notes};
+        if (!has_data) {
             return;
         }
     } else {
@@ -496,9 +531,10 @@ static void walk_records(struct kafka_records_view *view, const struct kafka_bat
             was_ascending = false;
         }
     }
+    contents->stats = records.stats;
     check_records(view, batch, &records.stats, items);
     if (records.stats.trailing_bytes > 0) {
-        show_trailing_bytes(view, &records.stats, item);
+        items->records = show_trailing_bytes(view, &records.stats, item);
     }
 }
 
@@ -532,7 +568,7 @@ void kafka_show_batch(const struct kafka_records_view *outer, const struct kafka
         }
         return;
     }
-    struct batch_items items = {item, item, item, item, item, item, item, item};
+    struct batch_items items = {item, item, item, item, item, item, item, item, item, item, item, item};
     bool is_control = (batch->attributes & KAFKA_ATTRIBUTE_CONTROL) != 0;
     if (view.wants.headers || view.wants.checksums) {
         show_header(&view, batch, &items);
@@ -541,6 +577,11 @@ void kafka_show_batch(const struct kafka_records_view *outer, const struct kafka
         view.payloads = (struct kafka_payload_wants){0};
     }
     if ((view.wants.records || (view.wants.control && is_control)) && batch->status != KAFKA_ITEM_MALFORMED) {
-        walk_records(&view, batch, &items);
+        struct kafka_batch_contents contents = {0};
+        walk_records(&view, batch, &items, &contents);
+        if (view.wants.headers && view.rejection == NULL) {
+            mark_rejection(&view, &items,
+                           kafka_rejection_of_contents(kafka_produce_request_of(view.show), batch, &contents));
+        }
     }
 }

@@ -4,7 +4,26 @@
 #include "host/preferences.h"
 #include "host/work_counts.h"
 #include "view/analysis/topic_ids.h"
+#include "view/item/expert.h"
 #include "view/secrets.h"
+
+struct kafka_produce_request kafka_produce_request_of(const struct kafka_show *show)
+{
+    if (show->api_key != KAFKA_API_PRODUCE || !show->is_request || show->has_failed) {
+        return (struct kafka_produce_request){0};
+    }
+    return (struct kafka_produce_request){show->decoded.version,
+                                          show->identity != NULL &&
+                                              show->identity->names[KAFKA_IDENTITY_TRANSACTIONAL_ID].length == 0};
+}
+
+void kafka_mark_rejection(const struct kafka_show *show, proto_item *item, const struct kafka_rejection *rejection)
+{
+    if (rejection != NULL) {
+        kafka_expert_add_format(show->pinfo, item, &ei_kafka_invalid_batch, "Kafka rejects these records: %s",
+                                rejection->rule);
+    }
+}
 
 void kafka_view_apply_item_limit(struct kafka_records_view *view)
 {

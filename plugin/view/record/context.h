@@ -33,7 +33,14 @@ struct kafka_records_view {
     const struct kafka_record_set *set;                /* determines record statuses; NULL if unknown */
     int64_t log_offset;                                /* offset of the current entry */
     int64_t assigned_offset;                           /* Produce: broker-assigned offset of the next record, or -1 */
+    const struct kafka_rejection *rejection;           /* from kafka_rejection_of_entry() for the current entry */
 };
+
+/* Returns the request to check produced records against. It is zeroed for any other message. */
+struct kafka_produce_request kafka_produce_request_of(const struct kafka_show *show);
+
+/* Adds the expert info for a broken rule to `item`, unless `rejection` is NULL. */
+void kafka_mark_rejection(const struct kafka_show *show, proto_item *item, const struct kafka_rejection *rejection);
 
 /* Returns a name for the current entry, such as "orders [0] at 41", allocated in packet scope. */
 const char *kafka_entry_text(const struct kafka_records_view *view);

@@ -10,12 +10,16 @@
 #include "host/work_counts.h"
 #include "view/record/decompress.h"
 
-void kafka_add_compressed_size(const struct kafka_records_view *view, size_t offset, size_t captured, size_t size)
+proto_item *kafka_add_compressed_size(const struct kafka_records_view *view, size_t offset, size_t captured,
+                                      size_t size)
 {
-    if (view->tree != NULL && kafka_is_wanted(view->show, hf_kafka_compressed_size)) {
-        proto_item_set_generated(proto_tree_add_uint(view->tree, hf_kafka_compressed_size, view->tvb, (int)offset,
-                                                     (int)captured, (uint32_t)size));
+    if (view->tree == NULL || !kafka_is_wanted(view->show, hf_kafka_compressed_size)) {
+        return NULL;
     }
+    proto_item *item = proto_tree_add_uint(view->tree, hf_kafka_compressed_size, view->tvb, (int)offset, (int)captured,
+                                           (uint32_t)size);
+    proto_item_set_generated(item);
+    return item;
 }
 
 /* Adds the uncompressed size and the compression ratio as zero-length items. */
@@ -92,25 +96,22 @@ static void report_result(const struct kafka_records_view *view, proto_item *ite
 }
 
 tvbuff_t *kafka_decompress_records(const struct kafka_records_view *view, proto_item *item, enum kafka_codec codec,
-                                   size_t offset, size_t size, bool is_truncated, bool *is_complete)
+                                   size_t offset, size_t size, bool is_truncated,
+                                   struct kafka_decompress_result *result)
 {
     const struct kafka_options options = kafka_options();
     size_t limit = kafka_reader_output_limit(&options, &view->budget->read);
     struct kafka_buffer buffer = {0};
-    struct kafka_decompress_result result;
 
     kafka_work.decompressions++;
-    /* Input truncated at a block boundary decompresses without an error. */
-    *is_complete =
-        kafka_reader_decompress(&options, &view->budget->read, codec, view->data + offset, size, &buffer, &result) &&
-        !is_truncated;
-    report_result(view, item, codec, &result, limit, is_truncated);
-    if (is_decoder_limitation(result.error) || buffer.size == 0) {
+    (void)kafka_reader_decompress(&options, &view->budget->read, codec, view->data + offset, size, &buffer, result);
+    report_result(view, item, codec, result, limit, is_truncated);
+    if (is_decoder_limitation(result->error) || buffer.size == 0) {
         kafka_buffer_free(&buffer);
         return NULL;
     }
     /* The uncompressed size of truncated input is unknown. For corrupt input, show the size that was recovered. */
-    if (!is_truncated && result.error != KAFKA_DECOMPRESS_TRUNCATED) {
+    if (!is_truncated && result->error != KAFKA_DECOMPRESS_TRUNCATED) {
         add_sizes(view, offset, size, buffer.size);
     }
     tvbuff_t *tvb = tvb_new_child_real_data(view->show->tvb, buffer.data, (unsigned)buffer.size, (int)buffer.size);

@@ -91,6 +91,7 @@ expert_field ei_kafka_truncated_batch = EI_INIT;
 expert_field ei_kafka_bad_batch = EI_INIT;
 expert_field ei_kafka_bad_record = EI_INIT;
 expert_field ei_kafka_unknown_magic = EI_INIT;
+expert_field ei_kafka_invalid_batch = EI_INIT;
 expert_field ei_kafka_magic_not_allowed = EI_INIT;
 expert_field ei_kafka_codec_not_allowed = EI_INIT;
 expert_field ei_kafka_unknown_codec = EI_INIT;
@@ -397,6 +398,8 @@ static void register_experts(int proto)
         {&ei_kafka_bad_batch,
          {"kafka.ei_kafka_bad_message_set_length", PI_MALFORMED, PI_ERROR, "Malformed batch or message", EXPFILL}},
         {&ei_kafka_unknown_magic, {"kafka.unknown_message_magic", PI_UNDECODED, PI_ERROR, "Unknown magic", EXPFILL}},
+        {&ei_kafka_invalid_batch,
+         {"kafka.invalid_batch", PI_PROTOCOL, PI_WARN, "Produced records break a format rule of Kafka", EXPFILL}},
         {&ei_kafka_magic_not_allowed,
          {"kafka.magic_not_allowed", PI_PROTOCOL, PI_WARN, "Magic not allowed in this API version", EXPFILL}},
         {&ei_kafka_codec_not_allowed,
@@ -437,6 +440,7 @@ static void register_experts(int proto)
     kafka_register_group_experts(&walk_fields, proto, record_experts, array_length(record_experts));
     kafka_field_group_add(&walk_fields, ei_kafka_unknown_codec.hf);
     /* Both the header checks and the record checks can raise these. */
+    kafka_field_group_add(&walk_fields, ei_kafka_invalid_batch.hf);
     kafka_field_group_add(&walk_fields, ei_kafka_record_count.hf);
     kafka_field_group_add(&walk_fields, ei_kafka_last_offset_delta.hf);
     kafka_field_group_add(&walk_fields, ei_kafka_compacted.hf);

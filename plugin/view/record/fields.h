@@ -90,6 +90,7 @@ extern expert_field ei_kafka_truncated_batch;
 extern expert_field ei_kafka_bad_batch;
 extern expert_field ei_kafka_bad_record;
 extern expert_field ei_kafka_unknown_magic;
+extern expert_field ei_kafka_invalid_batch;
 extern expert_field ei_kafka_magic_not_allowed;
 extern expert_field ei_kafka_codec_not_allowed;
 extern expert_field ei_kafka_unknown_codec;

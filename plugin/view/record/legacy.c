@@ -328,6 +328,7 @@ static void show_inner(struct kafka_records_view *view, const struct kafka_legac
     size_t size = outer->value.length;
     bool is_complete = false;
     tvbuff_t *decompressed = NULL;
+    struct kafka_decompress_result result;
 
     if (!kafka_may_read_record(view)) {
         view->budget->records_omitted++;
@@ -339,7 +340,8 @@ static void show_inner(struct kafka_records_view *view, const struct kafka_legac
     if (!outer->value.is_null) {
         decompressed =
             kafka_decompress_records(view, item, kafka_attributes_codec(outer->attributes), outer->value.offset, size,
-                                     outer->status == KAFKA_ITEM_TRUNCATED, &is_complete);
+                                     outer->status == KAFKA_ITEM_TRUNCATED, &result);
+        is_complete = result.error == KAFKA_DECOMPRESS_NONE && outer->status != KAFKA_ITEM_TRUNCATED;
     }
     struct kafka_wrapper wrapper;
     size_t inner_size = decompressed != NULL ? tvb_captured_length(decompressed) : 0;
@@ -415,6 +417,7 @@ void kafka_show_legacy_record(const struct kafka_records_view *outer, const stru
         return;
     }
     proto_item *item = show_record(&view, &ref, is_wrapper);
+    kafka_mark_rejection(view.show, item, view.rejection);
     /* Inner records also have header fields and checksums. */
     if (is_wrapper && has_value && (view.wants.records || view.wants.headers || view.wants.checksums)) {
         show_inner(&view, record, item);

@@ -306,6 +306,10 @@ static unsigned show_entries(struct kafka_records_view *view, struct kafka_curso
         proto_tree *parent = entry_view.tree;
         entry_view.tree = kafka_siblings_next(&siblings, &entry_view, entry.offset, entry.offset + entry.captured,
                                               offset_of(&entry_view, &entry));
+        if (view->wants.headers) {
+            entry_view.rejection =
+                kafka_rejection_of_entry(kafka_produce_request_of(view->show), &entry, view->data, entries == 0);
+        }
         if (entry.status != KAFKA_ITEM_COMPLETE && kafka_reader_resynchronize(&view->budget->read, cursor, &entry) &&
             entry.status == KAFKA_ITEM_PARTIAL) {
             show_bad_length(&entry_view, &entry);

@@ -70,6 +70,7 @@ enum kafka_decompress_note {
     KAFKA_DECOMPRESS_NOTE_XERIAL = 1 << 1,           /* snappy-java (xerial) block format */
     KAFKA_DECOMPRESS_NOTE_XERIAL_SWAPPED = 1 << 2,   /* little-endian version fields in the xerial header */
     KAFKA_DECOMPRESS_NOTE_TRAILING_BYTES = 1 << 3,   /* bytes after the last frame, which decoders ignore */
+    KAFKA_DECOMPRESS_NOTE_LZ4_LATER_FRAME = 1 << 4,  /* a frame after the first one has data */
 };
 
 struct kafka_decompress_result {

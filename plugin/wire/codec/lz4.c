@@ -200,9 +200,13 @@ bool kafka_decompress_lz4(struct kafka_decompressor *decompressor)
     if (LZ4F_isError(LZ4F_createDecompressionContext(&context, LZ4F_VERSION))) {
         return kafka_decompressor_fail(decompressor, KAFKA_DECOMPRESS_MEMORY, 0, NULL);
     }
-    bool ok = true;
+    bool ok = decompress_frame(decompressor, context);
+    size_t first_size = decompressor->output->size;
     while (ok && is_frame(decompressor)) {
         ok = decompress_frame(decompressor, context);
+    }
+    if (decompressor->output->size > first_size) {
+        decompressor->result->notes |= KAFKA_DECOMPRESS_NOTE_LZ4_LATER_FRAME;
     }
     (void)LZ4F_freeDecompressionContext(context);
     if (ok && decompressor->offset < decompressor->size) {

@@ -29,6 +29,7 @@ struct kafka_cached_read {
     bool is_valid; /* the checksum matches */
     /* Of a decompression: */
     enum kafka_decompress_error error;
+    unsigned notes;  /* bitmask of enum kafka_decompress_note */
     size_t limit;    /* on its output, in bytes */
     size_t produced; /* bytes, including discarded ones */
     const uint8_t *output;

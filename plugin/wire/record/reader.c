@@ -141,6 +141,20 @@ enum kafka_read_result kafka_reader_check(const struct kafka_reader *reader, con
     return result;
 }
 
+const char *kafka_reader_explain_check(const struct kafka_record_set_entry *entry)
+{
+    if (entry->error != KAFKA_RECORD_ERROR_NONE) {
+        return kafka_record_error_text(entry->error);
+    }
+    if (entry->status != KAFKA_ITEM_COMPLETE) {
+        return "the batch is shorter than its declared length";
+    }
+    if (entry->kind == KAFKA_ENTRY_OTHER) {
+        return "the bytes are not a batch";
+    }
+    return check_header(entry) == KAFKA_READ_OK ? "the checksum is wrong" : "the record count is negative";
+}
+
 /* Like kafka_reader_check(), for a record inside a wrapper. It bypasses the cache, because its buffer is reused. */
 static bool is_valid_inner_record(const struct kafka_options *options, const struct kafka_record_set_entry *entry,
                                   const uint8_t *data)
@@ -156,6 +170,14 @@ static bool is_valid_inner_record(const struct kafka_options *options, const str
 static void fail(struct iteration *it, enum kafka_read_result result)
 {
     it->result = it->result == KAFKA_READ_OK ? result : it->result;
+}
+
+static void fail_as_corrupt(struct iteration *it, const char *reason)
+{
+    if (it->result == KAFKA_READ_OK) {
+        it->result = KAFKA_READ_CORRUPT;
+        it->reader->corruption = reason;
+    }
 }
 
 /* Charges one record to the budget. Returns false once that is exhausted. */
@@ -214,6 +236,7 @@ static struct kafka_cached_read decompress_once(struct kafka_reader *reader, con
                                   &result);
     const struct kafka_cached_read read = {.key = *key,
                                            .error = result.error,
+                                           .notes = result.notes,
                                            .limit = limit,
                                            .produced = result.produced,
                                            .output = reader->buffer.data,
@@ -228,11 +251,14 @@ static bool decompress(struct iteration *it, enum kafka_codec codec, size_t offs
     const struct kafka_cached_read read =
         decompress_once(it->reader, &(struct kafka_read_key){it->record.data + offset, size, codec});
 
-    if (read.error != KAFKA_DECOMPRESS_NONE) {
-        bool is_limit = read.error == KAFKA_DECOMPRESS_LIMIT || read.error == KAFKA_DECOMPRESS_WINDOW ||
-                        read.error == KAFKA_DECOMPRESS_MEMORY;
-        fail(it, is_limit ? KAFKA_READ_OVERSIZED : KAFKA_READ_CORRUPT);
+    if (read.error == KAFKA_DECOMPRESS_LIMIT || read.error == KAFKA_DECOMPRESS_WINDOW ||
+        read.error == KAFKA_DECOMPRESS_MEMORY) {
+        fail(it, KAFKA_READ_OVERSIZED);
+    } else if (read.error != KAFKA_DECOMPRESS_NONE) {
+        fail_as_corrupt(it, kafka_decompress_error_text(read.error));
     }
+    it->reader->contents.error = read.error;
+    it->reader->contents.notes = read.notes;
     it->record.data = read.output;
     it->reader->decompressed_size = read.output_size;
     return read.output_size > 0;
@@ -258,12 +284,15 @@ static void read_batch(struct iteration *it, const struct kafka_batch *batch)
         if (record.status == KAFKA_ITEM_COMPLETE) {
             emit(it, record.key, record.value, record.offset, record.timestamp);
         } else {
-            fail(it, KAFKA_READ_CORRUPT);
+            fail_as_corrupt(it, kafka_record_error_text(record.error));
         }
     }
     it->record.v2 = NULL;
+    if (records.is_done) {
+        it->reader->contents.stats = records.stats;
+    }
     if (it->record.index != batch->record_count) {
-        fail(it, KAFKA_READ_CORRUPT);
+        fail_as_corrupt(it, "the record count does not match the records");
     }
 }
 
@@ -274,7 +303,7 @@ static void read_wrapper(struct iteration *it, const struct kafka_legacy_record 
 
     if (outer->value.length == 0 ||
         !decompress(it, kafka_attributes_codec(outer->attributes), outer->value.offset, outer->value.length)) {
-        fail(it, KAFKA_READ_CORRUPT);
+        fail_as_corrupt(it, "the compressed message is empty");
         return;
     }
     size_t size = it->reader->decompressed_size;
@@ -284,7 +313,7 @@ static void read_wrapper(struct iteration *it, const struct kafka_legacy_record 
     for (; kafka_record_set_next(&cursor, &entry) != KAFKA_ITEM_END && charge_record(it); it->record.index++) {
         const struct kafka_legacy_record *inner = &entry.legacy_record;
         if (!is_valid_inner_record(&it->reader->options, &entry, cursor.data)) {
-            fail(it, KAFKA_READ_CORRUPT);
+            fail_as_corrupt(it, "an inner message is invalid");
             continue;
         }
         /* Magic 1 offsets are relative to the last inner record (KIP-31). */
@@ -305,6 +334,8 @@ enum kafka_read_result kafka_reader_read(struct kafka_reader *reader, const stru
                            .result = entry->status == KAFKA_ITEM_COMPLETE ? KAFKA_READ_OK : KAFKA_READ_TRUNCATED};
     const struct kafka_legacy_record *legacy = &entry->legacy_record;
 
+    reader->contents = (struct kafka_batch_contents){0};
+    reader->corruption = NULL;
     if (!kafka_entry_has_header(entry) || kafka_entry_is_control(entry)) {
         return it.result;
     }

@@ -8,8 +8,7 @@
 
 #include "wire/options.h"
 #include "wire/record/read_cache.h"
-#include "wire/record/record.h"
-#include "wire/record/record_set.h"
+#include "wire/record/rejection.h"
 #include "wire/schema/schema.h"
 
 /* Work done for one packet so far. Zero it for each packet. */
@@ -27,6 +26,9 @@ struct kafka_reader {
     struct kafka_read_cache *cache; /* saves work, but changes neither results nor `budget`; may be NULL */
     struct kafka_buffer buffer;
     size_t decompressed_size; /* of the last compressed entry, in bytes */
+    /* Set by kafka_reader_read(). */
+    struct kafka_batch_contents contents;
+    const char *corruption; /* a static clause if the result was KAFKA_READ_CORRUPT, otherwise NULL */
 };
 
 /* What all readers have computed since the process started, for tests. Excludes the records inside legacy wrappers. */
@@ -96,6 +98,9 @@ bool kafka_reader_verify_crc(const struct kafka_reader *reader, const struct kaf
 /* Validates an entry by its header and, if the options ask for it, its checksum. `data` is the entry's buffer. */
 enum kafka_read_result kafka_reader_check(const struct kafka_reader *reader, const struct kafka_record_set_entry *entry,
                                           const uint8_t *data);
+
+/* Returns a static clause on why kafka_reader_check() did not pass an entry that is not truncated. */
+const char *kafka_reader_explain_check(const struct kafka_record_set_entry *entry);
 
 /*
  * Invokes `callback` for each complete data record of an entry that is complete or truncated. Does not repeat

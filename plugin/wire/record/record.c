@@ -236,6 +236,7 @@ static void update_stats(struct kafka_record_iterator *iterator, const struct ka
         if (stats->count > 0 && record->offset_delta <= stats->last_offset_delta) {
             stats->is_ascending = false;
         }
+        stats->is_misnumbered |= record->offset_delta != stats->count;
         stats->last_offset_delta = record->offset_delta;
         int64_t timestamp = kafka_add64(iterator->batch->base_timestamp, record->timestamp_delta);
         if (timestamp > stats->max_create_timestamp) {

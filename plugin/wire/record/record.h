@@ -58,6 +58,7 @@ struct kafka_record_stats {
     int32_t malformed;             /* number of malformed records */
     int32_t last_offset_delta;     /* most recent offset delta; initially -1 */
     bool is_ascending;             /* the offset deltas are strictly increasing */
+    bool is_misnumbered;           /* an offset delta differs from the record's position */
     int64_t max_create_timestamp;  /* base timestamp plus the largest delta; initially INT64_MIN */
     size_t trailing_offset;        /* start of the trailing bytes after the last record */
     size_t trailing_bytes;         /* number of trailing bytes */

@@ -490,9 +490,10 @@ static void test_lz4_frames(void **state)
     compressed.size = 0;
     add_lz4(text, 1000, NULL);
     add_lz4(text + 1000, 500, NULL);
-    check_round_trip(KAFKA_CODEC_LZ4, 1500, 2, 0);
+    check_round_trip(KAFKA_CODEC_LZ4, 1500, 2, KAFKA_DECOMPRESS_NOTE_LZ4_LATER_FRAME);
     add("rest", 4);
-    check_round_trip(KAFKA_CODEC_LZ4, 1500, 2, KAFKA_DECOMPRESS_NOTE_TRAILING_BYTES);
+    check_round_trip(KAFKA_CODEC_LZ4, 1500, 2,
+                     KAFKA_DECOMPRESS_NOTE_LZ4_LATER_FRAME | KAFKA_DECOMPRESS_NOTE_TRAILING_BYTES);
     compressed.size = 0;
     add_lz4(text, 0, NULL);
     check_round_trip(KAFKA_CODEC_LZ4, 0, 1, 0);

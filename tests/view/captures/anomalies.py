@@ -37,4 +37,6 @@ ANOMALIES: list[Anomaly] = [
         {names.UNEXPECTED_NULL, names.TRAILING_BYTES},
         "broker 0.10.2 does not support ControlledShutdown v3 and responds with the v1 layout",
     ),
+    _anomaly("sweep-0.10.2-broker", {47, 55, 64, 72, 80, 89, 97, 105, 113}, {names.INVALID_BATCH}, "null records"),
+    _anomaly("sweep-4.4-broker", {4, *range(13, 86, 8)}, {names.INVALID_BATCH}, "null records"),
 ]

@@ -45,6 +45,7 @@ PROBLEM_SEVERITIES = {"6291456", "8388608"}
 KEYS_AND_VALUES = ("kafka.message_key", "kafka.message_value")
 RECORD_TYPE = "kafka.record_type"
 ERROR_CODES = ("kafka.error.", "kafka.sasl_failed")
+RANDOM_RECORDS = ("kafka.beyond_high_watermark", "kafka.invalid_batch")
 # Auxiliary items that accompany a field.
 NULL_MARK = "kafka.null"
 UUID_TEXT = "kafka.uuid"
@@ -158,8 +159,8 @@ class Comparison:
                 continue
             severity = next((child.show for child in item.children if child.name == "_ws.expert.severity"), "")
             kinds = {child.name for child in item.children if not child.name.startswith(EXPERT)}
-            # Error codes are random, and so are high watermarks.
-            is_random = any(kind.startswith(ERROR_CODES) or kind == "kafka.beyond_high_watermark" for kind in kinds)
+            # Error codes are random, and so are high watermarks and the number and offsets of produced batches.
+            is_random = any(kind.startswith(ERROR_CODES) or kind in RANDOM_RECORDS for kind in kinds)
             if severity in PROBLEM_SEVERITIES and not is_random:
                 text = next((child.show for child in item.children if child.name == "_ws.expert.message"), "")
                 yield f"expert info {', '.join(sorted(kinds))}: {text}"

@@ -43,6 +43,7 @@ BAD_BATCH = "kafka.ei_kafka_bad_message_set_length"
 BAD_RECORD = "kafka.bad_record_length"
 UNKNOWN_MAGIC = "kafka.unknown_message_magic"
 MAGIC_NOT_ALLOWED = "kafka.magic_not_allowed"
+INVALID = "kafka.invalid_batch"
 CODEC_NOT_ALLOWED = "kafka.codec_not_allowed"
 UNKNOWN_CODEC = "kafka.unknown_codec"
 RECORD_COUNT = "kafka.batch_size.bad"
@@ -130,8 +131,8 @@ def magic_cases() -> list[Case]:
         produce("magic 2 in Produce v2", [GOOD], {MAGIC_NOT_ALLOWED}, 2, records=3),
         produce("magic 1 in Produce v2", [LegacyRecord()], version=2, records=1),
         produce("magic 0 in Produce v2", [LegacyRecord(magic=0)], {MAGIC_NOT_ALLOWED}, 2, records=1),
-        produce("magic 1 in Produce v3", [LegacyRecord()], {MAGIC_NOT_ALLOWED}, 3, records=1),
-        produce("magic 2 in Produce v3", [GOOD], version=3, records=3),
+        produce("magic 1 in Produce v3", [LegacyRecord()], {MAGIC_NOT_ALLOWED, INVALID}, 3, records=1),
+        produce("magic 2 in Produce v3", [Batch(sample_records(3))], version=3, records=3),
         fetch("magic 2 in Fetch v3", [GOOD], {MAGIC_NOT_ALLOWED}, 3, records=3),
         fetch("magic 2 in Fetch v4", [GOOD], version=4, records=3),
     ]
@@ -141,7 +142,7 @@ def codec_cases() -> list[Case]:
     records = sample_records(40)
     zstd = compressed_batch(records, ZSTD)
     cases = [
-        produce("zstd in Produce v6", [zstd], {CODEC_NOT_ALLOWED}, 6, records=40),
+        produce("zstd in Produce v6", [zstd], {CODEC_NOT_ALLOWED, INVALID}, 6, records=40),
         produce("zstd in Produce v7", [zstd], version=7, records=40),
         fetch("zstd in Fetch v9", [zstd], {CODEC_NOT_ALLOWED}, 9, records=40),
         fetch("zstd in Fetch v10", [zstd], version=10, records=40),
@@ -299,8 +300,8 @@ def batch_header_cases() -> list[Case]:
             for name, record in newer.items()
         ),
         produce("idempotent", [Batch(two, **producer)], records=2),
-        produce("transactional without producer", [Batch(two, attributes=TRANSACTIONAL)], {PRODUCER}),
-        produce("producer without sequence", [Batch(two, producer_id=9, producer_epoch=1)], {PRODUCER}),
+        produce("transactional without producer", [Batch(two, attributes=TRANSACTIONAL)], {PRODUCER, INVALID}),
+        produce("producer without sequence", [Batch(two, producer_id=9, producer_epoch=1)], {PRODUCER, INVALID}),
         fetch("a marker", [Batch([marker(1)], **control)], records=1),
         fetch("two markers", [Batch([marker(1), marker(0, 1)], **control)], {CONTROL_BATCH}, records=2),
         fetch("two KRaft records", [Batch(kraft, attributes=CONTROL)], records=2),
@@ -318,7 +319,9 @@ def count_cases() -> list[Case]:
     two = sample_records(2)
     gaps = [Record(0), Record(5)]
     return [
-        produce("count too high", [Batch(two, count=3, last_offset_delta=1)], {RECORD_COUNT, LAST_OFFSET_DELTA}),
+        produce(
+            "count too high", [Batch(two, count=3, last_offset_delta=1)], {RECORD_COUNT, LAST_OFFSET_DELTA, INVALID}
+        ),
         fetch("count too high in Fetch", [Batch(two, count=3, last_offset_delta=1)], {RECORD_COUNT, LAST_OFFSET_DELTA}),
         fetch(
             "count too low in Fetch",
@@ -327,11 +330,11 @@ def count_cases() -> list[Case]:
             texts=["declares 1 records but contains 2"],
         ),
         fetch("negative count", [Batch(two, count=-1)], {RECORD_COUNT}, texts=["Invalid record count"]),
-        produce("gaps in Produce", [Batch(gaps, last_offset_delta=5)], {LAST_OFFSET_DELTA}, records=2),
+        produce("gaps in Produce", [Batch(gaps, last_offset_delta=5)], {LAST_OFFSET_DELTA, INVALID}, records=2),
         fetch("gaps in Fetch", [Batch(gaps, last_offset_delta=5)], {COMPACTED}, records=2),
-        produce("last delta too high", [Batch(two, last_offset_delta=4)], {LAST_OFFSET_DELTA}, records=2),
+        produce("last delta too high", [Batch(two, last_offset_delta=4)], {LAST_OFFSET_DELTA, INVALID}, records=2),
         fetch("last delta too high in Fetch", [Batch(two, last_offset_delta=4)], {COMPACTED}, records=2),
-        produce("last delta too low", [Batch(two, last_offset_delta=0)], {LAST_OFFSET_DELTA}, records=2),
+        produce("last delta too low", [Batch(two, last_offset_delta=0)], {LAST_OFFSET_DELTA, INVALID}, records=2),
         fetch("last delta too low in Fetch", [Batch(two, last_offset_delta=0)], {LAST_OFFSET_DELTA}, records=2),
         fetch("compacted to nothing", [Batch([], last_offset_delta=5)], {COMPACTED}, records=0),
         fetch("same offset twice", [Batch([Record(1), Record(1)])], {NOT_ASCENDING}, records=2),
@@ -435,8 +438,8 @@ CASES = [
     fetch("null", None),
     fetch("null in Fetch v4", None, version=4),
     fetch("empty", []),
-    produce("null in Produce", None),
-    produce("one batch", [GOOD], records=3),
+    produce("null in Produce", None, {INVALID}),
+    produce("one batch", [Batch(sample_records(3))], records=3),
     fetch("two batches", [GOOD, GOOD], records=6),
     *partial_batch_cases(),
     *magic_cases(),

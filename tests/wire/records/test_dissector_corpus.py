@@ -39,6 +39,11 @@ EXPECTED_EXPERTS |= {
     "kafka.producer.out_of_order",
     "kafka.producer.new_epoch",
 }
+# The batches have log offsets, and the requests no transactional ID.
+NOT_AS_PRODUCED = {
+    "Kafka rejects these records: the base offset must be 0",
+    "Kafka rejects these records: a transactional batch needs a transactional ID in the request",
+}
 
 
 @dataclass
@@ -149,7 +154,8 @@ def test_matches_kafka_reader(shown: dict[int, Message], case: Case) -> None:
     is_bad = "bad-crc" in case.record_set.name
     assert ("kafka.batch_crc.bad" in message.names) == is_bad
     if not is_bad:
-        assert message.names <= EXPECTED_EXPERTS
+        unexpected = {expert.message for expert in message.experts if expert.name not in EXPECTED_EXPERTS}
+        assert unexpected <= NOT_AS_PRODUCED
 
 
 def test_sizes_and_ratio(shown: dict[int, Message]) -> None:
