@@ -166,7 +166,8 @@ def test_batches_use_the_dump_log_format(synthetic: Path) -> None:
         f"OptionalLong.empty frame: 4 CreateTime: {TIME} size: {len(SENT)} magic: 2 "
         f"compresscodec: none crc: {int.from_bytes(SENT[17:21], 'big')} isvalid: true"
     )
-    assert [line.split("isvalid: ")[1] for line in found] == ["true"] * 6 + ["false problem: corrupt", "true"]
+    corrupt = "false problem: corrupt defect: the checksum is wrong"
+    assert [line.split("isvalid: ")[1] for line in found] == ["true"] * 6 + [corrupt, "true"]
     assert "offset: 9 frame" in found[3] and "NoTimestampType: -1" in found[3]
 
 

@@ -63,10 +63,32 @@ static struct kafka_explanation explain_wrong_leader(const struct kafka_decoded 
     return (struct kafka_explanation){KAFKA_EXPLAINED_STALE_LEADER, leadership->frame, .broker = leadership->leader};
 }
 
+/* Which of these a defect causes depends on the release, and on the point at which the broker notices it. */
+static bool is_format_error(int16_t code)
+{
+    return code == KAFKA_ERROR_INVALID_RECORD || code == KAFKA_ERROR_CORRUPT_MESSAGE ||
+           code == KAFKA_ERROR_UNKNOWN_SERVER_ERROR;
+}
+
+static bool may_cause(const struct kafka_rejection *rejection, int16_t code)
+{
+    return rejection != NULL &&
+           (code == rejection->error || (is_format_error(code) && is_format_error(rejection->error)));
+}
+
 struct kafka_explanation kafka_explain_error(const struct kafka_decoded *response,
                                              const struct kafka_response_error *error,
-                                             const struct kafka_partition *partition, uint32_t broker_count)
+                                             const struct kafka_partition *partition,
+                                             const struct kafka_record_defects *defects, uint32_t broker_count)
 {
+    if (defects != NULL && defects->corruption != NULL && is_format_error(error->code)) {
+        return (struct kafka_explanation){KAFKA_EXPLAINED_CORRUPT_RECORDS, response->exchange->request_frame,
+                                          .defect = defects->corruption};
+    }
+    if (defects != NULL && may_cause(defects->rejection, error->code)) {
+        return (struct kafka_explanation){KAFKA_EXPLAINED_INVALID_RECORDS, response->exchange->request_frame,
+                                          .defect = defects->rejection->rule};
+    }
     if (kafka_is_fencing_error(error->code) && error->transactional_id.length > 0) {
         return explain_fencing(response);
     }
@@ -159,6 +181,13 @@ void kafka_explanation_describe(const struct kafka_finding_report *report, const
     case KAFKA_EXPLAINED_FENCED:
         kafka_finding_append(report, finding,
                              "either the transaction timed out, or another producer uses the same transactional ID");
+        break;
+    case KAFKA_EXPLAINED_CORRUPT_RECORDS:
+    case KAFKA_EXPLAINED_INVALID_RECORDS:
+        kafka_finding_append(report, finding, "the records are %s: %s",
+                             explanation->kind == KAFKA_EXPLAINED_CORRUPT_RECORDS ? "corrupt" : "invalid",
+                             explanation->defect);
+        finding->settings = NULL;
         break;
     default:
         if (error != NULL) {

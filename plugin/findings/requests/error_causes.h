@@ -15,7 +15,9 @@ enum kafka_explanation_kind {
     KAFKA_EXPLAINED_FEW_BROKERS,         /* the cluster has `amount` brokers */
     KAFKA_EXPLAINED_TRANSACTION_TIMEOUT, /* the transaction's age was `amount` nanoseconds, and `limit` its timeout */
     KAFKA_EXPLAINED_DUPLICATE_PRODUCER,
-    KAFKA_EXPLAINED_FENCED, /* either of the previous two */
+    KAFKA_EXPLAINED_FENCED,          /* either of the previous two */
+    KAFKA_EXPLAINED_CORRUPT_RECORDS, /* the request's records have `defect` */
+    KAFKA_EXPLAINED_INVALID_RECORDS, /* likewise */
 };
 
 struct kafka_explanation {
@@ -24,15 +26,26 @@ struct kafka_explanation {
     int32_t broker;
     int64_t amount;
     int64_t limit;
+    const char *defect; /* a static clause */
+};
+
+/* What is wrong with the records that a request produces to a partition. Members that do not apply are NULL. */
+struct kafka_record_defects {
+    const char *corruption; /* from kafka_entries_corruption() */
+    const struct kafka_rejection *rejection;
 };
 
 /* Returns whether a transactional producer receives this error once the coordinator has raised its epoch. */
 bool kafka_is_fencing_error(int16_t code);
 
-/* Explains an error of a response. `broker_count` is that of the latest Metadata response, or 0. */
+/*
+ * Explains an error of a response. `defects` are those of the request, or NULL. `broker_count` is that of the latest
+ * Metadata response, or 0.
+ */
 struct kafka_explanation kafka_explain_error(const struct kafka_decoded *response,
                                              const struct kafka_response_error *error,
-                                             const struct kafka_partition *partition, uint32_t broker_count);
+                                             const struct kafka_partition *partition,
+                                             const struct kafka_record_defects *defects, uint32_t broker_count);
 
 /* Appends the explanation, or else the meaning of finding->error in this API, and sets the settings to check. */
 void kafka_explanation_describe(const struct kafka_finding_report *report, const struct kafka_explanation *explanation,

@@ -72,7 +72,8 @@ struct state {
     struct kafka_lru *series;
     struct kafka_lru *runs;
     struct kafka_lru *activities;
-    struct kafka_lru *quoted; /* set of the errors whose message has been copied */
+    struct kafka_lru *quoted;  /* set of the errors whose message has been copied */
+    struct kafka_lru *defects; /* exchange and partition → struct kafka_record_defects, if there are any */
     bool has_errors;
     uint32_t broker_count;
 };
@@ -226,7 +227,35 @@ static void *create(struct kafka_history *history)
     state->runs = kafka_lru_new(history, sizeof(struct run), KAFKA_LRU_LIMIT);
     state->quoted = kafka_lru_new_window(history, 0, KAFKA_LRU_LIMIT);
     state->activities = kafka_lru_new_window(history, sizeof(struct activity), KAFKA_LRU_LIMIT);
+    state->defects = kafka_lru_new_window(history, sizeof(struct kafka_record_defects), KAFKA_LRU_LIMIT);
     return state;
+}
+
+/* Keeps the first defect of each sort until the response arrives. */
+static void add_defects(const struct state *state, const struct kafka_decoded *request,
+                        const struct kafka_record_set *set, struct kafka_record_defects found)
+{
+    if (found.corruption != NULL || found.rejection != NULL) {
+        struct kafka_record_defects *defects = kafka_lru_get(
+            state->defects, &(struct kafka_key){.partition = set->partition, .object = request->exchange});
+        defects->corruption = defects->corruption != NULL ? defects->corruption : found.corruption;
+        defects->rejection = defects->rejection != NULL ? defects->rejection : found.rejection;
+    }
+}
+
+static void on_set(void *context, const struct kafka_decoded *message, const struct kafka_record_set *set)
+{
+    add_defects(context, message, set,
+                (struct kafka_record_defects){
+                    .rejection = kafka_rejection_of_set(set->request, kafka_remaining(&set->records))});
+}
+
+static void on_entry_end(void *context, const struct kafka_decoded *message, const struct kafka_entries *entries)
+{
+    if (entries->set->origin == KAFKA_SET_PRODUCE) {
+        add_defects(context, message, entries->set,
+                    (struct kafka_record_defects){kafka_entries_corruption(entries), kafka_entries_rejection(entries)});
+    }
 }
 
 static void on_error(void *context, const struct kafka_decoded *message, const struct kafka_response_error *error)
@@ -253,10 +282,12 @@ static void on_error(void *context, const struct kafka_decoded *message, const s
                                      .api_key = message->info.api_key,
                                      .error = error->code};
     bool is_quoted = !may_echo_secret && error->message.length > 0 && kafka_lru_add(state->quoted, &origin);
+    const struct kafka_record_defects *defects =
+        kafka_lru_find(state->defects, &(struct kafka_key){.partition = partition, .object = message->exchange});
     const struct input input = {
         .response = kafka_occurrence_in(message, partition),
         .threshold = threshold,
-        .explanation = kafka_explain_error(message, error, partition, state->broker_count),
+        .explanation = kafka_explain_error(message, error, partition, defects, state->broker_count),
         .owner = owner,
         .quote = is_quoted ? kafka_model_intern(model, error->message) : NULL,
         .code = error->code,
@@ -365,7 +396,7 @@ static struct kafka_finding *report_series(struct kafka_finding_report *report, 
     if (series->code == KAFKA_ERROR_MESSAGE_TOO_LARGE || series->code == KAFKA_ERROR_RECORD_LIST_TOO_LARGE) {
         kafka_finding_append(report, finding, "the largest request had %" PRId64 " bytes", series->size);
     }
-    if (sender != NULL && sender->user != NULL && type != NULL &&
+    if (sender != NULL && sender->user != NULL && type != NULL && series->explanation.defect == NULL &&
         g_str_has_suffix(type->name, "_AUTHORIZATION_FAILED")) {
         kafka_finding_append(report, finding, "the user is %s", sender->user);
     }
@@ -415,5 +446,7 @@ const struct kafka_detector kafka_persistent_error_detector = {
     .create = create,
     .on_error = on_error,
     .on_message = on_message,
+    .on_set = on_set,
+    .on_entry_end = on_entry_end,
     .report = report_findings,
 };

@@ -33,6 +33,7 @@ bool kafka_entries_next(struct kafka_entries *entries)
         entries->result = KAFKA_READ_TRUNCATED;
     }
     int64_t count = kafka_entry_offset_count(entry);
+    entries->is_read = false;
     entries->assigned_offset = entries->next_offset;
     entries->next_offset = entries->next_offset >= 0 && count > 0 ? kafka_add64(entries->next_offset, count) : -1;
     return true;
@@ -43,6 +44,7 @@ void kafka_entries_set_unreadable(struct kafka_entries *entries)
     entries->entry = (struct kafka_record_set_entry){.kind = KAFKA_ENTRY_OTHER, .present = entries->set->records.limit};
     entries->result = KAFKA_READ_CORRUPT;
     entries->assigned_offset = -1;
+    entries->is_read = false;
 }
 
 void kafka_entries_read(struct kafka_entries *entries, const struct kafka_record_topic *topic,
@@ -51,7 +53,28 @@ void kafka_entries_read(struct kafka_entries *entries, const struct kafka_record
     if (entries->result == KAFKA_READ_OK || entries->result == KAFKA_READ_TRUNCATED) {
         entries->result =
             kafka_reader_read(entries->reader, &entries->entry, entries->cursor.data, topic, callback, context);
+        entries->is_read = true;
     }
+}
+
+const char *kafka_entries_corruption(const struct kafka_entries *entries)
+{
+    if (entries->result != KAFKA_READ_CORRUPT) {
+        return NULL;
+    }
+    return entries->is_read ? entries->reader->corruption : kafka_reader_explain_check(&entries->entry);
+}
+
+const struct kafka_rejection *kafka_entries_rejection(const struct kafka_entries *entries)
+{
+    const struct kafka_record_set *set = entries->set;
+    const struct kafka_record_set_entry *entry = &entries->entry;
+    const struct kafka_rejection *rejection =
+        kafka_rejection_of_entry(set->request, entry, entries->cursor.data, entry->offset == set->records.offset);
+
+    return rejection == NULL && entries->is_read && entry->kind == KAFKA_ENTRY_BATCH
+               ? kafka_rejection_of_contents(set->request, &entry->batch, &entries->reader->contents)
+               : rejection;
 }
 
 int64_t kafka_entries_offset(const struct kafka_entries *entries, const struct kafka_data_record *record)

@@ -15,6 +15,7 @@ struct kafka_entries {
     struct kafka_record_set_entry entry;
     enum kafka_read_result result; /* never KAFKA_READ_PARTIAL; reading or counting the records updates it */
     int64_t assigned_offset;       /* Produce: offset that the broker gave its first record, or -1 */
+    bool is_read;                  /* its records were read, so the reader's results are about this entry */
 };
 
 /* Starts an iteration. `set` and `reader` must outlive it. */
@@ -32,6 +33,12 @@ void kafka_entries_set_unreadable(struct kafka_entries *entries);
 /* Invokes `callback` for the data records of the current entry unless it is corrupt. See kafka_reader_read(). */
 void kafka_entries_read(struct kafka_entries *entries, const struct kafka_record_topic *topic,
                         kafka_data_record_cb *callback, void *context);
+
+/* Returns a static clause on why the current entry is corrupt, or NULL if it is not. */
+const char *kafka_entries_corruption(const struct kafka_entries *entries);
+
+/* Returns the rule that the current entry breaks if it is produced, or NULL. Some need kafka_entries_read() first. */
+const struct kafka_rejection *kafka_entries_rejection(const struct kafka_entries *entries);
 
 /* Returns the log offset of a record of the current entry, or -1 if it is unknown. */
 int64_t kafka_entries_offset(const struct kafka_entries *entries, const struct kafka_data_record *record);

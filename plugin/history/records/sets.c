@@ -135,6 +135,9 @@ static void describe_fetch(const struct kafka_decoded *message, struct descripti
 
 static void describe_produce(const struct kafka_decoded *message, struct kafka_record_set *set)
 {
+    set->request = (struct kafka_produce_request){
+        message->info.body.version, message->sender != message->history->unknown_sender &&
+                                        message->sender->names[KAFKA_IDENTITY_TRANSACTIONAL_ID].length == 0};
     if (message->is_later_pass && message->exchange != NULL) {
         const struct kafka_produce_outcome outcome =
             kafka_outcome_find(message->history, message->exchange, set->partition);

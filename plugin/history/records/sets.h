@@ -8,6 +8,7 @@
 
 #include "history/produce/outcome.h"
 #include "wire/body.h"
+#include "wire/record/rejection.h"
 #include "history/decoded.h"
 
 enum kafka_set_origin { KAFKA_SET_PRODUCE, KAFKA_SET_FETCH, KAFKA_SET_SHARE_FETCH, KAFKA_SET_SNAPSHOT, KAFKA_SET_LOG };
@@ -30,9 +31,12 @@ struct kafka_record_set {
     int64_t high_watermark;
     int64_t last_stable_offset;
     int64_t log_start_offset;
-    int64_t fetch_lag;       /* offsets between the end of the set and the high watermark */
-    int64_t assigned_offset; /* Produce: offset that the broker gave the first record */
-    int64_t append_time;     /* Produce: LogAppendTime in milliseconds since the Unix epoch, or -1 */
+    int64_t fetch_lag;                    /* offsets between the end of the set and the high watermark */
+    int64_t assigned_offset;              /* Produce: offset that the broker gave the first record */
+    int64_t append_time;                  /* Produce: LogAppendTime in milliseconds since the Unix epoch, or -1 */
+    struct kafka_produce_request request; /* zeroed unless the set is produced */
+    bool has_bad_offset;                  /* log file: see struct kafka_chunk_problems */
+    bool has_corrupt_index;
 };
 
 /* Consecutive offsets with one status. Both ends are inclusive. */

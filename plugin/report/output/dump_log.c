@@ -78,6 +78,9 @@ static void write_row(struct kafka_writer *writer, const struct kafka_cell *row)
     if (is_set(&row[KAFKA_BATCHES_PROBLEM])) {
         append(out, "problem", &row[KAFKA_BATCHES_PROBLEM]);
     }
+    if (is_set(&row[KAFKA_BATCHES_DEFECT])) {
+        append(out, "defect", &row[KAFKA_BATCHES_DEFECT]);
+    }
     if (row[KAFKA_BATCHES_ASSUMED].integer != 0) {
         append(out, "assumed", &row[KAFKA_BATCHES_ASSUMED]);
     }

@@ -49,6 +49,9 @@ static const struct kafka_column columns[KAFKA_BATCHES_COLUMN_COUNT] = {
     [KAFKA_BATCHES_PROBLEM] = {"problem", KAFKA_CELL_STRING,
                                "Why records cannot be read: corrupt, truncated or oversized",
                                .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_BATCHES_DEFECT] = {"defect", KAFKA_CELL_STRING,
+                              "What is corrupt, or the format rule that a produced batch breaks",
+                              .text = KAFKA_SHOW_ALWAYS},
     [KAFKA_BATCHES_FOLLOWER] = {"follower", KAFKA_CELL_BOOLEAN, "Replication between brokers",
                                 .text = KAFKA_SHOW_NEVER},
     [KAFKA_BATCHES_ASSUMED] = KAFKA_ASSUMED_COLUMN,
@@ -135,6 +138,10 @@ static void set_checks(const struct kafka_report *report, struct kafka_cell *row
         row[KAFKA_BATCHES_RECORDS] = kafka_cell_integer(records);
     }
     row[KAFKA_BATCHES_PROBLEM] = kafka_cell_string(problems[entries->result]);
+    const char *corruption = kafka_entries_corruption(entries);
+    const struct kafka_rejection *rejection = kafka_entries_rejection(entries);
+    row[KAFKA_BATCHES_DEFECT] =
+        kafka_cell_string(corruption == NULL && rejection != NULL ? rejection->rule : corruption);
 }
 
 static void on_entry(void *context, struct kafka_entries *entries)
