@@ -240,6 +240,19 @@ static void tap_chunk(const struct chunk_view *chunk, packet_info *pinfo)
     kafka_tap_message(pinfo, &message);
 }
 
+static void track_findings(const struct chunk_view *chunk, const struct kafka_findings_packet *packet)
+{
+    const struct kafka_chunk_problems problems = kafka_pseudo_header_problems(&chunk->header);
+    struct kafka_record_set *set = wmem_array_index(chunk->sets, 0);
+    bool is_used = chunk->header.kind != KAFKA_CHUNK_UNUSED;
+
+    set->has_bad_offset = problems.has_bad_offset;
+    set->has_corrupt_index = problems.has_corrupt_index;
+    if (is_used || problems.has_corrupt_index) {
+        kafka_findings_track_log(kafka_capture->findings, packet, chunk->sets, is_used && chunk->is_corrupt);
+    }
+}
+
 /* A reference to an aborted transaction precedes the chunk's other index entries. */
 static bool is_indexed_as_aborted(const struct kafka_pseudo_header *header)
 {
@@ -287,8 +300,8 @@ static int dissect_chunk(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, vo
     chunk.sets = kafka_record_sets_of_log(pinfo->pool, kafka_capture, &chunk.topic_partition, &chunk.cursor, pinfo->num,
                                           is_indexed_as_aborted(&chunk.header));
     struct kafka_findings_packet packet;
-    if (!pinfo->fd->visited && chunk.header.kind != KAFKA_CHUNK_UNUSED && kafka_findings_prepare(pinfo, &packet)) {
-        kafka_findings_track_log(kafka_capture->findings, &packet, chunk.sets, chunk.is_corrupt);
+    if (!pinfo->fd->visited && kafka_findings_prepare(pinfo, &packet)) {
+        track_findings(&chunk, &packet);
     }
     set_columns(&chunk, pinfo, col_get_writable(pinfo->cinfo, COL_INFO) || (kafka_tree_is_visible(tree)));
     const proto_item *previous = kafka_tree_last_item(tree);

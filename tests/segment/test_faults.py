@@ -38,6 +38,9 @@ def check_reported(tshark: Tshark, path: Path, subject: str, expected: list[str]
         assert len(warnings) == bool(frames)
         for warning in warnings:
             assert f"bad {subject} in {len(frames)} frame" in warning and f"(first in frame {frames[0]})" in warning
+    findings = table_with_warnings(path, "findings")[0]
+    assert [(row["kind"], row["frames"]) for row in findings] == [("corrupt-batch", frames)] * bool(frames)
+    assert all(subject in row["summary"] for row in findings)
 
 
 OFFSETS = {
@@ -61,7 +64,7 @@ def test_offsets(tshark: Tshark, scratch: Path, name: str, passes: tuple[str, ..
     data, expected = OFFSETS[name]
     path = scratch / f"{STEM}.log"
     path.write_bytes(data)
-    assert messages(tshark, path, *passes) == expected
+    assert [text for text in messages(tshark, path, *passes) if "corrupt-batch" not in text] == expected
     check_reported(tshark, path, "offset", expected)
 
 
@@ -101,6 +104,21 @@ def test_unreadable_index(tshark: Tshark, scratch: Path) -> None:
     assert messages(tshark, path) == [
         "1: The .index file was not checked: it is unreadable, too large or not a regular file"
     ]
+    assert table_with_warnings(path, "findings")[0] == []
+
+
+def test_bad_index_in_preallocated_space(scratch: Path) -> None:
+    path = scratch / f"{STEM}.log"
+    path.write_bytes(log(100, 102) + bytes(4096))
+    path.with_suffix(".index").write_bytes(index((6, 1)))
+    (finding,) = table_with_warnings(path, "findings")[0]
+    assert finding["frames"] == [3] and finding["summary"].endswith("has a bad index in 1 frame")
+
+
+def test_hole_is_a_finding(scratch: Path) -> None:
+    path = scratch / f"{STEM}.log"
+    path.write_bytes(log(100) + bytes(4096) + log(102))
+    assert [(row["kind"], row["frames"]) for row in table(path, "findings")] == [("corrupt-batch", [2])]
 
 
 @pytest.mark.parametrize("ending", [".log.deleted", ".log.swap", f"-{'A' * 22}.log"])

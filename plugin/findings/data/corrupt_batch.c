@@ -1,12 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* corrupt-batch: a batch has a bad checksum or length, or records that cannot be read. */
+/* corrupt-batch: a batch has a bad checksum or length or unreadable records, or a log file a bad offset or index. */
 #include "findings/detector.h"
 #include "wire/schema/errors.h"
+
+/* Defects of a log file whose batches are readable. Each is reported separately. */
+static const char bad_offset[] = "an offset that is out of order or outside the segment's range";
+static const char bad_index[] = "a bad index";
 
 /* The corrupt batches of a partition: either those of one producer, or those in the log. */
 struct corruption {
     const struct kafka_broker_peer *broker; /* NULL in a log file */
     int64_t offset;                         /* of the first, or -1 */
+    const char *reason;                     /* of the first */
     int64_t count;
     struct kafka_evidence evidence;
 };
@@ -15,6 +20,8 @@ struct input {
     struct kafka_occurrence batch; /* without a client, unless it was produced */
     int64_t identity;              /* the checksum if it was produced, otherwise the offset */
     int64_t offset;                /* -1 if unknown */
+    const char *reason;            /* from kafka_entries_corruption() */
+    const char *defect;            /* or else bad_offset or bad_index */
 };
 
 struct state {
@@ -27,12 +34,14 @@ static void process(void *context, const void *data)
 {
     const struct state *state = context;
     const struct input *input = data;
-    struct kafka_key key = {.partition = input->batch.partition, .client = input->batch.client};
+    struct kafka_key key = {
+        .partition = input->batch.partition, .client = input->batch.client, .object = input->defect};
     struct corruption *corruption = kafka_lru_get(state->by_source, &key);
 
     if (corruption->count == 0) {
         corruption->broker = input->batch.connection != NULL ? &input->batch.connection->broker : NULL;
         corruption->offset = input->offset;
+        corruption->reason = input->reason;
     }
     key.number = input->identity;
     if (kafka_lru_add(state->counted, &key)) {
@@ -51,6 +60,21 @@ static void *create(struct kafka_history *history)
     return state;
 }
 
+static void on_set(void *context, const struct kafka_decoded *message, const struct kafka_record_set *set)
+{
+    const struct state *state = context;
+    const char *const defects[] = {set->has_bad_offset ? bad_offset : NULL, set->has_corrupt_index ? bad_index : NULL};
+
+    for (size_t i = 0; i < G_N_ELEMENTS(defects); i++) {
+        if (defects[i] != NULL) {
+            struct input input = {kafka_occurrence_in(message, set->partition), message->info.at.frame, -1,
+                                  .defect = defects[i]};
+            input.batch.client = NULL;
+            kafka_backlog_add(state->backlog, &input);
+        }
+    }
+}
+
 static void on_entry_end(void *context, const struct kafka_decoded *message, const struct kafka_entries *entries)
 {
     if (entries->result != KAFKA_READ_CORRUPT) {
@@ -59,7 +83,8 @@ static void on_entry_end(void *context, const struct kafka_decoded *message, con
     const struct state *state = context;
     const struct kafka_record_set_entry *entry = &entries->entry;
     bool is_legacy = entry->kind == KAFKA_ENTRY_LEGACY_RECORD;
-    struct input input = {kafka_occurrence_in(message, entries->set->partition), .offset = -1};
+    struct input input = {kafka_occurrence_in(message, entries->set->partition), .offset = -1,
+                          .reason = kafka_entries_corruption(entries)};
 
     if (entries->set->origin == KAFKA_SET_PRODUCE) {
         input.identity = is_legacy ? entry->legacy_record.crc : entry->batch.crc;
@@ -71,6 +96,18 @@ static void on_entry_end(void *context, const struct kafka_decoded *message, con
     kafka_backlog_add(state->backlog, &input);
 }
 
+static void report_log_defect(struct kafka_finding_report *report, const struct corruption *corruption)
+{
+    const struct kafka_key *key = kafka_lru_key(corruption);
+    struct kafka_finding *finding = kafka_finding_add(
+        report, KAFKA_FINDING_CORRUPT_BATCH, key, &corruption->evidence,
+        "The log file of %s has %s in %" PRId64 " frame%s", kafka_describe_partition(report, key->partition),
+        (const char *)key->object, corruption->count, kafka_plural(corruption->count));
+
+    finding->count = corruption->count;
+    finding->settings = NULL;
+}
+
 static void report_corruption(const void *context, struct kafka_finding_report *report)
 {
     const struct state *state = context;
@@ -78,6 +115,10 @@ static void report_corruption(const void *context, struct kafka_finding_report *
     for (const struct corruption *corruption = NULL;
          (corruption = kafka_lru_next(state->by_source, corruption)) != NULL;) {
         const struct kafka_key *key = kafka_lru_key(corruption);
+        if (key->object != NULL) {
+            report_log_defect(report, corruption);
+            continue;
+        }
         const char *source = key->client != NULL          ? kafka_describe_client(report, key->client)
                              : corruption->broker != NULL ? kafka_describe_broker(report, corruption->broker)
                                                           : "the log file";
@@ -88,6 +129,8 @@ static void report_corruption(const void *context, struct kafka_finding_report *
             corruption->offset >= 0
                 ? wmem_strdup_printf(report->scope, ", starting at offset %" PRId64, corruption->offset)
                 : "");
+        kafka_finding_append(report, finding, "%s%s", corruption->count == 1 ? "" : "in the first, ",
+                             corruption->reason);
         finding->offset = corruption->offset;
         finding->count = corruption->count;
         finding->broker = kafka_finding_broker_id(report, corruption->broker);
@@ -96,4 +139,4 @@ static void report_corruption(const void *context, struct kafka_finding_report *
 }
 
 const struct kafka_detector kafka_corrupt_batch_detector = {
-    .create = create, .on_entry_end = on_entry_end, .report = report_corruption, .reads_logs = true};
+    .create = create, .on_set = on_set, .on_entry_end = on_entry_end, .report = report_corruption, .reads_logs = true};

@@ -61,11 +61,14 @@ struct kafka_chunk_problems kafka_pseudo_header_problems(const struct kafka_pseu
     struct kafka_log_note note;
 
     while (kafka_index_entry_next(&next, end, header->base_offset, &entry)) {
-        problems.has_bad_index |= entry.is_invalid;
+        problems.has_corrupt_index |= entry.is_invalid;
     }
     while (kafka_log_note_next(&next, end, &note)) {
         problems.has_bad_offset |= note.kind <= KAFKA_NOTE_OFFSET_OVERFLOW;
-        problems.has_bad_index |= note.kind >= KAFKA_NOTE_INDEX_UNORDERED && note.kind <= KAFKA_NOTE_INDEX_UNREADABLE;
+        problems.has_corrupt_index |=
+            note.kind >= KAFKA_NOTE_INDEX_UNORDERED && note.kind <= KAFKA_NOTE_INDEX_BEYOND_END;
+        problems.has_bad_index |= note.kind == KAFKA_NOTE_INDEX_UNREADABLE;
     }
+    problems.has_bad_index |= problems.has_corrupt_index;
     return problems;
 }

@@ -62,8 +62,9 @@ size_t kafka_pseudo_header_read(const uint8_t *bytes, size_t size, struct kafka_
 
 /* Problems of a chunk that no checksum reveals. */
 struct kafka_chunk_problems {
-    bool has_bad_offset; /* out of order or outside the segment's range */
-    bool has_bad_index;  /* an index file is corrupt, unreadable or contradicts the chunk */
+    bool has_bad_offset;    /* out of order or outside the segment's range */
+    bool has_bad_index;     /* an index file is corrupt, unreadable or contradicts the chunk */
+    bool has_corrupt_index; /* the same, except for a file that could not be read */
 };
 
 /* Summarizes the index entries and notes of a parsed pseudo-header. */
