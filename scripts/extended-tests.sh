@@ -6,7 +6,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/system.sh
 
-CHECKS=(sweeps windows schema conformance avro protobuf transport record redact sanitizers fuzz bookworm trixie forky)
+CHECKS=(sweeps windows schema conformance avro protobuf transport rejections record redact sanitizers fuzz bookworm trixie forky)
 
 usage() {
     cat <<'END'
@@ -21,6 +21,7 @@ Runs the given checks (default: all) and stops at the first failure. Missing pac
   avro          the Avro decoder against fastavro on new schemas (KAFKA_AVRO_SEED, default random)
   protobuf      the Protobuf decoder against protoc on new schemas (KAFKA_PROTOBUF_SEED, default random)
   transport     the transport suite with more captures
+  rejections    the marks on produced batches against the answers of a real broker
   record        kafka-pcap record and the recipes of docs/tls.md, with real clients and a real broker; needs root
   redact        Kafka's classes read the batches of all sample and drill captures after kafka-pcap redact
   sanitizers    all tests under the sanitizers
@@ -71,6 +72,12 @@ run_check() {
             ;;
         transport)
             KAFKA_TRANSPORT="more" ./test.sh -R '^pytest-stream-transport$'
+            ;;
+        rejections)
+            install_java
+            install_packages iproute2
+            python3 -m tests.wire.rejections.record "$corpus/answers.tsv"
+            KAFKA_BROKER_ANSWERS=$corpus/answers.tsv ./test.sh -R '^pytest-wire-rejections$'
             ;;
         record)
             install_java
