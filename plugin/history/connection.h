@@ -35,6 +35,7 @@ struct kafka_pdu {
     uint32_t authentication; /* 1-based number of the authentication attempt, or 0 */
     uint32_t valid_size;     /* if the parse fails, the bytes up to kafka_body_valid_end(); otherwise 0 */
     enum kafka_pdu_kind kind;
+    bool is_unconfirmed; /* a response without a request that may be a part of a record (doubts.h) */
 };
 
 /*
@@ -105,6 +106,13 @@ struct kafka_direction {
     uint32_t gap_count; /* total number of gaps; `gaps` is a ring buffer */
 };
 
+/* The latest message in one direction; see doubts.h. First pass only. */
+struct kafka_chain {
+    uint32_t position; /* of its first byte in the stream, modulo 2^32 */
+    uint32_t size;     /* according to its length prefix; 0 before the first message */
+    struct kafka_doubt *doubt;
+};
+
 #define KAFKA_NO_PDU UINT32_MAX
 
 /* The first segment of a request that spans several. */
@@ -152,6 +160,7 @@ struct kafka_connection {
     struct kafka_identity *identity;               /* list of identities, newest first, or NULL */
     wmem_map_t *groups;                            /* group ID → struct kafka_classic_protocol, or NULL */
     struct kafka_direction directions[2];          /* [0] to the client, [1] to the broker */
+    struct kafka_chain chains[2];                  /* likewise */
     /* PDUs in frame order. Blocks avoid both per-PDU overhead and copying on growth. */
     struct kafka_pdu *pdus[KAFKA_PDU_BLOCKS];
     uint32_t pdu_count;

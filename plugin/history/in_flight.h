@@ -44,6 +44,7 @@ struct kafka_exchange {
     struct kafka_exchange *next;
     struct kafka_exchange *previous;
     const struct kafka_identity *identity; /* sender of the request, or NULL if unknown */
+    struct kafka_doubt *doubt;             /* about the request (doubts.h), or NULL */
     struct kafka_exchange_state *state;    /* API-specific state (exchange_state.h), or NULL */
     const struct kafka_sent_sets *sent;    /* offset counts of a Produce request (produce/request.h), or NULL */
     struct kafka_acks *acks;               /* stored Produce response (produce/acks.h), or NULL */

@@ -44,7 +44,7 @@ struct kafka_history *kafka_history_new(wmem_allocator_t *scope)
     history->coverage = wmem_new0(scope, struct kafka_coverage);
     history->sessions = kafka_sessions_new(scope);
     history->producers = kafka_producers_new(scope);
-    history->transactions = kafka_transactions_new(scope);
+    history->transactions = kafka_transactions_new(scope, history->model->strings);
     history->transaction_log = kafka_transaction_log_new(scope, history->transactions);
     history->internal = kafka_internal_log_new(
         scope, &(struct kafka_trackers){history->model, history->producers, history->transactions});

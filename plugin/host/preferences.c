@@ -46,6 +46,7 @@ static kafka_pref_bool verify_checksums = true;
 static kafka_pref_bool decode_payloads = true;
 static int detect_findings = DETECT_AUTO;
 static bool are_findings_requested;
+static bool are_doubts_requested;
 static kafka_pref_bool show_passwords;
 static unsigned max_records = DEFAULT_MAX_RECORDS;
 static unsigned max_decompressed_batch = KAFKA_DECOMPRESS_DEFAULT_OUTPUT;
@@ -288,4 +289,14 @@ bool kafka_allows_findings(void)
 void kafka_request_findings(void)
 {
     are_findings_requested = true;
+}
+
+bool kafka_wants_doubts(void)
+{
+    return are_doubts_requested || kafka_has_gui();
+}
+
+void kafka_request_doubts(void)
+{
+    are_doubts_requested = true;
 }

@@ -52,4 +52,8 @@ bool kafka_allows_findings(void);
 bool kafka_wants_findings(void);
 void kafka_request_findings(void);
 
+/* Returns whether a table may have to hide doubtful names (history/doubts.h). In the GUI, tables are opened later. */
+bool kafka_wants_doubts(void);
+void kafka_request_doubts(void);
+
 #endif

@@ -24,7 +24,9 @@ static struct kafka_client *ensure_client(struct kafka_model *model, const struc
                                           struct kafka_name id)
 {
     char *address = kafka_format_address(NULL, source);
-    const struct kafka_client key = {.address = kafka_model_intern(model, kafka_name_of(address)),
+    const struct kafka_client key = {.address = address != NULL && *address != '\0'
+                                                    ? kafka_strings_intern(model->strings, address, false)->text
+                                                    : NULL,
                                      .id = kafka_model_intern(model, id)};
 
     wmem_free(NULL, address);

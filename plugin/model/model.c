@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "model/model.h"
 
-#include "containers/hash.h"
 #include "model/brokers.h"
 
 struct kafka_model *kafka_model_new(wmem_allocator_t *scope)
@@ -10,9 +9,9 @@ struct kafka_model *kafka_model_new(wmem_allocator_t *scope)
 
     model->scope = scope;
     model->topic_ids = kafka_topic_ids_new(scope);
-    model->topics = kafka_topics_new(scope, model->topic_ids);
+    model->strings = kafka_strings_new(scope);
+    model->topics = kafka_topics_new(scope, model->topic_ids, model->strings);
     model->brokers = kafka_brokers_new(scope);
-    model->strings = wmem_map_new(scope, kafka_str_hash, g_str_equal);
     return model;
 }
 
@@ -22,11 +21,7 @@ const char *kafka_model_intern(const struct kafka_model *model, struct kafka_nam
         return NULL;
     }
     char *text = kafka_name_to_text(NULL, name.bytes, name.length);
-    char *interned = wmem_map_lookup(model->strings, text);
-    if (interned == NULL) {
-        interned = wmem_strdup(model->scope, text);
-        wmem_map_insert(model->strings, interned, interned);
-    }
+    const char *interned = kafka_strings_intern(model->strings, text, true)->text;
     wmem_free(NULL, text);
     return interned;
 }

@@ -9,6 +9,7 @@
 #define KAFKA_MODEL_MODEL_H
 
 #include "model/identity.h"
+#include "model/strings.h"
 #include "model/topics.h"
 
 struct kafka_model {
@@ -18,7 +19,7 @@ struct kafka_model {
     struct kafka_brokers *brokers;
     struct kafka_clusters *clusters; /* private to clusters.c; NULL until needed */
 
-    wmem_map_t *strings;       /* set for kafka_model_intern() */
+    struct kafka_strings *strings;
     wmem_map_t *clients;       /* set of struct kafka_client, or NULL */
     wmem_map_t *groups;        /* struct kafka_name → struct kafka_group, or NULL */
     wmem_map_t *progress;      /* private to progress.c */

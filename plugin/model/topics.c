@@ -16,6 +16,7 @@
 struct kafka_topics {
     wmem_allocator_t *scope;
     struct kafka_topic_ids *ids;
+    struct kafka_strings *strings;
     wmem_map_t *all;        /* struct kafka_topic_ref → struct kafka_topic */
     wmem_map_t *partitions; /* set of struct kafka_partition */
     const struct kafka_topic *latest;
@@ -65,31 +66,35 @@ static gboolean is_same_partition(const void *a, const void *b)
     return one->topic == other->topic && one->index == other->index;
 }
 
-struct kafka_topics *kafka_topics_new(wmem_allocator_t *scope, struct kafka_topic_ids *ids)
+struct kafka_topics *kafka_topics_new(wmem_allocator_t *scope, struct kafka_topic_ids *ids,
+                                      struct kafka_strings *strings)
 {
     struct kafka_topics *topics = wmem_new0(scope, struct kafka_topics);
 
     topics->scope = scope;
     topics->ids = ids;
+    topics->strings = strings;
     topics->all = wmem_map_new(scope, hash_ref, refs_equal);
     topics->partitions = wmem_map_new(scope, hash_partition, is_same_partition);
     return topics;
 }
 
-static const char *format_topic(wmem_allocator_t *scope, const struct kafka_topic_ref *ref)
+static const char *format_topic(struct kafka_strings *strings, const struct kafka_topic_ref *ref, bool is_quoted)
 {
     if (ref->is_id) {
-        char *text = wmem_alloc(scope, KAFKA_UUID_TEXT_SIZE);
+        char text[KAFKA_UUID_TEXT_SIZE];
         kafka_uuid_to_text(ref->bytes, text);
-        return text;
+        return kafka_strings_intern(strings, text, is_quoted)->text;
     }
     char *valid = g_utf8_make_valid((const char *)ref->bytes, (gssize)ref->length);
-    const char *text = wmem_strdup(scope, valid);
+    const char *text = kafka_strings_intern(strings, valid, is_quoted)->text;
     g_free(valid);
     return text;
 }
 
-static const struct kafka_topic *ensure_topic(struct kafka_topics *topics, const struct kafka_topic_ref *ref)
+/* `is_quoted` is true if the current message has this form of the topic. */
+static const struct kafka_topic *ensure_topic(struct kafka_topics *topics, const struct kafka_topic_ref *ref,
+                                              bool is_quoted)
 {
     struct kafka_topic *topic = wmem_map_lookup(topics->all, ref);
 
@@ -97,7 +102,7 @@ static const struct kafka_topic *ensure_topic(struct kafka_topics *topics, const
         topic = wmem_new(topics->scope, struct kafka_topic);
         topic->ref = *ref;
         topic->ref.bytes = wmem_memdup(topics->scope, ref->bytes, ref->length);
-        topic->text = format_topic(topics->scope, ref);
+        topic->text = format_topic(topics->strings, ref, is_quoted);
         topic->link = wmem_new(topics->scope, struct kafka_topic_link);
         *topic->link = (struct kafka_topic_link){.topics = topics, .generation = UINT64_MAX};
         wmem_map_insert(topics->all, &topic->ref, topic);
@@ -118,7 +123,8 @@ static const struct kafka_topic *update_link(const struct kafka_topic *id)
     const struct kafka_topic_name *known = kafka_topic_ids_find(topics->ids, id->ref.bytes);
     const struct kafka_topic *name =
         known != NULL
-            ? ensure_topic(topics, &(struct kafka_topic_ref){(const uint8_t *)known->name, strlen(known->name), false})
+            ? ensure_topic(topics, &(struct kafka_topic_ref){(const uint8_t *)known->name, strlen(known->name), false},
+                           false)
             : NULL;
     if (name != NULL && name != link->name) {
         kafka_list_add(&name->link->ids, topics->scope, (const void *)&id, sizeof(struct kafka_topic *));
@@ -137,7 +143,7 @@ const struct kafka_topic *kafka_topic_intern(struct kafka_topics *topics, const 
     }
     /* Messages group their partitions by topic. */
     if (topics->latest == NULL || !refs_equal(&topics->latest->ref, ref)) {
-        topics->latest = ensure_topic(topics, ref);
+        topics->latest = ensure_topic(topics, ref, true);
     }
     (void)update_link(topics->latest);
     return topics->latest;

@@ -15,6 +15,7 @@
 #ifndef KAFKA_MODEL_TOPICS_H
 #define KAFKA_MODEL_TOPICS_H
 
+#include "model/strings.h"
 #include "model/topic_ids.h"
 
 struct kafka_topic {
@@ -34,8 +35,9 @@ struct kafka_partition {
 
 struct kafka_topics;
 
-/* Allocates empty state that lives as long as `scope`. Borrows `ids`. */
-struct kafka_topics *kafka_topics_new(wmem_allocator_t *scope, struct kafka_topic_ids *ids);
+/* Allocates empty state that lives as long as `scope`. Borrows `ids` and `strings`. */
+struct kafka_topics *kafka_topics_new(wmem_allocator_t *scope, struct kafka_topic_ids *ids,
+                                      struct kafka_strings *strings);
 
 /*
  * These update the names in topic_ids.h and link the two forms. `cluster` is an interned cluster ID, or NULL if it is

@@ -2,8 +2,11 @@
 #include "compat.h"
 
 #include "report/table.h"
+#include "history/doubts.h"
 #include "history/fetch/internal_topics.h"
+#include "host/preferences.h"
 #include "report/inferences.h"
+#include "report/names.h"
 #include "report/output/cell.h"
 
 #define SECOND (1000 * KAFKA_MILLISECOND)
@@ -62,6 +65,7 @@ static void start_table(struct kafka_report *report)
     report->state = g_malloc0(table->state_size);
     report->rows = g_ptr_array_new();
     report->row_scope = wmem_allocator_new(WMEM_ALLOCATOR_BLOCK);
+    report->has_hidden_name = false;
     nstime_set_unset(&report->start);
     nstime_set_unset(&report->interval_start);
     if (table->reads_records) {
@@ -79,6 +83,7 @@ static struct kafka_report *start_part(const struct kafka_report *report, const 
     kafka_arguments_inherit(&part->arguments, &report->arguments);
     part->is_part = true;
     part->is_live = report->is_live;
+    part->hides_names = report->hides_names;
     start_table(part);
     return part;
 }
@@ -88,6 +93,10 @@ void kafka_report_start(struct kafka_report *report, const struct kafka_format *
     const struct kafka_table *table = report->table;
     GPtrArray *parts = g_ptr_array_new();
 
+    report->hides_names = kafka_arguments_contain(&report->arguments, "contents=no");
+    if (report->hides_names) {
+        kafka_request_doubts();
+    }
     report->writer = kafka_writer_new(format != NULL ? format : selected_format(report), file);
     for (size_t i = 0; i < table->column_count; i++) {
         const struct kafka_column *column = &table->columns[i];
@@ -180,6 +189,13 @@ static bool ends_interval(struct kafka_report *report, const packet_info *pinfo)
     return true;
 }
 
+static void hide_names(const struct kafka_report *report, bool is_hidden)
+{
+    if (report->hides_names && kafka_report_history() != NULL) {
+        kafka_strings_hide(kafka_report_history()->model->strings, is_hidden);
+    }
+}
+
 static void update(struct kafka_report *report)
 {
     for (struct kafka_report **part = report->parts; *part != NULL; part++) {
@@ -197,7 +213,9 @@ void kafka_report_advance(struct kafka_report *report, const packet_info *pinfo)
         nstime_delta(&report->start, &pinfo->abs_ts, &pinfo->rel_ts);
         report->now = pinfo->abs_ts;
         if (report->table->update != NULL && ends_interval(report, pinfo)) {
+            hide_names(report, true);
             update(report);
+            hide_names(report, false);
         }
     }
     if (report->rows->len > 0 && report->error == NULL) {
@@ -210,6 +228,22 @@ void kafka_report_advance(struct kafka_report *report, const packet_info *pinfo)
     }
 }
 
+/* Returns null for a cell that is only a hidden name. */
+static struct kafka_cell check_for_hidden_name(struct kafka_report *report, struct kafka_cell cell)
+{
+    const struct kafka_cell text =
+        cell.type == KAFKA_CELL_TOPIC ? kafka_cell_string(kafka_topic_named(cell.topic)->text) : cell;
+
+    for (uint32_t i = 0; cell.type == KAFKA_CELL_STRINGS && i < cell.length; i++) {
+        report->has_hidden_name |= strstr(cell.elements[i].text, KAFKA_HIDDEN_NAME) != NULL;
+    }
+    if (text.type != KAFKA_CELL_STRING || g_strstr_len(text.data, text.length, KAFKA_HIDDEN_NAME) == NULL) {
+        return cell;
+    }
+    report->has_hidden_name = true;
+    return kafka_cell_if(text.length > strlen(KAFKA_HIDDEN_NAME), cell);
+}
+
 struct kafka_cell *kafka_report_add_row(struct kafka_report *report, const struct kafka_cell *row)
 {
     const struct kafka_table *table = report->table;
@@ -220,6 +254,9 @@ struct kafka_cell *kafka_report_add_row(struct kafka_report *report, const struc
     }
     if (!table->is_streaming) {
         struct kafka_cell *copy = kafka_row_copy(report->row_scope, row, table->column_count);
+        for (size_t i = 0; report->hides_names && !report->is_part && i < table->column_count; i++) {
+            copy[i] = check_for_hidden_name(report, copy[i]);
+        }
         g_ptr_array_add(report->rows, copy);
         return copy;
     }
@@ -297,8 +334,19 @@ static void finish_part(struct kafka_report *report, struct kafka_report *part)
     part->period = report->period;
     part->now = report->now;
     part->table->finish(part);
+    report->has_hidden_name |= part->has_hidden_name;
     kafka_scan_warn(&part->scan, &part->warnings);
     kafka_warnings_merge(&report->warnings, &part->warnings);
+}
+
+static void warn_about_hidden_names(struct kafka_report *report)
+{
+    uint64_t count = report->has_hidden_name ? kafka_doubts_count(kafka_report_history()) : 0;
+
+    if (count > 0) {
+        kafka_warn(&report->warnings, "%" PRIu64 " unconfirmed message%s may be record contents, so names were omitted",
+                   count, count == 1 ? "" : "s");
+    }
 }
 
 static void finish_period(struct kafka_report *report)
@@ -326,6 +374,7 @@ static void finish_period(struct kafka_report *report)
     kafka_writer_finish(report->writer);
     kafka_scan_warn(&report->scan, &report->warnings);
     kafka_warn_about_input(&report->warnings, KAFKA_SINCE_RESET);
+    warn_about_hidden_names(report);
     if (report->has_topic_from_path) {
         kafka_warn(&report->warnings, KAFKA_NOTE_PREFIX "the topic and partition are inferred from the directory name");
     }
@@ -346,7 +395,9 @@ void kafka_report_finish(struct kafka_report *report, const struct kafka_report_
     /* A live capture can end right after a reset. */
     if (period == NULL || period->frame_count > 0) {
         report->period = period;
+        hide_names(report, true);
         finish_period(report);
+        hide_names(report, false);
         report->period = NULL;
         warnings->period = NULL;
     }

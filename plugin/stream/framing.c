@@ -36,6 +36,7 @@
 #include "stream/proxy.h"
 #include "stream/redaction.h"
 #include "host/tcp_hook.h"
+#include "history/doubts.h"
 #include "history/track.h"
 #include "view/secrets.h"
 #include "report/message.h"
@@ -302,6 +303,23 @@ static struct kafka_arrival finish_arrival(const struct kafka_call *call, size_t
     return arrival;
 }
 
+/* Returns the doubt about the message of `size` bytes at `offset`, or NULL. `exchange` may be NULL. */
+static struct kafka_doubt *add_to_chain(const struct kafka_call *call, size_t offset, size_t size,
+                                        struct kafka_exchange *exchange)
+{
+    struct kafka_chain *chain = &call->connection->chains[call->to_broker ? 1 : 0];
+    uint32_t position = call->has_sequence ? call->sequence + (uint32_t)offset : call->direction->framed_bytes;
+    /* Decrypting TLS needs the start of the stream. */
+    bool starts_stream = chain->size == 0 && (call->has_sequence ? kafka_is_stream_start(call, offset) : position == 0);
+    struct kafka_doubt *doubt =
+        kafka_chain_add(chain, call->connection->scope, position, (uint32_t)size, starts_stream);
+
+    if (call->to_broker && exchange != NULL) {
+        exchange->doubt = doubt;
+    }
+    return doubt;
+}
+
 /*
  * Classifies, pairs, stores and tracks a message in the first pass. `size` is the size to parse and `consumed` the
  * number of stream bytes that it occupies; both include the length prefix.
@@ -312,6 +330,7 @@ static const struct kafka_decoded *track_pdu(struct kafka_call *call, size_t off
     enum kafka_pdu_kind kind;
     struct kafka_exchange *exchange =
         call->to_broker ? classify_request(call, offset, &bytes, &kind) : classify_response(call, &bytes, &kind);
+    struct kafka_doubt *doubt = add_to_chain(call, offset, size, exchange);
     struct kafka_pdu *pdu = kafka_locate_store(call, offset, kind, consumed, exchange);
     const struct kafka_received_pdu received = {
         .connection = call->connection,
@@ -324,6 +343,11 @@ static const struct kafka_decoded *track_pdu(struct kafka_call *call, size_t off
     bool is_copy = kafka_tcp_is_copy(call->connection->tcp);
     bool has_detectors = !is_copy && kafka_findings_prepare(call->pinfo, &packet);
 
+    pdu->is_unconfirmed = exchange == NULL && kafka_is_unconfirmed(doubt);
+    if (kafka_wants_doubts()) {
+        kafka_doubts_begin(kafka_capture, doubt, pdu, &received.bytes,
+                           kafka_infer_response(kafka_capture, call->connection, pdu, &received.bytes));
+    }
     kafka_scan_share_reads(call->pinfo, kafka_capture);
     const struct kafka_decoded *message = kafka_track(kafka_capture, call->pinfo->pool, &received);
     if (!is_copy) {
@@ -331,6 +355,10 @@ static const struct kafka_decoded *track_pdu(struct kafka_call *call, size_t off
     }
     if (has_detectors) {
         kafka_findings_track(kafka_capture->findings, &packet, message);
+    }
+    kafka_doubts_end(kafka_capture, doubt, call->connection);
+    if (!call->to_broker && exchange != NULL) {
+        kafka_doubts_track_response(kafka_capture, call->connection, pdu);
     }
     return message;
 }
@@ -432,7 +460,12 @@ static struct kafka_exchange *start_request(const struct kafka_call *call, size_
     if (exchange == NULL) {
         return NULL;
     }
+    struct kafka_doubt *doubt = add_to_chain(call, offset, bytes.limit - offset, exchange);
+    if (kafka_wants_doubts()) {
+        kafka_doubts_begin(kafka_capture, doubt, &(struct kafka_pdu){.kind = KAFKA_PDU_REQUEST}, &bytes, NULL);
+    }
     kafka_connection_track_identity(call->connection, kafka_capture->model, exchange, &bytes);
+    kafka_doubts_end(kafka_capture, doubt, call->connection);
     if (call->flow != NULL && exchange->identity != NULL && bytes.limit > call->length) {
         call->flow->tcp->has_request = true;
         kafka_track_request_start(kafka_capture, call->connection->sending);
@@ -461,6 +494,7 @@ static void track_incomplete_pdu(struct kafka_call *call, size_t offset)
     }
     const struct kafka_cursor bytes = kafka_pdu_at(call, offset, (int32_t)kafka_load32(call->data + offset));
     const struct kafka_frame_time now = kafka_get_frame_time(call->pinfo);
+    (void)add_to_chain(call, offset, bytes.limit - offset, NULL);
     kafka_connection_begin_response(call->connection, &now, &bytes);
 }
 

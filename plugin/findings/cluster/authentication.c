@@ -40,7 +40,7 @@ static void on_error(void *state, const struct kafka_decoded *message, const str
     struct logins *logins = kafka_lru_get(state, &key);
     kafka_evidence_add_frame(&logins->failures.evidence, attempt->user_frame);
     kafka_tally_add(&logins->failures, &response);
-    logins->mechanism = attempt->mechanism;
+    logins->mechanism = kafka_model_intern(message->history->model, kafka_name_of(attempt->mechanism));
     logins->code = error->code;
     if (key.user != NULL) {
         ((struct logins *)kafka_lru_get(state, &(struct kafka_key){.address = key.address}))->has_named_failure = true;

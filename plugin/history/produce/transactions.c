@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "containers/hash.h"
+#include "model/strings.h"
 #include "containers/list.h"
 #include "model/identity.h"
 #include "model/topics.h"
@@ -15,6 +16,7 @@
 
 struct kafka_transactions {
     wmem_allocator_t *scope;
+    struct kafka_strings *strings;
     wmem_map_t *histories; /* transactional ID → struct kafka_transaction_history */
     wmem_map_t *producers; /* producer ID → struct kafka_transaction_history */
 };
@@ -34,11 +36,12 @@ struct walk_context {
     int16_t error;
 };
 
-struct kafka_transactions *kafka_transactions_new(wmem_allocator_t *scope)
+struct kafka_transactions *kafka_transactions_new(wmem_allocator_t *scope, struct kafka_strings *strings)
 {
     struct kafka_transactions *transactions = wmem_new0(scope, struct kafka_transactions);
 
     transactions->scope = scope;
+    transactions->strings = strings;
     transactions->histories = wmem_map_new(scope, kafka_str_hash, g_str_equal);
     transactions->producers = wmem_map_new(scope, kafka_int64_hash, g_int64_equal);
     return transactions;
@@ -52,7 +55,8 @@ static struct kafka_transaction_history *ensure_history(struct kafka_transaction
 
     if (history == NULL) {
         history = wmem_new0(transactions->scope, struct kafka_transaction_history);
-        history->id = (const char *)kafka_name_copy(transactions->scope, id, length).bytes;
+        const char *text = (const char *)kafka_name_copy(transactions->scope, id, length).bytes;
+        history->id = kafka_strings_intern(transactions->strings, text, true)->text;
         wmem_map_insert(transactions->histories, wmem_strdup(transactions->scope, key), history);
     }
     wmem_free(NULL, key);

@@ -12,10 +12,11 @@
 #include "history/message_info.h"
 #include "history/produce/transaction.h"
 
+struct kafka_strings;
 struct kafka_transactions;
 
-/* Allocates empty state that lives as long as `scope`. */
-struct kafka_transactions *kafka_transactions_new(wmem_allocator_t *scope);
+/* Allocates empty state that lives as long as `scope`. Borrows `strings`. */
+struct kafka_transactions *kafka_transactions_new(wmem_allocator_t *scope, struct kafka_strings *strings);
 
 /* Returns the state of the transactional ID that owns a producer ID, or NULL. */
 struct kafka_transaction_history *kafka_transactions_find(const struct kafka_transactions *transactions,

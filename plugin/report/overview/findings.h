@@ -8,7 +8,7 @@
 #include "report/table.h"
 
 /* clang-format off */
-#define KAFKA_CONTENTS_OPTION {"contents", KAFKA_OPTION_CHOICE, "Quote record keys, brokers' messages and clients' reasons", \
+#define KAFKA_CONTENTS_OPTION {"contents", KAFKA_OPTION_CHOICE, "Quote record keys, brokers' messages, clients' reasons and unconfirmed names", \
     .default_value = "yes", .choices = "no|yes"}
 /* clang-format on */
 

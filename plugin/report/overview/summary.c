@@ -169,10 +169,7 @@ static bool is_first(const struct kafka_report *report, const struct subject *su
 
 static struct subject *get_group(const struct kafka_report *report, const char *id)
 {
-    struct subject *subject = get_subject(report, GROUP, (struct kafka_key){.name = id});
-
-    subject->cells[KAFKA_SUMMARY_GROUP] = kafka_cell_string(id);
-    return subject;
+    return get_subject(report, GROUP, (struct kafka_key){.name = id});
 }
 
 static struct subject *get_client(const struct kafka_report *report, struct kafka_cell address, struct kafka_cell id)
@@ -387,6 +384,7 @@ static void complete_groups(const struct kafka_report *report, const struct kafk
     }
     for (struct subject *each = NULL; (each = kafka_lru_next(summary->subjects[GROUP], each)) != NULL;) {
         const struct kafka_group *group = each->group;
+        each->cells[KAFKA_SUMMARY_GROUP] = kafka_cell_string(kafka_lru_key(each)->name);
         if (group != NULL && group->type != KAFKA_GROUP_UNKNOWN) {
             each->cells[KAFKA_SUMMARY_PROTOCOL] = kafka_cell_string(protocols[group->type]);
             each->cells[KAFKA_SUMMARY_MEMBERS] = kafka_cell_integer(group->active.length);

@@ -5,6 +5,7 @@
 
 #include "history/auto_create.h"
 #include "containers/hash.h"
+#include "history/doubts.h"
 #include "history/forwarded.h"
 #include "history/group/members.h"
 #include "containers/list.h"
@@ -53,7 +54,8 @@ struct change {
     struct kafka_cell *row;
     struct kafka_elements resources;
     const struct kafka_client *committer; /* if this is an OffsetCommit, otherwise NULL */
-    bool is_done;                         /* it has a row, or needs none */
+    const struct kafka_pdu *pdu;
+    bool is_done; /* it has a row, or needs none */
 };
 
 struct changes {
@@ -159,7 +161,8 @@ static struct change *add_change(struct kafka_report *report, const struct kafka
     if (forwarded != NULL) {
         set_original_sender(row, message, forwarded);
     }
-    *change = (struct change){.row = kafka_row_copy(report->scope, row, COLUMN_COUNT), .resources = resources};
+    *change = (struct change){
+        .row = kafka_row_copy(report->scope, row, COLUMN_COUNT), .resources = resources, .pdu = message->pdu};
     if (kafka_tapped_api_key(message) == KAFKA_API_OFFSET_COMMIT) {
         change->committer = message->decoded->sender->client;
     }
@@ -217,6 +220,28 @@ static void set_result(struct change *change, const struct kafka_tapped *respons
     kafka_resources_set_previous(&change->resources, kafka_tapped_state(response)->offsets);
 }
 
+/* A change has copies of its names, which kafka_strings_hide() does not reach. */
+static void hide_names(struct kafka_report *report, const struct change *change)
+{
+    static const size_t names[] = {COLUMN_CLIENT_ID, COLUMN_USER};
+    const struct kafka_doubt *doubt = change->pdu->exchange != NULL ? change->pdu->exchange->doubt : NULL;
+    struct kafka_cell *row = change->row;
+
+    report->has_hidden_name |= change->pdu->is_unconfirmed || kafka_has_doubtful_name(doubt);
+    if (row[COLUMN_FORWARDED].integer != 0 && kafka_is_unconfirmed(doubt)) {
+        row[COLUMN_RESOURCES] = row[COLUMN_CLIENT_ID] = row[COLUMN_USER] = row[COLUMN_ADDRESS] = (struct kafka_cell){0};
+    } else if (change->pdu->is_unconfirmed || kafka_has_doubtful_name(doubt)) {
+        row[COLUMN_RESOURCES] = (struct kafka_cell){0};
+    }
+    for (size_t i = 0; i < array_length(names); i++) {
+        char *text = g_strndup(row[names[i]].data, row[names[i]].length);
+        const struct kafka_string *name =
+            text != NULL ? wmem_map_lookup(kafka_report_history()->model->strings->all, text) : NULL;
+        row[names[i]] = kafka_cell_if(name == NULL || !name->is_doubtful, row[names[i]]);
+        g_free(text);
+    }
+}
+
 static void add_row(struct kafka_report *report, struct change *change)
 {
     const struct changes *changes = report->state;
@@ -226,6 +251,9 @@ static void add_row(struct kafka_report *report, struct change *change)
         (change->committer == NULL || !g_hash_table_contains(changes->consumers, change->committer))) {
         change->row[COLUMN_RESOURCES] =
             kafka_cell_if(change->resources.array != NULL, kafka_cell_strings(&change->resources));
+        if (report->hides_names) {
+            hide_names(report, change);
+        }
         kafka_report_add_row(report, change->row);
     }
     change->is_done = true;

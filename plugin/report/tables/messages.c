@@ -5,6 +5,7 @@
 
 #include "containers/hash.h"
 #include "history/close.h"
+#include "history/doubts.h"
 #include "report/source.h"
 #include "wire/key_fields.h"
 
@@ -39,6 +40,7 @@ enum {
     COLUMN_NETWORK,
     COLUMN_TRANSFER,
     COLUMN_ASSUMED,
+    COLUMN_UNCONFIRMED,
     COLUMN_COUNT
 };
 
@@ -98,6 +100,10 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_TRANSFER] = {"transfer", KAFKA_CELL_SECONDS, "Part of the latency spent transferring the response",
                          .text = KAFKA_SHOW_NEVER},
     [COLUMN_ASSUMED] = KAFKA_ASSUMED_COLUMN,
+    [COLUMN_UNCONFIRMED] =
+        {"unconfirmed", KAFKA_CELL_BOOLEAN,
+         "It may be a part of a record: no response has matched since the start of the capture or a gap",
+         .text = KAFKA_SHOW_NEVER},
 };
 
 struct messages {
@@ -120,6 +126,7 @@ static void set_request(struct kafka_cell *row, wmem_allocator_t *scope, const s
     row[COLUMN_CLIENT_ID] = kafka_cell_string(kafka_exchange_name(exchange, KAFKA_IDENTITY_CLIENT_ID));
     row[COLUMN_GROUP_ID] = kafka_cell_string(kafka_exchange_name(exchange, KAFKA_IDENTITY_GROUP_ID));
     row[COLUMN_TRANSACTIONAL_ID] = kafka_cell_string(kafka_exchange_name(exchange, KAFKA_IDENTITY_TRANSACTIONAL_ID));
+    row[COLUMN_UNCONFIRMED] = kafka_cell_boolean(kafka_is_unconfirmed(exchange->doubt));
     row[COLUMN_FOLLOWER] = kafka_cell_if(!is_fetch, kafka_cell_boolean(exchange->api_key == KAFKA_API_FETCH_SNAPSHOT));
     if (exchange->state != NULL && (is_fetch || exchange->api_key == KAFKA_API_SHARE_FETCH)) {
         row[COLUMN_FOLLOWER] = kafka_cell_boolean(exchange->state->fetch.replica >= 0);
@@ -180,6 +187,7 @@ static void add_response(struct kafka_report *report, const struct kafka_tapped 
         [COLUMN_RESPONSE_BYTES] = kafka_cell_integer((int64_t)kafka_remaining(&message->bytes) + KAFKA_LENGTH_SIZE),
         [COLUMN_ERRORS] = kafka_cell_integer(0),
         [COLUMN_ASSUMED] = kafka_cell_boolean(kafka_tapped_is_assumed(message)),
+        [COLUMN_UNCONFIRMED] = kafka_cell_boolean(message->pdu->is_unconfirmed),
     };
 
     kafka_connection_cells(&row[COLUMN_CONNECTION], message->pinfo->pool, message->connection);

@@ -195,7 +195,8 @@ static void add_watermark(struct kafka_report *report, const struct key *key, in
     if (topics->watermarks == NULL) {
         topics->watermarks = wmem_new0(report->scope, struct kafka_model);
         topics->watermarks->scope = report->scope;
-        topics->watermarks->topics = kafka_topics_new(report->scope, kafka_report_history()->model->topic_ids);
+        topics->watermarks->topics = kafka_topics_new(report->scope, kafka_report_history()->model->topic_ids,
+                                                      kafka_report_history()->model->strings);
     }
     struct kafka_partition *partition = watermark_partition(topics, key);
     if (partition->log == NULL) {

@@ -106,7 +106,7 @@ static void test_versions_with_mappings(void **state)
 
 static void test_interning(void **state)
 {
-    struct kafka_topics *topics = kafka_topics_new(*state, kafka_topic_ids_new(*state));
+    struct kafka_topics *topics = kafka_topics_new(*state, kafka_topic_ids_new(*state), kafka_strings_new(*state));
     char name[] = "orders";
     struct kafka_topic_ref ref = make_topic_ref(name);
     struct kafka_topic_ref other = make_topic_ref("order");

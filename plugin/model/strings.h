@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The interned text of all names in the model. A name that only unconfirmed messages have (history/doubts.h) may be a
+ * part of a record. Detectors and tables keep pointers to this text, so hiding it here hides it in all of their output.
+ */
+#ifndef KAFKA_MODEL_STRINGS_H
+#define KAFKA_MODEL_STRINGS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include <wsutil/wmem/wmem.h>
+
+#define KAFKA_HIDDEN_NAME "(unknown)"
+
+struct kafka_string {
+    const char *key; /* the text, even while that is hidden */
+    bool is_doubtful;
+    char text[];
+};
+
+struct kafka_strings {
+    wmem_allocator_t *scope;
+    wmem_map_t *all;         /* key → struct kafka_string */
+    wmem_array_t *doubted;   /* struct kafka_string * that have ever been doubtful, or NULL */
+    uint32_t doubtful_count; /* those that still are */
+    bool doubts_new;         /* set while an unconfirmed message is tracked */
+};
+
+/* Allocates an empty set that lives as long as `scope`. */
+struct kafka_strings *kafka_strings_new(wmem_allocator_t *scope);
+
+/* Returns the entry for a text, adding it if needed. A new one is doubtful if both `doubts_new` and `is_quoted` hold.
+ */
+struct kafka_string *kafka_strings_intern(struct kafka_strings *strings, const char *text, bool is_quoted);
+
+/* Ends the doubt about an entry, which may be NULL. */
+void kafka_strings_confirm(struct kafka_strings *strings, struct kafka_string *string);
+
+/* Replaces the text of the doubtful names with KAFKA_HIDDEN_NAME, or restores it. That changes its length. Restore it
+ * before the next packet. */
+void kafka_strings_hide(const struct kafka_strings *strings, bool is_hidden);
+
+#endif
