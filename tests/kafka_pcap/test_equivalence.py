@@ -73,6 +73,8 @@ def test_many_chunks_equal_one(name, size, overlap, capsys):
             nullable = HISTORY | {"topic"} if expected.get("topic_id") else HISTORY  # The name was inferred.
             if row.get("status_inferred") == "true":
                 expected["status_inferred"] = "true"
+            if row.get("unconfirmed") == "true":
+                expected["unconfirmed"] = "true"
             assert row == expected | {name: None for name in nullable & row.keys() if row[name] is None}
 
 

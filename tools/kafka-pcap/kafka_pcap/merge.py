@@ -31,7 +31,7 @@ DETAILS = {
     "records": "count(status)",
 }
 REQUEST_COLUMNS = """request_file request_frame request_time request_key request_bytes api api_key api_version client_id
-    group_id transactional_id follower max_wait""".split()
+    group_id transactional_id follower max_wait unconfirmed""".split()
 
 
 def _reused(key: str, *columns: str) -> str:

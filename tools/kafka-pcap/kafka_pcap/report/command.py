@@ -3,6 +3,7 @@
 
 import argparse
 import json
+import re
 import tempfile
 from pathlib import Path
 
@@ -11,8 +12,13 @@ import duckdb
 from kafka_pcap import files, ingest
 from kafka_pcap.console import Error, log
 from kafka_pcap.merge import ERROR, NOTE, UNFINISHED, check_path
+from kafka_pcap.parquet import read_parquet
 from kafka_pcap.report import page
 from kafka_pcap.report.data import TABLES, Tables
+from kafka_pcap.report.text import counted
+
+UNNAMED = "may be record contents, so names were omitted"  # Ends a warning of the plugin.
+EXAMPLE_NAME = re.compile(r" \(first: .* for topic ID .*\)")  # In the warning about inferred names that were withdrawn.
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -35,7 +41,11 @@ def _check_output(output: Path) -> Path:
 def _check_tables(directory: Path) -> Path:
     """Returns the folder with the tables of an ingest. Raises Error unless they are current and without contents."""
     folder = directory / "tables"
-    if (directory / UNFINISHED).exists() or not all((folder / f"{name}.parquet").is_file() for name in TABLES):
+    if (
+        (directory / UNFINISHED).exists()
+        or not all((folder / f"{name}.parquet").is_file() for name in TABLES)
+        or "unconfirmed" not in duckdb.sql(f"FROM {read_parquet(folder / 'messages.parquet')}").columns
+    ):
         raise Error(f"the tables in {directory} are unfinished or outdated; run kafka-pcap ingest again")
     if (folder / "records.parquet").exists():
         raise Error(f"{directory} was ingested with --records, so its findings may quote records; give the captures")
@@ -57,12 +67,20 @@ def run(args: argparse.Namespace) -> int:
         warnings = json.loads((folder / "warnings.json").read_bytes())
         earlier_report = f"skipped files that are not captures: 1, such as {output}"
         remarks = [text.removeprefix(NOTE) for text in warnings if text.startswith(NOTE)]
-        problems = [text for text in warnings if not text.startswith(NOTE) and text != earlier_report]
+        unnamed = [text for text in warnings if text.endswith(UNNAMED)]
+        problems = [
+            EXAMPLE_NAME.sub("", text)
+            for text in warnings
+            if not text.startswith(NOTE) and text not in (earlier_report, *unnamed)
+        ]
         log("writing the report")
         config = {"memory_limit": "900MB", "threads": 2, "temp_directory": str(workspace / "spill")}
         with duckdb.connect(config=config) as db:
             db.execute("SET enable_progress_bar = false; SET TimeZone = 'UTC'")
-            document = page.render(Tables(db, folder), problems, remarks)
+            tables = Tables(db, folder)
+            if count := tables.unnamed_messages():  # The windows overlap, so their counts are less accurate.
+                unnamed = [f"{counted(count, 'unconfirmed message')} {UNNAMED}"]
+            document = page.render(tables, problems, unnamed + remarks)
         with files.replacing(output) as file:
             file.write(document.encode())
     log(f"wrote {args.output}")

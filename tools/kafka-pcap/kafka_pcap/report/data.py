@@ -13,7 +13,8 @@ import duckdb
 
 from kafka_pcap.parquet import read_parquet
 
-TABLES = ("messages", "partitions", "findings", "timeline", "windows")
+TABLES = ("messages", "partitions", "topic_ids", "findings", "timeline", "windows")
+WITH_DOUBTFUL_NAMES = ("messages", "partitions")  # views.sql omits these names.
 MAX_FINDINGS = 50
 MAX_FINDINGS_OF_A_KIND = 10
 MAX_BROKERS = 8
@@ -41,7 +42,8 @@ class Tables:
     def __init__(self, db: duckdb.DuckDBPyConnection, folder: Path) -> None:
         self._db = db
         for name in TABLES:
-            db.execute(f"CREATE VIEW {name} AS FROM {read_parquet(folder / f'{name}.parquet')}")
+            view = f"raw_{name}" if name in WITH_DOUBTFUL_NAMES else name
+            db.execute(f"CREATE VIEW {view} AS FROM {read_parquet(folder / f'{name}.parquet')}")
         db.execute(Path(__file__).with_name("views.sql").read_text(encoding="utf-8"))
         self._rank("broker", "broker_name", MAX_BROKERS, "SELECT 'broker ' || broker FROM findings")
         self._rank("group", "group_id", MAX_GROUPS, 'SELECT "group" FROM findings')
@@ -103,6 +105,11 @@ class Tables:
                 (SELECT count(*) FROM delays WHERE latency IS NOT NULL AND delay IS NULL) AS unknown_delays,
                 (SELECT count(committed_offset) - count(lag) FROM partitions) AS unknown_lags
             FROM exchanges""")[0]
+
+    def unnamed_messages(self) -> int:
+        """Returns the number of unconfirmed messages of which a name is omitted."""
+        query = "SELECT count(DISTINCT message) AS total FROM doubts SEMI JOIN hidden USING (name)"
+        return self._rows(query)[0]["total"]
 
     def files(self) -> list[str]:
         query = "SELECT file FROM messages UNION SELECT file FROM windows UNION SELECT file FROM findings"

@@ -100,7 +100,9 @@ def render(tables: Tables, problems: list[str], remarks: list[str]) -> str:
     is_checked = any(window["any_passed"] for window in windows.rows)
     is_complete = not problems and any(window["all_whole"] for window in windows.rows)
     scripts = [get_plotlyjs(), (TEMPLATES / "page.js").read_text(encoding="utf-8")]
-    template = _environment(files).get_template("page.html")
+    environment = _environment(files)
+    environment.globals["no_client_id"] = "(unknown client ID)" if tables.unnamed_messages() else "(no client ID)"
+    template = environment.get_template("page.html")
     return template.render(
         verdict=_verdict(severities, is_readable, is_checked, is_complete),
         is_readable=is_readable,

@@ -1,6 +1,31 @@
 -- SPDX-License-Identifier: GPL-2.0-or-later
 -- What the queries of the report share. Times are Unix times in seconds.
 
+-- An unconfirmed message may be a part of a record. Its names are omitted, unless a confirmed message has them too.
+CREATE TABLE unconfirmed AS
+SELECT hash(client_address, client_port, broker_address, coalesce(request_key, response_key)) AS message,
+    hash(client_address, client_port, broker_address, unnest([request_key, response_key])) AS part,
+    [client_id, group_id] AS names
+FROM raw_messages WHERE unconfirmed;
+CREATE VIEW parts AS
+SELECT *, hash(client_address, client_port, broker_address, message_key) AS part FROM raw_partitions;
+CREATE TABLE doubts AS
+SELECT message, unnest(names) AS name FROM unconfirmed
+UNION SELECT message, unnest([topic, topic_id]) FROM parts JOIN unconfirmed USING (part);
+-- A topic's name next to its ID was inferred, perhaps from an unconfirmed message.
+CREATE TABLE hidden AS SELECT DISTINCT name FROM doubts ANTI JOIN (
+    SELECT unnest([client_id, group_id, transactional_id]) AS name FROM raw_messages WHERE NOT unconfirmed
+    UNION ALL SELECT coalesce(topic_id, topic) FROM parts ANTI JOIN unconfirmed USING (part)
+    UNION ALL SELECT unnest([topic, topic_id]) FROM topic_ids
+    SEMI JOIN (FROM raw_messages WHERE NOT unconfirmed) USING (file, frame) WHERE NOT inferred
+) USING (name) WHERE name != '';
+CREATE MACRO shown(text) AS if(text IN (SELECT name FROM hidden), NULL, text);
+CREATE VIEW messages AS SELECT * REPLACE (shown(client_id) AS client_id, shown(group_id) AS group_id) FROM raw_messages;
+CREATE VIEW partitions AS
+SELECT * REPLACE (shown(client_id) AS client_id, shown(group_id) AS group_id, shown(topic) AS topic,
+    shown(topic_id) AS topic_id)
+FROM raw_partitions;
+
 -- The time axis has intervals of equal width, so that the rates of the first and the last one are not distorted.
 CREATE TABLE period AS
 WITH times AS (
