@@ -102,7 +102,7 @@ def _produce(correlation_id: int, records: bytes) -> bytes:
 def unanswered() -> Capture:
     """The value causes a finding."""
     connection = Connection(Capture())
-    connection.request(_produce(1, BATCH))
+    connection.request(_tail([_produce(1, BATCH)]))
     return _ends_later(connection)
 
 
