@@ -145,7 +145,6 @@ struct kafka_connection {
     const struct kafka_tcp *tcp;             /* its client is known; NULL if the packets have no TCP header */
     struct kafka_connection_blocks *blocks;  /* private to fetch/blocked.c */
     const struct tcp_analysis *tcp_analysis; /* the TCP dissector's state; NULL until first needed */
-    uint32_t first_frame;                    /* first frame recognized as Kafka, or 0 */
     const struct kafka_client_side *client;  /* client side (stream/roles.c); NULL if unknown */
     struct kafka_endpoint client_endpoint;   /* length 0 if unknown */
     struct kafka_identity *anonymous;        /* the sender of missing requests; NULL until first needed */
@@ -164,6 +163,7 @@ struct kafka_connection {
     /* PDUs in frame order. Blocks avoid both per-PDU overhead and copying on growth. */
     struct kafka_pdu *pdus[KAFKA_PDU_BLOCKS];
     uint32_t pdu_count;
+    uint32_t first_frame; /* first frame recognized as Kafka, or 0 */
     struct kafka_in_flight in_flight;
     const struct kafka_exchange *last_request;   /* NULL before the first */
     const struct kafka_exchange *last_acks_zero; /* latest Produce request with acks=0, or NULL */
@@ -172,6 +172,7 @@ struct kafka_connection {
     uint32_t last_answered;                      /* number of the last answered request; brokers respond in order */
     const struct kafka_pdu *latest_response;     /* the response to the latest request that has one, or NULL */
     uint32_t last_responded;                     /* kafka_connection_last_responded() at the latest request */
+    uint32_t foreign_frame;                      /* last frame with non-Kafka data, or 0 */
     int64_t response_floor;         /* offset in the broker's TCP stream before which all losses are accounted for */
     uint32_t request_count_at_loss; /* request_count when request bytes were last lost */
     uint32_t lost_frame;            /* latest frame before which requests may be missing, or 0 */
@@ -186,7 +187,6 @@ struct kafka_connection {
     struct kafka_fetcher *fetcher;              /* NULL unless is_replication */
     struct kafka_seen_versions **versions;      /* indexed by API key; NULL before the first request */
     const char *foreign;                        /* description of non-Kafka data from the server (stream/foreign.c) */
-    uint32_t foreign_frame;                     /* last frame with non-Kafka data, or 0 */
     struct kafka_layout last_fit;               /* layout that last fit an unmatched response; first pass only */
     wmem_map_t *assumptions;                    /* cache for unmatched responses (inference.h), or NULL */
     struct kafka_connection_sessions *sessions; /* fetch and share sessions, or NULL */
