@@ -26,7 +26,7 @@ struct kafka_findings {
     struct kafka_lru *inferred; /* topic and client ID (NULL for any) → the topic ID that it used */
     struct kafka_examined examined;
     unsigned requested;  /* bit set of the checks that a request has concerned */
-    unsigned answered;   /* likewise for matched responses */
+    unsigned answered;   /* bit set of the checks that a matched response has concerned */
     bool has_unmatched;  /* a response had no request */
     uint64_t truncated;  /* messages */
     uint64_t uncompared; /* redacted records that a detector had to skip */

@@ -188,6 +188,7 @@ void kafka_connection_complete_request(struct kafka_connection *connection, stru
     exchange->request_frame = now->frame;
     exchange->request_time = now->time;
     if (connection->sending != NULL && connection->sending->exchange == exchange) {
+        connection->sending->is_whole = connection->sending->at.frame == now->frame;
         connection->sending = NULL;
     }
     if (kafka_read_request_header(&reader, &header) != KAFKA_OK) {
@@ -212,7 +213,8 @@ void kafka_connection_begin_sending(struct kafka_connection *connection, struct 
     const struct kafka_request_start start = {connection,
                                               exchange,
                                               {exchange->request_frame, exchange->request_time},
-                                              connection->tcp->client->segment_end + missing};
+                                              connection->tcp->client->segment_end + missing,
+                                              false};
 
     connection->sending = wmem_memdup(connection->scope, &start, sizeof start);
 }

@@ -120,7 +120,8 @@ struct kafka_request_start {
     const struct kafka_connection *connection;
     struct kafka_exchange *exchange;
     struct kafka_frame_time at;
-    int64_t end; /* offset in the client's TCP stream after the request; under TLS, it is slightly too low */
+    int64_t end;   /* offset in the client's TCP stream after the request; approximate under TLS */
+    bool is_whole; /* later TLS records in the same segment completed it */
 };
 
 struct kafka_authentications;
@@ -159,7 +160,7 @@ struct kafka_connection {
     struct kafka_identity *identity;               /* list of identities, newest first, or NULL */
     wmem_map_t *groups;                            /* group ID → struct kafka_classic_protocol, or NULL */
     struct kafka_direction directions[2];          /* [0] to the client, [1] to the broker */
-    struct kafka_chain chains[2];                  /* likewise */
+    struct kafka_chain chains[2];                  /* indexed like `directions` */
     /* PDUs in frame order. Blocks avoid both per-PDU overhead and copying on growth. */
     struct kafka_pdu *pdus[KAFKA_PDU_BLOCKS];
     uint32_t pdu_count;
@@ -167,7 +168,7 @@ struct kafka_connection {
     struct kafka_in_flight in_flight;
     const struct kafka_exchange *last_request;   /* NULL before the first */
     const struct kafka_exchange *last_acks_zero; /* latest Produce request with acks=0, or NULL */
-    const struct kafka_request_start *sending;   /* the latest request that spans segments, until it is reassembled */
+    struct kafka_request_start *sending;         /* the latest request that spans segments, until it is reassembled */
     uint32_t request_count;                      /* number of requests that expect a response */
     uint32_t last_answered;                      /* number of the last answered request; brokers respond in order */
     const struct kafka_pdu *latest_response;     /* the response to the latest request that has one, or NULL */

@@ -243,7 +243,9 @@ static void count_kafka(const struct counter *counter, const struct kafka_tcp *t
     bool is_partly_decrypted = false;
 
     for (const struct kafka_tcp_flow *flow = tcp->flows; flow < tcp->flows + 2; flow++) {
-        add(counter, flow->was_cut ? KAFKA_OMITTED_CUT : KAFKA_OMITTED_TRUNCATED, flow->truncated_packets);
+        add(counter, flow->is_truncated_upstream ? KAFKA_OMITTED_TRUNCATED_UPSTREAM : KAFKA_OMITTED_TRUNCATED,
+            flow->truncated_packets);
+        add(counter, KAFKA_OMITTED_LOST, flow->copied_end > flow->sent.end + 1);
         if (flow->last.frame == 0) {
             /* The first few packets of a capture may acknowledge data that preceded it. */
             add(counter, KAFKA_OMITTED_ONE_WAY,

@@ -21,8 +21,8 @@ enum kafka_omitted_kind {
     KAFKA_OMITTED_UNIDENTIFIED, /* responses whose request is missing and whose API could not be inferred */
     KAFKA_OMITTED_UNCHECKED,    /* read without a TCP flow, so the omissions around them cannot be counted */
     /* Packets. */
-    KAFKA_OMITTED_TRUNCATED, /* by the snapshot length */
-    KAFKA_OMITTED_CUT,       /* truncated before they were captured */
+    KAFKA_OMITTED_TRUNCATED,          /* by the snapshot length */
+    KAFKA_OMITTED_TRUNCATED_UPSTREAM, /* truncated before they were captured */
     /* Bytes. */
     KAFKA_OMITTED_STALLED, /* held back behind a gap by out-of-order reassembly */
     KAFKA_OMITTED_SKIPPED, /* captured, but not recognized as messages */

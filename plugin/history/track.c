@@ -572,7 +572,7 @@ const struct kafka_request_start *kafka_find_request_start(const struct kafka_hi
                                         : NULL;
 
     /* The frame number of a packet that a read filter dropped is reused. */
-    return start != NULL && nstime_cmp(&start->at.time, &packet->time) == 0 ? start : NULL;
+    return start != NULL && !start->is_whole && nstime_cmp(&start->at.time, &packet->time) == 0 ? start : NULL;
 }
 
 void kafka_track_segment(const struct kafka_history *history, const struct kafka_tcp_flow *flow,

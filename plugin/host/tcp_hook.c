@@ -47,7 +47,7 @@ struct kafka_endpoint kafka_endpoint_of(const address *addr, uint32_t port)
 }
 
 /* Parses the header (RFC 9293, section 3.1). Returns NULL if it is truncated or invalid. */
-static struct kafka_tcp_flow *track_segment(tvbuff_t *tvb, const packet_info *pinfo, bool was_cut)
+static struct kafka_tcp_flow *track_segment(tvbuff_t *tvb, const packet_info *pinfo, bool is_truncated_upstream)
 {
     uint32_t captured = tvb_captured_length(tvb);
     uint32_t length = tvb_reported_length(tvb);
@@ -78,7 +78,7 @@ static struct kafka_tcp_flow *track_segment(tvbuff_t *tvb, const packet_info *pi
         kafka_coverage_end_overlap(open_history->coverage, open_history->tcp, kafka_overlap_frames());
     }
     struct kafka_tcp_flow *flow = kafka_tcp_track(open_history->tcp, &segment);
-    flow->was_cut |= was_cut;
+    flow->is_truncated_upstream |= is_truncated_upstream;
     kafka_copies_track(flow, &segment);
     kafka_tls_track(flow, &segment);
     if (flow->tcp->connection != NULL) {

@@ -84,7 +84,7 @@ struct kafka_tcp_flow {
     uint64_t zero_window_total;                /* finished zero-window periods, in nanoseconds */
     uint32_t syn_count; /* with retransmissions, but without copies that another interface captured */
     uint32_t truncated_packets;
-    bool was_cut; /* they were truncated before they were captured */
+    bool is_truncated_upstream; /* a packet was truncated before it was captured */
     struct kafka_tcp_burst burst;
     struct kafka_tls_flow tls;
     struct kafka_tcp_waits waits;
@@ -94,6 +94,7 @@ struct kafka_tcp_flow {
     /* Address translation (copies.h). */
     struct kafka_tcp_flow *original; /* NULL unless this is a copy; read it with kafka_tcp_original() */
     int64_t counted_end;             /* earlier messages were read from a copy before that was recognized */
+    int64_t copied_end;              /* of a client: the highest offset that a copy has reached */
     uint32_t sightings;
 
     struct kafka_frame_time progress;  /* since when the first unacknowledged byte has been outstanding */

@@ -115,6 +115,42 @@ static void make_copy(struct kafka_tcp_flow *client, struct kafka_tcp_flow *orig
     *(copy->next != NULL ? &copy->next->previous : &copy->all->newest) = copy->previous;
 }
 
+/*
+ * Makes a copy the original, after it has seen the client's data first. The leg that seemed to be the client's may
+ * carry only responses, as on a bridge that translates addresses.
+ */
+static void promote(struct kafka_tcp_flow *client, struct kafka_tcp_flow *original)
+{
+    struct kafka_tcp *tcp = client->tcp;
+
+    for (struct kafka_tcp_flow *flow = tcp->flows; flow < tcp->flows + 2; flow++) {
+        flow->original = NULL;
+        flow->source = wmem_map_lookup(tcp->all->sources, &flow->sender);
+    }
+    tcp->previous = original->tcp;
+    tcp->next = original->tcp->next;
+    *(tcp->next != NULL ? &tcp->next->previous : &tcp->all->newest) = tcp;
+    original->tcp->next = tcp;
+    tcp->is_client_side = true;
+    make_copy(original, client);
+}
+
+static void track_copy(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
+{
+    struct kafka_tcp_flow *original = kafka_tcp_original(flow);
+
+    if (segment->length == 0 || !original->has_origin || !is_client(original, flow)) {
+        return;
+    }
+    int64_t start = kafka_tcp_offset(original, segment->sequence);
+    if (start >= original->sent.end && !original->tcp->is_client_side) {
+        promote(flow, original);
+        return;
+    }
+    original->tcp->is_client_side = true;
+    original->copied_end = MAX(original->copied_end, start + segment->length);
+}
+
 /* The leg nearest to the client is the first to see the client's segments, and the last to see the server's. */
 static void link_legs(struct kafka_tcp_flow *first, struct kafka_tcp_flow *second)
 {
@@ -127,7 +163,7 @@ static void link_legs(struct kafka_tcp_flow *first, struct kafka_tcp_flow *secon
         return;
     }
     one->tcp->is_client_side |= is_from_client;
-    if (one->tcp->is_client_side) {
+    if (one->tcp->is_client_side || (one->last.frame != 0 && other->last.frame == 0)) {
         make_copy(other, one);
     } else {
         make_copy(one, other);
@@ -144,6 +180,9 @@ void kafka_copies_track(struct kafka_tcp_flow *flow, const struct kafka_tcp_segm
     bool is_early = flow->sightings < MAX_SIGHTINGS || (segment->flags & KAFKA_TCP_SYN) != 0;
     struct sighting *earlier = is_usable ? wmem_map_lookup(all->sightings, &now.numbers) : NULL;
 
+    if (flow->original != NULL && (segment->flags & KAFKA_TCP_RST) == 0) {
+        track_copy(flow, segment);
+    }
     if (!is_usable || (earlier == NULL && !is_early)) {
         return;
     }

@@ -44,7 +44,7 @@ static const struct wording {
                                  .form = EXACT},
     [KAFKA_OMITTED_TRUNCATED] = {"packet", "truncated by the snapshot length; capture again with tcpdump -s 0",
                                  .form = EXACT},
-    [KAFKA_OMITTED_CUT] =
+    [KAFKA_OMITTED_TRUNCATED_UPSTREAM] =
         {"packet", "truncated before the capture; if a traffic mirror did this, raise its MTU or capture on the host",
          .form = EXACT},
     [KAFKA_OMITTED_STALLED] = {"byte",
@@ -165,7 +165,7 @@ static char *describe_relay(const struct kafka_relay *relay)
                         "FILE -w NEW -Y '!(%s)'",
                         source,
                         relay->shares_endpoints
-                            ? "sll.hatype == 772"
+                            ? "sll.hatype == 772 || frame.interface_name == \"lo\""
                             : wmem_strdup_printf(scope, "%s == %s && %s in {%s} && tcp.port in {%s}", field, source,
                                                  field, wmem_strbuf_get_str(addresses), wmem_strbuf_get_str(ports)));
     wmem_destroy_allocator(scope);

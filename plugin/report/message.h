@@ -35,7 +35,7 @@ struct kafka_tapped {
     struct kafka_chunk_problems problems;            /* of the chunk */
     wmem_array_t *sets;                              /* the chunk as a struct kafka_record_set; use kafka_scan_sets() */
     const struct kafka_tls_failure *tls_failure;     /* if not NULL, only pinfo and an empty pdu are set too */
-    const struct kafka_request_start *request_start; /* likewise */
+    const struct kafka_request_start *request_start; /* if not NULL, only pinfo and an empty pdu are set too */
     /* Set by kafka_tap_message(). */
     uint64_t packet;    /* identifies the packet; unlike frame numbers, it does not restart with tshark -M */
     bool is_later_pass; /* pinfo->fd->visited is always set by the time taps run */
@@ -66,7 +66,7 @@ void kafka_tap_warn_about_aborts(struct kafka_warnings *warnings);
 /* Queues a failed TLS handshake, so that the tables receive it in frame order and subject to their filters. */
 void kafka_tap_tls_failure(packet_info *pinfo, const struct kafka_tls_failure *failure);
 
-/* Likewise queues the first segment of a request, which may never be completed. */
+/* Queues the first segment of a request, which may never be completed. */
 void kafka_tap_request_start(packet_info *pinfo, const struct kafka_request_start *start);
 
 /* Gets the API and version of a request or response, including an assumed one. Returns false if they are unknown. */

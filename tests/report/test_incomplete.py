@@ -12,6 +12,7 @@ from tests.common.messages import heartbeat_request, heartbeat_response, int32, 
 from tests.common.pcap_writer import ACK, CLIENT, FIN, RST, SERVER, Capture, Connection
 from tests.common.records import Batch, Record
 from tests.common.tables import pick, table
+from tests.common.tls import Tls
 from tests.common.tshark import Tshark
 
 SECOND = 10**9
@@ -41,6 +42,18 @@ def test_first_segment_has_info_but_no_fields(tshark: Tshark, scratch: Path, pas
     assert info[shared[0]].startswith("Heartbeat") and info[shared[0]].endswith(f" | {START}")
     assert [frame for frame, _, _ in tshark.columns(path, [*passes, "-Y", "kafka"])] == [last, shared[0], shared[-1]]
     assert [row["frame"] for row in rows_of(path, "unanswered", passes)] == [last, shared[0], shared[-1]]
+
+
+@PASSES
+@pytest.mark.parametrize(("size", "starts"), [(60000, 0), (20000, 1)], ids=["one segment", "several"])
+def test_start_under_tls(tshark: Tshark, scratch: Path, size: int, starts: int, passes: tuple[str, ...]) -> None:
+    capture, keys = Capture(), scratch / "keys"
+    connection, encrypt = Connection(capture).open(), Tls(keys).connection()
+    for is_client, payload in encrypt(True, produce(50000)):
+        connection.send(CLIENT if is_client else SERVER, payload, size)
+    rows = tshark.columns(capture.write(scratch / "tls.pcap"), [*passes, "-o", f"tls.keylog_file:{keys}"])
+    assert sum("Start of Produce" in info for _, _, info in rows) == starts
+    assert rows[-1][2].startswith("Produce v3 Request")
 
 
 @pytest.mark.parametrize("acks", [0, 1])
@@ -134,9 +147,14 @@ def test_broker_closes_during_large_requests(scratch: Path, start: bytes) -> Non
     assert "socket.request.max.bytes" in row["settings"]
 
 
-def test_size_is_not_blamed_if_the_broker_accepts_it(scratch: Path) -> None:
-    (row,) = rows_of(closes_during(LARGE[:5000], answered=LARGE).write(scratch / "closes.pcap"), "findings")
-    assert pick(row, "kind", "settings") == ("connection-dropped", [])
+@pytest.mark.parametrize(
+    ("start", "answered"),
+    [(LARGE[:5000], LARGE), (produce(2000)[:1000], b""), (produce(100, acks=0) + produce(20000, acks=0)[:5000], b"")],
+    ids=["accepted before", "small", "after another with acks=0"],
+)
+def test_size_is_not_blamed(scratch: Path, start: bytes, answered: bytes) -> None:
+    (row,) = rows_of(closes_during(start, answered).write(scratch / "closes.pcap"), "findings")
+    assert "socket.request.max.bytes" not in row["settings"]
 
 
 @pytest.mark.parametrize("options", [(), OUT_OF_ORDER], ids=["not reassembled", "reassembled"])

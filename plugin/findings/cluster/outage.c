@@ -327,7 +327,7 @@ static void for_each_outage(const void *state, struct kafka_finding_report *repo
         }
     }
     for (const struct outage *each = NULL; (each = kafka_lru_next(scan.outages, each)) != NULL;) {
-        /* A filter or an MTU says nothing about the broker. The detectors in network/ report them. */
+        /* The detectors in network/ report a filter or an MTU. Neither shows whether the broker is running. */
         if ((each->attempts >= MIN_ATTEMPTS || each->stuck > 0) &&
             (each->icmp == NULL || each->icmp->kind == KAFKA_ICMP_UNREACHABLE) &&
             kafka_evidence_duration(&each->evidence) >= KAFKA_MIN_SILENCE) {

@@ -202,7 +202,7 @@ static void report_total(struct kafka_finding_report *report, const struct route
     finding->count = count_attempts(run);
     finding->is_likely = diagnosis != BLOCKED && diagnosis != FILTERED;
     if (diagnosis == FILTERED) {
-        kafka_finding_append(report, finding, "check the firewall rules");
+        kafka_finding_append(report, finding, "check firewall rules, or the endpoints of a Kubernetes service");
         finding->settings = NULL;
     } else if (diagnosis == BLOCKED) {
         append_block(report, finding, total);

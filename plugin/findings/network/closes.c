@@ -26,9 +26,6 @@
 /* A client repeats ApiVersions if the broker rejects its version. */
 #define MAX_FIRST_REQUEST 3
 
-/* The sizes of shorter requests are not tracked. */
-#define MIN_TRACKED_SIZE 4096
-
 #define MAX_API_KEYS 128
 
 /* What the responses of a listener show. */
@@ -117,7 +114,7 @@ static void on_message(void *state, const struct kafka_decoded *message)
 {
     bool is_early = message->exchange->number <= MAX_FIRST_REQUEST;
 
-    if (message->info.is_request || (!is_early && message->exchange->request_size < MIN_TRACKED_SIZE)) {
+    if (message->info.is_request || (!is_early && message->exchange->request_size < KAFKA_MIN_SIZE_LIMIT)) {
         return;
     }
     struct listener *listener =

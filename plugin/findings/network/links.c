@@ -95,9 +95,16 @@ const struct kafka_exchange *kafka_link_large_request(const struct kafka_link *l
 {
     const struct kafka_exchange *last = link->connection != NULL ? link->connection->last_request : NULL;
 
-    return last != NULL &&
-                   ((last->expects_response && last->response_frame == 0 && last->request_size >= MIN_LARGE_REQUEST) ||
-                    kafka_unfinished_request(link->connection) != NULL)
+    if (last == NULL || last->response_frame != 0) {
+        return NULL;
+    }
+    bool is_unfinished = kafka_unfinished_request(link->connection) != NULL;
+    if (last->request_size >= MIN_LARGE_REQUEST) {
+        return is_unfinished || last->expects_response ? last : NULL;
+    }
+    /* With acks=0, the close may be about an earlier request. */
+    return is_unfinished && last->request_size >= KAFKA_MIN_SIZE_LIMIT &&
+                   (last->expects_response || last->is_first_of_version)
                ? last
                : NULL;
 }

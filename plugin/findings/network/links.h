@@ -6,6 +6,9 @@
 #include "findings/detector.h"
 #include "history/close.h"
 
+/* A request below this many bytes is not suspected of exceeding a limit. */
+#define KAFKA_MIN_SIZE_LIMIT 4096
+
 struct kafka_link {
     const struct kafka_tcp *tcp;
     const struct kafka_tcp_flow *client;

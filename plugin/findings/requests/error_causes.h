@@ -17,7 +17,7 @@ enum kafka_explanation_kind {
     KAFKA_EXPLAINED_DUPLICATE_PRODUCER,
     KAFKA_EXPLAINED_FENCED,          /* either of the previous two */
     KAFKA_EXPLAINED_CORRUPT_RECORDS, /* the request's records have `defect` */
-    KAFKA_EXPLAINED_INVALID_RECORDS, /* likewise */
+    KAFKA_EXPLAINED_INVALID_RECORDS, /* the request's records break the rule in `defect` */
 };
 
 struct kafka_explanation {

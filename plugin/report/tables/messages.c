@@ -108,7 +108,7 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
 
 struct messages {
     GHashTable *pending; /* struct kafka_exchange that awaits its response → its struct kafka_connection */
-    GHashTable *started; /* likewise for the requests that have not been reassembled */
+    GHashTable *started; /* exchange → connection, for requests that have not been reassembled */
 };
 
 static void set_request(struct kafka_cell *row, wmem_allocator_t *scope, const struct kafka_exchange *exchange)

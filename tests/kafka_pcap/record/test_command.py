@@ -554,7 +554,7 @@ def test_sudo_rejects_a_dumpcap_that_the_user_can_replace(scratch, monkeypatch) 
     program = script_at(scratch / "dumpcap", "#!/bin/sh\necho started >&2")
     for path in program, scratch:
         os.chown(path, NOBODY_UID, -1)
-        with pytest.raises(Error, match="root must own it"):
+        with pytest.raises(Error, match="only root may modify it"):
             Dumpcap(["lo"], [range(9, 10)])
         os.chown(path, 0, -1)
 

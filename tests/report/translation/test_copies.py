@@ -114,6 +114,30 @@ def test_copies_of_recorded_incident(scratch: Path, name: str) -> None:
     assert both.warnings == original.warnings | {NOTE}
 
 
+@PASSES
+@pytest.mark.parametrize("start", [0, 8], ids=["from the SYN", "from a response"])
+def test_leg_with_only_responses_is_the_copy(scratch: Path, start: int, passes: tuple[str, ...]) -> None:
+    """A bridge that translates addresses shows the responses to a process on its host once more."""
+    both = read_packets(case("setups/both-sides-of-nat"))[start:]
+    packets = [(time, data) for time, data in both if data[26:30] != bytes([10, 0, 0, 1])]
+    found = results(Capture(frames=packets).write(scratch / "bridge.pcap"), passes)
+    assert record_counts(found) == {("Produce", 0, "192.168.0.9"): 20}
+
+
+@PASSES
+def test_capture_that_starts_between_the_legs(scratch: Path, passes: tuple[str, ...]) -> None:
+    packets = read_packets(case("setups/both-sides-of-nat"))[7:]
+    found = results(Capture(frames=packets).write(scratch / "between.pcap"), passes)
+    assert record_counts(found) == {("Produce", 0, "10.0.0.1"): 20}
+
+
+def test_clients_leg_that_ends_early_is_a_gap(scratch: Path) -> None:
+    both = read_packets(case("setups/both-sides-of-nat"))
+    packets = both[:26] + [(time, data) for time, data in both[26:] if bytes([192, 168, 0, 9]) in data[26:34]]
+    _, (warning,) = table_with_warnings(Capture(frames=packets).write(scratch / "short.pcap"), "topics")
+    assert "TCP segments are missing from the capture" in warning
+
+
 def test_both_copies_are_decoded_and_linked(tshark: Tshark) -> None:
     fields = ["frame.number", "ip.addr", "kafka.copy", "kafka.copy_of", "kafka.correlation_id", "kafka.topic_name"]
     rows = tshark.fields(CAPTURES / "dnat-masquerade.any.pcap.gz", [*fields, "_ws.col.Info"], ["-2", "-Y", "kafka"])

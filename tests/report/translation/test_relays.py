@@ -109,3 +109,15 @@ def test_prompt_retries_at_new_leaders_are_not_a_relay(tshark: Tshark, scratch: 
     path = traffic.write(scratch / "retries.pcap")
     assert table_with_warnings(path, "topics")[1] == []
     assert len(tshark.fields(path, ["frame.number"], ["-Y", "kafka.producer.duplicate"])) == 5
+
+
+def test_writing_to_two_clusters_is_not_a_relay(scratch: Path) -> None:
+    traffic = Traffic()
+    clusters = [connect(traffic, "10.0.0.1", f"10.0.{number}.1") for number in (1, 2)]
+    for number in range(5):
+        batch = bytes(traffic.batch())
+        for index, cluster in enumerate(clusters):
+            cluster.request(produce_request(2 * number + index, batch))
+        for index, cluster in enumerate(clusters):
+            cluster.response(produce_response(2 * number + index))
+    assert table_with_warnings(traffic.write(scratch / "two.pcap"), "topics")[1] == []

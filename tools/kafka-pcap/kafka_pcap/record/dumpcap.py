@@ -43,13 +43,19 @@ def default_interfaces() -> list[str]:
     ]
 
 
+def _only_root_writes(path: Path) -> bool:
+    status = path.stat()
+    return status.st_uid == 0 and not status.st_mode & 0o022
+
+
 def _find_dumpcap() -> str:
     """Raises Error if there is none. Under sudo, the invoking user must not choose the program that runs as root."""
     if os.geteuid() != os.getuid():
-        for path in (Path(os.path.realpath(Path(folder, "dumpcap"))) for folder in SYSTEM_FOLDERS):
-            if path.is_file() and all(part.stat().st_uid == 0 for part in (path, *path.parents)):
+        for folder in map(Path, SYSTEM_FOLDERS):
+            path = Path(os.path.realpath(folder / "dumpcap"))
+            if path.is_file() and all(map(_only_root_writes, (folder, path, *path.parents))):
                 return str(path)
-        raise Error(f"under sudo, dumpcap must be in {' or '.join(SYSTEM_FOLDERS)}, and root must own it")
+        raise Error(f"under sudo, dumpcap must be in {' or '.join(SYSTEM_FOLDERS)}, and only root may modify it")
     if path := shutil.which("dumpcap") or shutil.which("dumpcap", path=INSTALL_FOLDER):
         return path
     # Debian's can be run only by the group wireshark.
