@@ -155,6 +155,19 @@ def test_tls_1_2_ciphers(cipher: str) -> None:
     assert table(path, "records", ["-o", f"tls.keylog_file:{new_keys}"], check_stderr=False) == []
 
 
+def test_a_capture_that_starts_within_a_tls_handshake_stays_readable(tshark: Tshark) -> None:
+    """Each starts with a message that is too short to be encrypted: ServerHelloDone, or an empty Certificate."""
+    traffic, key_exchange = Capture(), b"\x10\0\0\x21\x20" + bytes(range(32))
+    for port, short in enumerate((b"\x0e\0\0\0", b"\x0b\0\0\3\0\0\0"), 50000):
+        connection = Connection(traffic, port)
+        for send, message in (connection.response, short), (connection.request, key_exchange):
+            send(b"\x16\3\3" + len(message).to_bytes(2) + message)
+    path = traffic.write(scratch_dir() / "handshake.pcap")
+    for each in path, redact(path)[0]:
+        columns = tshark.columns(each)  # This fails if tshark reports a dissector bug.
+        assert [(protocol[:3], "Fragment" in info) for _, protocol, info in columns] == [("TLS", False)] * 4
+
+
 def test_a_file_that_is_truncated_is_redacted_with_a_warning() -> None:
     path = scratch_dir() / "short.pcapng"
     path.write_bytes(SAMPLE.read_bytes()[:10000])

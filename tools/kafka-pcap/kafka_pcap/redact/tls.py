@@ -29,6 +29,7 @@ CLIENT_HELLO, SERVER_HELLO, NEW_TICKET = 1, 2, 4  # Handshake types.
 PUBLIC_MESSAGES = {5, 8, 11, 13, 15, 24, 25}
 HEADER_SIZE = 5
 MAX_RECORD = (1 << 14) + 2048
+MIN_ENCRYPTED = 16  # Wireshark parses a shorter handshake record as plaintext.
 MAX_SKIPPED = 16  # Records before the first one that can be decrypted, such as early data.
 RECENT_SESSIONS = 32  # For each pair of hosts.
 
@@ -98,6 +99,10 @@ def keep_framing(stream: Stream, session: "Session | None") -> bool:
         is_public = record.is_clear and (is_confirmed or record.header[0] != HANDSHAKE)
         kept = record.header + record.body if is_public else record.header
         stream.write(record.offset, kept, len(kept))
+        size = int.from_bytes(record.header[3:])
+        if record.header[0] == HANDSHAKE and kept == record.header and 4 <= size < MIN_ENCRYPTED:
+            # With filler as the message's length, Wireshark would expect more of it and could fail an assertion.
+            stream.write(record.offset + HEADER_SIZE, FILLER + (size - 4).to_bytes(3), 0)
     return stream.kept > before
 
 
