@@ -2,6 +2,7 @@
 """Fixtures shared by all tests."""
 
 import gc
+import random
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -11,6 +12,11 @@ from tests.common.tshark import Tshark, plugin_dir, scratch_dir
 
 # Show the compared values when an assertion in these modules fails.
 pytest.register_assert_rewrite("tests.common.dump_checks", "tests.report.findings.sides")
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    random.seed(item.nodeid)
 
 
 @pytest.fixture(scope="session")

@@ -1,16 +1,41 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Encrypts conversations with TLS and writes a key log. tls.pem contains a test-only key."""
+"""
+Encrypts conversations with TLS and writes a key log. tls.pem contains a test-only key.
+
+OpenSSL gets its random bytes from the module `random`, which conftest.py seeds for each test. So keys, nonces and the
+lengths of signatures are the same in every run. Session tickets contain the time, so their bytes and those
+of resumed sessions vary, but not their lengths.
+"""
 
 import contextlib
 import ctypes
+import random
 import ssl
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 # (sent by the client, data) pairs in chronological order.
 Conversation = list[tuple[bool, bytes]]
 
 CERTIFICATE = Path(__file__).with_suffix(".pem")
+_libssl = ctypes.CDLL("libssl.so.3")
+
+
+@ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p, ctypes.c_int)
+def _random_bytes(buffer: int, size: int) -> int:
+    ctypes.memmove(buffer, random.randbytes(size), size)
+    return 1
+
+
+@contextlib.contextmanager
+def _seeded() -> Iterator[None]:
+    """Replaces OpenSSL's generator. The second member of RAND_METHOD provides the bytes."""
+    method = (ctypes.c_void_p * 6)(None, ctypes.cast(_random_bytes, ctypes.c_void_p))
+    _libssl.RAND_set_rand_method(method)
+    try:
+        yield
+    finally:
+        _libssl.RAND_set_rand_method(None)
 
 
 class Tls:
@@ -23,6 +48,7 @@ class Tls:
     update: number of records between key updates, or 0 for none (TLS 1.3 only).
     """
 
+    @_seeded()
     def __init__(
         self,
         key_log: Path,
@@ -79,6 +105,7 @@ class Tls:
             receive(client)  # consume the TLS 1.3 session tickets
             return payloads
 
+        @_seeded()
         def send(is_client: bool, payload: bytes) -> Conversation:
             nonlocal records
             payloads = [] if records else handshake()
@@ -103,9 +130,7 @@ class Tls:
 def _update_keys(endpoint: ssl.SSLObject) -> None:
     """Calls SSL_key_update(), which Python does not expose. The SSL pointer follows the object header and socket."""
     pointer = ctypes.c_void_p.from_address(id(endpoint._sslobj) + 3 * ctypes.sizeof(ctypes.c_void_p))
-    library = ctypes.CDLL("libssl.so.3")
-    library.SSL_key_update.argtypes = [ctypes.c_void_p, ctypes.c_int]
-    if library.SSL_key_update(pointer, 0) != 1:
+    if _libssl.SSL_key_update(pointer, 0) != 1:
         raise RuntimeError("SSL_key_update failed")
 
 
