@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Installs the test dependencies, builds the plugin and runs all tests.
+# Installs the test dependencies, builds the plugin and runs the tests.
 set -euo pipefail
 
 cd "$(dirname "$0")"
@@ -10,8 +10,9 @@ usage() {
     cat <<'END'
 Usage: ./test.sh [--quick | --sanitize] [CTEST_OPTION]...
 
-Builds into build/ and runs every test there. Missing packages are installed with apt-get, and the dependencies of
-kafka-pcap with pip, in build/venv/. KAFKA_SKIP_PCAP=1 skips kafka-pcap, as do these two options:
+Builds into build/ and runs the tests there. KAFKA_SWEEPS=1 adds the slow, exhaustive ones. Missing packages are
+installed with apt-get, and the dependencies of kafka-pcap with pip, in build/venv/. KAFKA_SKIP_PCAP=1 skips
+kafka-pcap, as do these two options:
 
   --quick      lint the changed files, and run the unit tests and a smoke suite without LTO, in build-quick/
   --sanitize   build with AddressSanitizer and UndefinedBehaviorSanitizer, in build-asan/
@@ -61,4 +62,5 @@ if [ $dir = build-quick ]; then
 fi
 
 step "Testing"
+[ "${KAFKA_SWEEPS:-}" = 1 ] || export PYTEST_ADDOPTS="-m 'not sweep' ${PYTEST_ADDOPTS:-}"
 ctest --test-dir $dir --output-on-failure --no-tests=error -j "$(nproc)" "${selection[@]}" "$@"

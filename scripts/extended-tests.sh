@@ -6,6 +6,8 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/system.sh
 
+export KAFKA_SWEEPS=1
+
 CHECKS=(sweeps windows schema conformance avro protobuf transport rejections record redact sanitizers fuzz bookworm trixie forky)
 
 usage() {
@@ -14,7 +16,7 @@ Usage: scripts/extended-tests.sh [CHECK]...
 
 Runs the given checks (default: all) and stops at the first failure. Missing packages are installed with apt-get.
 
-  sweeps        all tests, including those marked "sweep"
+  sweeps        all tests, including those marked "sweep", which ./test.sh skips
   windows       cross-compile for Windows and Wireshark 4.4
   schema        regenerate the schema from Kafka's released jars and compare it with schema/
   conformance   the conformance suite on a new corpus (KAFKA_CONFORMANCE_SEED, default random)
@@ -112,7 +114,7 @@ run_check() {
             ;;
         trixie | forky)
             install_packages "${BOOTSTRAP_PACKAGES[@]}"
-            scripts/run-in-chroot.sh "$1" ./install.sh "KAFKA_SKIP_PCAP=0 ./test.sh"
+            scripts/run-in-chroot.sh "$1" ./install.sh "KAFKA_SKIP_PCAP=0 KAFKA_SWEEPS=1 ./test.sh"
             ;;
     esac
 }
