@@ -4,16 +4,16 @@
  *
  * A short tshark run spends most of its time registering thousands of dissectors. This library suspends tshark after
  * registration and forks once per requested run. The child re-enters main() with the arguments for that run, and its
- * calls to wtap_init() and epan_init() become no-ops.
+ * calls to wtap_init() and epan_init() become no-ops. GLib's random numbers are the same in every run.
  */
 #define _GNU_SOURCE /* RTLD_NEXT */
 #include <dlfcn.h>
-#include <fcntl.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -22,12 +22,16 @@ typedef int any_function(void *, void *, void *, void *, void *, void *);
 typedef int main_function(int, char **, char **);
 typedef int start_function(main_function *, int, char **, void (*)(void), void (*)(void), void (*)(void), void *);
 
-any_function wtap_init, epan_init;
+any_function wtap_init, epan_init, epan_cleanup;
 start_function __libc_start_main;
 
 /* Weak symbols: NULL unless LeakSanitizer is loaded. */
 void __lsan_disable(void) __attribute__((weak));
 void __lsan_enable(void) __attribute__((weak));
+/* Weak, so that this library can be built without GLib. */
+void g_random_set_seed(unsigned seed) __attribute__((weak));
+
+enum { DESCRIPTORS = 4 };
 
 static main_function *tshark_main;
 /* The original argv array. Children overwrite it, because the plugin reads the command line from there. */
@@ -35,25 +39,18 @@ static char **arguments;
 static int max_arguments;
 static bool registered;
 
-static void open_as(int descriptor, const char *path, int flags)
+/* Runs tshark in the child with the descriptors and arguments from a request. Does not return. */
+static void run(const int *descriptors, char *first, const char *end)
 {
-    int file = open(path, flags);
-
-    if (file < 0 || dup2(file, descriptor) < 0)
-        _exit(127);
-    close(file);
-}
-
-/* Runs tshark in the child with the output files and arguments from a request. Does not return. */
-static void run(char *request, const char *end)
-{
-    char *stderr_path = request + strlen(request) + 1;
-    char *first = stderr_path + strlen(stderr_path) + 1;
     int count = 0;
 
-    open_as(STDIN_FILENO, "/dev/null", O_RDONLY);
-    open_as(STDOUT_FILENO, request, O_WRONLY | O_TRUNC);
-    open_as(STDERR_FILENO, stderr_path, O_WRONLY | O_TRUNC);
+    for (int i = 0; i < DESCRIPTORS; i++) {
+        if ((i <= STDERR_FILENO ? dup2(descriptors[i], i) : fchdir(descriptors[i])) < 0)
+            _exit(127);
+        close(descriptors[i]);
+    }
+    if (g_random_set_seed != NULL)
+        g_random_set_seed(0);
     for (char *arg = first; arg < end; arg += strlen(arg) + 1) {
         if (count == max_arguments)
             _exit(127);
@@ -66,24 +63,35 @@ static void run(char *request, const char *end)
 /*
  * Serves requests on the socket passed as stdin, after sending 0 to signal readiness. Does not return.
  *
- * A request is a sequence of NUL-terminated strings: stdout path, stderr path, then argv. The reply is three separate
- * ints: the child's PID, its wait status and its CPU time in microseconds.
+ * A request is argv as NUL-terminated strings, with the descriptors of stdin, stdout, stderr and the working directory.
+ * The reply is three separate ints: the child's PID, its wait status and its CPU time in microseconds.
  */
 static void serve(void)
 {
     static char request[1 << 18];
+    int descriptors[DESCRIPTORS];
+    union {
+        struct cmsghdr header;
+        char space[CMSG_SPACE(sizeof descriptors)];
+    } control;
+    struct iovec buffer = {request, sizeof request};
+    struct msghdr message = {
+        .msg_iov = &buffer, .msg_iovlen = 1, .msg_control = &control, .msg_controllen = sizeof control};
     int ready = 0;
     ssize_t size;
 
     if (write(STDIN_FILENO, &ready, sizeof ready) < 0)
         _exit(1);
-    while ((size = read(STDIN_FILENO, request, sizeof request)) > 0) {
+    while ((size = recvmsg(STDIN_FILENO, &message, 0)) > 0) {
         int status = 0;
         struct rusage usage = {0};
         pid_t child = fork();
 
+        memcpy(descriptors, CMSG_DATA(&control.header), sizeof descriptors);
         if (child == 0)
-            run(request, request + size);
+            run(descriptors, request, request + size);
+        for (int i = 0; i < DESCRIPTORS; i++)
+            close(descriptors[i]);
         if (write(STDIN_FILENO, &child, sizeof child) < 0 || wait4(child, &status, 0, &usage) < 0 ||
             write(STDIN_FILENO, &status, sizeof status) < 0)
             break;
@@ -110,6 +118,12 @@ int epan_init(void *a, void *b, void *c, void *d, void *e, void *f)
             serve();
     }
     return registered;
+}
+
+/* Freeing the dissectors takes 40% of a short run, and only LeakSanitizer needs it. epan_free() closes the capture. */
+int epan_cleanup(void *a, void *b, void *c, void *d, void *e, void *f)
+{
+    return __lsan_enable == NULL ? 0 : ((any_function *)dlsym(RTLD_NEXT, "epan_cleanup"))(a, b, c, d, e, f);
 }
 
 /* Skips the OUI and enterprise number databases, which Wireshark 4.0 reloads for every capture. */

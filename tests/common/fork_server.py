@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Client for the tshark fork server (see fork_server.c)."""
 
+import contextlib
 import os
+import selectors
 import signal
 import socket
 import struct
@@ -40,28 +42,42 @@ class ForkServer:
 
     def run(self, args: Sequence[str], timeout: float) -> subprocess.CompletedProcess[bytes]:
         """Runs tshark like subprocess.run() with captured output. `timeout` is in seconds."""
-        words = [*map(str, self.outputs), "tshark", *args]
-        self.socket.send(b"".join(word.encode() + b"\0" for word in words))
+        descriptors = [
+            os.open(os.devnull, os.O_RDONLY),
+            *(os.open(path, os.O_WRONLY | os.O_TRUNC) for path in self.outputs),
+            os.open(self.outputs[0].parent, os.O_RDONLY),
+        ]
+        request = b"".join(word.encode() + b"\0" for word in ["tshark", *args])
+        status = self.execute(request, descriptors, timeout)
+        if status is None:
+            raise subprocess.TimeoutExpired(args, timeout)
+        stdout, stderr = (path.read_bytes() for path in self.outputs)
+        return subprocess.CompletedProcess(args, status, stdout, self.startup_stderr + stderr)
+
+    def execute(
+        self, request: bytes, descriptors: list[int], timeout: float | None = None, client: socket.socket | None = None
+    ) -> int | None:
+        """
+        Sends a request as fork_server.c defines it, and closes the descriptors.
+
+        Returns tshark's exit code, or None after killing it because the time ran out or `client` disconnected.
+        """
+        socket.send_fds(self.socket, [request], descriptors)
+        for descriptor in descriptors:
+            os.close(descriptor)
         pid = self._receive_int()
         assert pid is not None
-        self.socket.settimeout(timeout)
-        try:
-            status = self._receive_int()
-        except TimeoutError as error:
-            os.kill(pid, signal.SIGKILL)
-            self.socket.settimeout(None)
-            self._receive_int()
-            self._receive_int()
-            raise subprocess.TimeoutExpired(args, timeout) from error
-        finally:
-            self.socket.settimeout(None)
-        cpu_us = self._receive_int()
+        with selectors.DefaultSelector() as selector:
+            for source in filter(None, (self.socket, client)):
+                selector.register(source, selectors.EVENT_READ)
+            has_ended = any(key.fileobj is self.socket for key, _ in selector.select(timeout))
+        if not has_ended:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGKILL)
+        status, cpu_us = self._receive_int(), self._receive_int()
         assert status is not None and cpu_us is not None
         self.seconds = cpu_us / 1e6
-        stdout, stderr = (path.read_bytes() for path in self.outputs)
-        return subprocess.CompletedProcess(
-            args, os.waitstatus_to_exitcode(status), stdout, self.startup_stderr + stderr
-        )
+        return os.waitstatus_to_exitcode(status) if has_ended else None
 
     def _receive_int(self) -> int | None:
         reply = self.socket.recv(4)

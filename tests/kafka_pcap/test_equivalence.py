@@ -13,7 +13,7 @@ from tests.common.pcap_writer import CLIENT, SERVER, Capture, Connection
 from tests.common.records import sample_batch
 from tests.common.tshark import REPO, scratch_dir
 
-pytestmark = pytest.mark.usefixtures("installed")
+pytestmark = pytest.mark.usefixtures("installed", "worker_threads")
 
 # A chunk may lack the history for these columns.
 HISTORY = {"queued", "throttled", "waiting", "processing", "network", "transfer", "fetch_offset", "fetch_lag", "lag"}

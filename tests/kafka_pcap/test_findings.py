@@ -38,7 +38,7 @@ from tests.common.pcap_writer import Capture, Connection
 from tests.common.tables import run_table, table_with_warnings
 from tests.common.tshark import REPO, scratch_dir
 
-pytestmark = pytest.mark.usefixtures("installed")
+pytestmark = pytest.mark.usefixtures("installed", "worker_threads")
 
 LEAVE_GROUP = 13
 

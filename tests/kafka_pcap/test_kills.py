@@ -106,8 +106,8 @@ def started(command: list[str]) -> Iterator[subprocess.Popen]:
                 os.killpg(process.pid, signal.SIGKILL)
 
 
-def test_a_killed_run_resumes(installed, expected, scratch, capsys) -> None:
-    trap = Trap(installed)
+def test_a_killed_run_resumes(unforked, expected, scratch, capsys) -> None:
+    trap = Trap(unforked)
     command = arguments(scratch, trap.option, "--workers=1")
     for number, status in (signal.SIGKILL, -signal.SIGKILL), (signal.SIGINT, 130):
         with started(command) as process:
@@ -139,8 +139,8 @@ def test_a_killed_run_resumes(installed, expected, scratch, capsys) -> None:
     assert not (scratch / "scratch").exists()
 
 
-def test_a_killed_dask_worker_is_replaced(installed, expected, scratch) -> None:
-    trap = Trap(installed)
+def test_a_killed_dask_worker_is_replaced(unforked, expected, scratch) -> None:
+    trap = Trap(unforked)
     with (
         LocalCluster(n_workers=2, threads_per_worker=1, processes=True, dashboard_address="127.0.0.1:0") as cluster,
         started(arguments(scratch, trap.option, "--scheduler", cluster.scheduler_address)) as process,

@@ -19,6 +19,8 @@ from tests.common.records import Batch, sample_batch
 from tests.common.tshark import REPO, scratch_dir
 from tests.project.docs.example_capture import ORDERS, produce_request, produce_response
 
+pytestmark = pytest.mark.usefixtures("worker_threads")
+
 PAGE = (REPO / "docs" / "sql.md").read_text(encoding="utf-8")
 BATCH = bytes(Batch(ORDERS, producer_id=7, producer_epoch=0, base_sequence=0))
 

@@ -68,9 +68,9 @@ def test_the_built_in_dissector_reads_the_records() -> None:
     assert any(len(row["kafka.offset"]) > 3 for row in original)
 
 
-def test_equal_values_stay_equal_within_one_capture_only() -> None:
+def test_equal_values_stay_equal_within_one_capture_only(unforked: Path) -> None:
     path = produce(Batch(RECORDS), compressed_batch(RECORDS, GZIP, zlib.compress(encode_records(RECORDS), 0, 31)))
-    rows, again = (table(redact(path)[0], "records") for _ in range(2))
+    rows, again = (table(redact(path, "--tshark", unforked)[0], "records") for _ in range(2))
     keys, values = [to_hex(row, "key") for row in rows], [row["payload"] for row in rows]
     assert (keys[:4], values[:4]) == (keys[4:], values[4:])
     assert keys[0] == keys[2] != keys[1] and keys[3] is None
