@@ -2,40 +2,51 @@
 """Opens reports in headless Chromium."""
 
 import shutil
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from functools import cache
 from pathlib import Path
 
-from playwright.sync_api import Browser, sync_playwright
+from playwright.sync_api import Page, sync_playwright
 
 # Anything that a name could have turned into. The page's own links lead to its sections.
 INJECTED = "img, iframe, object, form, [onerror], [onload], a:not([href^='#']), svg a"
 
 
 @contextmanager
-def chromium() -> Iterator[Browser]:
+def chromium() -> Iterator[Callable[[bool], Page]]:
+    """Provides a function that returns a window of 1440×900 whose time zone is not UTC.
+
+    If its argument is false, the Content-Security-Policy is ignored, so that it cannot hide a failure to escape.
+    Windows are reused, because opening one takes seconds.
+    """
     program = shutil.which("chromium")
     assert program, "chromium is not on PATH; ./test.sh installs it"
     with sync_playwright() as playwright:
-        yield playwright.chromium.launch(executable_path=program, args=["--disable-gpu", "--disable-quic"])
+        browser = playwright.chromium.launch(executable_path=program, args=["--disable-gpu", "--disable-quic"])
+        size = {"width": 1440, "height": 900}
+        yield cache(lambda policy: browser.new_page(viewport=size, timezone_id="Asia/Kolkata", bypass_csp=not policy))
 
 
 class Report:
-    """A report in a window of 1440×900 whose time zone is not UTC.
+    """A report in a window, which no other may use before close()."""
 
-    With `policy` false, the Content-Security-Policy is ignored, so that it cannot hide a failure to escape.
-    """
-
-    def __init__(self, browser: Browser, path: Path, policy: bool = True) -> None:
-        self.source = path.read_text(encoding="utf-8")
-        self.page = browser.new_page(
-            viewport={"width": 1440, "height": 900}, timezone_id="Asia/Kolkata", bypass_csp=not policy
-        )
+    def __init__(self, page: Page, path: Path) -> None:
+        self.page, self.source = page, path.read_text(encoding="utf-8")
         self.incidents = []  # Script errors, console messages, dialogs and requests for anything but the page.
-        for event in "pageerror", "console", "dialog":
-            self.page.on(event, lambda incident: self.incidents.append(str(incident)))
-        self.page.on("request", lambda request: request.url == path.as_uri() or self.incidents.append(request.url))
-        self.page.goto(path.as_uri())
+        self._listeners = {
+            **dict.fromkeys(("pageerror", "console", "dialog"), lambda incident: self.incidents.append(str(incident))),
+            "request": lambda request: request.url == path.as_uri() or self.incidents.append(request.url),
+        }
+        for event, listener in self._listeners.items():
+            page.on(event, listener)
+        page.set_default_timeout(120_000)  # In milliseconds, for a busy machine.
+        page.goto(path.as_uri())
+
+    def close(self) -> None:
+        for event, listener in self._listeners.items():
+            self.page.remove_listener(event, listener)
+        self.page.mouse.move(0, 0)
 
     def text(self, selector: str) -> str:
         return " ".join(" ".join(self.page.locator(selector).all_text_contents()).split())

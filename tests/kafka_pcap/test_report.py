@@ -10,12 +10,13 @@ import subprocess
 import tempfile
 from collections import Counter
 from collections.abc import Callable, Iterator
+from contextlib import closing
 from datetime import UTC, datetime
 from pathlib import Path
 
 import duckdb
 import pytest
-from playwright.sync_api import Browser
+from playwright.sync_api import Page
 
 from kafka_pcap.cli import main
 from kafka_pcap.report.charts import EVENTS
@@ -29,10 +30,13 @@ from tests.common.tshark import REPO, scratch_dir
 from tests.kafka_pcap.browser import Report, chromium
 from tests.project.docs import example_capture
 
+pytestmark = pytest.mark.usefixtures("worker_threads")
+
 SECOND = 10**9
 BATCH = bytes(Batch([Record(0, b"key", b"value")]))
 INCIDENT = "drills/healthy-maintenance-at-broker"  # It has producers, consumers, replication and events.
 LOST_RECORDS = REPO / "captures" / "findings" / "lost-records.pcap.gz"
+SHOWN = scratch_dir() / "shown.html"  # Chromium can reuse compiled scripts only for the same URL.
 HOSTILE = [
     "</script><script>alert(1)</script><!--",
     "<img src=//x.test/a onerror=alert(1)>",
@@ -44,26 +48,27 @@ HOSTILE = [
 
 
 @pytest.fixture(scope="module")
-def browser() -> Iterator[Browser]:
-    with chromium() as browser:
-        yield browser
+def window() -> Iterator[Callable[[bool], Page]]:
+    with chromium() as window:
+        yield window
 
 
 @pytest.fixture
-def report(installed, browser, scratch) -> Iterator[Callable[..., Report]]:
+def report(installed, window) -> Iterator[Callable[..., Report]]:
     """Runs the command and opens the page, which must pass Report.check() after the test."""
     opened = []
 
     def run(*arguments: str | Path, status: int = 0, policy: bool = True) -> Report:
-        path = scratch / f"{len(opened)}.html"
-        assert main(["report", *map(str, arguments), "-o", str(path)]) == status
-        opened.append(Report(browser, path, policy))
+        assert not opened, "a test can open only one report"
+        SHOWN.unlink(missing_ok=True)
+        assert main(["report", *map(str, arguments), "-o", str(SHOWN)]) == status
+        opened.append(Report(window(policy), SHOWN))
         return opened[-1]
 
     yield run
     for each in opened:
-        each.check()
-        each.page.close()
+        with closing(each):
+            each.check()
 
 
 @pytest.fixture(scope="module")
