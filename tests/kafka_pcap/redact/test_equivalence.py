@@ -10,6 +10,7 @@ import pytest
 
 from tests.common.cases import CASES, case
 from tests.common.manifest import CAPTURES_DIR, captures
+from tests.common.marks import sweeps
 from tests.common.tables import TABLES
 from tests.common.tshark import Tshark, scratch_dir
 from tests.kafka_pcap.redact.running import redact
@@ -89,9 +90,7 @@ def test_the_lists_name_captures() -> None:
     assert QUICK | EXCEPTIONS.keys() <= set(NAMES)
 
 
-@pytest.mark.parametrize(
-    "name", [pytest.param(name, marks=() if name in QUICK else pytest.mark.sweep) for name in NAMES]
-)
+@pytest.mark.parametrize("name", sweeps(NAMES, QUICK))
 def test_tables(tshark: Tshark, name: str) -> None:
     sample, key_log = SAMPLES.get(name), CAPTURES_DIR / f"{name}.keylog"
     path, options = (sample.path, sample.options) if sample else (case(name), [])

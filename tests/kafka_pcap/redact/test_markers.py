@@ -6,8 +6,6 @@ import re
 import shlex
 import shutil
 import ssl
-import subprocess
-import sys
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -18,11 +16,13 @@ from types import SimpleNamespace
 import pytest
 
 from tests.common import manifest, sasl
+from tests.common.marks import sweeps
 from tests.common.messages import compact, int32, request
 from tests.common.pcap_writer import CLIENT
 from tests.common.tshark import REPO, Tshark, plugin_dir
 from tests.kafka_pcap.redact import conversations
 from tests.kafka_pcap.redact.markers import Contents, Markers
+from tests.kafka_pcap.redact.running import redact
 from tests.stream.transport import packets, replay, scenarios
 from tests.stream.transport.packets import Encapsulation, Pcapng, Segment
 from tests.stream.transport.scenarios import INCOMPLETE, SCENARIOS, Scenario, fixed
@@ -133,10 +133,8 @@ class Planted:
         assert [label for label in missing if label.partition(": ")[0] in self.decodable] == []
 
         self.markers.add_secrets(self.key_log)
-        output = self.path.with_name("redacted.pcapng")
         options = [*options, "--keylog", self.key_log] if keys == "file" else options
-        subprocess.run([sys.executable, "-m", "kafka_pcap", "redact", self.path, "-o", output, *options], check=True)
-        after = Contents(self.tshark, output)
+        after = Contents(self.tshark, redact(self.path, *options)[0])
         leaks = [f"{label}: {marker[:40]!r}" for marker, label in self.markers.found(after.data).items()]
         assert not leaks, "\n".join([f"{len(leaks)} markers survived", *leaks[:50]])
         assert len(after.structure) == len(before.structure)
@@ -164,20 +162,25 @@ def test_every_message(planted: Planted) -> None:
     for kind in ALL_KINDS:
         planted.markers.scope = kind.__name__
         planted.add(kind(planted.markers), MALFORMED if kind is conversations.unusual_records else PLAIN)
-    planted.markers.scope = "other shapes"
+    planted.check()
+
+
+@pytest.mark.sweep
+def test_other_shapes_of_every_message(planted: Planted) -> None:
     planted.add(conversations.corpus(planted.markers, lambda pdu: pdu.shape != "full"))
     planted.check()
 
 
-def test_incomplete_messages(planted: Planted) -> None:
+@pytest.mark.parametrize("whole_corpus", sweeps([False, True], quick=[False]))
+def test_incomplete_messages(planted: Planted, whole_corpus: bool) -> None:
     for name, scenario in IMPAIRMENTS.items():
-        for kind in ALL_KINDS:
+        for kind in ALL_KINDS if whole_corpus else ALL_KINDS[2:]:
             planted.markers.scope = f"{name}, {kind.__name__}"
             planted.add(kind(planted.markers), scenario)
     planted.check(visible=0.4)
 
 
-@pytest.mark.parametrize("seed", range(2))
+@pytest.mark.parametrize("seed", sweeps(range(2), quick=[0]))
 def test_mutated_messages(planted: Planted, seed: int) -> None:
     markers = planted.markers
     markers.random.seed(seed)
@@ -205,6 +208,7 @@ def test_mutated_packet_headers(planted: Planted) -> None:
     planted.check(visible=0.7)
 
 
+@pytest.mark.sweep
 def test_transports(planted: Planted) -> None:
     def connect(endpoints: scenarios.Endpoints) -> Iterator[tuple[bool, bytes]]:
         header = b"\r\nProxy-Authorization: Basic %s\r\n\r\n" % planted.markers.text("proxy password")
@@ -228,7 +232,7 @@ def test_transports(planted: Planted) -> None:
     planted.check(visible=0.9)
 
 
-@pytest.mark.parametrize("keys", ["embedded", "file", "none"])
+@pytest.mark.parametrize("keys", sweeps(["embedded", "file", "none"], quick=["file", "none"]))
 def test_tls(planted: Planted, keys: str) -> None:
     for name, scenario in SCENARIOS.items():
         if scenario.tls and (keys == "embedded" or re.search("any size|resumption|key update", name)):
@@ -274,6 +278,7 @@ def test_bytes_outside_tcp_payloads(planted: Planted) -> None:
     planted.check()
 
 
+@pytest.mark.sweep
 def test_real_traffic(planted: Planted) -> None:
     """The markers are the contents and credentials of the sample captures, except where they share text with a name."""
     traffic = replay.Traffic([sample for sample in manifest.captures() if REAL_SAMPLES.search(sample.name)])
