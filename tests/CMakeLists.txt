@@ -164,7 +164,10 @@ endforeach()
 
 # Start the slowest suites first to shorten parallel runs.
 set(cost 1000)
-foreach(name report view-captures stream-recovery stream-framing wire-records)
+foreach(
+    name
+    kafka_pcap view-captures kafka_pcap-record kafka_pcap-redact stream-recovery report-findings report history
+    wire-records wire-malformed stream-transport report-overview stream-framing)
     if(TEST pytest-${name})
         set_tests_properties(pytest-${name} PROPERTIES COST ${cost})
     endif()

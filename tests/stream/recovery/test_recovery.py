@@ -105,6 +105,7 @@ def test_two_passes(run: ScenarioRun) -> None:
     assert run.dissect(False, "-2") == run.one_pass
 
 
+@pytest.mark.sweep
 def test_two_passes_out_of_order(run: ScenarioRun) -> None:
     assert run.dissect(True, "-2") == run.out_of_order
 
