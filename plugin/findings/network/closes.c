@@ -349,7 +349,7 @@ static void append_cause(const struct kafka_lru *listeners, struct kafka_finding
         finding->settings = "security.protocol, sasl.mechanism, listener.security.protocol.map";
         break;
     case OVERSIZED:
-        kafka_finding_append(report, finding, "the smallest had %" PRIu32 " bytes, which may exceed the broker's limit",
+        kafka_finding_append(report, finding, "the smallest had %" PRIu32 " bytes, which may exceed a size limit",
                              series->min_size - KAFKA_LENGTH_SIZE);
         finding->is_likely = true;
         finding->settings = "socket.request.max.bytes, max.request.size";
