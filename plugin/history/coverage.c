@@ -325,7 +325,7 @@ void kafka_coverage_count(const struct kafka_coverage *tracked, const struct kaf
         counter.port = server_port(&counter, tcp);
         total->has_copies |= tcp->has_copy && (is_readable || kafka_is_related_port(all, settings, counter.port) ||
                                                kafka_is_related_port(all, settings, tcp->translated.port));
-        total->has_requests |= tcp->has_request;
+        total->has_kafka |= tcp->has_request || (tcp->flows[0].icmp != NULL && is_broker_port(&counter, counter.port));
         if (!is_readable && tcp->has_request) {
             add(&counter, KAFKA_OMITTED_OTHER_DISSECTOR, 1);
         } else if (!is_readable && tcp->tls_failure != NULL && kafka_is_related_port(all, settings, counter.port)) {

@@ -45,6 +45,7 @@ struct kafka_omitted {
 
 /* What the connections from a TCP relay to the brokers show (relays.h). */
 struct kafka_relay {
+    uint64_t examined;                 /* messages with batches, on all connections */
     uint64_t messages;                 /* that were also on a connection from a client */
     struct kafka_endpoint source;      /* of the first such connection */
     struct kafka_endpoint brokers[16]; /* the first ones that this address connects to */
@@ -56,8 +57,8 @@ struct kafka_relay {
 struct kafka_coverage {
     uint64_t messages; /* messages and log file chunks that were read */
     struct kafka_omitted omitted[KAFKA_OMISSION_KINDS];
-    bool has_requests; /* at least the start of one was seen, even if `messages` is 0 */
-    bool has_copies;   /* of Kafka connections (net/copies.h) */
+    bool has_kafka;  /* the start of a request or an ICMP error was seen, even if `messages` is 0 */
+    bool has_copies; /* of Kafka connections (net/copies.h) */
     struct kafka_relay relay;
     uint16_t tunnel_port;   /* see kafka_tunnel_find_unread() */
     uint32_t overlap_frame; /* the last one of the previous chunk, or 0 */

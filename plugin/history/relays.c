@@ -102,6 +102,7 @@ void kafka_relays_track(const struct kafka_decoded *message)
     if (now.partition == NULL || message->connection->tcp == NULL) {
         return;
     }
+    history->coverage->relay.examined++;
     if (history->relay_candidates == NULL) {
         history->relay_candidates = wmem_alloc0_array(history->scope, struct kafka_relay_candidate, SLOTS);
     }

@@ -377,8 +377,10 @@ void kafka_tcp_track_icmp(struct kafka_tcp_flow *flow, uint32_t sequence, const 
     int64_t offset = kafka_tcp_offset(flow, sequence);
 
     if (flow->has_origin && offset >= flow->acknowledged - 1 && offset <= flow->sent.end + 1) {
+        const struct kafka_frame_time since = kafka_tcp_pending_icmp(flow) != NULL ? flow->icmp->since : error->at;
         flow->icmp = flow->icmp != NULL ? flow->icmp : wmem_new(flow->tcp->all->scope, struct kafka_icmp);
         *flow->icmp = *error;
+        flow->icmp->since = since;
     }
 }
 

@@ -19,7 +19,8 @@ struct kafka_icmp {
     uint32_t mtu;     /* in bytes; 0 if not reported */
     struct kafka_endpoint sender;
     struct kafka_frame_time at;
-    bool is_resolved; /* the receiver has acknowledged more data since */
+    struct kafka_frame_time since; /* the first error of those that are not resolved */
+    bool is_resolved;              /* the receiver has acknowledged more data since */
 };
 
 #define KAFKA_ICMP_HEADER_SIZE 8

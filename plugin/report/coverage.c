@@ -80,7 +80,7 @@ static const struct wording {
          "not decrypted or carried no Kafka messages; decryption needs the handshake and its keys in the key log"},
 };
 
-/* Fewer equal batches may be a coincidence. */
+/* Fewer equal batches may be a coincidence, unless there are no others. */
 #define MIN_RELAYED_MESSAGES 3
 
 static struct kafka_coverage before_resets;
@@ -179,7 +179,8 @@ static void add_setup_warnings(GPtrArray *lines, const struct kafka_coverage *co
                         g_strdup_printf("Kafka traffic in a VXLAN tunnel was not read; use -d udp.port==%u,vxlan",
                                         coverage->tunnel_port));
     }
-    if (coverage->relay.messages >= MIN_RELAYED_MESSAGES) {
+    if (coverage->relay.messages >= MIN_RELAYED_MESSAGES ||
+        (coverage->relay.messages > 0 && 2 * coverage->relay.messages == coverage->relay.examined)) {
         g_ptr_array_add(lines, describe_relay(&coverage->relay));
     }
     if (coverage->has_copies) {
@@ -211,7 +212,7 @@ char **kafka_coverage_warnings(enum kafka_extent extent)
     if (coverage.messages == 0 && kafka_options().use_builtin) {
         g_ptr_array_add(lines, g_strdup("no Kafka messages were read because the built-in dissector is selected; use "
                                         "-o kafka.use_builtin:FALSE"));
-    } else if (coverage.messages == 0 && before_resets.messages == 0 && !coverage.has_requests &&
+    } else if (coverage.messages == 0 && before_resets.messages == 0 && !coverage.has_kafka &&
                coverage.tunnel_port == 0) {
         bool is_encrypted =
             coverage.omitted[KAFKA_OMITTED_TLS_NO_KEYS].count + coverage.omitted[KAFKA_OMITTED_TLS_NO_HANDSHAKE].count >

@@ -51,6 +51,18 @@ def query(out, capsys):
     return run
 
 
+@pytest.mark.parametrize("name", ["broker-on-irc-port", "vxlan-on-port-8472"])
+def test_advice_about_hidden_traffic_works(ingest, query, name: str) -> None:
+    capture = CASES / "setups" / f"{name}.pcap.gz"
+    ingest(capture, *re.search(r"; use (--\w+) (\S+)", ingest(capture)).groups())
+    assert query("SELECT sum(records) FROM batches") == "20"
+
+
+def test_command_in_a_warning_is_unchanged() -> None:
+    warning = "counts are doubled; keep one leg with tshark -r FILE -w NEW -Y '!(ip.addr == 10.0.0.1)'"
+    assert summarize([[warning], [warning]]) == [warning]
+
+
 def test_reruns_follow_the_inputs_and_options(ingest, query, scratch, out) -> None:
     capture = Path(shutil.copy(CAPTURE, scratch))
     assert "already done: 0" in ingest(capture, "--records")

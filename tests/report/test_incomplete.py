@@ -147,6 +147,15 @@ def test_broker_closes_during_large_requests(scratch: Path, start: bytes) -> Non
     assert "socket.request.max.bytes" in row["settings"]
 
 
+def test_single_close_during_a_large_request_is_a_note(scratch: Path) -> None:
+    capture = Capture()
+    connection = Connection(capture).open()
+    connection.request(LARGE[:5000])
+    connection.flags(SERVER, FIN | ACK)
+    (row,) = rows_of(capture.write(scratch / "close.pcap"), "findings")
+    assert pick(row, "kind", "severity") == ("connection-dropped", "note")
+
+
 @pytest.mark.parametrize(
     ("start", "answered"),
     [(LARGE[:5000], LARGE), (produce(2000)[:1000], b""), (produce(100, acks=0) + produce(20000, acks=0)[:5000], b"")],

@@ -116,12 +116,17 @@ static bool lacks_controller(const struct scan *scan, const struct run *run)
            !sent_data_after(scan, &port, &run->links.evidence.first);
 }
 
+static bool is_filtered(const struct run *run)
+{
+    return run->links.icmp != NULL && run->links.icmp->kind == KAFKA_ICMP_REJECTED;
+}
+
 static enum diagnosis find_diagnosis(const struct scan *scan, const struct run *run, bool has_recovered)
 {
     const struct kafka_link *link = run->links.first;
     const struct kafka_key any_server = kafka_route_key(scan->report, link, (struct kafka_endpoint){0});
 
-    if (run->links.icmp != NULL && run->links.icmp->kind == KAFKA_ICMP_REJECTED) {
+    if (is_filtered(run)) {
         return FILTERED;
     }
     if (kafka_evidence_duration(&run->while_serving) >= MIN_DURATION) {
@@ -151,11 +156,13 @@ static void end_run(const struct scan *scan, const struct route *route, bool has
 {
     const struct run *run = &route->run;
 
-    if (count_attempts(run) < MIN_ATTEMPTS) {
+    /* A client may give up after one rejection. */
+    bool is_final = is_filtered(run) && !has_recovered;
+    if (count_attempts(run) < MIN_ATTEMPTS && !is_final) {
         return;
     }
     enum diagnosis diagnosis = find_diagnosis(scan, run, has_recovered);
-    if (diagnosis != BLOCKED &&
+    if (diagnosis != BLOCKED && !is_final &&
         kafka_evidence_duration(&run->links.evidence) < (diagnosis == FILTERED ? MIN_DURATION : MIN_OUTAGE)) {
         if (has_recovered) {
             return;
@@ -189,6 +196,7 @@ static void report_total(struct kafka_finding_report *report, const struct route
 {
     static const char *const outcomes[] = {"got no answer", "were refused", "were closed before any response"};
     const struct run *run = &total->run;
+    const char *duration = kafka_describe_duration(report, kafka_evidence_duration(&run->links.evidence));
     const char *outcome = "failed";
 
     for (enum failure failure = 0; failure < FAILURE_KINDS; failure++) {
@@ -196,13 +204,14 @@ static void report_total(struct kafka_finding_report *report, const struct route
             run->attempts[failure] == count_attempts(run) && run->links.icmp == NULL ? outcomes[failure] : outcome;
     }
     struct kafka_finding *finding = kafka_link_tally_report(
-        report, KAFKA_FINDING_CONNECTION_FAILING, &run->links, "%" PRId64 " connection attempts in %s from %s to %s %s",
-        count_attempts(run), kafka_describe_duration(report, kafka_evidence_duration(&run->links.evidence)),
+        report, KAFKA_FINDING_CONNECTION_FAILING, &run->links, "%" PRId64 " connection attempt%s from %s to %s %s",
+        count_attempts(run), count_attempts(run) > 1 ? wmem_strdup_printf(report->scope, "s in %s", duration) : "",
         kafka_link_tally_clients(report, &run->links), kafka_link_tally_servers(report, &run->links), outcome);
     finding->count = count_attempts(run);
     finding->is_likely = diagnosis != BLOCKED && diagnosis != FILTERED;
     if (diagnosis == FILTERED) {
         kafka_finding_append(report, finding, "check firewall rules, or the endpoints of a Kubernetes service");
+        finding->severity = count_attempts(run) < MIN_ATTEMPTS ? KAFKA_FINDING_WARNING : finding->severity;
         finding->settings = NULL;
     } else if (diagnosis == BLOCKED) {
         append_block(report, finding, total);

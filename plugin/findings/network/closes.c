@@ -205,6 +205,14 @@ static struct drop classify(const struct kafka_lru *listeners, const struct kafk
         drop.cause = drop.idle >= MIN_IDLE && kafka_tcp_pending_icmp(link->client) == NULL ? AFTER_IDLE : UNDELIVERED;
         return drop;
     }
+    /* If the client's own firewall rejects its packets, only the errors are captured. */
+    const struct kafka_icmp *icmp = kafka_tcp_pending_icmp(link->client);
+    if (icmp != NULL && icmp->kind != KAFKA_ICMP_TOO_BIG &&
+        kafka_time_between(&icmp->since.time, &icmp->at.time) >= PROMPT) {
+        drop.at = icmp->since;
+        drop.cause = UNDELIVERED;
+        return drop;
+    }
     if (!is_closed) {
         return drop;
     }
@@ -349,10 +357,11 @@ static void append_cause(const struct kafka_lru *listeners, struct kafka_finding
         finding->settings = "security.protocol, sasl.mechanism, listener.security.protocol.map";
         break;
     case OVERSIZED:
-        kafka_finding_append(report, finding, "the smallest had %" PRIu32 " bytes, which may exceed a size limit",
-                             series->min_size - KAFKA_LENGTH_SIZE);
+        kafka_finding_append(report, finding, "%s had %" PRIu32 " bytes, which may exceed a size limit",
+                             series->links.count == 1 ? "it" : "the smallest", series->min_size - KAFKA_LENGTH_SIZE);
         finding->is_likely = true;
         finding->settings = "socket.request.max.bytes, max.request.size";
+        report->checks[KAFKA_CHECK_WRITES].has_findings |= request->api_key == KAFKA_API_PRODUCE;
         break;
     case ACKS_ZERO:
         kafka_finding_append(
@@ -384,13 +393,14 @@ static const char *describe_drops(const struct series *series)
     case MISSING_SASL:
         return "closed by the broker at the first request after ApiVersions, as happens when a client omits SASL";
     case OVERSIZED:
-        return "closed from the broker's side during large requests";
+        return "closed from the broker's side during a large request";
     case ACKS_ZERO:
         return "closed by the broker after a Produce request with acks=0";
     case AFTER_IDLE:
         return series->resets > 0 ? "reset at the first request after a pause" : "unresponsive after a pause";
     case UNDELIVERED:
-        return "unresponsive: TCP retransmitted requests without any acknowledgment";
+        return series->links.icmp != NULL ? "blocked"
+                                          : "unresponsive: TCP retransmitted requests without any acknowledgment";
     default:
         return series->resets == series->links.count ? "reset from the broker's side while in use"
                                                      : "closed from the broker's side while in use";
@@ -405,8 +415,9 @@ static bool report_series(const struct kafka_lru *listeners, struct kafka_findin
     const struct kafka_link_tally *links = &series->links;
     bool is_recurring = series->recurrences >= MIN_RECURRENCES && series->is_lasting;
     bool is_evident = cause == NOT_OFFERED || cause == ACKS_ZERO || cause == AFTER_IDLE || cause == UNDELIVERED;
+    bool is_harmful = is_recurring || is_evident || series->is_survived;
 
-    if (!is_recurring && !is_evident && !series->is_survived) {
+    if (!is_harmful && cause != OVERSIZED) {
         return false;
     }
     enum kafka_finding_kind kind = cause == NOT_OFFERED || cause == REMOVED ? KAFKA_FINDING_UNSUPPORTED_VERSION
@@ -416,7 +427,9 @@ static bool report_series(const struct kafka_lru *listeners, struct kafka_findin
         report, kind, links, "%" PRId64 " connection%s from %s to %s %s %s", links->count, kafka_plural(links->count),
         kafka_link_tally_clients(report, links), kafka_link_tally_servers(report, links),
         links->count == 1 ? "was" : "were", describe_drops(series));
-    finding->severity = is_recurring || cause == NOT_OFFERED ? KAFKA_FINDING_ERROR : KAFKA_FINDING_WARNING;
+    finding->severity = is_recurring || cause == NOT_OFFERED ? KAFKA_FINDING_ERROR
+                        : is_harmful                         ? KAFKA_FINDING_WARNING
+                                                             : KAFKA_FINDING_NOTE;
     append_cause(listeners, report, finding, series);
     return true;
 }

@@ -8,7 +8,7 @@ import pytest
 
 from tests.common.cases import case
 from tests.common.pcap_reader import frames
-from tests.common.pcap_writer import Capture
+from tests.common.pcap_writer import SYN, Capture
 from tests.common.tables import pick, table, table_with_warnings
 from tests.common.translation import read_packets
 from tests.common.tshark import Tshark
@@ -71,6 +71,28 @@ def test_clients_own_firewall(scratch: Path) -> None:
     packets = [(time, data) for time, data in read_packets(CAPTURES / "icmp-prohibited.pcap.gz") if is_icmp(data)]
     (row,) = findings(Capture(frames=packets).write(scratch / "local.pcap"))
     assert pick(row, "kind", "count") == ("connection-failing", len(packets))
+
+
+def test_clients_own_firewall_blocks_established_connections(scratch: Path) -> None:
+    """The rejected packets never reach an interface."""
+    packets = read_packets(case("setups/firewall-reject"))
+    errors = [data for _, data in packets if is_icmp(data)]
+    syn_ports = {data[QUOTE + 20 : QUOTE + 22] for data in errors if data[QUOTE + 33] & SYN}
+    first = next(index for index, (_, data) in enumerate(packets) if is_icmp(data)) - 1
+    later = [
+        (time, data)
+        for time, data in packets[first:]
+        if is_icmp(data) and data[QUOTE + 20 : QUOTE + 22] not in syn_ports
+    ]
+    (row,) = findings(Capture(frames=packets[:first] + later).write(scratch / "local.pcap"))
+    assert row["kind"] == "connection-dropped"
+    assert "were blocked; 10.88.4.52 sent ICMP administratively prohibited" in row["summary"]
+
+
+def test_single_rejection(scratch: Path) -> None:
+    packets = read_packets(CAPTURES / "icmp-prohibited.pcap.gz")[:2]
+    (row,), warnings = table_with_warnings(Capture(frames=packets).write(scratch / "one.pcap"), "findings")
+    assert (pick(row, "kind", "severity", "count"), warnings) == (("connection-failing", "warning", 1), [])
 
 
 def test_shortest_quote(scratch: Path) -> None:

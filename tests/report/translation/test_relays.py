@@ -87,6 +87,16 @@ def test_legs_to_one_listener(scratch: Path, relay: str, is_warned: bool) -> Non
     assert ["counts are doubled" in line for line in warnings] == [True] * is_warned
 
 
+@pytest.mark.parametrize("other_batches", [0, 2])
+def test_single_relayed_batch(scratch: Path, other_batches: int) -> None:
+    """Among other batches, it may be a coincidence."""
+    traffic = Traffic()
+    legs = [connect(traffic, "10.0.0.1", "10.0.0.9"), connect(traffic, "10.0.0.9", "10.0.1.1")]
+    for number in range(other_batches + 1):
+        pass_through(traffic, legs[: 1 if number else 2], *fetch(traffic, number))
+    assert len(table_with_warnings(traffic.write(scratch / "relay.pcap"), "topics")[1]) == (other_batches == 0)
+
+
 def test_retry_through_a_relay_is_still_a_retry(tshark: Tshark, scratch: Path) -> None:
     traffic = Traffic()
     legs = [connect(traffic, "10.0.0.1", "10.0.0.9"), connect(traffic, "10.0.0.9", "10.0.1.1")]

@@ -14,10 +14,12 @@ DETAILS = re.compile(r"\(first in frame .*\)| and others|\d+|\bwas\b|\bwere\b|e?
 REMEDIES = {
     r"-o tls\.keylog_file:FILE": "--keylog FILE",
     r"kafka\.tcp\.ports": "--ports",
+    r"-d tcp\.port==(\d+),kafka": r"--ports \1",
+    r"-d udp\.port==(\d+),vxlan": r"--pref vxlan.udp.port:\1",
     r" -o ": " --pref ",
     r"(?<=may be wrong; )use -2": "add the names to the kafka.topic_ids preference",
     r"; use -2\b.*": "",  # tshark cannot read a pipe twice.
-    r"(?<=[ (])(?=-[Yz] )": "tshark ",
+    r"(?<=[ (])(?<!-w NEW )(?=-[Yz] )": "tshark ",
 }
 
 
