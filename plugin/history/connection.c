@@ -30,7 +30,7 @@ void kafka_connection_update_endpoints(struct kafka_connection *connection)
     /* The other leg or half shows by the time both sides have sent data. */
     connection->broker.is_provisional =
         tcp->client->syn.frame == 0 && (tcp->client->segments == 0 || kafka_tcp_peer(tcp->client)->last.frame == 0);
-    if (tcp->translated.length > 0 || kafka_tcp_is_copy(tcp)) {
+    if (tcp->is_redirected || tcp->has_copy || kafka_tcp_is_copy(tcp)) {
         const struct kafka_tcp_flow *client = kafka_tcp_original(tcp->client);
         connection->client_endpoint = client->sender;
         connection->broker.endpoint = kafka_tcp_peer(client)->sender;

@@ -50,6 +50,7 @@ static void track_decrypted(const struct kafka_framed *framed)
     int64_t end = kafka_ranges_next_gap(&flow->captured, flow->segment_end);
 
     kafka_ranges_add(&flow->decoded, flow->tcp->all->scope, (struct kafka_tcp_span){flow->sent.start, end});
+    flow->awaited_frame = flow->awaited.end > flow->awaited.start ? flow->awaited_frame : flow->last.frame;
     flow->awaited = framed->pdu == NULL ? framed->span : (struct kafka_tcp_span){0};
     flow->tls_record = (struct kafka_tcp_span){0};
     flow->tcp->is_decrypted = true;
@@ -68,6 +69,8 @@ static void track_plaintext(const struct kafka_framed *framed, bool is_message)
     if (is_message && framed->is_complete) {
         kafka_ranges_add(&flow->decoded, flow->tcp->all->scope, framed->span);
     } else if (is_message || framed->pdu == NULL) {
+        bool is_same = flow->awaited.start == framed->span.start && flow->awaited_frame != 0;
+        flow->awaited_frame = is_same ? flow->awaited_frame : framed->is_certain ? flow->last.frame : 0;
         flow->awaited = framed->span;
         flow->lacks_reassembly = !framed->can_reassemble;
     }
@@ -80,7 +83,7 @@ void kafka_coverage_track(struct kafka_coverage *coverage, const struct kafka_fr
     bool is_message = pdu != NULL && (pdu->kind == KAFKA_PDU_REQUEST || pdu->kind == KAFKA_PDU_RESPONSE ||
                                       pdu->kind == KAFKA_PDU_SASL_TOKEN);
 
-    if (framed->flow != NULL && kafka_tcp_is_copy(framed->flow->tcp)) {
+    if (kafka_tcp_is_copy(framed->connection->tcp)) {
         return;
     }
     if (is_message) {
@@ -178,10 +181,22 @@ static void count_undecoded(const struct counter *counter, const struct kafka_tc
     }
 }
 
-/* Counts the message that the flow is in the middle of, unless only the capture ended there. */
-static void count_incomplete(const struct counter *counter, const struct kafka_tcp_flow *flow)
+/*
+ * Counts the message that the flow is in the middle of, unless only the capture ended there. A consumer that exits
+ * leaves a long poll behind, whose response starts after the close and has no reader.
+ */
+static void count_incomplete(const struct counter *counter, const struct kafka_tcp_flow *flow,
+                             struct kafka_tcp_span sent)
 {
-    add(counter, KAFKA_OMITTED_INCOMPLETE, kafka_tcp_find_close_for(flow).frame > counter->overlap_frame);
+    const struct kafka_close_info closed = kafka_tcp_find_close(flow->tcp);
+    bool is_abandoned = flow != flow->tcp->client && closed.by_client && closed.frame < flow->awaited_frame;
+    bool is_request = flow == flow->tcp->client && flow->tcp->connection != NULL &&
+                      kafka_unfinished_request(flow->tcp->connection) != NULL;
+
+    if ((flow->awaited_frame != 0 || is_request) && closed.frame > counter->overlap_frame && !is_abandoned &&
+        !count_capture_errors(counter, flow, sent)) {
+        add(counter, KAFKA_OMITTED_INCOMPLETE, 1);
+    }
 }
 
 static void count_plaintext(const struct counter *counter, const struct kafka_tcp_flow *flow)
@@ -194,9 +209,7 @@ static void count_plaintext(const struct counter *counter, const struct kafka_tc
     }
     if (flow->awaited.start >= rest.start && flow->awaited.end > rest.end) {
         rest.end = flow->awaited.start;
-        if (flow->is_framed || kafka_tcp_peer(flow)->is_framed) {
-            count_incomplete(counter, flow);
-        }
+        count_incomplete(counter, flow, (struct kafka_tcp_span){rest.end, flow->sent.end});
     }
     /* TCP does not deliver the single byte of a window probe. */
     if (rest.end - rest.start > 1) {
@@ -233,7 +246,7 @@ static bool count_decrypted(const struct counter *counter, const struct kafka_tc
         count_capture_errors(counter, flow, has_loss ? flow->sent : undecrypted(flow)) || has_undecrypted_data(flow);
 
     if (!has_stopped && flow->awaited.end > flow->awaited.start) {
-        count_incomplete(counter, flow);
+        count_incomplete(counter, flow, undecrypted(flow));
     }
     return has_stopped;
 }
@@ -325,8 +338,12 @@ void kafka_coverage_count(const struct kafka_coverage *tracked, const struct kaf
         counter.port = server_port(&counter, tcp);
         total->has_copies |= tcp->has_copy && (is_readable || kafka_is_related_port(all, settings, counter.port) ||
                                                kafka_is_related_port(all, settings, tcp->translated.port));
-        total->has_kafka |= tcp->has_request || (tcp->flows[0].icmp != NULL && is_broker_port(&counter, counter.port));
-        if (!is_readable && tcp->has_request) {
+        /* A Decode As rule would not help with a port that is Kafka's already, or with a proxy's tunnel. */
+        bool is_hidden =
+            !is_readable && tcp->has_request && !tcp->client->has_preamble && !is_broker_port(&counter, counter.port);
+        total->has_kafka |= is_hidden || (is_readable && tcp->has_request) ||
+                            (tcp->flows[0].icmp != NULL && is_broker_port(&counter, counter.port));
+        if (is_hidden) {
             add(&counter, KAFKA_OMITTED_OTHER_DISSECTOR, 1);
         } else if (!is_readable && tcp->tls_failure != NULL && kafka_is_related_port(all, settings, counter.port)) {
             add(&counter, KAFKA_OMITTED_TLS_FAILED, 1);

@@ -75,6 +75,7 @@ struct kafka_framed {
     bool has_offsets; /* false for decrypted data and without `flow`: only the size of `span` is valid */
     bool is_complete; /* all of `span` was available */
     bool can_reassemble;
+    bool is_certain; /* a message is known to start at `span` */
 };
 
 /* Records a framing decision in its flow and in `coverage`. First pass only. */

@@ -40,17 +40,16 @@ static bool is_relayed(const struct kafka_relay_candidate *outer, const struct k
 {
     const struct kafka_exchange *first = outer->exchange;
     const struct kafka_exchange *second = inner->exchange;
-    bool is_prompt = kafka_time_between(&first->request_time, &second->request_time) <= MAX_DELAY;
+    int64_t delay = kafka_time_between(&first->request_time, &second->request_time);
 
-    if (first->correlation_id != second->correlation_id || first->request_size != second->request_size ||
-        first->request_frame >= second->request_frame || !has_different_route(outer->connection, inner->connection)) {
+    if (ABS(delay) > MAX_DELAY || first->correlation_id != second->correlation_id ||
+        first->request_size != second->request_size || first->request_frame >= second->request_frame ||
+        !has_different_route(outer->connection, inner->connection)) {
         return false;
     }
-    if (first->api_key == KAFKA_API_FETCH || !first->expects_response) {
-        return is_prompt;
-    }
     /* A client retries only after a response or a close. */
-    return first->response_frame == 0 && kafka_tcp_close_info(outer->connection).frame == 0;
+    return first->api_key == KAFKA_API_FETCH || !first->expects_response ||
+           (first->response_frame == 0 && kafka_tcp_close_info(outer->connection).frame == 0);
 }
 
 static bool has_address(const struct kafka_connection *connection, const struct kafka_endpoint *at)

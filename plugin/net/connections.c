@@ -315,9 +315,10 @@ static void track_payload(struct kafka_tcp_flow *flow, const struct kafka_tcp_se
         flow->has_preamble = segment->payload[0] != 0;
         flow->is_http = is_http(segment);
     }
-    if (tcp->messages == 0 && !tcp->has_request && flow->segments <= MAX_PROBED_SEGMENTS) {
+    if (tcp->messages == 0 && !tcp->has_request && flow->segments <= MAX_PROBED_SEGMENTS &&
+        tcp->client != kafka_tcp_peer(flow)) {
         tcp->has_request = kafka_starts_with_request(segment->payload, segment->captured);
-        tcp->client = tcp->client == NULL && tcp->has_request ? flow : tcp->client;
+        tcp->client = tcp->has_request ? flow : tcp->client;
     }
     if (flow->acknowledged >= span.start || flow->burst.frame == 0) {
         int64_t idle = tcp->talker != NULL ? kafka_time_between(&tcp->last_data, &segment->at.time) : 0;

@@ -7,8 +7,9 @@
 /* The legs of a connection appear at about the same time, so it suffices to remember how each flow began. */
 #define MAX_SIGHTINGS 4
 
-/* Between two copies of a segment: queues and clock offsets if it has a timestamp, otherwise only forwarding. */
-#define MAX_DELAY            (2000 * KAFKA_MILLISECOND)
+/* Between two copies of a segment: also the offset between two hosts' clocks if it has a timestamp, otherwise only
+ * forwarding. */
+#define MAX_DELAY            (50 * KAFKA_MILLISECOND)
 #define MAX_FORWARDING_DELAY (KAFKA_MILLISECOND / 2)
 
 #define COMPARED_BYTES 64

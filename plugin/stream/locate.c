@@ -138,6 +138,7 @@ static void track_coverage(const struct kafka_call *call, size_t start, size_t e
         .span = {call->flow_offset + (int64_t)start, call->flow_offset + (int64_t)end},
         .has_offsets = call->has_sequence && call->flow != NULL,
         .is_complete = end <= call->captured,
+        .is_certain = call->direction->sync == KAFKA_SYNC_CONFIRMED,
         .can_reassemble = call->pinfo->can_desegment > 0 || call->captured < call->length,
     };
 

@@ -384,7 +384,8 @@ def test_components_add_up_in_all_captures(tshark: Tshark, scratch: Path) -> Non
     """The components are positive, add up to kafka.time, and are identical in one-pass and two-pass mode."""
     merged = merge_captures(scratch / "all.pcap", captures())
     names = ["frame.number", "kafka.time", *(f"kafka.time.{component}" for component in COMPONENTS)]
-    passes = [tshark.fields(merged.path, names, [*merged.options, *mode, "-Y", "kafka.time"]) for mode in ([], ["-2"])]
+    selection = ["-Y", "kafka.time && !kafka.copy"]  # Two samples have the same packets.
+    passes = [tshark.fields(merged.path, names, [*merged.options, *mode, *selection]) for mode in ([], ["-2"])]
     assert passes[0] == passes[1]
     assert len(passes[0]) > 5000
     mismatches = []

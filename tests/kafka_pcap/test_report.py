@@ -244,7 +244,7 @@ def test_only_a_readable_capture_looks_healthy(report, name: str, style: str, he
 
 @pytest.mark.parametrize("event", ["shutdown", "early end", "packet loss"])
 def test_gaps_are_those_of_the_plugin(report, scratch, event: str) -> None:
-    """One response cannot be read, which is a gap unless the capture ended during it."""
+    """One response cannot be read, which only packet loss makes a gap."""
     capture = Capture()
     client = Connection(capture).open()
     consume(client, 1, "client", "billing", "orders")
@@ -261,7 +261,7 @@ def test_gaps_are_those_of_the_plugin(report, scratch, event: str) -> None:
     path = capture.write(scratch / "consumer.pcap")
     assert any(row["errors"] is None for row in table(path, "messages", check_stderr=False))
     shown, gaps = report(path), table(path, "summary", check_stderr=False)[0]["gaps"]
-    assert ("incomplete" in shown.text(".verdict")) == (gaps is not None) == (event != "early end")
+    assert ("incomplete" in shown.text(".verdict")) == (gaps is not None) == (event == "packet loss")
     assert ("No gaps" in shown.text("#unread")) == (gaps is None)
 
 

@@ -196,7 +196,7 @@ EVENTS = {
     request_lost: {"lost": 1, "unidentified": 1},
     first_response_lost_midstream: {"lost": 1},
     request_predates_capture: {},
-    reset_inside_message: {},
+    reset_inside_message: {"incomplete": 1},
     garbage: {"skipped": 77},
     future_version: {"unknown": 2},
     health_checks: {},

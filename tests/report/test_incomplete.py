@@ -53,7 +53,7 @@ def test_start_under_tls(tshark: Tshark, scratch: Path, size: int, starts: int, 
         connection.send(CLIENT if is_client else SERVER, payload, size)
     rows = tshark.columns(capture.write(scratch / "tls.pcap"), [*passes, "-o", f"tls.keylog_file:{keys}"])
     assert sum("Start of Produce" in info for _, _, info in rows) == starts
-    assert rows[-1][2].startswith("Produce v3 Request")
+    assert "Produce v3 Request, topic" in rows[-1][2]
 
 
 @pytest.mark.parametrize("acks", [0, 1])
@@ -111,6 +111,15 @@ def test_incomplete_response_is_a_gap(tshark: Tshark, scratch: Path) -> None:
     assert omissions(tshark, capture.write(scratch / "closed.pcap")) == {"incomplete": 1}
 
 
+def test_response_to_a_client_that_has_left_is_no_gap(tshark: Tshark, scratch: Path) -> None:
+    connection = Connection(Capture()).open()
+    connection.request(heartbeat_request(1))
+    connection.flags(CLIENT, FIN | ACK)
+    connection.response(heartbeat_response(1)[:-1])
+    connection.flags(CLIENT, RST)
+    assert omissions(tshark, connection.capture.write(scratch / "left.pcap")) == {}
+
+
 def test_real_oversized_requests(tshark: Tshark) -> None:
     path = case("setups/oversized-request")
     (row,) = rows_of(path, "findings")
@@ -162,7 +171,12 @@ def test_single_close_during_a_large_request_is_a_note(scratch: Path) -> None:
     ids=["accepted before", "small", "after another with acks=0"],
 )
 def test_size_is_not_blamed(scratch: Path, start: bytes, answered: bytes) -> None:
-    (row,) = rows_of(closes_during(start, answered).write(scratch / "closes.pcap"), "findings")
+    capture = closes_during(start, answered)
+    capture.time_ns += 10 * SECOND
+    connection = Connection(capture, 51000).open()
+    connection.request(start, 60000)
+    connection.flags(SERVER, FIN | ACK)
+    (row,) = rows_of(capture.write(scratch / "closes.pcap"), "findings")
     assert "socket.request.max.bytes" not in row["settings"]
 
 

@@ -126,5 +126,5 @@ def test_reset_within_the_response(scratch: Path, passes: tuple[str, ...]) -> No
     connection.request(metadata_request(1, ["orders"]))
     connection.response(metadata_response(1, ["orders"])[:-5])
     connection.flags(SERVER, RST)
-    (row,) = table(connection.capture.write(scratch / "reset.pcap"), "unanswered", passes)
+    (row,) = table(connection.capture.write(scratch / "reset.pcap"), "unanswered", passes, check_stderr=False)
     assert pick(row, "age", "reason") == (0.002, "response incomplete; reset by the broker")

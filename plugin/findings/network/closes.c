@@ -224,7 +224,7 @@ static struct drop classify(const struct kafka_lru *listeners, const struct kafk
     if (is_reset(link) && is_prompt && drop.idle >= MIN_IDLE &&
         link->client->acknowledged <= link->client->burst.start) {
         drop.cause = AFTER_IDLE;
-    } else if (large != NULL && is_prompt && large->request_frame < link->closed.frame &&
+    } else if (connection != NULL && large != NULL && is_prompt && large->request_frame < link->closed.frame &&
                large->request_size > find_listener(listeners, link)->max_answered) {
         drop.request = large;
         drop.cause = explain_request(find_listener(listeners, link), link, large);

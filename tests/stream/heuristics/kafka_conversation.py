@@ -12,6 +12,7 @@ from tests.common.messages import (
     produce_request,
     produce_response,
 )
+from tests.common.records import Batch
 from tests.common.tls import Conversation
 
 KAFKA: Conversation = [
@@ -19,9 +20,9 @@ KAFKA: Conversation = [
     (False, api_versions_response(1)),
     (True, metadata_request(2, ["orders"])),
     (False, metadata_response(2, ["orders"])),
-    (True, produce_request(3, b"")),
+    (True, produce_request(3, bytes(Batch()))),
     (False, produce_response(3)),
-    (True, produce_request(4, b"")),
+    (True, produce_request(4, bytes(Batch()))),
     (False, produce_response(4)),
     (True, heartbeat_request(5)),
     (False, heartbeat_response(5)),
