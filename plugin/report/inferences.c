@@ -6,7 +6,7 @@
 #define MAX_LISTED_NAMES 20
 
 static GHashTable *first_names; /* topic ID → the first inferred name that was used for it; NULL while empty */
-static GQueue ids;              /* its keys, in order of first use */
+static GQueue ids;              /* its keys */
 
 const struct kafka_topic *kafka_use_topic_name(const struct kafka_topic *topic)
 {
@@ -25,6 +25,11 @@ const struct kafka_topic *kafka_use_topic_name(const struct kafka_topic *topic)
     return name;
 }
 
+static int compare_topics(const void *one, const void *other, void *context _U_)
+{
+    return strcmp(kafka_topic_named(one)->text, kafka_topic_named(other)->text);
+}
+
 void kafka_warn_about_inferences(struct kafka_warnings *warnings, bool is_streaming)
 {
     GString *names = g_string_new(NULL);
@@ -32,6 +37,8 @@ void kafka_warn_about_inferences(struct kafka_warnings *warnings, bool is_stream
     unsigned inferred = 0;
     unsigned withdrawn = 0;
 
+    /* Some tables use their names in the order of a hash table. */
+    g_queue_sort(&ids, compare_topics, NULL);
     for (const GList *item = ids.head; item != NULL; item = item->next) {
         const struct kafka_topic *name = kafka_topic_named(item->data);
         uint32_t frame = kafka_topic_inferred_frame(item->data);

@@ -33,7 +33,7 @@ def add_broker_leg(packets: Iterable[tuple[int, bytes]], client: bool = True, br
         copy = bytearray(data)
         for side in 0, 1:
             if client if (side == 0) == is_request else broker:
-                copy[addresses[side].start] = 172
+                copy[addresses[side].start] ^= 10 ^ 172
                 copy[ports[side]] = struct.pack(">H", int.from_bytes(data[ports[side]]) ^ 0x200)
         capture.frames += [(time, data), (time, bytes(copy))][:: 1 if is_request else -1]
     return capture
