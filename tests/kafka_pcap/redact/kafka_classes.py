@@ -16,8 +16,8 @@ from tests.common.broker import java
 from tests.common.cases import CASES, case
 from tests.common.manifest import capture, captures
 from tests.common.splitter import split
+from tests.common.tshark import scratch_dir
 from tests.kafka_pcap.record_clients.check import record_environment
-from tests.kafka_pcap.redact.running import redact
 
 QUICK = [
     "broker-0.8.2-newproducer-codecs",
@@ -31,7 +31,10 @@ DRILL_PORTS = range(9092, 9100)
 
 def pairs(path: Path, ports: frozenset[int] | range) -> bytes:
     """Returns the input of ReadBatches.java for the complete, unencrypted messages that can have records."""
-    output, _ = redact(path, "--ports", ",".join(map(str, ports)))
+    output = scratch_dir() / "redacted.pcapng"
+    command = [sys.executable, "-m", "kafka_pcap", "redact", path, "-o", output, "--ports", ",".join(map(str, ports))]
+    result = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert result.returncode == 0, result.stderr
     redacted = {(path, pdu.stream, pdu.direction, pdu.offset): pdu.data for pdu in split(output, ports)}
     return b"".join(
         len(data).to_bytes(4) + data
