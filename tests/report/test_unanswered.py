@@ -9,7 +9,7 @@ from tests.common.cases import case
 from tests.common.marks import PASSES
 from tests.common.messages import metadata_request, metadata_response, produce_request
 from tests.common.pcap_writer import RST, SERVER, Capture, Connection
-from tests.common.tables import pick, table
+from tests.common.tables import pick, table, table_with_warnings
 from tests.common.tshark import Tshark
 
 
@@ -126,5 +126,6 @@ def test_reset_within_the_response(scratch: Path, passes: tuple[str, ...]) -> No
     connection.request(metadata_request(1, ["orders"]))
     connection.response(metadata_response(1, ["orders"])[:-5])
     connection.flags(SERVER, RST)
-    (row,) = table(connection.capture.write(scratch / "reset.pcap"), "unanswered", passes, check_stderr=False)
+    (row,), (warning,) = table_with_warnings(connection.capture.write(scratch / "reset.pcap"), "unanswered", passes)
+    assert "1 message was incomplete when the connection ended" in warning
     assert pick(row, "age", "reason") == (0.002, "response incomplete; reset by the broker")

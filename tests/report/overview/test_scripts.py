@@ -183,7 +183,7 @@ def test_time_is_the_unix_time_of_the_frame(tshark: Tshark, name: str) -> None:
     columns = dict(re.findall(r"^  (\w*time) \(([^)]+)\)", run_table(path, f"{name},help").text, re.M))
     assert columns.get("time", "Unix time") == "Unix time"
     if "relative_time" in columns:
-        row = table(path, name, check_stderr=False)[0]
+        row = table(path, name)[0]
         fields = ["-T", "fields", "-e", "frame.time_epoch", "-e", "frame.time_relative"]
         times = tshark.read(path, ["-c", str(row["frame"]), *fields]).text.split()[-2:]
         assert pick(row, "time", "relative_time") == pytest.approx(tuple(map(float, times)), abs=2e-6, rel=0)
