@@ -580,25 +580,18 @@ void kafka_track_segment(const struct kafka_history *history, const struct kafka
 {
     const struct kafka_tcp *tcp = flow->tcp;
     const struct kafka_coverage_settings settings = {.is_kafka_port = history->tcp->is_kafka_port};
-    struct kafka_event event = {.kind = KAFKA_EVENT_CONNECTION_FAILED, .at = *now, .tcp = tcp};
 
     if (!kafka_events_are_wanted(history->model) || tcp->client == NULL || kafka_tcp_is_copy(tcp)) {
         return;
     }
     const struct kafka_tcp_flow *server = kafka_tcp_peer(tcp->client);
     bool is_attempt = tcp->client->syn.frame != 0 && !server->has_origin;
-    bool has_failed = is_attempt ? server->rst.frame == now->frame ||
-                                       (flow == tcp->client && flow->syn_count > 1 && flow->rst.frame == 0)
-                                 : tcp->tls_failure != NULL && !tcp->is_end_published;
-    if (!has_failed) {
-        if (is_attempt || tcp->is_end_published || kafka_tcp_find_close(tcp).frame == 0) {
-            return;
-        }
-        event.kind = KAFKA_EVENT_CONNECTION_CLOSED;
+    if (is_attempt || tcp->is_end_published || kafka_tcp_find_close(tcp).frame == 0) {
+        return;
     }
-    flow->tcp->is_end_published = !is_attempt;
+    flow->tcp->is_end_published = true;
     if (tcp->messages > 0 || kafka_is_related_port(history->tcp, &settings, server->sender.port) ||
         kafka_brokers_is_known(history->model->brokers, &server->sender)) {
-        kafka_events_publish(history->model, &event);
+        kafka_events_publish(history->model, &(struct kafka_event){KAFKA_EVENT_CONNECTION_CLOSED, *now, .tcp = tcp});
     }
 }

@@ -27,7 +27,6 @@ enum kafka_event_kind {
     KAFKA_EVENT_ISR_CHANGED,         /* likewise */
     KAFKA_EVENT_BROKER_LISTED,       /* listing: Metadata has a broker that it lacked before */
     KAFKA_EVENT_BROKER_UNLISTED,     /* listing: the reverse */
-    KAFKA_EVENT_CONNECTION_FAILED,   /* tcp: a SYN was refused or had to be repeated, or the TLS handshake failed */
     KAFKA_EVENT_CONNECTION_CLOSED,   /* tcp: see kafka_tcp_find_close() */
 };
 

@@ -14,14 +14,9 @@
 
 #define HEADER_SIZE 17
 
-struct observer {
-    const struct kafka_model *model;
-    GHashTable *partitions; /* those in events */
-};
-
 static const char *const kinds[] = {"write", "committed", "fetched",  "acknowledged", "joined",
                                     "left",  "evicted",   "assigned", "rebalanced",   "leader",
-                                    "isr",   "listed",    "unlisted", "failed",       "closed"};
+                                    "isr",   "listed",    "unlisted", "closed"};
 G_STATIC_ASSERT(G_N_ELEMENTS(kinds) == KAFKA_EVENT_CONNECTION_CLOSED + 1);
 
 static void print_text(const char *key, const char *text)
@@ -44,17 +39,13 @@ static void print_partition(const struct kafka_partition *partition)
     }
 }
 
-static void print_details(const struct kafka_model *model, const struct kafka_event *event)
+static void print_details(const struct kafka_event *event)
 {
     switch (event->kind) {
-    case KAFKA_EVENT_WRITE_ACKNOWLEDGED: {
-        const struct kafka_progress progress = kafka_client_progress(model, event->sender->client, event->partition);
+    case KAFKA_EVENT_WRITE_ACKNOWLEDGED:
         print_number("first", event->write.first);
         print_number("end", event->write.end);
-        print_number("written", progress.written.offset);
-        print_number("written_records", progress.written_records);
         break;
-    }
     case KAFKA_EVENT_OFFSET_COMMITTED:
         print_number("offset", event->offset.value);
         break;
@@ -76,19 +67,18 @@ static void print_details(const struct kafka_model *model, const struct kafka_ev
     }
 }
 
-static void print_event(void *context, const struct kafka_event *event)
+/* Also adds the event's partition to the set `partitions`. */
+static void print_event(void *partitions, const struct kafka_event *event)
 {
-    const struct observer *observer = context;
-
     printf("{\"kind\": \"%s\"", kinds[event->kind]);
     print_number("frame", event->at.frame);
     print_text("group", event->group != NULL ? event->group->id : NULL);
     print_text("member", event->member != NULL ? event->member->id : NULL);
     print_partition(event->partition);
-    print_details(observer->model, event);
+    print_details(event);
     puts("}");
     if (event->partition != NULL) {
-        g_hash_table_add(observer->partitions, (void *)event->partition);
+        g_hash_table_add(partitions, (void *)event->partition);
     }
 }
 
@@ -110,11 +100,9 @@ static void print_work(const struct kafka_model *model, const struct kafka_group
     print_number("members", group->active.length);
     print_partition(partition);
     print_text("owner", progress.owner != NULL ? progress.owner->id : NULL);
-    print_mark("position", progress.position);
     print_mark("committed", progress.committed);
     print_number("log_end", kafka_partition_log_end(partition).offset);
     print_number("acquired", progress.acquired);
-    print_number("accepted", progress.accepted);
     print_number("released", progress.released);
     print_number("rejected", progress.rejected);
     puts("}");
@@ -161,10 +149,9 @@ int main(void)
     struct kafka_history *history = kafka_history_new(scope);
     wmem_tree_t *connections = wmem_tree_new(scope);
     GHashTable *partitions = g_hash_table_new(g_direct_hash, g_direct_equal);
-    struct observer observer = {history->model, partitions};
     uint8_t start[HEADER_SIZE + KAFKA_LENGTH_SIZE];
 
-    kafka_events_subscribe(history->model, print_event, &observer);
+    kafka_events_subscribe(history->model, print_event, partitions);
     while (fread(start, sizeof start, 1, stdin) == 1) {
         size_t length = kafka_load32(start + HEADER_SIZE);
         uint8_t *bytes = memcpy(wmem_alloc(scope, sizeof start + length), start, sizeof start);

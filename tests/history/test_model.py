@@ -45,7 +45,9 @@ def of_kind(lines: list[dict], kind: str) -> list[dict]:
 
 
 def work(lines: list[dict], group_type: int) -> dict[tuple[str, int], dict]:
-    rows = [row for row in of_kind(lines, "work") if row["type"] == group_type and "committed" in row]
+    rows = [
+        row for row in of_kind(lines, "work") if row["type"] == group_type and ("committed" in row or row["acquired"])
+    ]
     return {(row["topic"], row["partition"]): row for row in rows}
 
 
@@ -66,7 +68,7 @@ def test_two_members_share_four_partitions(name: str, group_type: int, last_fram
     assert owners[0] == owners[1] != owners[2] == owners[3]
     assert {row["members"] for row in rows} == {2}
     for row in work(dump_sample(name), group_type).values():
-        assert 0 < row["committed"] == row["position"] == row["log_end"]
+        assert 0 < row["committed"] == row["log_end"]
 
 
 def test_members_that_left_own_nothing() -> None:
@@ -74,15 +76,14 @@ def test_members_that_left_own_nothing() -> None:
     assert [(row["members"], row.get("owner")) for row in rows] == [(0, None)] * 4
 
 
-def test_share_group_settles_what_it_acquired() -> None:
+def test_share_group_counts_acquired_and_released_records() -> None:
     sample = capture("java-4.4-share-group")
     rows = work(dump_sample(sample.name), SHARE)
     delivered = {(row["topic"], row["partition"]): row for row in table(sample.path, "topics", sample.options)}
     assert len(rows) == 2
     for key, row in rows.items():
-        assert row["acquired"] == row["accepted"] + row["released"] + row["rejected"] == delivered[key]["records"]
+        assert row["acquired"] == delivered[key]["records"]
         assert row["released"] == delivered[key]["refetched"] > 0
-        assert row["position"] == row["committed"] == delivered[key]["last_offset"] + 1
 
 
 @pytest.mark.parametrize(
@@ -340,16 +341,6 @@ def test_revocation_of_an_assignment_from_before_the_capture(tmp_path: Path) -> 
     assert [(event["frame"], event["duration"]) for event in events] == [(len(traffic.frames), 4 * 10**9)]
 
 
-def test_groups_that_share_a_client_id_have_no_position(tmp_path: Path) -> None:
-    traffic = Traffic()
-    for name, group, offset in [("rdkafka", "slow", 0), ("rdkafka", "fast", 995), ("own", "other", 20)]:
-        client = Client(traffic, name, group=group)
-        client.fetch(offset, traffic.batch(5, offset))
-        client.commit(offset + 5)
-    rows = of_kind(dump_traffic(traffic, tmp_path), "work")
-    assert {row["group"]: row.get("position") for row in rows} == {"slow": None, "fast": None, "other": 25}
-
-
 def test_rejected_requests_keep_the_group_type(tmp_path: Path) -> None:
     traffic = Traffic()
     member, stranger = Member(traffic, "A"), Member(traffic, "S")
@@ -359,18 +350,6 @@ def test_rejected_requests_keep_the_group_type(tmp_path: Path) -> None:
     stranger.exchange(76, 1, names + bytes(2), error + compact(None) + bytes(8) + b"\xff")
     stranger.exchange(79, 1, names + structs(), error + structs() + structs())
     assert [row["type"] for row in of_kind(dump_traffic(traffic, tmp_path), "work")] == [CLASSIC]
-
-
-def test_writes_are_counted_for_each_client_and_partition(tmp_path: Path) -> None:
-    traffic = Traffic()
-    one, other = Client(traffic, "one"), Client(traffic, "other")
-    one.produce(traffic.batch(3), 10)
-    other.produce(traffic.batch(4), 13)
-    one.produce(traffic.batch(9), error=6)
-    one.produce(traffic.batch(1), 0, partition=1)
-    one.produce(traffic.batch(2), 17)
-    events = of_kind(dump_traffic(traffic, tmp_path), "write")
-    assert [(event["written"], event["written_records"]) for event in events] == [(13, 3), (17, 4), (1, 1), (19, 5)]
 
 
 @pytest.mark.parametrize("tasks", [700, 5000])

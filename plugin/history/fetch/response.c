@@ -10,7 +10,6 @@
 #include "wire/record/record_set.h"
 #include "history/fetch/topic_inference.h"
 #include "model/partitions.h"
-#include "model/progress.h"
 
 /* What the partitions of a response show. */
 struct response {
@@ -113,10 +112,9 @@ static bool find_last_offset(struct kafka_cursor cursor, int64_t *last)
     return is_found;
 }
 
-static void track_position(const struct response *response, const struct kafka_item *item, int64_t fetch_offset)
+static void track_blocked(const struct response *response, const struct kafka_item *item, int64_t fetch_offset)
 {
     const struct kafka_decoded *message = response->message;
-    struct kafka_model *model = message->history->model;
     struct kafka_read_progress progress = {fetch_offset, readable_end(response, item), item->high_watermark};
     int64_t last;
 
@@ -127,13 +125,7 @@ static void track_position(const struct response *response, const struct kafka_i
     } else if (fetch_offset < 0 && response->bytes > 0) {
         return; /* Earlier partitions may have used up the size limit, which only the first one can exceed (KIP-74). */
     }
-    if (reads_committed(response)) {
-        kafka_blocked_track_partition(message, item->partition, item->records_field - message->info.start, &progress);
-    }
-    if (kafka_events_are_wanted(model) && item->error == 0 && (progress.position > 0 || fetch_offset == 0)) {
-        kafka_progress_ensure(model, message->sender->client, item->partition)->position =
-            (struct kafka_mark){progress.position, message->info.at};
-    }
+    kafka_blocked_track_partition(message, item->partition, item->records_field - message->info.start, &progress);
 }
 
 static void track_records(struct response *response, const struct kafka_item *item)
@@ -152,8 +144,8 @@ static void track_records(struct response *response, const struct kafka_item *it
     if (item->records.length > 0) {
         kafka_internal_track(history->internal, &ref, &records, &response->budget, &message->info.at, false);
     }
-    if (item->high_watermark >= 0 && (reads_committed(response) || kafka_events_are_wanted(history->model))) {
-        track_position(response, item, fetch_offset);
+    if (item->high_watermark >= 0 && reads_committed(response)) {
+        track_blocked(response, item, fetch_offset);
     }
     response->has_partitions = true;
     response->has_partition_error |= item->high_watermark < 0;

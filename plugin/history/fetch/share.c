@@ -7,13 +7,12 @@
 #include "model/progress.h"
 #include "wire/record/batch.h"
 
-enum acknowledge_type { ACCEPT = 1, RELEASE = 2, REJECT = 3 };
+enum acknowledge_type { RELEASE = 2, REJECT = 3 };
 
 /* The acknowledgments for one partition, which take effect if the response accepts them. */
 struct acknowledgments {
     const struct kafka_partition *partition;
     int64_t counts[REJECT + 1]; /* by type */
-    int64_t accepted_end;       /* 0 if none is accepted */
 };
 
 /* Returns 0 for an invalid range. */
@@ -33,9 +32,6 @@ static void count_range(struct acknowledgments *sum, const struct kafka_share_ra
         uint8_t type = range->types[i];
         if (type <= REJECT) {
             sum->counts[type] = kafka_add64(sum->counts[type], step);
-        }
-        if (type == ACCEPT) {
-            sum->accepted_end = MAX(sum->accepted_end, range->first + i + step);
         }
     }
 }
@@ -65,13 +61,8 @@ static void apply(const struct kafka_decoded *response, const struct acknowledgm
     struct kafka_progress *progress =
         kafka_progress_ensure(response->history->model, response->sender->group, sum->partition);
 
-    progress->accepted = kafka_add64(progress->accepted, sum->counts[ACCEPT]);
     progress->released = kafka_add64(progress->released, sum->counts[RELEASE]);
     progress->rejected = kafka_add64(progress->rejected, sum->counts[REJECT]);
-    if (sum->accepted_end > 0) {
-        progress->committed =
-            (struct kafka_mark){MAX(progress->committed.offset, sum->accepted_end), response->info.at};
-    }
     kafka_decoded_publish(response,
                           (struct kafka_event){KAFKA_EVENT_SHARE_ACKNOWLEDGED, .partition = sum->partition,
                                                .acknowledgment = {sum->counts[RELEASE], sum->counts[REJECT]}});
@@ -85,8 +76,6 @@ static void track_acquired(const struct kafka_decoded *response, const struct ka
             struct kafka_progress *progress =
                 kafka_progress_ensure(response->history->model, response->sender->group, item->partition);
             progress->acquired = kafka_add64(progress->acquired, length_of(range));
-            progress->position =
-                (struct kafka_mark){MAX(progress->position.offset, range->last + 1), response->info.at};
         }
     }
 }

@@ -112,8 +112,6 @@ static void set_owner(const struct kafka_decoded *response, const struct kafka_m
 
     progress->owner = member;
     progress->owner_assignment = member->assignment;
-    progress->client = member->client;
-    progress->client_frame = response->info.at.frame;
 }
 
 static void set_task_owner(const struct kafka_decoded *response, const struct kafka_member *member,

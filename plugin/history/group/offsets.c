@@ -13,14 +13,9 @@ void kafka_offsets_apply(const struct kafka_decoded *message, wmem_array_t *offs
     for (uint32_t i = 0; i < kafka_list_count(offsets); i++) {
         struct kafka_group_offset *offset = wmem_array_index(offsets, i);
         const struct kafka_mark previous = kafka_group_progress(model, offset->group, offset->partition).committed;
-        struct kafka_progress *progress = kafka_progress_ensure(model, offset->group, offset->partition);
         offset->previous = previous.at.frame != 0 ? previous.offset : -1;
-        progress->committed = (struct kafka_mark){offset->offset, message->info.at};
-        /* In a transaction, a producer commits for the consumer. */
-        if (message->info.api_key == KAFKA_API_OFFSET_COMMIT) {
-            progress->client = message->sender->client;
-            progress->client_frame = message->info.at.frame;
-        }
+        kafka_progress_ensure(model, offset->group, offset->partition)->committed =
+            (struct kafka_mark){offset->offset, message->info.at};
         kafka_decoded_publish(message,
                               (struct kafka_event){
                                   .kind = is_commit ? KAFKA_EVENT_OFFSET_COMMITTED : KAFKA_EVENT_OFFSET_FETCHED,

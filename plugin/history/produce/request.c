@@ -9,7 +9,6 @@
 #include "history/fetch/topic_inference.h"
 #include "containers/list.h"
 #include "model/partitions.h"
-#include "model/progress.h"
 
 /* What the record sets of a request show. */
 struct request {
@@ -132,11 +131,8 @@ static void publish_write(const struct kafka_decoded *response, struct pending_w
         outcome.base_offset >= INT64_MAX - write.written.end) {
         return;
     }
-    struct kafka_progress *progress = kafka_progress_ensure(model, response->sender->client, write.partition);
-    progress->written_records = kafka_add64(progress->written_records, write.written.end);
     write.written.first = outcome.base_offset;
     write.written.end += outcome.base_offset;
-    progress->written = (struct kafka_mark){write.written.end, response->info.at};
     kafka_partition_set_written(model, write.partition, write.written.end, response->info.at.frame);
     kafka_decoded_publish(response, (struct kafka_event){KAFKA_EVENT_WRITE_ACKNOWLEDGED, .partition = write.partition,
                                                          .write = write.written});

@@ -13,9 +13,7 @@ struct recorder {
 
 static void record(void *context, const struct kafka_event *event)
 {
-    static const char letters[] = {[KAFKA_EVENT_CONNECTION_FAILED] = 'F',
-                                   [KAFKA_EVENT_CONNECTION_CLOSED] = 'C',
-                                   [KAFKA_EVENT_MEMBER_EVICTED] = 'E'};
+    static const char letters[] = {[KAFKA_EVENT_CONNECTION_CLOSED] = 'C', [KAFKA_EVENT_MEMBER_EVICTED] = 'E'};
     struct recorder *recorder = context;
     char *next = recorder->kinds + strlen(recorder->kinds);
 
@@ -69,9 +67,8 @@ static const char *play(void **state, uint16_t port, const char *segments)
 static void test_connections(void **state)
 {
     assert_string_equal(play(state, 9092, "SsA"), "");
-    assert_string_equal(play(state, 9092, "Sr"), "F");
-    assert_string_equal(play(state, 9092, "SSS"), "FF");
-    assert_string_equal(play(state, 9092, "SSsAFfA"), "FC");
+    assert_string_equal(play(state, 9092, "Sr"), "");
+    assert_string_equal(play(state, 9092, "SSsAFfA"), "C");
     assert_string_equal(play(state, 9092, "SsArr"), "C");
     assert_string_equal(play(state, 443, "SSsAFfA"), "");
 }

@@ -236,12 +236,9 @@ static void test_progress_of_both_forms(void **state)
     const struct rig *rig = make_rig(state);
     const struct kafka_identity *sender = make_sender(rig->history, "billing", NULL);
 
-    *kafka_progress_ensure(rig->model, sender->group, rig->by_name) =
-        (struct kafka_progress){.committed = {10, {.frame = 2}}, .client = sender->client, .client_frame = 2};
-    kafka_progress_ensure(rig->model, sender->client, rig->by_id[0])->position = (struct kafka_mark){15, {.frame = 1}};
-    assert_int_equal(kafka_group_progress(rig->model, sender->group, rig->by_name).position.at.frame, 0);
+    kafka_progress_ensure(rig->model, sender->group, rig->by_name)->committed = (struct kafka_mark){10, {.frame = 2}};
+    assert_int_equal(kafka_group_progress(rig->model, sender->group, rig->by_id[0]).committed.at.frame, 0);
     learn_name(rig, 0);
-    assert_int_equal(kafka_group_progress(rig->model, sender->group, rig->by_name).position.offset, 15);
     assert_int_equal(kafka_group_progress(rig->model, sender->group, rig->by_id[0]).committed.offset, 10);
 }
 
