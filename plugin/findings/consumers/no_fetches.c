@@ -86,7 +86,6 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
     struct kafka_lru *hosts = list_hosts(report);
     struct kafka_lru *done = kafka_lru_new_totals(report->scope, 0);
     bool has_one_host = kafka_lru_next(hosts, kafka_lru_next(hosts, NULL)) == NULL;
-    uint32_t unseen = 0;
 
     for (const struct client *each = NULL; (each = kafka_lru_next(state, each)) != NULL;) {
         const struct kafka_member *member = each->member;
@@ -97,10 +96,9 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
         }
         kafka_evidence_add(&evidence, &each->first);
         kafka_evidence_add(&evidence, &member->answered);
-        if (!(has_one_host || get_host(hosts, each->tcp)->has_several) ||
-            kafka_evidence_duration(&evidence) < MIN_DURATION) {
-            unseen++;
-        } else if (kafka_lru_add(done, &(struct kafka_key){.group = member->group})) {
+        if ((has_one_host || get_host(hosts, each->tcp)->has_several) &&
+            kafka_evidence_duration(&evidence) >= MIN_DURATION &&
+            kafka_lru_add(done, &(struct kafka_key){.group = member->group})) {
             const struct kafka_key subject = {.client = kafka_lru_key(each)->client, .group = member->group};
             kafka_finding_add(report, KAFKA_FINDING_CONSUMER_STALLED, &subject, &evidence,
                               "%s sent heartbeats in group %s for %s, but no Fetch request; that is a fault unless it "
@@ -109,9 +107,6 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
                               kafka_describe_duration(report, kafka_evidence_duration(&evidence)))
                 ->severity = KAFKA_FINDING_NOTE;
         }
-    }
-    if (unseen > 0) {
-        kafka_check_add_limit(report, KAFKA_CHECK_READS, "%u member%s not seen to fetch", unseen, kafka_plural(unseen));
     }
 }
 

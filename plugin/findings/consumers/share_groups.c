@@ -170,13 +170,7 @@ static void report_group(struct kafka_finding_report *report, const struct group
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
     struct kafka_lru *groups = kafka_lru_new_totals(report->scope, sizeof(struct group));
-    bool is_brief =
-        kafka_time_between(&report->history->tcp->first_time, &report->history->tcp->last_time) < LOCK_DURATION;
 
-    if (kafka_lru_next(state, NULL) != NULL) {
-        kafka_check_add_limit(report, KAFKA_CHECK_READS,
-                              is_brief ? "share groups seen for less than 30 s" : "lag of share groups");
-    }
     for (const struct partition *each = NULL; (each = kafka_lru_next(state, each)) != NULL;) {
         const struct kafka_key *key = kafka_lru_key(each);
         const struct kafka_progress progress = kafka_group_progress(report->history->model, key->group, key->partition);
@@ -186,7 +180,6 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
         group->redelivered = kafka_add64(group->redelivered, each->redelivered);
         group->released = kafka_add64(group->released, progress.released);
         group->rejected = kafka_add64(group->rejected, progress.rejected);
-        report->checks[KAFKA_CHECK_READS].examined += !is_brief;
     }
     for (const struct group *each = NULL; (each = kafka_lru_next(groups, each)) != NULL;) {
         if (each->worst->client != NULL) {

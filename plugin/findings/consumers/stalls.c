@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Finds consumers that do not advance. find_facts() describes each reader, and the rules in decide() judge it. */
 #include "findings/consumers/stalls.h"
 
 #include "history/close.h"
@@ -18,20 +19,50 @@
 /* A consumer that starts during the capture and ends sooner is a job or a tool. */
 #define MIN_LIFETIME (30 * SECOND)
 
-/* Longer than any usual long poll. */
-#define MAX_POLL (30 * SECOND)
-
 #define MIN_RESPONSES 3
 #define MIN_REWINDS   3
 
 /* From the weakest evidence to the strongest. */
 enum symptom { NONE, PAUSED, UNCOMMITTED, STOPPED, IGNORED, UNFETCHED, HIDDEN, LOOPING, STUCK };
 
+struct period {
+    struct kafka_frame_time since;
+    int64_t duration; /* 0 if there is no such period */
+};
+
+/* What is true of a reader at the end of the capture. */
+struct facts {
+    enum status {
+        COMMITS_ONLY, /* it was never seen to fetch the partition */
+        UNCERTAIN,    /* after an error, the deletion of the topic, or a move to a leader outside the capture */
+        REASSIGNED,   /* a rebalance since its latest fetch has not returned the partition to its client */
+        GONE,         /* the consumer has stopped */
+        RUNNING,
+    } status;
+    const struct kafka_client *holder; /* that should fetch the partition instead of the reader's client, or NULL */
+    bool is_retrying;                  /* it has not got beyond the offset that it returns to, and is not a tool */
+    bool is_working;                   /* its commits advance */
+    bool is_waiting;                   /* for the response to a Fetch request */
+    bool has_work;                     /* records are unread or uncommitted */
+    bool is_job;
+    bool is_groupless_job;
+    bool is_replaced;          /* another consumer began to read the partition later */
+    bool is_at_codec;          /* its commit is at the first batch with a new codec */
+    struct period ignored;     /* it has repeated its commit while the log grew */
+    struct period reassigned;  /* since the rebalance, if that gave the partition a known owner */
+    struct period silent;      /* since the consumer fetched any partition */
+    struct period hidden;      /* the high watermark has stayed below acknowledged writes */
+    struct period unfetched;   /* it has had a reason to fetch */
+    struct period uncommitted; /* received records have waited for a commit */
+    int64_t max_wait;          /* for which a long poll may withhold records */
+    int64_t commit_deadline;
+};
+
 struct stall {
     const struct kafka_reader_state *reader;
     enum symptom symptom;
-    struct kafka_frame_time since;
-    int64_t duration;
+    struct period period;
+    int64_t offset;                    /* or -1 */
     const struct kafka_client *client; /* that should have read it, if that is not the one that did */
     uint32_t others;                   /* partitions of the consumer with the same symptom */
 };
@@ -56,9 +87,15 @@ static struct kafka_frame_time later(struct kafka_frame_time one, struct kafka_f
     return other.frame > one.frame ? other : one;
 }
 
-static int64_t length(const struct kafka_repetition *repetition)
+static struct period period_of(const struct kafka_repetition *repetition)
 {
-    return kafka_time_between(&repetition->first.time, &repetition->last.time);
+    return (struct period){repetition->first, kafka_time_between(&repetition->first.time, &repetition->last.time)};
+}
+
+/* A period does not count if the capture has lost part of the reader's connection during it. */
+static struct period until_now(const struct context *context, struct kafka_frame_time since)
+{
+    return (struct period){since, context->reader->connection->lost_frame <= since.frame ? age(context, &since) : 0};
 }
 
 static const struct kafka_log_growth *find_log(const struct context *context)
@@ -124,29 +161,6 @@ static struct kafka_frame_time find_uncommitted(const struct context *context)
     return reader->committed.offset >= 0 ? reader->pending : later(reader->pending, context->consumer->advanced);
 }
 
-static struct stall stall_since(const struct context *context, enum symptom symptom, struct kafka_frame_time since,
-                                int64_t minimum)
-{
-    int64_t duration = age(context, &since);
-    bool is_seen = context->reader->connection->lost_frame <= since.frame;
-
-    return (struct stall){context->reader, duration >= minimum && is_seen ? symptom : NONE, since,
-                          .duration = duration};
-}
-
-static struct stall find_stop(const struct context *context)
-{
-    const struct kafka_reader_state *reader = context->reader;
-    bool has_work = find_unread(context).frame != 0 ||
-                    (find_uncommitted(context).frame != 0 && context->consumer->advanced.frame != 0);
-    bool is_at_codec = reader->new_codec_offset >= 0 && reader->new_codec_offset == reader->committed.offset;
-    const struct kafka_log_growth *log = find_log(context);
-    bool is_replaced = log != NULL && log->joined_frame > reader->seen.frame;
-
-    return stall_since(context, has_work && (is_at_codec || !(is_job(context) || is_replaced)) ? STOPPED : NONE,
-                       context->consumer->fetched, MIN_STALL);
-}
-
 /* A consumer that still commits may be working through records that it fetched ahead. */
 static bool is_working(const struct context *context)
 {
@@ -159,16 +173,11 @@ static bool is_working(const struct context *context)
     return advanced->frame != 0 && age(context, advanced) < MIN_STALL && reader->end > reader->position;
 }
 
-static struct stall find_unfetched(const struct context *context)
+/* Returns since when the reader should have fetched the partition, or frame 0. */
+static struct kafka_frame_time find_unfetched(const struct context *context)
 {
     const struct kafka_reader_state *reader = context->reader;
-    const struct kafka_exchange_state *request = reader->exchange->state;
     bool is_forgotten = reader->forgotten.frame != 0;
-    /* A request without a response is not the consumer's fault. */
-    bool is_waiting = !is_forgotten && !kafka_tcp_close_info(reader->connection).by_client &&
-                      kafka_connection_awaits_response(reader->connection) &&
-                      reader->connection->response_frame <= reader->seen.frame;
-    bool is_excused = is_waiting || is_working(context) || (context->group == NULL && is_job(context));
     struct kafka_frame_time since = context->group != NULL && is_forgotten ? reader->forgotten : find_unread(context);
 
     /* A member that is not stalled keeps fetching even if there are no new records. */
@@ -177,13 +186,11 @@ static struct stall find_unfetched(const struct context *context)
          kafka_tcp_close_info(reader->connection).by_client)) {
         since = later(reader->seen, reader->client->last_fetch);
     }
-    /* A long poll may withhold records until its maximum wait has passed. */
-    return stall_since(context, is_excused ? NONE : UNFETCHED, since,
-                       MIN_STALL + (request != NULL ? MAX(request->fetch.max_wait, 0) * KAFKA_MILLISECOND : 0));
+    return since;
 }
 
 /* The reader is at the high watermark and keeps fetching, but writes beyond it were acknowledged long ago. */
-static struct stall find_hidden(const struct context *context)
+static struct period find_hidden(const struct context *context)
 {
     const struct kafka_reader_state *reader = context->reader;
     const struct kafka_frame_time since = kafka_log_find_growth(find_log(context), reader->end, reader->end_frame);
@@ -194,11 +201,11 @@ static struct stall find_hidden(const struct context *context)
     const struct kafka_log_growth *log = find_log(context);
     /* A topic with the same name may be in another cluster. */
     bool is_hidden = since.frame != 0 && log->leader != NULL &&
-                     kafka_addresses_equal(log->leader, &connection->broker.endpoint) && duration >= MIN_STALL &&
+                     kafka_addresses_equal(log->leader, &connection->broker.endpoint) &&
                      reader->position == reader->end &&
                      kafka_partition_watermark(reader->partition, UINT32_MAX).offset == reader->end;
 
-    return (struct stall){reader, is_hidden ? HIDDEN : NONE, since, .duration = duration};
+    return (struct period){since, is_hidden ? duration : 0};
 }
 
 /* Returns whether the partition has a new leader whose traffic with the client may be missing from the capture. */
@@ -213,97 +220,105 @@ static bool has_moved_away(const struct context *context)
                            &(struct kafka_key){.client = reader->client, .number = leadership->leader}) == NULL);
 }
 
-static struct stall find_current(const struct context *context)
-{
-    const struct kafka_reader_state *reader = context->reader;
-    const struct kafka_group *group = context->group;
-    int64_t interval = context->consumer->commit_interval;
-    const struct kafka_topic *topic = kafka_topic_resolve(reader->partition->topic);
-    bool is_deleted = kafka_topic_resolve(kafka_topic_named(topic)) != topic;
-
-    if (reader->has_error || is_deleted || has_moved_away(context)) {
-        return (struct stall){0};
-    }
-    if (group != NULL && group->changed.frame > reader->seen.frame) {
-        /* The partition may have moved to a member on another host. */
-        const struct kafka_member *owner =
-            kafka_group_progress(context->report->history->model, group, reader->partition).owner;
-        if (owner == NULL || owner->client != reader->client) {
-            struct stall stall =
-                stall_since(context, owner != NULL && !is_working(context) ? IGNORED : NONE, group->changed, MIN_STALL);
-            stall.client = owner != NULL ? owner->client : NULL;
-            return stall;
-        }
-    }
-    if (has_stopped(context)) {
-        return find_stop(context);
-    }
-    const struct stall hidden = find_hidden(context);
-    const struct stall unfetched = find_unfetched(context);
-    if (hidden.symptom != NONE || unfetched.symptom != NONE) {
-        return hidden.symptom != NONE ? hidden : unfetched;
-    }
-    return stall_since(context, UNCOMMITTED, find_uncommitted(context),
-                       interval > 0 ? MAX(MIN_STALL, INTERVAL_FACTOR * interval) : MIN_UNCOMMITTED);
-}
-
 /* The consumer stopped fetching before the capture began, but repeats its commit. Markers may follow that offset. */
-static struct stall find_ignored(const struct context *context)
+static struct period find_ignored(const struct context *context)
 {
     const struct kafka_reader_state *reader = context->reader;
     const struct kafka_frame_time since =
         kafka_log_find_growth(find_log(context), reader->committed.offset + 1, reader->committed_since.frame);
-    int64_t duration = since.frame != 0 ? kafka_time_between(&since.time, &reader->committed.at.time) : 0;
 
-    return (struct stall){reader, duration >= MIN_STALL ? IGNORED : NONE, since, duration, .client = reader->committer};
+    return (struct period){since, since.frame != 0 ? kafka_time_between(&since.time, &reader->committed.at.time) : 0};
 }
 
-static struct stall find_stall(const struct context *context)
+static enum status find_status(const struct context *context, const struct kafka_member *owner)
 {
     const struct kafka_reader_state *reader = context->reader;
-    const struct kafka_repetition *rewinds = &reader->rewinds;
+    const struct kafka_topic *topic = kafka_topic_resolve(reader->partition->topic);
+    bool is_deleted = kafka_topic_resolve(kafka_topic_named(topic)) != topic;
+
+    if (reader->has_error || is_deleted || has_moved_away(context)) {
+        return UNCERTAIN;
+    }
+    if (context->group != NULL && context->group->changed.frame > reader->seen.frame &&
+        (owner == NULL || owner->client != reader->client)) {
+        return REASSIGNED;
+    }
+    return has_stopped(context) ? GONE : RUNNING;
+}
+
+static struct facts find_facts(const struct context *context)
+{
+    const struct kafka_reader_state *reader = context->reader;
+    const struct kafka_consumer *consumer = context->consumer;
+    const struct kafka_group *group = context->group;
 
     if (reader->client == NULL) {
-        return find_ignored(context);
+        return (struct facts){COMMITS_ONLY, .holder = reader->committer, .ignored = find_ignored(context)};
     }
-    if (reader->empty.count >= MIN_RESPONSES && length(&reader->empty) >= MIN_STUCK) {
-        return (struct stall){reader, STUCK, reader->empty.first, .duration = length(&reader->empty)};
-    }
-    /* Tools read the same records on a new connection each time. */
-    if (rewinds->count >= MIN_REWINDS && length(rewinds) >= MIN_STUCK && !reader->has_moved_on && !reader->is_shared &&
-        (!reader->has_reconnected || reader->committed.offset == rewinds->offset)) {
-        return (struct stall){reader, LOOPING, rewinds->first, .duration = length(rewinds)};
-    }
-    const struct stall current = find_current(context);
-    if (current.symptom == NONE && reader->pause.count > 0) {
-        return (struct stall){reader, PAUSED, reader->pause.first, .duration = length(&reader->pause)};
-    }
-    return current;
+    const struct kafka_member *owner =
+        group != NULL ? kafka_group_progress(context->report->history->model, group, reader->partition).owner : NULL;
+    const struct kafka_log_growth *log = find_log(context);
+    const struct kafka_exchange_state *request = reader->exchange->state;
+    const struct kafka_frame_time uncommitted = find_uncommitted(context);
+    int64_t interval = consumer->commit_interval;
+
+    return (struct facts){
+        .status = find_status(context, owner),
+        .holder = owner != NULL ? owner->client : NULL,
+        /* Tools read the same records on a new connection each time. */
+        .is_retrying = !reader->has_moved_on && !reader->is_shared &&
+                       (!reader->has_reconnected || reader->committed.offset == reader->rewinds.offset),
+        .is_working = is_working(context),
+        .is_waiting = reader->forgotten.frame == 0 && !kafka_tcp_close_info(reader->connection).by_client &&
+                      kafka_connection_awaits_response(reader->connection) &&
+                      reader->connection->response_frame <= reader->seen.frame,
+        .has_work = find_unread(context).frame != 0 || (uncommitted.frame != 0 && consumer->advanced.frame != 0),
+        .is_job = is_job(context),
+        .is_groupless_job = group == NULL && is_job(context),
+        .is_replaced = log != NULL && log->joined_frame > reader->seen.frame,
+        .is_at_codec = reader->new_codec_offset >= 0 && reader->new_codec_offset == reader->committed.offset,
+        .reassigned = owner != NULL ? until_now(context, group->changed) : (struct period){.duration = 0},
+        .silent = until_now(context, consumer->fetched),
+        .hidden = find_hidden(context),
+        .unfetched = until_now(context, find_unfetched(context)),
+        .uncommitted = until_now(context, uncommitted),
+        .max_wait = request != NULL ? MAX(request->fetch.max_wait, 0) * KAFKA_MILLISECOND : 0,
+        .commit_deadline = interval > 0 ? MAX(MIN_STALL, INTERVAL_FACTOR * interval) : MIN_UNCOMMITTED,
+    };
 }
 
-static int64_t offset_of(const struct stall *stall)
+/* The first rule wins whose condition holds and whose period has lasted for its minimum. */
+static struct stall decide(const struct kafka_reader_state *reader, const struct facts facts)
 {
-    const struct kafka_reader_state *reader = stall->reader;
+    int64_t resume_offset = reader->committed.offset >= 0 ? reader->committed.offset : reader->position;
+    const struct rule {
+        enum symptom symptom;
+        bool condition;
+        struct period period;
+        int64_t minimum;
+        int64_t offset;
+    } rules[] = {
+        {STUCK, reader->empty.count >= MIN_RESPONSES, period_of(&reader->empty), MIN_STUCK, reader->empty.offset},
+        {LOOPING, reader->rewinds.count >= MIN_REWINDS && facts.is_retrying, period_of(&reader->rewinds), MIN_STUCK,
+         reader->rewinds.offset},
+        {IGNORED, facts.status == COMMITS_ONLY, facts.ignored, MIN_STALL, resume_offset},
+        {IGNORED, facts.status == REASSIGNED && !facts.is_working, facts.reassigned, MIN_STALL, resume_offset},
+        {STOPPED, facts.status == GONE && facts.has_work && (facts.is_at_codec || !(facts.is_job || facts.is_replaced)),
+         facts.silent, MIN_STALL, resume_offset},
+        {HIDDEN, facts.status == RUNNING, facts.hidden, MIN_STALL, reader->end},
+        {UNFETCHED, facts.status == RUNNING && !facts.is_waiting && !facts.is_working && !facts.is_groupless_job,
+         facts.unfetched, MIN_STALL + facts.max_wait, resume_offset},
+        {UNCOMMITTED, facts.status == RUNNING, facts.uncommitted, facts.commit_deadline, reader->committed.offset},
+        {PAUSED, reader->pause.count > 0, period_of(&reader->pause), 0, reader->pause.offset},
+    };
 
-    switch (stall->symptom) {
-    case STUCK:
-        return reader->empty.offset;
-    case LOOPING:
-        return reader->rewinds.offset;
-    case PAUSED:
-        return reader->pause.offset;
-    case HIDDEN:
-        return reader->end;
-    default:
-        return reader->committed.offset >= 0 || stall->symptom == UNCOMMITTED ? reader->committed.offset
-                                                                              : reader->position;
+    for (const struct rule *rule = rules; rule < rules + G_N_ELEMENTS(rules); rule++) {
+        if (rule->condition && rule->period.duration >= rule->minimum) {
+            return (struct stall){reader, rule->symptom, rule->period, rule->offset,
+                                  .client = rule->symptom == IGNORED ? facts.holder : NULL};
+        }
     }
-}
-
-static bool is_at_new_codec(const struct stall *stall)
-{
-    return stall->symptom != PAUSED && stall->reader->new_codec_offset >= 0 &&
-           stall->reader->new_codec_offset == offset_of(stall);
+    return (struct stall){.symptom = NONE};
 }
 
 static void explain(struct kafka_finding_report *report, struct kafka_finding *finding, const struct stall *stall)
@@ -381,10 +396,10 @@ static void add_finding(struct kafka_finding_report *report, const struct stall 
     const struct kafka_key subject = {.partition = reader->partition,
                                       .client = stall->client != NULL ? stall->client : reader->client,
                                       .group = kafka_lru_key(reader)->group};
-    int64_t offset = offset_of(stall);
+    int64_t offset = stall->offset;
     struct kafka_evidence evidence = {0};
 
-    kafka_evidence_add(&evidence, &stall->since);
+    kafka_evidence_add(&evidence, &stall->period.since);
     kafka_evidence_add(&evidence, stall->symptom == PAUSED ? &reader->pause.last : &reader->seen);
     struct kafka_finding *finding = kafka_finding_add(
         report, KAFKA_FINDING_CONSUMER_STALLED, &subject, &evidence, "%s %s %s%s for %s",
@@ -395,7 +410,7 @@ static void add_finding(struct kafka_finding_report *report, const struct stall 
         stall->others > 0 ? wmem_strdup_printf(report->scope, " (and %u other partition%s)", stall->others,
                                                kafka_plural(stall->others))
                           : "",
-        kafka_describe_duration(report, stall->duration));
+        kafka_describe_duration(report, stall->period.duration));
     finding->severity = KAFKA_FINDING_NOTE;
     finding->offset = offset;
     finding->count = stall->others + 1;
@@ -405,7 +420,7 @@ static void add_finding(struct kafka_finding_report *report, const struct stall 
         finding->evidence.last.time = report->history->tcp->last_time;
     }
     explain(report, finding, stall);
-    if (is_at_new_codec(stall)) {
+    if (stall->symptom != PAUSED && offset >= 0 && offset == reader->new_codec_offset) {
         finding->severity =
             MIN(finding->severity, stall->symptom == STOPPED ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE);
         finding->is_likely = true;
@@ -421,7 +436,8 @@ static void add_stall(struct stall *worst, struct stall stall)
     if (stall.symptom == worst->symptom) {
         stall.others = ++worst->others;
     }
-    if (stall.symptom > worst->symptom || (stall.symptom == worst->symptom && stall.duration > worst->duration)) {
+    if (stall.symptom > worst->symptom ||
+        (stall.symptom == worst->symptom && stall.period.duration > worst->period.duration)) {
         *worst = stall;
     }
 }
@@ -430,10 +446,6 @@ void kafka_stalls_report(const struct kafka_readers *state, struct kafka_finding
 {
     struct kafka_lru *stalls = kafka_lru_new_totals(report->scope, sizeof(struct stall));
     struct kafka_lru *sources = kafka_lru_new_totals(report->scope, 0);
-    uint32_t brief = 0;
-    uint32_t ended = 0;
-    uint32_t without_commits = 0;
-    uint32_t unnamed = 0;
 
     for (const struct kafka_reader_state *each = NULL; (each = kafka_readers_next(state, each)) != NULL;) {
         if (each->client != NULL) {
@@ -456,41 +468,12 @@ void kafka_stalls_report(const struct kafka_readers *state, struct kafka_finding
         if (key.group != NULL && (key.group->type != KAFKA_GROUP_UNKNOWN || context.consumer->advanced.frame != 0)) {
             context.group = key.group;
         }
-        const struct stall stall = find_stall(&context);
+        const struct stall stall = decide(each, find_facts(&context));
         if (stall.symptom != NONE) {
             add_stall(kafka_lru_get(stalls, &key), stall);
         }
-        if (each->client == NULL) {
-            continue;
-        }
-        bool is_brief = age(&context, &each->first) < MIN_STALL;
-        brief += is_brief;
-        unnamed += !is_brief && kafka_topic_named(each->partition->topic)->ref.is_id;
-        without_commits += !is_brief && each->committed.offset < 0;
-        bool has_ended =
-            !is_brief && stall.symptom == NONE &&
-            (each->has_error || has_moved_away(&context) || age(&context, &each->client->last_fetch) > MAX_POLL);
-        ended += has_ended;
-        report->checks[KAFKA_CHECK_READS].examined += !is_brief && !has_ended;
     }
     for (const struct stall *each = NULL; (each = kafka_lru_next(stalls, each)) != NULL;) {
         add_finding(report, each);
-    }
-    if (brief > 0) {
-        kafka_check_add_limit(report, KAFKA_CHECK_READS, "%u partition%s seen for less than 20 s", brief,
-                              kafka_plural(brief));
-    }
-    if (ended > 0) {
-        kafka_check_add_limit(report, KAFKA_CHECK_READS, "%u partition%s no longer fetched at the end", ended,
-                              kafka_plural(ended));
-    }
-    if (without_commits > 0) {
-        kafka_check_add_limit(report, KAFKA_CHECK_READS, "no commits seen for %u partition%s", without_commits,
-                              kafka_plural(without_commits));
-    }
-    if (unnamed > 0) {
-        kafka_check_add_limit(report, KAFKA_CHECK_READS,
-                              "writes and commits by name for %u partition%s known only by topic ID", unnamed,
-                              kafka_plural(unnamed));
     }
 }
