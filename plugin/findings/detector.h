@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The interface of a detector. It reads the model, its events and the decoded messages, in capture order, and owns only
- * its thresholds and windows. To add a detector, list it in kinds.h. Detectors must not depend on their order in that
- * list.
+ * The interface of a detector. It reads the model, its events and the decoded messages, in capture order. It keeps its
+ * own state of behavior over time, in bounded maps (lru.h), and judges that state when a report is requested. To add a
+ * detector, list it in kinds.h. Detectors must not depend on their order in that list.
  */
 #ifndef KAFKA_FINDINGS_DETECTOR_H
 #define KAFKA_FINDINGS_DETECTOR_H
