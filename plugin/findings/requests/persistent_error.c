@@ -2,9 +2,11 @@
 /* persistent-error and partition-offline: an error persists, whatever its code, or makes work fail permanently. */
 #include "findings/detector.h"
 #include "findings/cluster/tally.h"
+#include "findings/network/links.h"
 #include "findings/requests/error_causes.h"
 #include "history/authentications.h"
 #include "history/produce/request.h"
+#include "model/partitions.h"
 #include "wire/schema/errors.h"
 
 /* When a series of errors is reported. A longer pause starts the count again. */
@@ -19,8 +21,8 @@ static const struct threshold repeated = {3, 5000, 60000};
 static const struct threshold steady = {5, 15000, 6000};
 static const struct threshold refreshed = {5, 15000, 31000}; /* some clients back off between Metadata requests */
 
-/* A transient error that continues up to the end of the capture is a note after this time. */
-static const struct threshold ongoing = {5, 5000, 0};
+/* A warning if no success follows. Lookups and routine errors need the count of `steady`. */
+static const struct threshold unresolved = {2, 5000, 60000};
 
 /* A transient error is a note if it returns this often. A rolling restart moves each of three leaders twice. */
 #define MIN_EPISODES      7
@@ -37,7 +39,6 @@ struct series {
     bool has_other_errors; /* or APIs */
     bool is_persistent;
     int64_t episodes; /* the maximum of its runs */
-    bool is_ongoing;  /* the latest run has reached `ongoing` */
 };
 
 /* The errors of a series for one partition, or those of one client since its last success. */
@@ -59,18 +60,26 @@ struct input {
     bool follows_success;
 };
 
+/* The errors of one client, API and partition since its last success there, whatever their code or broker. */
+struct failure {
+    struct run run;
+    struct input latest;
+};
+
 /* The recent work of a client, by API, and by topic if a Metadata response had a transient error for it. */
 struct activity {
     struct kafka_frame_time first_success;
     struct kafka_frame_time success;
     uint32_t error_frame;
-    bool has_lost_topic; /* a response reported that the topic does not exist */
+    uint32_t truncated_frame; /* of a response that may hide a success */
+    bool has_lost_topic;      /* a response reported that the topic does not exist */
 };
 
 struct state {
     struct kafka_backlog *backlog;
     struct kafka_lru *series;
     struct kafka_lru *runs;
+    struct kafka_lru *failures;
     struct kafka_lru *activities;
     struct kafka_lru *quoted;  /* set of the errors whose message has been copied */
     struct kafka_lru *defects; /* exchange and partition → struct kafka_record_defects, if there are any */
@@ -98,6 +107,11 @@ static bool is_routine(int16_t code)
     return code == KAFKA_ERROR_CONCURRENT_TRANSACTIONS || code == KAFKA_ERROR_UNSTABLE_OFFSET_COMMIT ||
            code == KAFKA_ERROR_MEMBER_ID_REQUIRED || code == KAFKA_ERROR_FETCH_SESSION_ID_NOT_FOUND ||
            code == KAFKA_ERROR_INVALID_FETCH_SESSION_EPOCH || code == KAFKA_ERROR_STALE_MEMBER_EPOCH;
+}
+
+static bool is_failed_work(int16_t api_key, int16_t code)
+{
+    return is_essential_api(api_key) && api_key != KAFKA_API_METADATA && !is_routine(code);
 }
 
 static bool has_own_kind(const struct kafka_decoded *message, int16_t code)
@@ -157,8 +171,7 @@ static struct run track_run(const struct state *state, struct kafka_key key, con
         *run = (struct run){.start = response->at,
                             .episodes = pause <= repeated.max_pause_ms * KAFKA_MILLISECOND ? run->episodes : 0};
     }
-    run->episodes += pause >= MIN_EPISODE_PAUSE && is_essential_api(api_key) && api_key != KAFKA_API_METADATA &&
-                     !is_routine(input->code);
+    run->episodes += pause >= MIN_EPISODE_PAUSE && is_failed_work(api_key, input->code);
     run->count += run->last.frame != response->at.frame;
     run->last = response->at;
     return *run;
@@ -170,19 +183,25 @@ static bool has_reached(const struct run *run, const struct threshold *threshold
            kafka_time_between(&run->start.time, &run->last.time) >= threshold->duration_ms * KAFKA_MILLISECOND;
 }
 
+static struct kafka_key series_key(const struct input *input)
+{
+    struct kafka_key key = {.name = input->owner, .number = input->is_transactional};
+
+    if (!input->is_transactional || !kafka_is_fencing_error(input->code)) {
+        key.topic = input->response.partition->topic;
+        key.api_key = input->response.exchange->api_key;
+        key.error = input->code;
+    }
+    return key;
+}
+
 static void process(void *context, const void *data)
 {
     const struct state *state = context;
     const struct input *input = data;
     const struct kafka_occurrence *response = &input->response;
     int16_t api_key = response->exchange->api_key;
-    struct kafka_key key = {.name = input->owner, .number = input->is_transactional};
-
-    if (!input->is_transactional || !kafka_is_fencing_error(input->code)) {
-        key.topic = response->partition->topic;
-        key.api_key = api_key;
-        key.error = input->code;
-    }
+    const struct kafka_key key = series_key(input);
     /* Maintenance moves one partition after another, but requests succeed in between. */
     bool is_by_partition = key.topic != NULL && input->threshold == &steady && !is_routine(input->code);
     bool ends_at_success = is_routine(input->code) || input->threshold == &refreshed;
@@ -214,7 +233,6 @@ static void process(void *context, const void *data)
     series->size = MAX(series->size, response->exchange->request_size);
     series->has_other_errors |= series->api_key != api_key || series->code != input->code;
     series->episodes = MAX(series->episodes, run.episodes);
-    series->is_ongoing = has_reached(&run, &ongoing);
     series->is_persistent |= has_reached(&run, input->threshold) || has_reached(&whole, input->threshold);
 }
 
@@ -225,6 +243,7 @@ static void *create(struct kafka_history *history)
     state->backlog = kafka_backlog_new(history, sizeof(struct input), process, state);
     state->series = kafka_lru_new(history, sizeof(struct series), KAFKA_LRU_LIMIT);
     state->runs = kafka_lru_new(history, sizeof(struct run), KAFKA_LRU_LIMIT);
+    state->failures = kafka_lru_new(history, sizeof(struct failure), KAFKA_LRU_LIMIT);
     state->quoted = kafka_lru_new_window(history, 0, KAFKA_LRU_LIMIT);
     state->activities = kafka_lru_new_window(history, sizeof(struct activity), KAFKA_LRU_LIMIT);
     state->defects = kafka_lru_new_window(history, sizeof(struct kafka_record_defects), KAFKA_LRU_LIMIT);
@@ -255,6 +274,41 @@ static void on_entry_end(void *context, const struct kafka_decoded *message, con
     if (entries->set->origin == KAFKA_SET_PRODUCE) {
         add_defects(context, message, entries->set,
                     (struct kafka_record_defects){kafka_entries_corruption(entries), kafka_entries_rejection(entries)});
+    }
+}
+
+/* An error of a whole topic counts for partition 0. `partition` may be NULL. */
+static struct kafka_key failure_key(const struct kafka_decoded *response, const struct kafka_partition *partition)
+{
+    return (struct kafka_key){.topic = partition != NULL ? kafka_topic_named(partition->topic) : NULL,
+                              .number = partition != NULL ? MAX(partition->index, 0) : 0,
+                              .client = response->sender->client,
+                              .api_key = response->info.api_key};
+}
+
+static void track_failure(const struct state *state, struct kafka_key key, const struct input *input)
+{
+    struct failure *failure = kafka_lru_get(state->failures, &key);
+    struct run *run = &failure->run;
+    const struct kafka_frame_time *now = &input->response.at;
+
+    if (run->count == 0 ||
+        kafka_time_between(&run->last.time, &now->time) > unresolved.max_pause_ms * KAFKA_MILLISECOND) {
+        *run = (struct run){.start = *now};
+    }
+    run->count += run->last.frame != now->frame;
+    run->last = *now;
+    failure->latest = *input;
+}
+
+static void clear_failure(const struct state *state, struct kafka_key key, uint32_t frame)
+{
+    struct failure *failure = kafka_lru_find(state->failures, &key);
+
+    kafka_lru_remove(state->failures, failure != NULL && failure->run.last.frame != frame ? failure : NULL);
+    key.topic = kafka_topic_predecessor(kafka_topic_resolve(key.topic));
+    if (key.topic != NULL) {
+        kafka_lru_remove(state->failures, kafka_lru_find(state->failures, &key));
     }
 }
 
@@ -295,6 +349,12 @@ static void on_error(void *context, const struct kafka_decoded *message, const s
         .follows_success = activity->success.frame > activity->error_frame,
     };
     kafka_backlog_add(state->backlog, &input);
+    const struct kafka_error *type = kafka_error_find(error->code);
+    /* The success of a whole topic is tracked only for Metadata. */
+    if (type != NULL && type->is_retriable &&
+        (partition->topic == NULL || partition->index >= 0 || message->info.api_key == KAFKA_API_METADATA)) {
+        track_failure(state, failure_key(message, partition), &input);
+    }
     activity->error_frame = message->info.at.frame;
     activity->has_lost_topic |= is_missing_topic(error->code);
     state->has_errors = true;
@@ -327,10 +387,21 @@ static void on_message(void *context, const struct kafka_decoded *message)
             track_recovered_topics(state, message);
         }
     }
+    if (state->has_errors) {
+        KAFKA_FOR_EACH_ITEM (item, message) {
+            if (item->error == 0) {
+                clear_failure(state, failure_key(message, item->partition), message->info.at.frame);
+            }
+        }
+        clear_failure(state, failure_key(message, NULL), message->info.at.frame);
+    }
     if (!contents->has_errors && (api_key == KAFKA_API_PRODUCE || state->has_errors)) {
         struct activity *activity = kafka_lru_get(
             state->activities, &(struct kafka_key){.client = message->sender->client, .api_key = api_key});
         activity->success = message->info.at;
+        if (contents->result != KAFKA_WALK_COMPLETE) {
+            activity->truncated_frame = message->info.at.frame;
+        }
         activity->first_success = activity->first_success.frame != 0 ? activity->first_success : activity->success;
     }
 }
@@ -404,12 +475,56 @@ static struct kafka_finding *report_series(struct kafka_finding_report *report, 
     return finding;
 }
 
+/* Returns whether the client may have succeeded unseen. `brokers` is the set of the IDs in the capture. */
+static bool may_have_recovered(const struct state *state, const struct kafka_finding_report *report,
+                               const struct failure *failure, const struct kafka_lru *brokers)
+{
+    const struct kafka_occurrence *last = &failure->latest.response;
+    int16_t api_key = last->exchange->api_key;
+    struct kafka_key key = {.client = last->client, .api_key = api_key};
+    const struct activity *work = kafka_lru_find(state->activities, &key);
+    key.api_key = KAFKA_API_FIND_COORDINATOR;
+    const struct activity *lookup = kafka_lru_find(state->activities, &key);
+    int32_t leader = kafka_partition_leadership(last->partition)->leader;
+    bool has_moved = failure->latest.code == KAFKA_ERROR_NOT_COORDINATOR
+                         ? lookup != NULL && lookup->success.frame > last->at.frame
+                         : (api_key == KAFKA_API_PRODUCE || api_key == KAFKA_API_FETCH) && leader >= 0 &&
+                               kafka_lru_find(brokers, &(struct kafka_key){.number = leader}) == NULL;
+
+    return (work != NULL && work->truncated_frame > failure->run.start.frame) ||
+           (has_moved && kafka_time_between(&last->at.time, &report->history->tcp->last_time) >= MIN_EPISODE_PAUSE);
+}
+
+/* Maps the key of a series to one of its failures that no success followed. */
+static struct kafka_lru *find_unresolved(const struct state *state, const struct kafka_finding_report *report)
+{
+    const struct kafka_links links = kafka_links_collect(report);
+    struct kafka_lru *brokers = kafka_lru_new_totals(report->scope, 0);
+    struct kafka_lru *found = kafka_lru_new_totals(report->scope, sizeof(struct kafka_occurrence));
+
+    for (const struct kafka_link *link = links.begin; link < links.end; link++) {
+        const struct kafka_broker_peer *peer = link->connection != NULL ? &link->connection->broker : NULL;
+        (void)kafka_lru_add(brokers, &(struct kafka_key){.number = kafka_finding_broker_id(report, peer)});
+    }
+    for (const struct failure *each = NULL; (each = kafka_lru_next(state->failures, each)) != NULL;) {
+        const struct kafka_key key = series_key(&each->latest);
+        if (has_reached(&each->run, &unresolved) &&
+            (is_failed_work(key.api_key, key.error) || each->run.count >= steady.count) &&
+            !may_have_recovered(state, report, each, brokers)) {
+            *(struct kafka_occurrence *)kafka_lru_get(found, &key) = each->latest.response;
+        }
+    }
+    return found;
+}
+
 static void report_findings(const void *context, struct kafka_finding_report *report)
 {
     const struct state *state = context;
+    const struct kafka_lru *failures = find_unresolved(state, report);
     int64_t unused = 0;
 
     for (const struct series *series = NULL; (series = kafka_lru_next(state->series, series)) != NULL;) {
+        const struct kafka_occurrence *failure = kafka_lru_find(failures, kafka_lru_key(series));
         const struct activity *producer = series->is_persistent ? find_unaffected_producer(state, series) : NULL;
         if (producer != NULL && kafka_time_between(&producer->first_success.time, &series->tally.evidence.first.time) >
                                     steady.duration_ms * KAFKA_MILLISECOND) {
@@ -421,6 +536,17 @@ static void report_findings(const void *context, struct kafka_finding_report *re
                 kafka_finding_append(report, finding,
                                      "its other writes succeed, so only its log shows whether it needs this topic");
             }
+        } else if (failure != NULL && find_unaffected_producer(state, series) == NULL) {
+            struct kafka_finding *finding = report_series(report, series);
+            finding->severity = KAFKA_FINDING_WARNING;
+            if (series->tally.has_other_clients || series->tally.partition != failure->partition->index) {
+                kafka_finding_append(
+                    report, finding, "no success followed for %s%s%s", kafka_describe_client(report, failure->client),
+                    failure->partition->topic != NULL ? " on " : "",
+                    failure->partition->topic != NULL ? kafka_describe_partition(report, failure->partition) : "");
+            } else {
+                kafka_finding_append(report, finding, "no success followed");
+            }
         } else if (series->episodes >= MIN_EPISODES) {
             struct kafka_finding *finding = report_series(report, series);
             finding->severity = KAFKA_FINDING_NOTE;
@@ -428,11 +554,6 @@ static void report_findings(const void *context, struct kafka_finding_report *re
                                  "the error came and went %" PRId64
                                  " times, which is a fault unless maintenance was under way",
                                  series->episodes);
-        } else if (series->is_ongoing && kafka_time_between(&series->tally.evidence.last.time,
-                                                            &report->history->tcp->last_time) < MIN_EPISODE_PAUSE) {
-            struct kafka_finding *finding = report_series(report, series);
-            finding->severity = KAFKA_FINDING_NOTE;
-            kafka_finding_append(report, finding, "a longer capture would show whether the error ends");
         }
     }
     if (unused > 0) {

@@ -131,11 +131,11 @@ def test_clusters_conflict_only_if_they_share_a_listener(cluster, hosts, is_mism
         (32, 1, 0, "persistent-error"),  # INVALID_TIMESTAMP
         (87, 1, 0, "persistent-error"),  # INVALID_RECORD
         (56, 3, 3, "persistent-error"),  # KAFKA_STORAGE_ERROR
-        (56, 2, 6, None),
+        (56, 2, 6, "persistent-error"),
         (56, 3, 2, None),
         (6, 16, 1, "persistent-error"),  # NOT_LEADER_OR_FOLLOWER
         (6, 5, 1, None),
-        (6, 6, 7, None),
+        (6, 6, 7, "persistent-error"),
         (6, 7, 7, "persistent-error"),
         (51, 30, 1, "persistent-error"),  # CONCURRENT_TRANSACTIONS
         (19, 9, 1, "not-enough-replicas"),

@@ -252,17 +252,17 @@ def test_not_enough_replicas(t: Traffic, pauses=(0, 5000), error=19, transaction
 
 @expect(
     "persistent-error",
-    certain().having(count=3),
-    absent(pauses=(0, 5000)),
+    certain().having(count=3, severity="error"),
+    certain(pauses=(0, 5000)).having(severity="warning"),
     absent(pauses=(0, 0, 4999)),
     certain(pauses=(0, 0, 60000)),
     absent(pauses=(0, 0, 60001)),
     certain(pauses=(0, 0, 5000, 60001)).having(count=4),
     # An error that is routine for a while
-    certain(error=NOT_LEADER, pauses=(0, 0, 3000, 6000, 6000)),
-    absent(error=NOT_LEADER, pauses=(0, 3000, 6000, 6000)),
-    certain(error=NOT_LEADER, pauses=(0, 0, 2999, 6000, 6000)).having("a longer capture", severity="note"),
-    absent(error=NOT_LEADER, pauses=(0, 0, 3000, 6000, 6001)),
+    certain(error=NOT_LEADER, pauses=(0, 0, 3000, 6000, 6000)).having(severity="error"),
+    certain(error=NOT_LEADER, pauses=(0, 3000, 6000, 6000)).having(severity="warning"),
+    certain(error=NOT_LEADER, pauses=(0, 0, 2999, 6000, 6000)).having(severity="warning"),
+    certain(error=NOT_LEADER, pauses=(0, 0, 3000, 6000, 6001)).having(severity="warning"),
 )
 def test_persistent_error(t: Traffic, pauses=(0, 0, 5000), error=STORAGE_ERROR):
     fail(t, pauses, error)
@@ -284,7 +284,7 @@ def test_classes_of_errors(scratch: Path) -> None:
         traffic = Traffic()
         fail(traffic, pauses, *range(1, 128))
         rows = table(traffic.write(scratch / "errors.pcap"), "findings", check_stderr=False)
-        return {int(row["topic"]) for row in rows if row["kind"] == "persistent-error"}
+        return {int(row["topic"]) for row in rows if (row["kind"], row["severity"]) == ("persistent-error", "error")}
 
     once, repeated, steady = reported(0), reported(0, 0, 5000), reported(0, 0, 5000, 5000, 5000)
     assert once >= {10, 17, 23, 26, 29, 30, 31, 32, 47, 48, 50, 53, 76, 81, 87, 90, 112}

@@ -10,7 +10,7 @@ from tests.common.messages import FETCH, METADATA, compact, compact_array, int8,
 from tests.common.pcap_writer import ACK, CLIENT, RST, SERVER, Connection
 from tests.common.records import CONTROL, TIME, TRANSACTIONAL, Batch, Record, marker
 from tests.common.tables import run_table, table
-from tests.common.traffic import CONSUMER_GROUP_HEARTBEAT, Client, Topic, Traffic, structs
+from tests.common.traffic import CONSUMER_GROUP_HEARTBEAT, OFFSET_COMMIT, Client, Topic, Traffic, structs
 from tests.report.findings.sides import absent, certain, expect, likely
 
 FIND_COORDINATOR, CREATE_TOPICS, INIT_PRODUCER_ID, END_TXN, ALTER_CONFIGS = 10, 19, 22, 26, 33
@@ -328,6 +328,77 @@ def test_partitions_that_move_one_after_another(t: Traffic, partitions=1, succee
         if succeeds:
             producer.produce(t.batch(), i, partition=6)
         t.wait(4000)
+
+
+@expect(
+    "persistent-error",
+    certain().having("no success followed", severity="warning", count=2),
+    certain(api="fetch").having(severity="warning"),
+    absent(span=4999),
+    absent(span=60001),
+    absent(success={}),
+    absent(success={}, api="fetch"),
+    absent(success={"broker": 2}),
+    certain(success={"topic": Topic("other")}),
+    certain(success={"name": "other"}),
+    certain(success={}, partition=1),
+    certain(leader=1),
+    absent(leader=2),  # which is outside the capture
+    certain(leader=2, success={"broker": 2, "name": "other"}),
+)
+def test_failures_without_a_later_success(t: Traffic, api="produce", span=5000, success=None, partition=0, leader=0):
+    def work(client: Client, **options) -> None:
+        client.fetch(0, watermark=0, **options) if api == "fetch" else client.produce(t.batch(), 0, **options)
+
+    client = Client(t)
+    for pause in span, 100:
+        work(client, error=NOT_LEADER)
+        t.wait(pause)
+    if leader:
+        client.metadata([1, 2], [[leader]])
+    if success is not None:
+        work(Client(t, **success), partition=partition)
+    t.wait(3000)
+    client.tcp.flags(CLIENT, ACK)
+
+
+@expect("persistent-error", certain().having(severity="warning"), absent(then="commit"), absent(then="lookup"))
+def test_commits_without_a_later_success(t: Traffic, then=""):
+    client = Client(t)
+    body = compact("group") + int32(1) + compact("member") + compact(None)
+    body += structs(compact("orders") + structs(int32(0) + int64(1) + int32(-1) + compact("")))
+    for pause in 5000, 100:
+        client.exchange(OFFSET_COMMIT, 9, body, int32(0) + structs(compact("orders") + structs(int32(0) + int16(16))))
+        t.wait(pause)
+    if then == "commit":
+        client.commit(1)
+    if then == "lookup":
+        answer = int32(0) + int16(0) + compact(None) + int32(2) + compact("10.0.1.2") + int32(9092)
+        client.exchange(FIND_COORDINATOR, 3, compact("group") + b"\0", answer)
+    t.wait(3000)
+    client.tcp.flags(CLIENT, ACK)
+
+
+@expect("persistent-error", certain().having(severity="warning"), absent(count=4), absent(writes=True))
+def test_lookups_without_a_later_success(t: Traffic, count=5, writes=False):
+    client = Client(t, topic=Topic("other"))
+    for offset in range(count):
+        describe(client, UNKNOWN_TOPIC)
+        if writes:
+            client.produce(t.batch(), offset)
+        t.wait(2000)
+
+
+@expect("persistent-error", certain(succeeds=False), absent())
+def test_writes_to_a_recreated_topic(t: Traffic, succeeds=True):
+    client = Client(t)
+    client.metadata([1], [[1]], has_id=True)
+    for _ in range(2):
+        client.produce(t.batch(), error=UNKNOWN_TOPIC)
+        t.wait(5000)
+    client.on(Topic("orders", 1)).metadata([1], [[1]], has_id=True)
+    if succeeds:
+        client.produce(t.batch(), 0)
 
 
 @expect("persistent-error", absent())

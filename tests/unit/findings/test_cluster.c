@@ -29,7 +29,7 @@ static void test_a_pause_resets_only_an_unreported_series(void **state)
     fail_produce(&rig, 56, 0);
     fail_produce(&rig, 56, 60001);
     fail_produce(&rig, 56, 70000);
-    rig_expect(&rig, 0);
+    assert_int_equal(rig_expect(&rig, 1)->severity, KAFKA_FINDING_WARNING);
     fail_produce(&rig, 56, 70001);
     fail_produce(&rig, 56, 900000);
     assert_int_equal(rig_expect(&rig, 1)->count, 4);

@@ -1,0 +1,15 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Captures with known harm that once gave no finding, or a wrong one."""
+
+from tests.common.cases import case
+from tests.common.tables import table
+
+
+def findings(name: str) -> list[dict]:
+    return table(case(f"measured/{name}"), "findings", check_stderr=False)
+
+
+def test_all_writes_fail() -> None:
+    (row,) = findings("all-writes-fail")
+    assert (row["kind"], row["severity"], row["count"]) == ("persistent-error", "warning", 140)
+    assert row["summary"].endswith("no success followed")
