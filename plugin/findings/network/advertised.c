@@ -22,9 +22,10 @@ struct client {
     struct kafka_advertised leader;            /* the first one named */
     bool has_all_leaders;                      /* each advertised broker leads one of its partitions */
     bool has_work;                             /* it asked for a producer ID or a coordinator */
-    bool is_working; /* it sent a request that is not part of bootstrapping, or started before the capture */
-    struct kafka_advertised shared; /* the address with the most brokers, if it has several; else no host */
-    uint32_t shared_count;          /* brokers at that address */
+    bool is_working;                           /* it sent a request that is not part of bootstrapping */
+    bool is_midstream;                         /* it started before the capture, and may have done its work then */
+    struct kafka_advertised shared;            /* the address with the most brokers, if it has several; else no host */
+    uint32_t shared_count;                     /* brokers at that address */
     struct kafka_evidence misrouted;
     int64_t misrouted_count;
 };
@@ -55,7 +56,7 @@ static void track_request(struct client *client, const struct kafka_decoded *mes
 {
     const struct kafka_tcp *tcp = message->connection->tcp;
 
-    client->is_working |= tcp == NULL || tcp->client->syn.frame == 0;
+    client->is_midstream |= tcp == NULL || tcp->client->syn.frame == 0;
     switch (message->info.api_key) {
     case KAFKA_API_INIT_PRODUCER_ID:
     case KAFKA_API_FIND_COORDINATOR:
@@ -142,11 +143,12 @@ static void report_unused(struct kafka_finding_report *report, const struct clie
     const struct kafka_key key = kafka_host_key(tcp->client);
     const struct host *host = kafka_lru_get(hosts, &key);
     const struct kafka_close_info closed = kafka_tcp_find_close(tcp);
+    bool has_work = client->has_work && !client->is_midstream;
     int64_t wait =
         kafka_time_between(&client->lookups.first.time, closed.frame != 0 ? &closed.time : &tcp->all->last_time);
 
     /* An advertised address that any client uses is valid, and failed attempts are the outage detector's. */
-    if (wait < MIN_WAIT || (!client->has_work && client->lookup_count < MIN_LOOKUPS) ||
+    if (wait < MIN_WAIT || (!has_work && client->lookup_count < MIN_LOOKUPS) ||
         (!host->has_several_servers && !client->has_all_leaders) || host->failed_frame > client->lookups.first.frame ||
         (leader->endpoint.length != 0 &&
          kafka_lru_find(hosts, &(struct kafka_key){.endpoint = leader->endpoint}) != NULL)) {
@@ -159,7 +161,7 @@ static void report_unused(struct kafka_finding_report *report, const struct clie
         "unless it is idle, it cannot resolve or reach that host",
         leader->id, leader->host, leader->endpoint.port, kafka_describe_client(report, subject.client),
         kafka_describe_topic(report, subject.topic), kafka_describe_duration(report, wait));
-    finding->severity = client->has_work ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
+    finding->severity = has_work ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
     finding->is_likely = true;
     finding->broker = leader->id;
 }

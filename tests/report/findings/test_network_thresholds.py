@@ -104,11 +104,24 @@ def test_an_address_that_is_not_advertised(t: Traffic, address="10.0.1.1", durat
     likely(is_producer=False, lookups=5).having(severity="note"),
     # At broker 1, a client of broker 2 looks the same.
     absent(brokers=2),
+    likely(is_midstream=True, lookups=5).having("looked up orders", severity="note", client_id="app"),
+    absent(is_midstream=True, lookups=4),
+    absent(is_midstream=True, lookups=5, produces=True),
+    absent(is_midstream=True, lookups=5, brokers=2),
 )
 def test_never_contacted(
-    t: Traffic, wait=10000, host="one.example", is_producer=True, lookups=1, produces=False, brokers=1
+    t: Traffic,
+    wait=10000,
+    host="one.example",
+    is_producer=True,
+    lookups=1,
+    produces=False,
+    brokers=1,
+    is_midstream=False,
 ):
     client = Client(t)
+    if is_midstream:
+        t.frames.clear()
     if is_producer:
         body = compact(None) + int32(60000) + int64(-1) + int16(-1)
         client.exchange(INIT_PRODUCER_ID, 4, body, bytes(6) + int64(1) + int16(0))

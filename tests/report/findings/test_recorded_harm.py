@@ -13,3 +13,8 @@ def test_all_writes_fail() -> None:
     (row,) = findings("all-writes-fail")
     assert (row["kind"], row["severity"], row["count"]) == ("persistent-error", "warning", 140)
     assert row["summary"].endswith("no success followed")
+
+
+def test_advertised_names_that_do_not_resolve() -> None:
+    (row,) = findings("inside-names")
+    assert (row["kind"], row["client_id"], row["topic"]) == ("advertised-unreachable", "my-app", "web-orders")
