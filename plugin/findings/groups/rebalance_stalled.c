@@ -17,7 +17,8 @@
 
 struct state {
     struct kafka_lru *groups;
-    struct kafka_lru *waits; /* those that have not ended, by group and connection */
+    struct kafka_lru *waits;  /* those that have not ended, by group and connection */
+    struct kafka_lru *behind; /* KIP-848 member and epoch → when it was first answered with that outdated epoch */
 };
 
 struct join_wait {
@@ -30,8 +31,9 @@ struct join_wait {
 };
 
 struct group {
-    struct join_wait longest; /* that has ended */
-    /* The member that was slowest to rejoin while it sent heartbeats: */
+    struct join_wait longest;          /* that has ended */
+    const struct kafka_member *newest; /* KIP-848: has the highest epoch */
+    /* The member that was slowest to rejoin, or to release partitions, while it sent heartbeats: */
     const struct kafka_member *laggard;
     struct kafka_evidence delay;
 };
@@ -41,7 +43,8 @@ static void *create(struct kafka_history *history)
     struct state *state = wmem_new(history->scope, struct state);
 
     *state = (struct state){kafka_lru_new(history, sizeof(struct group), KAFKA_LRU_LIMIT),
-                            kafka_lru_new_window(history, sizeof(struct join_wait), KAFKA_LRU_LIMIT)};
+                            kafka_lru_new_window(history, sizeof(struct join_wait), KAFKA_LRU_LIMIT),
+                            kafka_lru_new_window(history, sizeof(struct kafka_frame_time), KAFKA_LRU_LIMIT)};
     return state;
 }
 
@@ -50,15 +53,35 @@ static bool is_classic(const struct join_wait *wait)
     return wait->latest->api_key == KAFKA_API_JOIN_GROUP || wait->latest->api_key == KAFKA_API_SYNC_GROUP;
 }
 
-static void track_laggard(struct group *group, const struct kafka_member *member, const struct kafka_frame_time *now)
+static void track_laggard(struct group *group, const struct kafka_member *member, const struct kafka_frame_time *since,
+                          const struct kafka_frame_time *now)
 {
-    if (member->client != NULL && member->notified.frame != 0 && member->answered.frame == now->frame &&
-        kafka_time_between(&member->notified.time, &now->time) > kafka_evidence_duration(&group->delay)) {
+    if (member->client != NULL && since->frame != 0 && member->answered.frame == now->frame &&
+        kafka_time_between(&since->time, &now->time) > kafka_evidence_duration(&group->delay)) {
         group->laggard = member;
         group->delay = (struct kafka_evidence){0};
-        kafka_evidence_add(&group->delay, &member->notified);
+        kafka_evidence_add(&group->delay, since);
         kafka_evidence_add(&group->delay, now);
     }
+}
+
+/* The coordinator keeps a member at its epoch until it has released its revoked partitions (KIP-848). */
+static void track_epoch(const struct state *state, struct group *group, const struct kafka_member *member,
+                        const struct kafka_frame_time *now)
+{
+    if (group->newest == NULL || !group->newest->is_active || member->generation >= group->newest->generation) {
+        group->newest = member;
+        return;
+    }
+    struct kafka_frame_time *since =
+        kafka_lru_get(state->behind, &(struct kafka_key){.object = member, .number = member->generation});
+    *since = since->frame != 0 ? *since : *now;
+    track_laggard(group, member, since, now);
+}
+
+static const char *describe_omission(const struct kafka_member *laggard)
+{
+    return laggard->is_classic ? "rejoining" : "releasing its partitions";
 }
 
 static void track_response(const struct state *state, struct group *group, struct join_wait *wait,
@@ -102,9 +125,14 @@ static void on_message(void *context, const struct kafka_decoded *message)
     }
     struct group *group = kafka_lru_get(state->groups, &(struct kafka_key){.group = key.group});
     struct join_wait *wait = kafka_lru_find(state->waits, &key);
+    const struct kafka_member *member = message->sender->member;
+    if (api_key == KAFKA_API_CONSUMER_GROUP_HEARTBEAT && member != NULL && !member->is_pending &&
+        member->answered.frame == message->info.at.frame) {
+        track_epoch(state, group, member, &message->info.at);
+    }
     if (api_key == KAFKA_API_HEARTBEAT) {
-        if (message->sender->member != NULL) {
-            track_laggard(group, message->sender->member, &message->info.at);
+        if (member != NULL) {
+            track_laggard(group, member, &member->notified, &message->info.at);
         }
     } else if (event != NULL && (event->is_leave || api_key == KAFKA_API_SHARE_GROUP_HEARTBEAT)) {
         kafka_lru_remove(state->waits, wait);
@@ -172,7 +200,8 @@ static void report_wait(struct kafka_finding_report *report, const struct group 
     if (subject.group->members != NULL && !has_laggard) {
         wmem_map_foreach(subject.group->members, match_dead_member, &search);
     }
-    if (!is_classic(wait) && search.dead == NULL && (!wait->has_ended || wait->duration < MIN_UNEXPLAINED_WAIT)) {
+    if (!is_classic(wait) && !has_laggard && search.dead == NULL &&
+        (!wait->has_ended || wait->duration < MIN_UNEXPLAINED_WAIT)) {
         return;
     }
     kafka_evidence_add(&evidence, &join->at);
@@ -191,10 +220,9 @@ static void report_wait(struct kafka_finding_report *report, const struct group 
         finding->client_id = group->laggard->client->id;
         kafka_evidence_merge(&finding->evidence, &group->delay);
         kafka_finding_append(
-            report, finding,
-            "%s held up the rebalance: it sent heartbeats for %s without rejoining, so it is busy or hangs",
+            report, finding, "%s held up the rebalance: it sent heartbeats for %s without %s, so it is busy or hangs",
             kafka_describe_client(report, group->laggard->client),
-            kafka_describe_duration(report, kafka_evidence_duration(&group->delay)));
+            kafka_describe_duration(report, kafka_evidence_duration(&group->delay)), describe_omission(group->laggard));
     } else if (search.dead != NULL) {
         finding->is_likely = true;
         kafka_evidence_add_frame(&finding->evidence, search.dead->answered.frame);
@@ -216,9 +244,9 @@ static void report_laggard(struct kafka_finding_report *report, const struct gro
 
     kafka_finding_add(
         report, KAFKA_FINDING_REBALANCE_STALLED, &subject, &group->delay,
-        "%s held up a rebalance of group %s: it sent heartbeats for %s without rejoining, so it is busy or hangs",
+        "%s held up a rebalance of group %s: it sent heartbeats for %s without %s, so it is busy or hangs",
         kafka_describe_client(report, subject.client), subject.group->id,
-        kafka_describe_duration(report, kafka_evidence_duration(&group->delay)))
+        kafka_describe_duration(report, kafka_evidence_duration(&group->delay)), describe_omission(group->laggard))
         ->severity = KAFKA_FINDING_NOTE;
 }
 

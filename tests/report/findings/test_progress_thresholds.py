@@ -377,6 +377,21 @@ def test_rebalance_stalled(t: Traffic, wait=15000, generation=2, other=""):
     old.metadata()
 
 
+@expect(
+    "rebalance-stalled",
+    certain().having("for 15.0 s without releasing its partitions", client_id="old"),
+    absent(duration=14999),
+    absent(epochs=(1, 2)),
+    absent(epochs=(2, 2)),
+)
+def test_member_that_keeps_its_partitions(t: Traffic, duration=15000, epochs=(1, 1)):
+    old, new = Client(t, "old", member="old"), Client(t, "new", member="new", topic=Topic("other"))
+    for epoch in epochs:
+        new.consumer_heartbeat(2)
+        old.consumer_heartbeat(epoch)
+        t.wait(duration)
+
+
 @expect("idle-members", certain(), absent(duration=9999))
 def test_member_without_a_first_assignment(t: Traffic, duration=10000):
     consumer = Client(t)

@@ -18,3 +18,14 @@ def test_all_writes_fail() -> None:
 def test_advertised_names_that_do_not_resolve() -> None:
     (row,) = findings("inside-names")
     assert (row["kind"], row["client_id"], row["topic"]) == ("advertised-unreachable", "my-app", "web-orders")
+
+
+def test_a_member_that_does_not_release_its_partitions() -> None:
+    (row,) = findings("unrevoked")
+    assert (row["kind"], row["client_id"]) == ("rebalance-stalled", "kyc-check-a")
+    assert "without releasing its partitions" in row["summary"]
+
+
+def test_one_member_has_all_partitions() -> None:
+    (row,) = findings("range-assignor")
+    assert "assay-reader-1 at 10.88.4.115 was assigned 4 partitions" in str(row["symptoms"])
