@@ -24,6 +24,15 @@ static inline uint32_t kafka_list_count(wmem_array_t *list)
     return list != NULL ? wmem_array_get_count(list) : 0;
 }
 
+/* Declares `item` as a pointer to `type`, and iterates over a list of such pointers. `list` must not grow meanwhile. */
+/* NOLINTBEGIN(bugprone-macro-parentheses): `type` and `item` are declarators */
+#define KAFKA_FOR_EACH(type, item, list)                                                                               \
+    for (type *item = NULL, **item##_all = (list) != NULL ? (type **)wmem_array_get_raw(list) : NULL,                  \
+              **item##_next = item##_all;                                                                              \
+         item##_all != NULL && item##_next < item##_all + wmem_array_get_count(list) && (item = *item##_next) != NULL; \
+         item##_next++)
+/* NOLINTEND(bugprone-macro-parentheses) */
+
 /*
  * Binary search. Sets the uint32_t variable `index` to the number of items, out of `count`, that satisfy `is_before`:
  * an expression that examines the item at `index`. Those items must precede all others.

@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "findings/findings.h"
 
+#include "findings/consumers/explanations.h"
 #include "findings/detector.h"
 #include "findings/fold.h"
 #include "findings/timeline.h"
 #include "history/fetch/internal_topics.h"
+#include "measure/meter.h"
 #include "redact/serials.h"
-
-/* No check of messages passes if more than this fraction (1/n) of them is truncated. */
-#define MAX_TRUNCATED_SHARE 20
 
 #define ADDRESS(name) &kafka_##name##_detector,
 static const struct kafka_detector *const detectors[] = {KAFKA_FINDING_LIST(KAFKA_SKIP, ADDRESS)};
@@ -25,10 +24,7 @@ struct kafka_findings {
     struct instance for_logs[G_N_ELEMENTS(detectors) + 1];
     struct kafka_lru *inferred; /* topic and client ID (NULL for any) → the topic ID that it used */
     struct kafka_examined examined;
-    unsigned requested;  /* bit set of the checks that a request has concerned */
-    unsigned answered;   /* bit set of the checks that a matched response has concerned */
-    bool has_unmatched;  /* a response had no request */
-    uint64_t truncated;  /* messages */
+    struct kafka_meter *meter;
     uint64_t uncompared; /* redacted records that a detector had to skip */
     struct kafka_reader reader;
     size_t frame_bytes; /* of the current frame's record sets */
@@ -41,6 +37,7 @@ struct dispatch {
     const struct kafka_decoded *message;
     struct kafka_entries entries;
     uint32_t max_items;
+    bool is_measured; /* the meter needs the entries of the current set */
     bool has_serials; /* redaction has replaced the contents of the current entry */
 };
 
@@ -70,6 +67,7 @@ struct kafka_findings *kafka_findings_new(struct kafka_history *history)
         }
     }
     findings->history = history;
+    findings->meter = kafka_meter_new(history->scope, history, (struct kafka_meter_options){0});
     findings->inferred = kafka_lru_new(history, sizeof(struct kafka_topic *), KAFKA_LRU_LIMIT);
     kafka_events_subscribe(history->model, dispatch_event, findings);
     return findings;
@@ -142,6 +140,9 @@ static void dispatch_entry(struct dispatch *dispatch)
             each->hooks->on_entry_end(each->state, dispatch->message, entries);
         }
     }
+    if (dispatch->is_measured) {
+        kafka_meter_add_entry(dispatch->findings->meter, entries);
+    }
     if (dispatch->findings->examined.entries[entries->result]++ == 0) {
         dispatch->findings->examined.first_frames[entries->result] = dispatch->message->info.at.frame;
     }
@@ -156,6 +157,8 @@ static void dispatch_set(struct dispatch *dispatch, const struct kafka_record_se
             each->hooks->on_set(each->state, dispatch->message, set);
         }
     }
+    dispatch->is_measured =
+        set->origin != KAFKA_SET_LOG && kafka_meter_add_set(dispatch->findings->meter, dispatch->message, set);
     kafka_entries_init(entries, set, &dispatch->findings->reader);
     if (is_corrupt) {
         kafka_entries_set_unreadable(entries);
@@ -213,26 +216,6 @@ static void count_message(struct kafka_findings *findings, const struct kafka_fi
     findings->examined.last = packet->at;
 }
 
-static void track_direction(struct kafka_findings *findings, const struct kafka_decoded *message)
-{
-    unsigned checks = 1U << KAFKA_CHECK_REQUESTS;
-
-    if (message->info.api_key == KAFKA_API_PRODUCE) {
-        checks |= 1U << KAFKA_CHECK_WRITES;
-    } else if (message->info.api_key == KAFKA_API_FETCH || message->info.api_key == KAFKA_API_SHARE_FETCH) {
-        checks |= message->connection->is_replication ? 0 : 1U << KAFKA_CHECK_READS;
-    } else if (message->sender->member != NULL) {
-        checks |= 1U << KAFKA_CHECK_GROUPS;
-    }
-    if (message->exchange == NULL) {
-        findings->has_unmatched |= !message->info.is_request;
-    } else if (message->info.is_request) {
-        findings->requested |= checks;
-    } else {
-        findings->answered |= checks;
-    }
-}
-
 void kafka_findings_track(struct kafka_findings *findings, const struct kafka_findings_packet *packet,
                           const struct kafka_decoded *message)
 {
@@ -240,12 +223,14 @@ void kafka_findings_track(struct kafka_findings *findings, const struct kafka_fi
         return;
     }
     count_message(findings, packet);
-    track_direction(findings, message);
-    if (message->exchange == NULL || message->info.body.message == NULL) {
+    kafka_meter_add_message(findings->meter, message);
+    if (message->info.body.message == NULL) {
         return;
     }
-    findings->truncated += kafka_contents(message)->result == KAFKA_WALK_TRUNCATED && !message->is_malformed;
-    struct dispatch dispatch = {findings, findings->all, message, .max_items = packet->max_items};
+    /* A response without its request is only measured. */
+    struct instance none = {0};
+    struct dispatch dispatch = {findings, message->exchange != NULL ? findings->all : &none, message,
+                                .max_items = packet->max_items};
     wmem_array_t *errors = kafka_response_errors(message)->list;
     for (uint32_t i = 0; i < kafka_list_count(errors); i++) {
         dispatch_error(&dispatch, wmem_array_index(errors, i));
@@ -302,53 +287,22 @@ static void collect(const struct kafka_findings *findings, bool reports_last, st
     }
 }
 
-/* What the capture lacks limits several checks at once. */
-static void limit_checks(const struct kafka_findings *findings, struct kafka_finding_report *report)
-{
-    const struct kafka_tcp_connections *tcp = findings->history->tcp;
-
-    for (enum kafka_check check = 0; check < KAFKA_CHECKS; check++) {
-        struct kafka_check_result *result = &report->checks[check];
-        bool needs_tcp = check == KAFKA_CHECK_CONNECTIONS || check == KAFKA_CHECK_PATH;
-        if (needs_tcp && tcp->newest != NULL && !tcp->has_empty_segments) {
-            *result = (struct kafka_check_result){.has_findings = result->has_findings};
-            kafka_check_add_limit(report, check, "no packets without payload");
-        } else if (!needs_tcp && findings->truncated > findings->examined.messages / MAX_TRUNCATED_SHARE) {
-            *result = (struct kafka_check_result){.has_findings = result->has_findings};
-            kafka_check_add_limit(report, check, "%" PRIu64 " truncated message%s", findings->truncated,
-                                  kafka_plural((int64_t)findings->truncated));
-        } else if (!needs_tcp && result->examined == 0 && result->limits == NULL && !result->has_findings) {
-            if ((findings->requested & ~findings->answered & 1U << check) != 0) {
-                kafka_check_add_limit(report, check, "no responses captured");
-            } else if (findings->requested == 0 && findings->has_unmatched) {
-                kafka_check_add_limit(report, check, "no requests captured");
-            } else if (findings->examined.messages == 0) {
-                kafka_check_add_limit(report, check, "no messages read");
-            }
-        }
-    }
-}
-
 struct kafka_finding_report kafka_findings_report(const struct kafka_findings *findings, wmem_allocator_t *scope,
                                                   struct kafka_findings_request request)
 {
     struct kafka_finding_report report = {.scope = scope,
                                           .history = findings->history,
+                                          .measurements = kafka_meter_read(findings->meter, scope),
                                           .findings = wmem_array_new(scope, sizeof(struct kafka_finding *)),
                                           .omits_contents = request.omits_contents || findings->history->is_redacted};
 
     kafka_backlogs_flush(findings->history, request.is_interim);
     collect(findings, false, &report);
     collect(findings, true, &report);
-    for (unsigned i = 0; i < wmem_array_get_count(report.findings); i++) {
-        struct kafka_finding *finding = kafka_finding_at(report.findings, i);
-        enum kafka_check check = kafka_finding_types[finding->kind].check;
+    kafka_explain_slow_reads(&report);
+    KAFKA_FOR_EACH (struct kafka_finding, finding, report.findings) {
         resolve_topic(findings, &report, finding);
-        if (check != KAFKA_CHECK_NONE) {
-            report.checks[check].has_findings = true;
-        }
     }
-    limit_checks(findings, &report);
     report.uncompared_records = findings->uncompared;
     report.findings = kafka_findings_fold(&report);
     return report;

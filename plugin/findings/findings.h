@@ -30,7 +30,7 @@ struct kafka_findings;
 /* Creates all detectors, and subscribes them to the events of the model. They live as long as the history. */
 struct kafka_findings *kafka_findings_new(struct kafka_history *history);
 
-/* Passes a message that kafka_track() has returned to the detectors. */
+/* Passes a message that kafka_track() has returned to the detectors and the meter. */
 void kafka_findings_track(struct kafka_findings *findings, const struct kafka_findings_packet *packet,
                           const struct kafka_decoded *message);
 
@@ -44,7 +44,7 @@ struct kafka_findings_request {
     bool is_interim;     /* more packets follow, so what they may change can wait */
 };
 
-/* Returns the findings so far, folded and most severe first, and what the checks covered. `scope` owns the result. */
+/* Returns the findings so far, folded and most severe first, and the measurements. `scope` owns the result. */
 struct kafka_finding_report kafka_findings_report(const struct kafka_findings *findings, wmem_allocator_t *scope,
                                                   struct kafka_findings_request request);
 

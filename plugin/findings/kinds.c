@@ -3,7 +3,7 @@
 
 #include <stddef.h>
 
-#define TYPE(constant, name, severity, check, settings) {name, KAFKA_FINDING_##severity, KAFKA_CHECK_##check, settings},
+#define TYPE(constant, name, severity, settings) {name, KAFKA_FINDING_##severity, settings},
 
 const struct kafka_finding_type kafka_finding_types[KAFKA_FINDING_KINDS] = {KAFKA_FINDING_LIST(TYPE, KAFKA_SKIP)};
 

@@ -74,16 +74,6 @@ bool kafka_report_has_kind(const struct kafka_finding_report *report, enum kafka
     return false;
 }
 
-void kafka_check_add_limit(struct kafka_finding_report *report, enum kafka_check check, const char *format, ...)
-{
-    va_list arguments;
-
-    va_start(arguments, format);
-    const char *limit = wmem_strdup_vprintf(report->scope, format, arguments);
-    va_end(arguments);
-    kafka_list_add(&report->checks[check].limits, report->scope, (const void *)&limit, sizeof limit);
-}
-
 int32_t kafka_finding_broker_id(const struct kafka_finding_report *report, const struct kafka_broker_peer *peer)
 {
     return peer != NULL ? kafka_brokers_find(report->history->model->brokers, peer, UINT32_MAX, true) : -1;

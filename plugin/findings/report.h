@@ -6,24 +6,18 @@
 #include <inttypes.h>
 
 #include "findings/finding.h"
+#include "measure/measurements.h"
 #include "model/brokers.h"
 #include "net/icmp.h"
 #include "net/waits.h"
 
-/* What one check has covered. Must be zero-initialized. */
-struct kafka_check_result {
-    uint64_t examined;    /* subjects, such as connections or partitions; see checks.c */
-    bool has_findings;    /* including symptoms and notes */
-    wmem_array_t *limits; /* const char *: what it could not cover; or NULL */
-};
-
 struct kafka_finding_report {
     wmem_allocator_t *scope; /* owns the findings; also for temporary data */
     const struct kafka_history *history;
-    wmem_array_t *findings; /* struct kafka_finding * */
-    struct kafka_check_result checks[KAFKA_CHECKS];
-    wmem_array_t *events;        /* struct kafka_timeline_event * (timeline.h), or NULL */
-    uint64_t omitted_events;     /* changes of topics whose name exists in several clusters */
+    wmem_array_t *findings;                        /* struct kafka_finding * */
+    const struct kafka_measurements *measurements; /* of all messages; NULL in a timeline */
+    wmem_array_t *events;                          /* struct kafka_timeline_event * (timeline.h), or NULL */
+    uint64_t omitted_events;                       /* changes of topics whose name exists in several clusters */
     uint64_t uncompared_records; /* redacted without serial numbers, and therefore skipped by a detector */
     /* The text must quote neither records, nor brokers' messages or clients' reasons, which may quote records. */
     bool omits_contents;
@@ -50,10 +44,6 @@ void kafka_finding_add_icmp(const struct kafka_finding_report *report, struct ka
 
 /* Returns whether a finding of this kind has been added. Linear in their number. */
 bool kafka_report_has_kind(const struct kafka_finding_report *report, enum kafka_finding_kind kind);
-
-/* Records what a check could not cover, as a short phrase such as "2 partitions seen for less than 20 s". */
-void kafka_check_add_limit(struct kafka_finding_report *report, enum kafka_check check, const char *format, ...)
-    G_GNUC_PRINTF(3, 4);
 
 /* Returns the ID now known for a connection's broker, or -1. `peer` may be NULL. */
 int32_t kafka_finding_broker_id(const struct kafka_finding_report *report, const struct kafka_broker_peer *peer);

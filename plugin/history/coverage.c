@@ -26,6 +26,7 @@ static void track_message(struct kafka_coverage *coverage, const struct kafka_fr
     bool is_paired = pdu->kind == KAFKA_PDU_RESPONSE && pdu->exchange != NULL;
 
     coverage->messages++;
+    coverage->truncated += !framed->is_complete;
     coverage->omitted[KAFKA_OMITTED_UNKNOWN].count += pdu->exchange != NULL && !is_known(pdu->exchange);
     if (framed->connection->paired_frame == 0 && (is_paired || (flow != NULL && flow->syn.frame != 0))) {
         framed->connection->paired_frame = pdu->frame + is_paired;
@@ -105,8 +106,11 @@ void kafka_coverage_end_overlap(struct kafka_coverage *coverage, struct kafka_tc
     if (coverage->follows_overlap) {
         return;
     }
-    *coverage = (struct kafka_coverage){
-        .messages = coverage->messages, .relay = coverage->relay, .follows_overlap = true, .overlap_frame = last_frame};
+    *coverage = (struct kafka_coverage){.messages = coverage->messages,
+                                        .truncated = coverage->truncated,
+                                        .relay = coverage->relay,
+                                        .follows_overlap = true,
+                                        .overlap_frame = last_frame};
     for (struct kafka_tcp *tcp = all->newest; tcp != NULL; tcp = tcp->previous) {
         for (struct kafka_tcp_flow *flow = tcp->flows; flow < tcp->flows + 2; flow++) {
             flow->overlap_end = flow->sent.end;
@@ -328,6 +332,7 @@ void kafka_coverage_count(const struct kafka_coverage *tracked, const struct kaf
                               .overlap_frame = tracked->overlap_frame};
 
     total->messages += tracked->messages;
+    total->truncated += tracked->truncated;
     total->relay = tracked->relay.messages > total->relay.messages ? tracked->relay : total->relay;
     total->tunnel_port = MAX(total->tunnel_port, kafka_tunnel_find_unread(all));
     for (size_t i = 0; i < KAFKA_OMISSION_KINDS; i++) {

@@ -55,7 +55,8 @@ struct kafka_relay {
 
 /* Contains no pointers, so it can outlive the history. Must be zero-initialized. */
 struct kafka_coverage {
-    uint64_t messages; /* messages and log file chunks that were read */
+    uint64_t messages;  /* messages and log file chunks that were read */
+    uint64_t truncated; /* among them, those whose end is missing */
     struct kafka_omitted omitted[KAFKA_OMISSION_KINDS];
     bool has_kafka;  /* the start of a request or an ICMP error was seen, even if `messages` is 0 */
     bool has_copies; /* of Kafka connections (net/copies.h) */

@@ -7,6 +7,7 @@
 #include "model/identity.h"
 #include "wire/partitions.h"
 #include "history/decoded.h"
+#include "wire/schema/errors.h"
 
 /* A nonzero error code. Names come from the enclosing structs or else from the request; unknown ones are empty. */
 struct kafka_response_error {
@@ -38,5 +39,8 @@ struct kafka_response_errors {
 
 /* Returns the errors of a response; never NULL. Anything else has none, and is not complete. */
 const struct kafka_response_errors *kafka_response_errors(const struct kafka_decoded *message);
+
+/* Returns the number of a response's errors that have at least this severity, or are unknown. */
+uint32_t kafka_count_errors(const struct kafka_decoded *message, enum kafka_severity severity);
 
 #endif

@@ -312,6 +312,10 @@ static void track_request(const struct kafka_decoded *request)
     if (contents->rack.length > 0 && request->exchange->is_first_of_version) {
         request->sender->client->rack = kafka_model_intern(request->history->model, contents->rack);
     }
+    if (contents->software.length > 0 && request->exchange->is_first_of_version) {
+        request->sender->client->software = kafka_model_intern(request->history->model, contents->software);
+        request->sender->client->version = kafka_model_intern(request->history->model, contents->software_version);
+    }
     switch (request->info.api_key) {
     case KAFKA_API_PRODUCE:
         kafka_relays_track(request);

@@ -14,6 +14,8 @@
 struct kafka_client {
     const char *address; /* without the port */
     const char *id;
+    const char *software;                  /* name of the library, from the latest ApiVersions request that has one */
+    const char *version;                   /* of the library */
     const char *rack;                      /* from any request that has a rack ID */
     struct kafka_frame_time last_delivery; /* when it last received records; frame 0 if never */
     struct kafka_frame_time last_fetch;    /* its latest Fetch request; frame 0 if there was none */

@@ -181,7 +181,19 @@ static void read_message_field(struct reader *reader, const struct kafka_leaf *l
     case KAFKA_PATH_InitProducerIdRequest_TransactionTimeoutMs:
         contents->transaction_timeout = (int32_t)MAX(leaf->integer, 0);
         break;
+    case KAFKA_PATH_ProduceRequest_Acks:
+        contents->has_acks = true;
+        contents->acks = (int16_t)leaf->integer;
+        break;
+    case KAFKA_PATH_ApiVersionsRequest_ClientSoftwareName:
+        contents->software = name_of(reader, leaf);
+        break;
+    case KAFKA_PATH_ApiVersionsRequest_ClientSoftwareVersion:
+        contents->software_version = name_of(reader, leaf);
+        break;
     case KAFKA_PATH_FetchRequest_MinBytes:
+    case KAFKA_PATH_ShareFetchRequest_MinBytes:
+        fetch->has_min_bytes = true;
         fetch->min_bytes = (int32_t)leaf->integer;
         break;
     case KAFKA_PATH_FetchRequest_IsolationLevel:
@@ -203,6 +215,7 @@ static void read_message_field(struct reader *reader, const struct kafka_leaf *l
     case KAFKA_PATH_MetadataResponse_ClusterId:
         contents->cluster_id = name_of(reader, leaf);
         break;
+    case KAFKA_PATH_MetadataRequest_Topics_Name:
     case KAFKA_PATH_MetadataResponse_Topics_Name: {
         const struct kafka_topic_status topic = {name_of(reader, leaf), NULL, reader->early_error};
         kafka_list_add(&contents->topics, reader->pool, &topic, sizeof topic);

@@ -58,7 +58,7 @@ struct kafka_advertised_broker {
     struct kafka_name rack;
 };
 
-/* A topic in a Metadata response. */
+/* A topic in a Metadata message. */
 struct kafka_topic_status {
     struct kafka_name name;
     const uint8_t *id; /* NULL if absent */
@@ -69,6 +69,7 @@ struct kafka_topic_status {
 struct kafka_fetch_parameters {
     bool has_session_id;
     bool has_epoch;
+    bool has_min_bytes; /* and the maximum wait, which precedes it */
     bool reads_committed;
     int32_t session_id;
     int32_t epoch;
@@ -84,7 +85,11 @@ struct kafka_contents {
     bool has_errors; /* some error code is not 0 */
     bool has_error;  /* the first error code, `error`, precedes all partitions; in Metadata, it is the first topic's */
     int16_t error;
-    bool forbids_auto_create;     /* of a Metadata request */
+    bool forbids_auto_create; /* of a Metadata request */
+    bool has_acks;
+    int16_t acks;               /* of a Produce request */
+    struct kafka_name software; /* of an ApiVersions request (KIP-511) */
+    struct kafka_name software_version;
     struct kafka_name cluster_id; /* of a Metadata response */
     struct kafka_name rack;       /* of the sender of a request */
     int32_t timeout;              /* milliseconds for which a request lets the broker wait, or 0 */

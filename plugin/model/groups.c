@@ -53,3 +53,13 @@ struct kafka_member *kafka_member_intern(struct kafka_model *model, struct kafka
     }
     return member;
 }
+
+const char *kafka_group_type_name(enum kafka_group_type type)
+{
+    static const char *const names[] = {[KAFKA_GROUP_CLASSIC] = "classic",
+                                        [KAFKA_GROUP_CONSUMER] = "consumer",
+                                        [KAFKA_GROUP_SHARE] = "share",
+                                        [KAFKA_GROUP_STREAMS] = "streams"};
+
+    return names[type];
+}

@@ -94,12 +94,13 @@ struct kafka_member {
     bool has_generation;
     int32_t generation;                    /* or member epoch */
     wmem_array_t *assignment;              /* struct kafka_assigned; NULL if unknown */
+    wmem_array_t *last_assignment;         /* the latest known one, which outlasts the membership; or NULL */
+    uint32_t group_size;                   /* active members when the coordinator last renewed its session */
     const struct kafka_member_event *join; /* its latest one, even if rejected or unanswered; or NULL */
     struct kafka_frame_time answered;      /* when the coordinator last renewed its session */
     struct kafka_frame_time notified;      /* of a classic rebalance that it has not joined yet; otherwise frame 0 */
-    /* Only if kafka_events_are_wanted(): */
-    wmem_array_t *subscription;  /* const struct kafka_topic *, by name; NULL if unknown */
-    uint32_t resubscribed_frame; /* of the latest request that changed a known subscription, or 0 */
+    wmem_array_t *subscription;            /* const struct kafka_topic *, by name; NULL if unknown */
+    uint32_t resubscribed_frame;           /* of the latest request that changed a known subscription, or 0 */
     /* Private to history/group/: */
     uint64_t subscription_digest; /* independent of the order of the topics */
     GList link;                   /* in group->active */
@@ -112,6 +113,9 @@ struct kafka_member {
     struct kafka_frame_time last_activity;
     const struct kafka_session_timeout *session_timeout; /* since the last accepted request, or NULL */
 };
+
+/* Returns "classic", "consumer", "share" or "streams", or NULL if the type is unknown. */
+const char *kafka_group_type_name(enum kafka_group_type type);
 
 /* These return the object, adding it if needed. They return NULL for an empty name or a NULL group. */
 struct kafka_group *kafka_group_intern(struct kafka_model *model, struct kafka_name name);

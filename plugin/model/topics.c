@@ -167,6 +167,18 @@ void kafka_topics_infer_name(struct kafka_topics *topics, const struct kafka_top
     (void)update_link(id);
 }
 
+const struct kafka_topic *kafka_topic_normalize(struct kafka_topics *topics, const struct kafka_topic *topic)
+{
+    static const uint8_t zero_id[KAFKA_UUID_SIZE];
+
+    if (topic == NULL || topic->ref.is_id) {
+        return topic != NULL && memcmp(topic->ref.bytes, zero_id, sizeof zero_id) != 0 ? topic : NULL;
+    }
+    /* Replacing invalid UTF-8 lengthens a name. */
+    const struct kafka_topic_ref text = {(const uint8_t *)topic->text, strlen(topic->text), false};
+    return text.length == topic->ref.length ? topic : kafka_topic_intern(topics, &text);
+}
+
 const struct kafka_topic *kafka_topic_named(const struct kafka_topic *topic)
 {
     const struct kafka_topic *name = topic != NULL ? update_link(topic) : NULL;

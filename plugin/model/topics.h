@@ -51,6 +51,9 @@ void kafka_topics_infer_name(struct kafka_topics *topics, const struct kafka_top
 /* Returns the topic in the given form, adding it if needed, or NULL if ref->bytes is NULL. */
 const struct kafka_topic *kafka_topic_intern(struct kafka_topics *topics, const struct kafka_topic_ref *ref);
 
+/* Returns NULL for the zero ID, and one object for all names that read alike. Otherwise returns `topic`. */
+const struct kafka_topic *kafka_topic_normalize(struct kafka_topics *topics, const struct kafka_topic *topic);
+
 /* Returns the topic's identity, given the names known so far. */
 const struct kafka_topic *kafka_topic_resolve(const struct kafka_topic *topic);
 

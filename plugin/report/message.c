@@ -143,27 +143,6 @@ struct kafka_response_errors kafka_tapped_errors(const struct kafka_tapped *mess
     return *errors;
 }
 
-struct error_count {
-    enum kafka_severity severity;
-    uint32_t count;
-};
-
-static void count_error(void *context, const struct kafka_response_error *error)
-{
-    struct error_count *errors = context;
-    const struct kafka_error *type = kafka_error_find(error->code);
-
-    errors->count += type == NULL || kafka_error_severity(type, error->api_key) >= errors->severity;
-}
-
-uint32_t kafka_tapped_count_errors(const struct kafka_tapped *message, enum kafka_severity severity)
-{
-    struct error_count errors = {severity, 0};
-
-    (void)kafka_tapped_errors(message, count_error, &errors);
-    return errors.count;
-}
-
 const struct kafka_exchange_state *kafka_tapped_state(const struct kafka_tapped *message)
 {
     static const struct kafka_exchange_state none;

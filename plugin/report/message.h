@@ -87,9 +87,6 @@ typedef void kafka_error_cb(void *context, const struct kafka_response_error *er
 struct kafka_response_errors kafka_tapped_errors(const struct kafka_tapped *message, kafka_error_cb *callback,
                                                  void *context);
 
-/* Returns the number of its errors that have at least this severity, or are unknown. */
-uint32_t kafka_tapped_count_errors(const struct kafka_tapped *message, enum kafka_severity severity);
-
 /* Returns the state of the message's exchange, or an empty one. Never NULL. */
 const struct kafka_exchange_state *kafka_tapped_state(const struct kafka_tapped *message);
 

@@ -20,14 +20,7 @@ const struct kafka_history *kafka_report_history(void)
 
 const struct kafka_topic *kafka_report_topic(const struct kafka_topic *topic)
 {
-    static const uint8_t zero_id[KAFKA_UUID_SIZE];
-
-    if (topic == NULL || topic->ref.is_id) {
-        return topic != NULL && memcmp(topic->ref.bytes, zero_id, sizeof zero_id) != 0 ? topic : NULL;
-    }
-    /* Replacing invalid UTF-8 lengthens a name. */
-    const struct kafka_topic_ref text = {(const uint8_t *)topic->text, strlen(topic->text), false};
-    return text.length == topic->ref.length ? topic : kafka_topic_intern((*current_history)->model->topics, &text);
+    return kafka_topic_normalize((*current_history)->model->topics, topic);
 }
 
 const struct kafka_topic *kafka_report_topic_of(const struct kafka_topic_ref *ref)

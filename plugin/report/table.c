@@ -98,6 +98,7 @@ void kafka_report_start(struct kafka_report *report, const struct kafka_format *
         kafka_request_doubts();
     }
     report->writer = kafka_writer_new(format != NULL ? format : selected_format(report), file);
+    report->writer->line_width = table->line_width;
     for (size_t i = 0; i < table->column_count; i++) {
         const struct kafka_column *column = &table->columns[i];
         if (column->only_with == NULL || kafka_arguments_contain(&report->arguments, column->only_with)) {
@@ -370,6 +371,9 @@ static void finish_period(struct kafka_report *report)
     for (unsigned i = 0; i < report->rows->len; i++) {
         memcpy(row, report->rows->pdata[i], table->column_count * sizeof *row);
         kafka_writer_add_row(report->writer, row);
+    }
+    if (table->write_footer != NULL) {
+        table->write_footer(report);
     }
     kafka_writer_finish(report->writer);
     kafka_scan_warn(&report->scan, &report->warnings);

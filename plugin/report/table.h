@@ -38,6 +38,7 @@ struct kafka_table {
     size_t option_count;
     const char *dialog_arguments;           /* such as ",decompress=yes", or NULL */
     const char *dialog_order;               /* space-separated columns that the dialog shows first, or NULL */
+    unsigned line_width;                    /* of text output, in characters; 0 for 140 */
     const char *default_format;             /* NULL for "text" */
     const struct kafka_format *text_format; /* NULL for aligned columns */
     /* Tables whose results this one presents, or NULL. The array ends with NULL. Options of the same name are shared.
@@ -61,6 +62,8 @@ struct kafka_table {
     void (*update)(struct kafka_report *report);
     /* Adds the remaining rows and warnings after the last packet of a period. The capture state is still valid. */
     void (*finish)(struct kafka_report *report);
+    /* Writes what follows the rows of a period. Not called for a part. */
+    void (*write_footer)(struct kafka_report *report);
     /* Frees what the state owns. May be called without finish. */
     void (*clear)(struct kafka_report *report);
 };

@@ -320,6 +320,27 @@ static struct kafka_doubt *add_to_chain(const struct kafka_call *call, size_t of
     return doubt;
 }
 
+/* For a later pass, or if tracking did not know the layout or saw other bytes. */
+static const struct kafka_decoded *decode_again(const struct kafka_call *call, const struct kafka_pdu *pdu,
+                                                const struct kafka_cursor *bytes,
+                                                const struct kafka_assumption *assumption)
+{
+    const struct kafka_frame_time now = kafka_get_frame_time(call->pinfo);
+    struct kafka_decoded *message = kafka_decoded_new(call->pinfo->pool, kafka_capture, &now);
+
+    message->is_later_pass = call->pinfo->fd->visited;
+    kafka_decoded_set_pdu(message, call->connection, pdu, bytes, assumption);
+    return message;
+}
+
+/* A capture that starts with a response has it on the broker's leg first, before that turns out to be the copy. */
+static bool is_counted_elsewhere(const struct kafka_call *call, size_t offset)
+{
+    return kafka_tcp_is_copy(call->connection->tcp) ||
+           (call->first_pass && call->flow != NULL && call->flow->counted_end > 0 && call->has_sequence &&
+            call->flow_offset + (int64_t)offset < call->flow->counted_end);
+}
+
 /*
  * Classifies, pairs, stores and tracks a message in the first pass. `size` is the size to parse and `consumed` the
  * number of stream bytes that it occupies; both include the length prefix.
@@ -354,7 +375,12 @@ static const struct kafka_decoded *track_pdu(struct kafka_call *call, size_t off
         kafka_registry_track(message);
     }
     if (has_detectors) {
-        kafka_findings_track(kafka_capture->findings, &packet, message);
+        const struct kafka_assumption *assumption =
+            is_counted_elsewhere(call, offset)
+                ? NULL
+                : kafka_infer_response(kafka_capture, call->connection, pdu, &received.bytes);
+        kafka_findings_track(kafka_capture->findings, &packet,
+                             assumption != NULL ? decode_again(call, pdu, &received.bytes, assumption) : message);
     }
     kafka_doubts_end(kafka_capture, doubt, call->connection);
     if (!call->to_broker && exchange != NULL) {
@@ -386,27 +412,6 @@ static void show_guarded(tvbuff_t *tvb, const struct kafka_call *call, const str
         kafka_restore_unprinted(tree, is_changed);
     }
     ENDTRY;
-}
-
-/* For a later pass, or if tracking did not know the layout or saw other bytes. */
-static const struct kafka_decoded *decode_again(const struct kafka_call *call, const struct kafka_pdu *pdu,
-                                                const struct kafka_cursor *bytes,
-                                                const struct kafka_assumption *assumption)
-{
-    const struct kafka_frame_time now = kafka_get_frame_time(call->pinfo);
-    struct kafka_decoded *message = kafka_decoded_new(call->pinfo->pool, kafka_capture, &now);
-
-    message->is_later_pass = call->pinfo->fd->visited;
-    kafka_decoded_set_pdu(message, call->connection, pdu, bytes, assumption);
-    return message;
-}
-
-/* A capture that starts with a response has it on the broker's leg first, before that turns out to be the copy. */
-static bool is_counted_elsewhere(const struct kafka_call *call, size_t offset)
-{
-    return kafka_tcp_is_copy(call->connection->tcp) ||
-           (call->first_pass && call->flow != NULL && call->flow->counted_end > 0 && call->has_sequence &&
-            call->flow_offset + (int64_t)offset < call->flow->counted_end);
 }
 
 static void show_pdu(struct kafka_call *call, size_t offset, const struct kafka_boundary *boundary)

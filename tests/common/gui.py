@@ -8,6 +8,8 @@ MENU = {
     "summary": "Summary",
     "findings": "Findings",
     "timeline": "Timeline",
+    "producers": "Producers",
+    "consumers": "Consumers",
     "topics": "Topics",
     "groups": "Groups",
     "errors": "Errors",

@@ -254,7 +254,6 @@ static void report_findings(const void *context, struct kafka_finding_report *re
 {
     const struct state *state = context;
     struct kafka_lru *pending = kafka_lru_new_totals(report->scope, sizeof(struct join_wait));
-    uint32_t unfinished = 0;
 
     for (const struct join_wait *each = NULL; (each = kafka_lru_next(state->waits, each)) != NULL;) {
         struct join_wait *longest = kafka_lru_get(pending, &(struct kafka_key){.group = kafka_lru_key(each)->group});
@@ -266,18 +265,12 @@ static void report_findings(const void *context, struct kafka_finding_report *re
     }
     for (const struct group *each = NULL; (each = kafka_lru_next(state->groups, each)) != NULL;) {
         const struct join_wait *wait = kafka_lru_get(pending, kafka_lru_key(each));
-        unfinished += wait->duration > 0 && wait->duration < MIN_WAIT && is_classic(wait);
         wait = wait->duration > each->longest.duration ? wait : &each->longest;
-        report->checks[KAFKA_CHECK_GROUPS].examined += kafka_lru_key(each)->group->type != KAFKA_GROUP_UNKNOWN;
         if (wait->duration >= MIN_WAIT && wait->join->identity != NULL) {
             report_wait(report, each, wait);
         } else if (kafka_evidence_duration(&each->delay) >= MIN_WAIT) {
             report_laggard(report, each);
         }
-    }
-    if (unfinished > 0) {
-        kafka_check_add_limit(report, KAFKA_CHECK_GROUPS, "%u rebalance%s not seen to end", unfinished,
-                              kafka_plural(unfinished));
     }
 }
 

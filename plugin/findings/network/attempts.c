@@ -261,7 +261,6 @@ static void report_findings(const void *state G_GNUC_UNUSED, struct kafka_findin
     const struct scan scan = {report, kafka_lru_new_totals(report->scope, sizeof(struct server)),
                               kafka_lru_new_totals(report->scope, sizeof(struct route)),
                               kafka_lru_new_totals(report->scope, sizeof(struct route))};
-    int64_t undecided = 0;
 
     for (const struct kafka_link *link = links.begin; link < links.end; link++) {
         const struct kafka_key key = kafka_route_key(report, link, link->server->sender);
@@ -281,15 +280,7 @@ static void report_findings(const void *state G_GNUC_UNUSED, struct kafka_findin
         enum diagnosis diagnosis = (enum diagnosis)kafka_lru_key(total)->number;
         if (diagnosis != MAYBE_RESTART) {
             report_total(report, total, diagnosis);
-        } else {
-            undecided++;
         }
-    }
-    if (undecided > 0 && !kafka_report_has_kind(report, KAFKA_FINDING_BROKER_DOWN) &&
-        !kafka_report_has_kind(report, KAFKA_FINDING_ADVERTISED_UNREACHABLE)) {
-        kafka_check_add_limit(report, KAFKA_CHECK_CONNECTIONS,
-                              "%" PRId64 " listener%s unreachable for a time, as in a restart", undecided,
-                              kafka_plural(undecided));
     }
 }
 

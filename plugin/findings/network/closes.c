@@ -361,7 +361,6 @@ static void append_cause(const struct kafka_lru *listeners, struct kafka_finding
                              series->links.count == 1 ? "it" : "the smallest", series->min_size - KAFKA_LENGTH_SIZE);
         finding->is_likely = true;
         finding->settings = "socket.request.max.bytes, max.request.size";
-        report->checks[KAFKA_CHECK_WRITES].has_findings |= request->api_key == KAFKA_API_PRODUCE;
         break;
     case ACKS_ZERO:
         kafka_finding_append(
@@ -407,8 +406,7 @@ static const char *describe_drops(const struct series *series)
     }
 }
 
-/* Returns whether the series is reported. */
-static bool report_series(const struct kafka_lru *listeners, struct kafka_finding_report *report,
+static void report_series(const struct kafka_lru *listeners, struct kafka_finding_report *report,
                           const struct series *series)
 {
     enum cause cause = series->first.cause;
@@ -418,7 +416,7 @@ static bool report_series(const struct kafka_lru *listeners, struct kafka_findin
     bool is_harmful = is_recurring || is_evident || series->is_survived;
 
     if (!is_harmful && cause != OVERSIZED) {
-        return false;
+        return;
     }
     enum kafka_finding_kind kind = cause == NOT_OFFERED || cause == REMOVED ? KAFKA_FINDING_UNSUPPORTED_VERSION
                                    : cause == MISSING_SASL                  ? KAFKA_FINDING_AUTHENTICATION_FAILING
@@ -431,7 +429,6 @@ static bool report_series(const struct kafka_lru *listeners, struct kafka_findin
                         : is_harmful                         ? KAFKA_FINDING_WARNING
                                                              : KAFKA_FINDING_NOTE;
     append_cause(listeners, report, finding, series);
-    return true;
 }
 
 /* Returns whether the path detector has found the reason for which the link's data does not arrive. */
@@ -446,18 +443,11 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
     struct kafka_lru *all = kafka_lru_new_totals(report->scope, sizeof(struct series));
     struct kafka_lru *routes = kafka_lru_new_totals(report->scope, sizeof(struct route));
     bool has_black_hole = kafka_report_has_kind(report, KAFKA_FINDING_MTU_BLACK_HOLE);
-    int64_t one_way = 0;
-    int64_t encrypted = 0;
-    int64_t unexplained = 0;
 
     for (const struct kafka_link *link = links.begin; link < links.end; link++) {
         const struct drop drop = classify(state, link);
         struct kafka_key key = kafka_route_key(report, link, link->server->sender);
         struct route *route = kafka_lru_get(routes, &key);
-        bool is_one_way = link->closed.is_one_way && link->server->sent.end > 1;
-        one_way += is_one_way;
-        encrypted += link->is_encrypted;
-        report->checks[KAFKA_CHECK_CONNECTIONS].examined += !is_one_way && link->server->has_origin;
         check_survival(route, link);
         if (drop.cause != NO_DROP && !is_black_hole(link, has_black_hole)) {
             /* Undelivered data usually concerns one broker, and the other causes one client. */
@@ -468,21 +458,7 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
         }
     }
     for (const struct series *each = NULL; (each = kafka_lru_next(all, each)) != NULL;) {
-        unexplained += report_series(state, report, each) ? 0 : each->links.count;
-    }
-    if (unexplained > 0) {
-        kafka_check_add_limit(report, KAFKA_CHECK_CONNECTIONS, "%" PRId64 " closed while in use, as in a restart",
-                              unexplained);
-    }
-    if (encrypted > 0) {
-        kafka_check_add_limit(report, KAFKA_CHECK_CONNECTIONS,
-                              "SASL and advertised addresses on %" PRId64 " encrypted connection%s", encrypted,
-                              kafka_plural(encrypted));
-    }
-    if (one_way > 0) {
-        kafka_check_add_limit(report, KAFKA_CHECK_CONNECTIONS,
-                              "%" PRId64 " connection%s without packets from the broker", one_way,
-                              kafka_plural(one_way));
+        report_series(state, report, each);
     }
 }
 

@@ -136,6 +136,20 @@ static int64_t hole_length(const struct kafka_tcp_flow *flow)
     return 0;
 }
 
+struct kafka_tcp_delays kafka_flow_delays(const struct kafka_tcp_flow *flow, enum kafka_tcp_delay_kind kind)
+{
+    const struct kafka_tcp_flow *receiver = kafka_tcp_peer(flow);
+    struct kafka_tcp_delays delays = flow->delays != NULL ? flow->delays[kind] : (struct kafka_tcp_delays){0};
+
+    if (kind == KAFKA_TCP_DELAY_ZERO_WINDOW && receiver->zero_window_since.frame != 0) {
+        int64_t length =
+            kafka_period_length((struct kafka_period){receiver->zero_window_since.time, receiver->last.time});
+        kafka_tcp_delays_merge(&delays, &(struct kafka_tcp_delays){1, receiver->last.frame, length, length,
+                                                                   receiver->zero_window_since, receiver->last});
+    }
+    return delays;
+}
+
 int64_t kafka_flow_stuck_time(const struct kafka_tcp_flow *flow)
 {
     const struct kafka_tcp_flow *receiver = kafka_tcp_peer(flow);

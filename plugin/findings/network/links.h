@@ -48,6 +48,9 @@ const struct kafka_exchange *kafka_link_large_request(const struct kafka_link *l
 /* Returns whether the server accepted the connection, but closed it without sending data or receiving much. */
 bool kafka_link_is_rejected(const struct kafka_link *link);
 
+/* Returns the delays of a flow's data, including a zero window that has not ended. */
+struct kafka_tcp_delays kafka_flow_delays(const struct kafka_tcp_flow *flow, enum kafka_tcp_delay_kind kind);
+
 /* Returns for how many nanoseconds the flow's data has demonstrably not arrived, at its end; 0 if only briefly. */
 int64_t kafka_flow_stuck_time(const struct kafka_tcp_flow *flow);
 

@@ -41,35 +41,22 @@ struct scan {
     struct kafka_lru *brokers;
 };
 
-static struct kafka_tcp_delays get_delays(const struct kafka_tcp_flow *flow, enum kafka_tcp_delay_kind kind)
-{
-    const struct kafka_tcp_flow *receiver = kafka_tcp_peer(flow);
-    struct kafka_tcp_delays delays = flow->delays != NULL ? flow->delays[kind] : (struct kafka_tcp_delays){0};
-
-    if (kind == KAFKA_TCP_DELAY_ZERO_WINDOW && receiver->zero_window_since.frame != 0) {
-        int64_t length =
-            kafka_period_length((struct kafka_period){receiver->zero_window_since.time, receiver->last.time});
-        kafka_tcp_delays_merge(&delays, &(struct kafka_tcp_delays){1, receiver->last.frame, length, length,
-                                                                   receiver->zero_window_since, receiver->last});
-    }
-    return delays;
-}
-
 static struct kafka_tcp_delays measure(const struct kafka_link *link, enum problem problem)
 {
     if (problem == CLIENT_WINDOW) {
-        return get_delays(link->server, KAFKA_TCP_DELAY_ZERO_WINDOW);
+        return kafka_flow_delays(link->server, KAFKA_TCP_DELAY_ZERO_WINDOW);
     }
     if (problem == BROKER_WINDOW) {
         /* A broker does not read while it handles a request or enforces a quota. Readable responses show both. */
         const struct kafka_connection *connection = link->connection;
         bool is_explained = connection != NULL &&
                             (connection->last_acks_zero == NULL || connection->throttling != KAFKA_THROTTLING_UNKNOWN);
-        return is_explained ? (struct kafka_tcp_delays){0} : get_delays(link->client, KAFKA_TCP_DELAY_ZERO_WINDOW);
+        return is_explained ? (struct kafka_tcp_delays){0}
+                            : kafka_flow_delays(link->client, KAFKA_TCP_DELAY_ZERO_WINDOW);
     }
     enum kafka_tcp_delay_kind kind = problem == LOSS ? KAFKA_TCP_DELAY_LOSS : KAFKA_TCP_DELAY_LATE_ACK;
-    struct kafka_tcp_delays delays = get_delays(link->client, kind);
-    const struct kafka_tcp_delays inbound = get_delays(link->server, kind);
+    struct kafka_tcp_delays delays = kafka_flow_delays(link->client, kind);
+    const struct kafka_tcp_delays inbound = kafka_flow_delays(link->server, kind);
     kafka_tcp_delays_merge(&delays, &inbound);
     return delays;
 }
@@ -268,30 +255,18 @@ static void report_findings(const void *state G_GNUC_UNUSED, struct kafka_findin
     const struct scan scan = {report, kafka_lru_new_totals(report->scope, PROBLEMS * sizeof(struct path)),
                               kafka_lru_new_totals(report->scope, sizeof(struct host)),
                               kafka_lru_new_totals(report->scope, sizeof(struct host))};
-    int64_t one_way = 0;
-    bool has_encrypted = false;
 
     for (const struct kafka_link *link = links.begin; link < links.end; link++) {
         if (!has_data(link)) {
-            one_way += link->tcp->talker != NULL && !link->is_foreign;
             continue;
         }
         struct path *paths = get_paths(&scan, link);
-        report->checks[KAFKA_CHECK_PATH].examined++;
-        has_encrypted |= link->is_encrypted;
         for (enum problem problem = 0; problem < PROBLEMS; problem++) {
             add_link(&paths[problem], link, problem);
         }
     }
     report_delays(&scan, links);
     report_black_holes(report, links);
-    if (has_encrypted) {
-        kafka_check_add_limit(report, KAFKA_CHECK_PATH, "throughput of encrypted consumers");
-    }
-    if (one_way > 0) {
-        kafka_check_add_limit(report, KAFKA_CHECK_PATH, "%" PRId64 " connection%s seen in one direction", one_way,
-                              kafka_plural(one_way));
-    }
 }
 
 const struct kafka_detector kafka_path_detector = {

@@ -100,24 +100,16 @@ static void report_stalls(struct kafka_finding_report *report, const struct stal
 
 static void report_findings(const void *state _U_, struct kafka_finding_report *report)
 {
-    static const enum kafka_check unreadable[] = {KAFKA_CHECK_REQUESTS, KAFKA_CHECK_WRITES, KAFKA_CHECK_READS,
-                                                  KAFKA_CHECK_GROUPS};
     struct kafka_lru *brokers = kafka_lru_new_totals(report->scope, sizeof(struct stalls));
     const struct kafka_links links = kafka_links_collect(report);
-    int64_t count = 0;
 
     for (const struct kafka_link *link = links.begin; link < links.end; link++) {
         if (link->is_encrypted) {
-            count += link->tcp->has_tls_data;
             add_link(brokers, link);
         }
     }
     for (const struct stalls *each = NULL; (each = kafka_lru_next(brokers, each)) != NULL;) {
         report_stalls(report, each);
-    }
-    for (size_t i = 0; count > 0 && i < G_N_ELEMENTS(unreadable); i++) {
-        kafka_check_add_limit(report, unreadable[i], "on %" PRId64 " encrypted connection%s", count,
-                              kafka_plural(count));
     }
 }
 

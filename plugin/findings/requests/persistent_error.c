@@ -460,8 +460,6 @@ static struct kafka_finding *report_series(struct kafka_finding_report *report, 
 
     kafka_tally_describe(report, tally, finding);
     finding->error = series->code;
-    report->checks[KAFKA_CHECK_WRITES].has_findings |= series->api_key == KAFKA_API_PRODUCE;
-    report->checks[KAFKA_CHECK_READS].has_findings |= series->api_key == KAFKA_API_FETCH;
     finding->group = key->number ? NULL : key->name;
     kafka_explanation_describe(report, &series->explanation, series->api_key, finding);
     if (series->code == KAFKA_ERROR_MESSAGE_TOO_LARGE || series->code == KAFKA_ERROR_RECORD_LIST_TOO_LARGE) {
@@ -521,15 +519,15 @@ static void report_findings(const void *context, struct kafka_finding_report *re
 {
     const struct state *state = context;
     const struct kafka_lru *failures = find_unresolved(state, report);
-    int64_t unused = 0;
 
     for (const struct series *series = NULL; (series = kafka_lru_next(state->series, series)) != NULL;) {
         const struct kafka_occurrence *failure = kafka_lru_find(failures, kafka_lru_key(series));
         const struct activity *producer = series->is_persistent ? find_unaffected_producer(state, series) : NULL;
         if (producer != NULL && kafka_time_between(&producer->first_success.time, &series->tally.evidence.first.time) >
                                     steady.duration_ms * KAFKA_MILLISECOND) {
-            unused++;
-        } else if (series->is_persistent) {
+            continue;
+        }
+        if (series->is_persistent) {
             struct kafka_finding *finding = report_series(report, series);
             if (producer != NULL) {
                 finding->severity = KAFKA_FINDING_NOTE;
@@ -555,11 +553,6 @@ static void report_findings(const void *context, struct kafka_finding_report *re
                                  " times, which is a fault unless maintenance was under way",
                                  series->episodes);
         }
-    }
-    if (unused > 0) {
-        kafka_check_add_limit(report, KAFKA_CHECK_WRITES,
-                              "%" PRId64 " missing topic%s that a producer may no longer use, see kafka,errors", unused,
-                              kafka_plural(unused));
     }
 }
 

@@ -53,9 +53,6 @@ struct connection {
 struct state {
     struct kafka_lru *connections; /* by TCP connection, unless it ended with nothing pending */
     struct kafka_lru *stalls;
-    uint64_t requests;
-    uint64_t writes;
-    uint64_t unconfirmed_writes; /* acks=0 */
 };
 
 /* One request, up to its response or else as far as the capture shows it. */
@@ -315,19 +312,16 @@ static void track_held_write(const struct state *state, const struct kafka_decod
 
 static void on_message(void *context, const struct kafka_decoded *message)
 {
-    struct state *state = context;
+    const struct state *state = context;
     const struct kafka_exchange *exchange = message->exchange;
 
     if (exchange->identity == NULL) {
         return;
     }
     if (!message->info.is_request) {
-        state->requests++;
-        state->writes += exchange->api_key == KAFKA_API_PRODUCE;
         track_response(state, message);
         return;
     }
-    state->unconfirmed_writes += !exchange->expects_response;
     if (exchange->is_first_of_version) {
         (void)get_connection(state, message->connection);
     }
@@ -570,7 +564,6 @@ static void report_stalls(struct kafka_finding_report *report, const struct stal
         kafka_finding_append(report, finding,
                              "the client sent nothing more either, so the capture may lack the rest of the connection");
     }
-    report->checks[KAFKA_CHECK_WRITES].has_findings |= stalls->has_writes;
 }
 
 static void report_findings(const void *context, struct kafka_finding_report *report)
@@ -594,11 +587,6 @@ static void report_findings(const void *context, struct kafka_finding_report *re
         if (each->tally.count >= MIN_TIMEOUTS) {
             report_timeouts(report, each);
         }
-    }
-    report->checks[KAFKA_CHECK_REQUESTS].examined += state->requests;
-    report->checks[KAFKA_CHECK_WRITES].examined += state->writes;
-    if (state->unconfirmed_writes > 0) {
-        kafka_check_add_limit(report, KAFKA_CHECK_WRITES, "%" PRIu64 " with acks=0", state->unconfirmed_writes);
     }
 }
 

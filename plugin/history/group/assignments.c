@@ -85,11 +85,11 @@ void kafka_assignments_track_lists(const struct kafka_decoded *message, struct k
     struct kafka_model *model = message->history->model;
     struct kafka_group *group = member->group;
 
-    if (!kafka_events_are_wanted(model)) {
-        return;
-    }
     if (lists->topics != NULL) {
         track_subscription(message, member, lists->topics);
+    }
+    if (!kafka_events_are_wanted(model)) {
+        return;
     }
     if (lists->members != NULL) {
         group->roster = NULL;

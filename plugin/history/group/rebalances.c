@@ -88,6 +88,8 @@ static void activate(struct kafka_member *member, const struct kafka_frame_time 
     group->assigned += member->counted_size;
     group->peak_assigned = MAX(group->peak_assigned, group->assigned);
     drop_expired(group, now);
+    member->group_size = group->active.length;
+    member->last_assignment = member->assignment != NULL ? member->assignment : member->last_assignment;
 }
 
 /* Keeps the earliest join or leave since the group was stable. */

@@ -96,15 +96,16 @@ struct kafka_produce_outcome kafka_outcome_find(const struct kafka_history *hist
     const struct kafka_ack *ack = kafka_acks_find(exchange->acks, partition);
     const struct attempt *attempt = find_attempt(history, exchange, partition);
     const struct kafka_exchange *acknowledged = attempt != NULL ? attempt->first->acknowledged : NULL;
+    bool is_retry = attempt != NULL && attempt != attempt->first;
 
     if (ack == NULL) {
         bool was_acknowledged = acknowledged != NULL && acknowledged->request_frame < exchange->request_frame;
         return (struct kafka_produce_outcome){was_acknowledged ? KAFKA_STATUS_DUPLICATE : KAFKA_STATUS_UNACKNOWLEDGED,
-                                              0, -1, -1};
+                                              0, is_retry, -1, -1};
     }
     enum kafka_record_status status = ack->error == 0 ? KAFKA_STATUS_ACKNOWLEDGED : KAFKA_STATUS_FAILED;
     if (ack->error == KAFKA_ERROR_DUPLICATE_SEQUENCE_NUMBER || (ack->error == 0 && acknowledged != NULL)) {
         status = acknowledged == exchange ? KAFKA_STATUS_ACKNOWLEDGED : KAFKA_STATUS_DUPLICATE;
     }
-    return (struct kafka_produce_outcome){status, ack->error, ack->base_offset, ack->append_time};
+    return (struct kafka_produce_outcome){status, ack->error, is_retry, ack->base_offset, ack->append_time};
 }

@@ -14,6 +14,7 @@
 struct kafka_produce_outcome {
     enum kafka_record_status status;
     int16_t error;       /* from the response, or 0 */
+    bool is_retry;       /* the capture has an earlier attempt; known only for an idempotent producer */
     int64_t base_offset; /* offset assigned to the first record, or -1 */
     int64_t append_time; /* LogAppendTime in milliseconds since the Unix epoch, or -1 */
 };

@@ -7,13 +7,14 @@
 #include "report/gui/text_windows.h"
 #include "report/tables/tables.h"
 
-/* The tables that people read, the most useful first. At most 9, because Wireshark sorts the items by their text. */
+/* The tables that people read, the most useful first. Wireshark sorts the items by their text. */
 static const struct {
     const struct kafka_table *table;
     void (*add)(const struct kafka_table *table, const char *path);
 } items[] = {
     {&kafka_summary_table, kafka_text_window_register}, {&kafka_findings_table, kafka_text_window_register},
-    {&kafka_timeline_table, kafka_dialog_register},     {&kafka_topics_table, kafka_dialog_register},
+    {&kafka_timeline_table, kafka_dialog_register},     {&kafka_producers_table, kafka_dialog_register},
+    {&kafka_consumers_table, kafka_dialog_register},    {&kafka_topics_table, kafka_dialog_register},
     {&kafka_groups_table, kafka_dialog_register},       {&kafka_errors_table, kafka_dialog_register},
     {&kafka_latency_table, kafka_dialog_register},      {&kafka_slow_table, kafka_dialog_register},
     {&kafka_records_table, kafka_dialog_register},
@@ -23,6 +24,6 @@ void kafka_menu_register(void)
 {
     for (unsigned i = 0; i < array_length(items); i++) {
         const struct kafka_table *table = items[i].table;
-        items[i].add(table, wmem_strdup_printf(wmem_epan_scope(), "Kafka/%u %s", i + 1, table->title));
+        items[i].add(table, wmem_strdup_printf(wmem_epan_scope(), "Kafka/%02u %s", i + 1, table->title));
     }
 }

@@ -59,13 +59,14 @@ static bool is_shown(const struct kafka_output_column *output)
 /* Returns the width of a line without its last cell, or 0 if there are no columns. */
 static size_t fit_columns(struct kafka_writer *writer)
 {
+    size_t limit = writer->line_width > 0 ? writer->line_width : LINE_WIDTH;
     size_t width = 0;
     size_t last_width = 0;
 
     for (size_t i = 0; i < writer->column_count; i++) {
         width += is_shown(&writer->columns[i]) ? writer->columns[i].width + COLUMN_GAP : 0;
     }
-    for (size_t i = writer->column_count; i-- > 0 && width > LINE_WIDTH + COLUMN_GAP;) {
+    for (size_t i = writer->column_count; i-- > 0 && width > limit + COLUMN_GAP;) {
         struct kafka_output_column *output = &writer->columns[i];
         if (output->column->text == KAFKA_SHOW_IF_ROOM && output->is_notable) {
             output->is_notable = false;

@@ -38,6 +38,7 @@ struct kafka_writer {
     GPtrArray *texts; /* stored cells, row by row, for formats that align columns */
     GStringChunk *text_storage;
     const char *title;    /* if set, precedes the lines that follow those of another table */
+    size_t line_width;    /* to which text output is fitted; 0 for the default */
     size_t header_width;  /* of the column names that aligned text has last written, or 0 */
     bool is_continuation; /* an earlier writer has written the same columns to the file */
     bool is_full;         /* the format dropped a row and accepts no more */

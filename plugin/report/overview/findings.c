@@ -6,7 +6,6 @@
 
 #include "containers/hash.h"
 #include "findings/backlog.h"
-#include "findings/checks.h"
 #include "findings/findings.h"
 #include "host/printed_fields.h"
 #include "host/process.h"
@@ -15,6 +14,7 @@
 #include "report/decode.h"
 #include "report/output/cell.h"
 #include "report/overview/findings.h"
+#include "report/overview/measured.h"
 
 #define SUMMARY_WIDTH 1000
 #define LIST_WIDTH    500
@@ -45,8 +45,6 @@ enum {
     COLUMN_STATUS,
     COLUMN_STATUS_TIME,
     COLUMN_OMITTED,
-    COLUMN_PASSED,
-    COLUMN_NOT_CHECKED,
     COLUMNS,
 };
 
@@ -76,9 +74,6 @@ static const struct kafka_column columns[COLUMNS] = {
                             .only_with = "interval="},
     [COLUMN_OMITTED] = {"omitted", KAFKA_CELL_STRING, "Number and subjects of similar findings",
                         KAFKA_SHOW_EXCLUSIVELY},
-    [COLUMN_PASSED] = {"passed", KAFKA_CELL_STRING, "In the last row, the checks that passed", KAFKA_SHOW_EXCLUSIVELY},
-    [COLUMN_NOT_CHECKED] = {"not_checked", KAFKA_CELL_STRING, "In the last row, what the checks could not cover",
-                            KAFKA_SHOW_EXCLUSIVELY},
 };
 
 enum { OPTION_FAIL, OPTION_INTERVAL, OPTION_CONTENTS };
@@ -86,8 +81,7 @@ enum { OPTION_FAIL, OPTION_INTERVAL, OPTION_CONTENTS };
 static const struct kafka_option options[] = {
     /* The choices are in the order of enum kafka_finding_severity. */
     [OPTION_FAIL] = {"fail", KAFKA_OPTION_CHOICE,
-                     "Exit with 20 for a finding this severe or worse, or else with 21 if no message was decoded or a "
-                     "connection was not decrypted",
+                     "Exit with 20 for a finding this severe or worse, or else with 21 if the messages cannot be read",
                      .choices = "error|warning|note"},
     [OPTION_INTERVAL] = {"interval", KAFKA_OPTION_INTEGER, "Print new and ended findings every N seconds", .min = 1,
                          .max = 86400},
@@ -121,16 +115,6 @@ static void append_cell(struct kafka_writer *writer, const char *prefix, const s
     }
 }
 
-/* `cells` are the checks that passed and what was not checked. */
-static void append_checks(struct kafka_writer *writer, const char *prefix, const struct kafka_cell *cells)
-{
-    if (cells[0].type != KAFKA_CELL_NULL || cells[1].type != KAFKA_CELL_NULL) {
-        g_string_append(writer->line, prefix);
-        append_cell(writer, "Passed:      ", &cells[0]);
-        append_cell(writer, cells[0].type != KAFKA_CELL_NULL ? "\nNot checked: " : "Not checked: ", &cells[1]);
-    }
-}
-
 static void write_paragraph(struct kafka_writer *writer, const struct kafka_cell *row)
 {
     g_string_append(writer->line, writer->row_count > 0 ? "\n" : "");
@@ -156,7 +140,6 @@ static void write_paragraph(struct kafka_writer *writer, const struct kafka_cell
     append_cell(writer, "\n  Evidence: ", &row[COLUMN_FILTER]);
     append_cell(writer, "\n  Check:    ", &row[COLUMN_SETTINGS]);
     append_cell(writer, "\n\nNot shown: ", &row[COLUMN_OMITTED]);
-    append_checks(writer, "\n", &row[COLUMN_PASSED]);
     kafka_writer_end_line(writer, "\n");
 }
 
@@ -251,7 +234,7 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
     }
     state->is_log = message->stored != NULL;
     if (!state->is_log) {
-        state->errors += kafka_tapped_count_errors(message, KAFKA_SEVERITY_WARNING);
+        state->errors += kafka_count_errors(message->decoded, KAFKA_SEVERITY_WARNING);
     }
     state->tapped += state->is_log || message->pdu->kind != KAFKA_PDU_SASL_TOKEN;
 }
@@ -376,10 +359,6 @@ static void append_absence(const struct kafka_report *report, const struct kafka
     GString *amounts = g_string_new(NULL);
     append_count(amounts, examined->messages, state->is_log ? "log file chunk" : "message", "s");
     append_count(amounts, examined->entries[KAFKA_READ_OK], "record batch", "es");
-    if (!state->is_log) {
-        int64_t duration = MAX(kafka_time_between(&examined->first.time, &examined->last.time), 0) / KAFKA_MILLISECOND;
-        g_string_append_printf(amounts, ", %" PRId64 ".%03" PRId64 " s", duration / 1000, duration % 1000);
-    }
     g_string_append_printf(line, " (examined: %s%s%s)", amounts->str, gaps != NULL ? "; gaps: " : "",
                            gaps != NULL ? gaps : "");
     g_string_free(amounts, TRUE);
@@ -395,26 +374,20 @@ static void report_absence(struct kafka_report *report, const struct kafka_exami
     }
 }
 
-/* Text output ends with these statements. Other formats have them as notes, so that their rows are all findings. */
-static void report_checks(struct kafka_report *report)
+/* Text output ends with the measurements. Other formats have them as notes, so that their rows are all findings. */
+static void write_footer(struct kafka_report *report)
 {
     const struct kafka_findings_result *result = kafka_findings_result(report);
-    const struct kafka_cell cells[] = {kafka_cell_string(result->passed), kafka_cell_string(result->not_checked)};
-    bool has_passed = result->passed != NULL;
 
-    if (report->writer->format != &paragraph_format) {
-        kafka_warn(&report->warnings, KAFKA_NOTE_PREFIX "%s%s%snot checked: %s", has_passed ? "passed: " : "",
-                   has_passed ? result->passed : "", has_passed ? "; " : "",
-                   result->not_checked != NULL ? result->not_checked : "nothing");
+    if (result->measured == NULL) {
         return;
     }
-    if (report->rows->len > 0) {
-        struct kafka_cell *last = report->rows->pdata[report->rows->len - 1];
-        last[COLUMN_PASSED] = cells[0];
-        last[COLUMN_NOT_CHECKED] = cells[1];
-    } else {
-        append_checks(report->writer, "", cells);
-        kafka_writer_end_line(report->writer, "\n");
+    if (report->writer->format == &paragraph_format) {
+        kafka_measured_write(report->writer, result->measured_title, result->measured);
+        return;
+    }
+    for (const char *const *line = result->measured; *line != NULL; line++) {
+        kafka_warn(&report->warnings, KAFKA_NOTE_PREFIX "measured %s", *line);
     }
 }
 
@@ -553,7 +526,7 @@ static bool is_unreadable(void)
     const struct kafka_coverage coverage = kafka_coverage_counts(KAFKA_WHOLE_INPUT);
     const struct kafka_omitted *omitted = coverage.omitted;
 
-    return !kafka_wants_findings() ||
+    return !kafka_wants_findings() || coverage.truncated > coverage.messages / 2 ||
            coverage.messages <= omitted[KAFKA_OMITTED_UNKNOWN].count + omitted[KAFKA_OMITTED_UNIDENTIFIED].count ||
            omitted[KAFKA_OMITTED_TLS_NO_KEYS].count > 0 || omitted[KAFKA_OMITTED_TLS_NO_HANDSHAKE].count > 0;
 }
@@ -573,9 +546,17 @@ static void set_outcome(struct kafka_report *report)
     }
 }
 
-static const char *null_if_empty(const char *text)
+static void measure(struct kafka_report *report, const struct kafka_finding_report *detected)
 {
-    return *text != '\0' ? text : NULL;
+    struct findings *state = report->state;
+    struct kafka_findings_result *result = &state->result;
+
+    result->measured = kafka_measured_lines(detected);
+    result->measured_title = wmem_strdup_printf(report->scope, "%s%s", kafka_measured_title(detected),
+                                                result->selection != NULL ? ", without the filter" : "");
+    for (const char *const *line = result->measured; *line != NULL; line++) {
+        report->has_hidden_name |= report->hides_names && strstr(*line, KAFKA_HIDDEN_NAME) != NULL;
+    }
 }
 
 static void finish(struct kafka_report *report)
@@ -589,8 +570,9 @@ static void finish(struct kafka_report *report)
     if (examined != NULL) {
         const struct kafka_finding_report detected = evaluate(report, history, true);
         count_unread(&report->scan, examined);
-        result->passed = null_if_empty(kafka_checks_describe_passed(&detected));
-        result->not_checked = null_if_empty(kafka_checks_describe_limits(&detected));
+        if (!state->is_log) {
+            measure(report, &detected);
+        }
     }
     result->gaps = history != NULL ? list_gaps(report, history) : NULL;
     result->absence = state->selected == NULL ? describe_absence(report, examined) : NULL;
@@ -602,9 +584,6 @@ static void finish(struct kafka_report *report)
         add_findings(report);
         if (result->absence != NULL && report->rows->len == 0) {
             report_absence(report, examined);
-        }
-        if (examined != NULL && !state->is_log) {
-            report_checks(report);
         }
     }
     if (examined != NULL) {
@@ -664,5 +643,6 @@ const struct kafka_table kafka_findings_table = {
     .on_tls_failure = on_tls_failure,
     .update = update,
     .finish = finish,
+    .write_footer = write_footer,
     .clear = clear,
 };

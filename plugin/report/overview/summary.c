@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* kafka,summary: who is in the capture, with the totals of kafka,clients and kafka,topics, and the findings. */
+/* kafka,summary: who is in the capture, with their totals, and the findings. */
 #include "compat.h"
 
 #include "report/overview/summary.h"
@@ -11,14 +11,16 @@
 #include "findings/timeline.h"
 #include "model/clusters.h"
 #include "report/inferences.h"
-#include "report/overview/findings.h"
+#include "report/metering.h"
 #include "report/tables/tables.h"
 
 #define NAME_WIDTH 40
 
 static const struct kafka_column columns[KAFKA_SUMMARY_COLUMNS] = {
-    [KAFKA_SUMMARY_SECTION] = {"section", KAFKA_CELL_STRING,
-                               "capture, cluster, broker, client, topic, group or finding", .text = KAFKA_SHOW_NEVER},
+    [KAFKA_SUMMARY_SECTION] =
+        {"section", KAFKA_CELL_STRING,
+         "capture, cluster, broker, producer, consumer, client (any other), topic, group or finding",
+         .text = KAFKA_SHOW_NEVER},
     [KAFKA_SUMMARY_CLUSTER_ID] = {"cluster_id", KAFKA_CELL_STRING, "Cluster ID", .text_width = NAME_WIDTH},
     [KAFKA_SUMMARY_BROKER] = {"broker", KAFKA_CELL_INTEGER, "Broker ID", .text = KAFKA_SHOW_ALWAYS},
     [KAFKA_SUMMARY_CLIENT_ID] = {"client_id", KAFKA_CELL_STRING, "Client ID", .text_width = NAME_WIDTH},
@@ -72,8 +74,12 @@ static const struct kafka_column columns[KAFKA_SUMMARY_COLUMNS] = {
                                     .text = KAFKA_SHOW_ALWAYS},
     [KAFKA_SUMMARY_CONSUMED_BYTES] = {"consumed_bytes", KAFKA_CELL_INTEGER, "Size of the batches fetched by consumers",
                                       .text = KAFKA_SHOW_NEVER, .unit = "bytes"},
+    [KAFKA_SUMMARY_REDELIVERED] = {"redelivered", KAFKA_CELL_INTEGER, "As in kafka,consumers",
+                                   .text = KAFKA_SHOW_IF_NOTABLE},
+    [KAFKA_SUMMARY_AGE] = {"age_p50", KAFKA_CELL_SECONDS, "Median age of the records when they were sent or delivered",
+                           .text = KAFKA_SHOW_ALWAYS},
     [KAFKA_SUMMARY_END_LAG] = {"end_lag", KAFKA_CELL_INTEGER,
-                               "Committed lag of a group at the end, summed over its partitions",
+                               "Committed lag of a consumer or group at the end, summed over its partitions",
                                .text = KAFKA_SHOW_ALWAYS, .unit = "offsets"},
     [KAFKA_SUMMARY_LAG_UNKNOWN] = {"lag_unknown", KAFKA_CELL_INTEGER, "Partitions that are missing from that sum",
                                    .text = KAFKA_SHOW_IF_NOTABLE},
@@ -85,9 +91,8 @@ static const struct kafka_column columns[KAFKA_SUMMARY_COLUMNS] = {
                                 "Length of the capture's TCP traffic, or of the messages that pass the filter",
                                 .text = KAFKA_SHOW_ALWAYS},
     [KAFKA_SUMMARY_GAPS] = {"gaps", KAFKA_CELL_STRING, "What could not be read or checked", .text = KAFKA_SHOW_ALWAYS},
-    [KAFKA_SUMMARY_PASSED] = {"passed", KAFKA_CELL_STRING, "The checks that passed", .text = KAFKA_SHOW_ALWAYS},
-    [KAFKA_SUMMARY_NOT_CHECKED] = {"not_checked", KAFKA_CELL_STRING, "What the checks could not cover",
-                                   .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_SUMMARY_MEASURED] = {"measured", KAFKA_CELL_STRINGS, "The lines with which kafka,findings ends",
+                                .text = KAFKA_SHOW_ALWAYS},
     [KAFKA_SUMMARY_SEVERITY] = {"severity", KAFKA_CELL_STRING, "Severity of a finding", .text = KAFKA_SHOW_ALWAYS},
     [KAFKA_SUMMARY_KIND] = {"kind", KAFKA_CELL_STRING, "Kind of a finding", .text = KAFKA_SHOW_ALWAYS},
     [KAFKA_SUMMARY_CONFIDENCE] = {"confidence", KAFKA_CELL_STRING, "certain or likely", .text = KAFKA_SHOW_ALWAYS},
@@ -98,17 +103,15 @@ static const struct kafka_column columns[KAFKA_SUMMARY_COLUMNS] = {
 
 static const struct kafka_option options[] = {KAFKA_CONTENTS_OPTION};
 
-enum { PART_FINDINGS, PART_CLIENTS, PART_TOPICS };
+enum { PART_FINDINGS, PART_TOPICS };
 
-static const struct kafka_table *const parts[] = {[PART_FINDINGS] = &kafka_findings_table,
-                                                  [PART_CLIENTS] = &kafka_clients_table,
-                                                  [PART_TOPICS] = &kafka_topics_table,
-                                                  NULL};
+static const struct kafka_table *const parts[] = {
+    [PART_FINDINGS] = &kafka_findings_table, [PART_TOPICS] = &kafka_topics_table, NULL};
 
-enum section { CAPTURE, CLUSTER, BROKER, CLIENT, TOPIC, GROUP, FINDING, SECTIONS };
+enum section { CAPTURE, CLUSTER, BROKER, PRODUCER, CONSUMER, CLIENT, TOPIC, GROUP, FINDING, SECTIONS };
 
-static const char *const section_names[SECTIONS] = {"capture", "cluster", "broker", "client",
-                                                    "topic",   "group",   "finding"};
+static const char *const section_names[SECTIONS] = {"capture", "cluster", "broker", "producer", "consumer",
+                                                    "client",  "topic",   "group",  "finding"};
 
 /* A row under construction. Its cells are null until something is added to them. */
 struct subject {
@@ -125,7 +128,6 @@ struct traffic {
 struct summary {
     struct kafka_lru *subjects[SECTIONS];
     struct kafka_lru *brokers; /* struct kafka_broker → struct traffic */
-    struct kafka_lru *clients; /* client → struct traffic */
     struct kafka_lru *counted; /* set of what has been counted for a subject, such as a partition */
     nstime_t first;            /* of the messages */
     nstime_t last;
@@ -187,17 +189,11 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
     struct summary *summary = report->state;
     const struct kafka_identity *sender = message->decoded->sender;
     const nstime_t *now = &message->pinfo->abs_ts;
-    struct traffic *totals[] = {
-        kafka_lru_get(summary->brokers,
-                      &(struct kafka_key){.object = kafka_report_broker(&message->connection->broker)}),
-        message->pdu->exchange != NULL ? kafka_lru_get(summary->clients, &(struct kafka_key){.client = sender->client})
-                                       : NULL};
-    uint32_t errors = kafka_tapped_count_errors(message, KAFKA_SEVERITY_NOTE);
+    struct traffic *broker = kafka_lru_get(
+        summary->brokers, &(struct kafka_key){.object = kafka_report_broker(&message->connection->broker)});
 
-    for (size_t i = 0; i < array_length(totals) && totals[i] != NULL; i++) {
-        totals[i]->requests += message->pdu->kind == KAFKA_PDU_REQUEST && message->pdu->exchange != NULL;
-        totals[i]->errors += errors;
-    }
+    broker->requests += message->pdu->kind == KAFKA_PDU_REQUEST && message->pdu->exchange != NULL;
+    broker->errors += kafka_count_errors(message->decoded, KAFKA_SEVERITY_NOTE);
     if (sender->group != NULL && sender->member != NULL) {
         get_group(report, sender->group->id)->group = sender->group;
     }
@@ -278,22 +274,59 @@ static void collect_brokers(const struct kafka_report *report, const struct kafk
     }
 }
 
+static void set_client(struct kafka_cell *cells, const struct kafka_client *client)
+{
+    cells[KAFKA_SUMMARY_CLIENT_ID] = kafka_cell_string(client->id);
+    cells[KAFKA_SUMMARY_ADDRESS] = kafka_cell_string(kafka_client_address(client));
+    cells[KAFKA_SUMMARY_SOFTWARE] = kafka_cell_string(client->software);
+    cells[KAFKA_SUMMARY_VERSION] = kafka_cell_string(client->version);
+}
+
+/* Adds a row of kafka,producers or kafka,consumers. */
+static void add_topic_row(const struct kafka_report *report, enum section section, const struct kafka_topic_row *row)
+{
+    struct kafka_cell *cells = get_subject(report, section, (struct kafka_key){.object = row})->cells;
+    const struct kafka_cell bytes = kafka_cell_if(row->records >= 0, kafka_cell_integer(row->totals.bytes));
+
+    set_client(cells, row->key.client);
+    (void)is_first(report, NULL, row->key.client, 0);
+    cells[KAFKA_SUMMARY_TOPIC] = kafka_cell_topic(row->shown);
+    cells[KAFKA_SUMMARY_AGE] = kafka_cell_median_age(row);
+    if (section == PRODUCER) {
+        cells[KAFKA_SUMMARY_PRODUCED] = kafka_cell_nonnegative(row->records);
+        cells[KAFKA_SUMMARY_PRODUCED_BYTES] = bytes;
+        cells[KAFKA_SUMMARY_FAILED] = kafka_cell_nonnegative(row->failed);
+        cells[KAFKA_SUMMARY_UNACKNOWLEDGED] = kafka_cell_nonnegative(row->unanswered);
+    } else {
+        cells[KAFKA_SUMMARY_GROUP] = kafka_cell_string(row->group != NULL ? row->group->id : NULL);
+        cells[KAFKA_SUMMARY_CONSUMED] = kafka_cell_nonnegative(row->records);
+        cells[KAFKA_SUMMARY_CONSUMED_BYTES] = bytes;
+        cells[KAFKA_SUMMARY_REDELIVERED] = kafka_cell_nonnegative(row->redelivered);
+        cells[KAFKA_SUMMARY_END_LAG] = kafka_cell_nonnegative(row->end_lag);
+    }
+}
+
+/* A client that has only looked topics up is listed with those that neither produce nor consume. */
 static void collect_clients(const struct kafka_report *report)
 {
-    const struct summary *summary = report->state;
-    const struct kafka_report *part = report->parts[PART_CLIENTS];
+    const struct kafka_measurements *measured = kafka_metering_read(report->parts[PART_TOPICS]);
 
-    for (const struct traffic *each = NULL; (each = kafka_lru_next(summary->clients, each)) != NULL;) {
-        const struct kafka_client *client = kafka_lru_key(each)->client;
-        add_traffic(get_client(report, kafka_cell_string(kafka_client_address(client)), kafka_cell_string(client->id)),
-                    each);
+    for (enum section section = PRODUCER; section <= CONSUMER; section++) {
+        wmem_array_t *rows = section == PRODUCER ? measured->producers : measured->consumers;
+        KAFKA_FOR_EACH (const struct kafka_topic_row, row, rows) {
+            if (!row->is_idle) {
+                add_topic_row(report, section, row);
+            }
+        }
     }
-    for (unsigned i = 0; i < part->rows->len; i++) {
-        const struct kafka_cell *row = part->rows->pdata[i];
-        struct subject *client =
-            get_client(report, kafka_part_cell(part, row, "address"), kafka_part_cell(part, row, "client_id"));
-        client->cells[KAFKA_SUMMARY_SOFTWARE] = kafka_part_cell(part, row, "software");
-        client->cells[KAFKA_SUMMARY_VERSION] = kafka_part_cell(part, row, "version");
+    KAFKA_FOR_EACH (const struct kafka_client_row, row, measured->clients) {
+        const struct kafka_client *client = row->key.client;
+        if (is_first(report, NULL, client, 0)) {
+            struct subject *subject =
+                get_client(report, kafka_cell_string(kafka_client_address(client)), kafka_cell_string(client->id));
+            set_client(subject->cells, client);
+            add_traffic(subject, &(struct traffic){row->requests, row->errors});
+        }
     }
 }
 
@@ -355,19 +388,12 @@ static void collect_records(const struct kafka_report *report, struct subject *c
         add(topic, KAFKA_SUMMARY_PARTITIONS, kafka_cell_integer(is_first(report, topic, NULL, partition)));
         add_records(topic, topics, row);
         add_records(capture, topics, row);
-        add_records(
-            get_client(report, kafka_part_cell(topics, row, "address"), kafka_part_cell(topics, row, "client_id")),
-            topics, row);
         add_to_groups(report, row, named, partition);
     }
 }
 
 static void complete_groups(const struct kafka_report *report, const struct kafka_history *history)
 {
-    static const char *const protocols[] = {[KAFKA_GROUP_CLASSIC] = "classic",
-                                            [KAFKA_GROUP_CONSUMER] = "consumer",
-                                            [KAFKA_GROUP_SHARE] = "share",
-                                            [KAFKA_GROUP_STREAMS] = "streams"};
     const struct summary *summary = report->state;
     const struct kafka_finding_selection *selection = kafka_findings_result(report->parts[PART_FINDINGS])->selection;
     wmem_array_t *events =
@@ -386,21 +412,24 @@ static void complete_groups(const struct kafka_report *report, const struct kafk
         const struct kafka_group *group = each->group;
         each->cells[KAFKA_SUMMARY_GROUP] = kafka_cell_string(kafka_lru_key(each)->name);
         if (group != NULL && group->type != KAFKA_GROUP_UNKNOWN) {
-            each->cells[KAFKA_SUMMARY_PROTOCOL] = kafka_cell_string(protocols[group->type]);
+            each->cells[KAFKA_SUMMARY_PROTOCOL] = kafka_cell_string(kafka_group_type_name(group->type));
             each->cells[KAFKA_SUMMARY_MEMBERS] = kafka_cell_integer(group->active.length);
             add(each, KAFKA_SUMMARY_REBALANCES, kafka_cell_if(events != NULL, kafka_cell_integer(0)));
         }
     }
 }
 
-static void collect_findings(const struct kafka_report *report, struct subject *capture)
+static void collect_findings(const struct kafka_report *report, struct subject *capture,
+                             struct kafka_elements *measured)
 {
     const struct kafka_findings_result *result = kafka_findings_result(report->parts[PART_FINDINGS]);
 
     capture->cells[KAFKA_SUMMARY_SUMMARY] = kafka_cell_string(result->absence);
     capture->cells[KAFKA_SUMMARY_GAPS] = kafka_cell_string(result->gaps);
-    capture->cells[KAFKA_SUMMARY_PASSED] = kafka_cell_string(result->passed);
-    capture->cells[KAFKA_SUMMARY_NOT_CHECKED] = kafka_cell_string(result->not_checked);
+    for (const char *const *line = result->measured; line != NULL && *line != NULL; line++) {
+        kafka_elements_add(measured, NULL, "%s", *line);
+        capture->cells[KAFKA_SUMMARY_MEASURED] = kafka_cell_strings(measured);
+    }
     for (unsigned i = 0; i < result->findings->len; i++) {
         const struct kafka_finding *finding = g_array_index(result->findings, struct kafka_watched, i).finding;
         const struct kafka_evidence *evidence = &finding->evidence;
@@ -473,7 +502,7 @@ static void add_section(struct kafka_report *report, enum section section, int64
     for (void *each = NULL; (each = kafka_lru_next(summary->subjects[section], each)) != NULL;) {
         g_ptr_array_add(subjects, each);
     }
-    if (section != FINDING) {
+    if (section != PRODUCER && section != CONSUMER && section != FINDING) {
         g_ptr_array_sort(subjects, compare_subjects);
     }
     for (unsigned i = 0; i < subjects->len; i++) {
@@ -494,6 +523,7 @@ static void finish(struct kafka_report *report)
     const struct kafka_history *history = kafka_report_history();
     struct subject *capture = get_subject(report, CAPTURE, (struct kafka_key){0});
     int64_t duration = set_period(report, history, capture);
+    struct kafka_elements measured = {0};
 
     add_traffic(capture, &(struct traffic){0});
     if (history != NULL && report->arguments.filter == NULL) {
@@ -505,13 +535,14 @@ static void finish(struct kafka_report *report)
         collect_records(report, capture);
         complete_groups(report, history);
     }
-    collect_findings(report, capture);
+    collect_findings(report, capture, &measured);
     for (enum section section = CAPTURE; section < SECTIONS; section++) {
         add_section(report, section, duration);
     }
     if (report->writer->format == &kafka_text_format) {
-        kafka_summary_write_text(report);
+        kafka_summary_write_text(report, kafka_findings_result(report->parts[PART_FINDINGS]));
     }
+    kafka_elements_clear(&measured);
 }
 
 static void init(struct kafka_report *report)
@@ -522,7 +553,6 @@ static void init(struct kafka_report *report)
         summary->subjects[section] = kafka_lru_new_totals(report->scope, sizeof(struct subject));
     }
     summary->brokers = kafka_lru_new_totals(report->scope, sizeof(struct traffic));
-    summary->clients = kafka_lru_new_totals(report->scope, sizeof(struct traffic));
     summary->counted = kafka_lru_new_totals(report->scope, 0);
     nstime_set_unset(&summary->first);
     nstime_set_unset(&summary->last);

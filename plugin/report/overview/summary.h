@@ -3,7 +3,7 @@
 #ifndef KAFKA_REPORT_OVERVIEW_SUMMARY_H
 #define KAFKA_REPORT_OVERVIEW_SUMMARY_H
 
-#include "report/table.h"
+#include "report/overview/findings.h"
 
 enum {
     KAFKA_SUMMARY_SECTION,
@@ -34,14 +34,15 @@ enum {
     KAFKA_SUMMARY_CONSUMED,
     KAFKA_SUMMARY_CONSUME_RATE,
     KAFKA_SUMMARY_CONSUMED_BYTES,
+    KAFKA_SUMMARY_REDELIVERED,
+    KAFKA_SUMMARY_AGE,
     KAFKA_SUMMARY_END_LAG,
     KAFKA_SUMMARY_LAG_UNKNOWN,
     KAFKA_SUMMARY_FIRST_TIME,
     KAFKA_SUMMARY_LAST_TIME,
     KAFKA_SUMMARY_DURATION,
     KAFKA_SUMMARY_GAPS,
-    KAFKA_SUMMARY_PASSED,
-    KAFKA_SUMMARY_NOT_CHECKED,
+    KAFKA_SUMMARY_MEASURED,
     KAFKA_SUMMARY_SEVERITY,
     KAFKA_SUMMARY_KIND,
     KAFKA_SUMMARY_CONFIDENCE,
@@ -53,6 +54,6 @@ enum {
  * Writes the report's rows as one screen of text, with the first few of each section. The writer must have the text
  * format, and accepts no rows afterward.
  */
-void kafka_summary_write_text(struct kafka_report *report);
+void kafka_summary_write_text(struct kafka_report *report, const struct kafka_findings_result *result);
 
 #endif

@@ -6,11 +6,13 @@
 
 #include "host/process.h"
 #include "report/output/cell.h"
+#include "report/overview/measured.h"
 
 #define NAME_WIDTH   60
 #define TEXT_WIDTH   2000
 #define MAX_CLUSTERS 3
 #define MAX_BROKERS  6
+#define MAX_CLIENTS  3
 #define MAX_FINDINGS 8
 #define MAX_ROWS     5
 
@@ -24,11 +26,31 @@ static const int broker_columns[] = {KAFKA_SUMMARY_BROKER,       KAFKA_SUMMARY_A
                                      KAFKA_SUMMARY_REQUEST_RATE, KAFKA_SUMMARY_ERRORS,
                                      KAFKA_SUMMARY_ENCRYPTED,    KAFKA_SUMMARY_NOT_IN_METADATA,
                                      KAFKA_SUMMARY_CLUSTER_ID,   END};
-static const int client_columns[] = {KAFKA_SUMMARY_CLIENT_ID,    KAFKA_SUMMARY_ADDRESS,
-                                     KAFKA_SUMMARY_REQUEST_RATE, KAFKA_SUMMARY_ERRORS,
-                                     KAFKA_SUMMARY_ENCRYPTED,    KAFKA_SUMMARY_PRODUCE_RATE,
-                                     KAFKA_SUMMARY_CONSUME_RATE, KAFKA_SUMMARY_SOFTWARE,
-                                     KAFKA_SUMMARY_VERSION,      END};
+static const int producer_columns[] = {KAFKA_SUMMARY_CLIENT_ID,
+                                       KAFKA_SUMMARY_ADDRESS,
+                                       KAFKA_SUMMARY_TOPIC,
+                                       KAFKA_SUMMARY_PRODUCED,
+                                       KAFKA_SUMMARY_PRODUCE_RATE,
+                                       KAFKA_SUMMARY_FAILED,
+                                       KAFKA_SUMMARY_UNACKNOWLEDGED,
+                                       KAFKA_SUMMARY_AGE,
+                                       KAFKA_SUMMARY_SOFTWARE,
+                                       KAFKA_SUMMARY_VERSION,
+                                       END};
+static const int consumer_columns[] = {KAFKA_SUMMARY_CLIENT_ID,
+                                       KAFKA_SUMMARY_ADDRESS,
+                                       KAFKA_SUMMARY_TOPIC,
+                                       KAFKA_SUMMARY_CONSUMED,
+                                       KAFKA_SUMMARY_CONSUME_RATE,
+                                       KAFKA_SUMMARY_REDELIVERED,
+                                       KAFKA_SUMMARY_AGE,
+                                       KAFKA_SUMMARY_END_LAG,
+                                       KAFKA_SUMMARY_SOFTWARE,
+                                       KAFKA_SUMMARY_VERSION,
+                                       END};
+static const int client_columns[] = {
+    KAFKA_SUMMARY_CLIENT_ID, KAFKA_SUMMARY_ADDRESS,  KAFKA_SUMMARY_REQUEST_RATE, KAFKA_SUMMARY_ERRORS,
+    KAFKA_SUMMARY_ENCRYPTED, KAFKA_SUMMARY_SOFTWARE, KAFKA_SUMMARY_VERSION,      END};
 static const int topic_columns[] = {
     KAFKA_SUMMARY_TOPIC,        KAFKA_SUMMARY_PARTITIONS,   KAFKA_SUMMARY_PRODUCED,
     KAFKA_SUMMARY_PRODUCE_RATE, KAFKA_SUMMARY_FAILED,       KAFKA_SUMMARY_UNACKNOWLEDGED,
@@ -116,7 +138,7 @@ static void write_capture(struct kafka_writer *writer, const struct kafka_cell *
 }
 
 static void write_table(struct kafka_report *report, struct section section, const int *columns, unsigned limit,
-                        bool has_clusters)
+                        bool has_clusters, const char *remedy)
 {
     struct kafka_writer *writer = report->writer;
 
@@ -134,7 +156,7 @@ static void write_table(struct kafka_report *report, struct section section, con
         kafka_writer_add_row(writer, section.rows[i]);
     }
     kafka_writer_finish(writer);
-    write_omitted(writer, section, limit, FULL_OUTPUT);
+    write_omitted(writer, section, limit, remedy);
 }
 
 static void write_finding(struct kafka_writer *writer, const struct kafka_cell *row)
@@ -146,7 +168,7 @@ static void write_finding(struct kafka_writer *writer, const struct kafka_cell *
     kafka_writer_end_line(writer, "\n");
 }
 
-void kafka_summary_write_text(struct kafka_report *report)
+void kafka_summary_write_text(struct kafka_report *report, const struct kafka_findings_result *result)
 {
     struct kafka_writer *writer = report->writer;
     const struct kafka_cell *capture = report->rows->pdata[0];
@@ -154,10 +176,12 @@ void kafka_summary_write_text(struct kafka_report *report)
     const struct section findings = find_section(report, "finding");
 
     write_capture(writer, capture, clusters);
-    write_table(report, find_section(report, "broker"), broker_columns, MAX_BROKERS, clusters.count > 1);
-    write_table(report, find_section(report, "client"), client_columns, MAX_ROWS, false);
-    write_table(report, find_section(report, "topic"), topic_columns, MAX_ROWS, false);
-    write_table(report, find_section(report, "group"), group_columns, MAX_ROWS, false);
+    write_table(report, find_section(report, "broker"), broker_columns, MAX_BROKERS, clusters.count > 1, FULL_OUTPUT);
+    write_table(report, find_section(report, "producer"), producer_columns, MAX_CLIENTS, false, "kafka,producers");
+    write_table(report, find_section(report, "consumer"), consumer_columns, MAX_CLIENTS, false, "kafka,consumers");
+    write_table(report, find_section(report, "client"), client_columns, MAX_CLIENTS, false, "kafka,clients");
+    write_table(report, find_section(report, "topic"), topic_columns, MAX_ROWS, false, FULL_OUTPUT);
+    write_table(report, find_section(report, "group"), group_columns, MAX_ROWS, false, FULL_OUTPUT);
     kafka_writer_end_line(writer, "\n");
     for (unsigned i = 0; i < MIN(findings.count, MAX_FINDINGS); i++) {
         /* The buttons of the window refer to the rank. */
@@ -168,8 +192,9 @@ void kafka_summary_write_text(struct kafka_report *report)
     }
     write_omitted(writer, findings, MAX_FINDINGS, "kafka,findings");
     write_statement(writer, "", &capture[KAFKA_SUMMARY_SUMMARY]);
-    write_statement(writer, "Passed:      ", &capture[KAFKA_SUMMARY_PASSED]);
-    write_statement(writer, "Not checked: ", &capture[KAFKA_SUMMARY_NOT_CHECKED]);
+    if (result->measured != NULL) {
+        kafka_measured_write(writer, result->measured_title, result->measured);
+    }
     kafka_writer_remove_columns(writer);
     g_ptr_array_set_size(report->rows, 0);
 }

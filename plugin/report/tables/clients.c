@@ -60,8 +60,6 @@ struct versions {
 /* The requests of one client. Strings belong to the capture state, and are NULL if unknown. */
 struct client {
     const struct kafka_client *identity;
-    const char *software;
-    const char *version;
     const char *mechanism;
     const char *user;
     GHashTable *connections; /* set of struct kafka_connection */
@@ -109,22 +107,11 @@ static void update(const char **text, const char *value)
     }
 }
 
-/* State for reading an ApiVersions request or response. */
+/* State for reading an ApiVersions response. */
 struct client_walk {
-    const struct kafka_decoded *message;
     struct client *client;
     struct versions *versions; /* of the most recent API key, or NULL */
 };
-
-static const char *intern_value(const struct kafka_decoded *message, const struct kafka_span *value)
-{
-    const struct kafka_cursor *bytes = &message->info.body.cursor;
-
-    return value->offset + value->length <= bytes->captured
-               ? kafka_model_intern(message->history->model,
-                                    (struct kafka_name){bytes->data + value->offset, value->length})
-               : NULL;
-}
 
 static void on_leaf(void *context, const struct kafka_partition_ref *partition _U_, const struct kafka_leaf *leaf)
 {
@@ -132,11 +119,7 @@ static void on_leaf(void *context, const struct kafka_partition_ref *partition _
     struct client *client = walk->client;
     uint16_t path = leaf->field->path;
 
-    if (path == KAFKA_PATH_ApiVersionsRequest_ClientSoftwareName) {
-        update(&client->software, intern_value(walk->message, &leaf->value));
-    } else if (path == KAFKA_PATH_ApiVersionsRequest_ClientSoftwareVersion) {
-        update(&client->version, intern_value(walk->message, &leaf->value));
-    } else if (path == KAFKA_PATH_ApiVersionsResponse_ApiKeys_ApiKey) {
+    if (path == KAFKA_PATH_ApiVersionsResponse_ApiKeys_ApiKey) {
         bool is_known = kafka_api_find((int)leaf->integer) != NULL;
         walk->versions = is_known ? &g_array_index(client->apis, struct versions, leaf->integer) : NULL;
     } else if (path == KAFKA_PATH_ApiVersionsResponse_ApiKeys_MinVersion && walk->versions != NULL) {
@@ -180,11 +163,8 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
         g_hash_table_add(client->connections, message->connection);
         update(&client->mechanism, authentication != NULL ? authentication->mechanism : NULL);
         update(&client->user, kafka_identity_name(message, KAFKA_IDENTITY_USER));
-    }
-    /* The software does not change between requests. */
-    if (exchange->api_key == KAFKA_API_API_VERSIONS && (!is_request || exchange->is_first_of_version) &&
-        kafka_tapped_body(message, &body)) {
-        (void)kafka_walk_partitions(&body, on_leaf, &(struct client_walk){message->decoded, client, NULL});
+    } else if (kafka_tapped_body(message, &body)) {
+        (void)kafka_walk_partitions(&body, on_leaf, &(struct client_walk){client, NULL});
     }
 }
 
@@ -266,8 +246,8 @@ static void add_row(void *data, void *context)
     const struct kafka_cell row[COLUMN_COUNT] = {
         [COLUMN_ADDRESS] = kafka_cell_string(kafka_client_address(client->identity)),
         [COLUMN_CLIENT_ID] = kafka_cell_string(client->identity->id),
-        [COLUMN_SOFTWARE] = kafka_cell_string(client->software),
-        [COLUMN_VERSION] = kafka_cell_string(client->version),
+        [COLUMN_SOFTWARE] = kafka_cell_string(client->identity->software),
+        [COLUMN_VERSION] = kafka_cell_string(client->identity->version),
         [COLUMN_MECHANISM] = kafka_cell_string(client->mechanism),
         [COLUMN_USER] = kafka_cell_string(client->user),
         [COLUMN_RACK] = kafka_cell_string(client->identity->rack),

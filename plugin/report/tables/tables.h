@@ -9,12 +9,14 @@
 extern const struct kafka_table kafka_batches_table;
 extern const struct kafka_table kafka_changes_table;
 extern const struct kafka_table kafka_clients_table;
+extern const struct kafka_table kafka_consumers_table;
 extern const struct kafka_table kafka_errors_table;
 extern const struct kafka_table kafka_findings_table;
 extern const struct kafka_table kafka_groups_table;
 extern const struct kafka_table kafka_latency_table;
 extern const struct kafka_table kafka_messages_table;
 extern const struct kafka_table kafka_partitions_table;
+extern const struct kafka_table kafka_producers_table;
 extern const struct kafka_table kafka_records_table;
 extern const struct kafka_table kafka_schemas_table;
 extern const struct kafka_table kafka_slow_table;

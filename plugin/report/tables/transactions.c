@@ -7,7 +7,7 @@
 #include "history/group/offsets.h"
 #include "history/produce/transaction.h"
 #include "history/records/log_transactions.h"
-#include "report/totals.h"
+#include "measure/totals.h"
 
 enum {
     COLUMN_TRANSACTIONAL_ID,
@@ -78,6 +78,7 @@ struct row {
 };
 
 struct transactions {
+    wmem_allocator_t *scope;
     GPtrArray *rows;   /* struct row, in order of first appearance */
     GHashTable *index; /* transaction → struct row */
 };
@@ -86,7 +87,6 @@ static void free_row(void *data)
 {
     struct row *row = data;
 
-    kafka_totals_clear(&row->totals);
     kafka_elements_clear(&row->partitions);
     kafka_elements_clear(&row->offsets);
     g_free(row);
@@ -98,7 +98,7 @@ static struct row *ensure_row(const struct transactions *transactions, const voi
 
     if (row == NULL) {
         row = g_new0(struct row, 1);
-        kafka_totals_init(&row->totals);
+        kafka_totals_init(&row->totals, transactions->scope);
         g_ptr_array_add(transactions->rows, row);
         g_hash_table_insert(transactions->index, (void *)transaction, row);
     }
@@ -121,6 +121,11 @@ static void on_partition_leaf(void *row, const struct kafka_partition_ref *ref, 
     }
 }
 
+static void add_entry(void *totals, struct kafka_entries *entries)
+{
+    kafka_totals_add_entry(totals, entries, false, NULL, NULL);
+}
+
 static void add_contents(struct kafka_report *report, const struct kafka_tapped *message, struct row *row)
 {
     wmem_array_t *sets = kafka_scan_sets(message);
@@ -129,7 +134,8 @@ static void add_contents(struct kafka_report *report, const struct kafka_tapped 
     for (uint32_t i = 0; i < kafka_list_count(sets); i++) {
         const struct kafka_record_set *set = wmem_array_index(sets, i);
         add_partition(row, &set->ref);
-        kafka_totals_add(&row->totals, &report->scan, message, set, false);
+        kafka_totals_add_set(&row->totals, message->decoded, set);
+        kafka_scan_entries(&report->scan, message, set, add_entry, &row->totals);
     }
     if (kafka_tapped_api_key(message) == KAFKA_API_ADD_PARTITIONS_TO_TXN && kafka_tapped_body(message, &body)) {
         (void)kafka_walk_partitions(&body, on_partition_leaf, row);
@@ -231,9 +237,10 @@ static void add_row(void *data, void *context)
     if (row->is_added || (row->logged == NULL && row->captured->first_frame == 0)) {
         return;
     }
-    kafka_totals_settle(&row->totals);
-    cells[COLUMN_RECORDS] =
-        kafka_cell_integer(kafka_totals_records(&row->totals) + row->totals.records[KAFKA_STATUS_ABORTED]);
+    struct kafka_totals totals;
+    kafka_totals_init(&totals, report->scope);
+    kafka_totals_merge(&totals, kafka_report_history(), &row->totals);
+    cells[COLUMN_RECORDS] = kafka_cell_integer(kafka_totals_records(&totals) + totals.records[KAFKA_STATUS_ABORTED]);
     if (row->logged != NULL) {
         set_logged(cells, row, &report->start);
     } else {
@@ -279,6 +286,7 @@ static void init(struct kafka_report *report)
 {
     struct transactions *transactions = report->state;
 
+    transactions->scope = report->scope;
     transactions->rows = g_ptr_array_new_with_free_func(free_row);
     transactions->index = g_hash_table_new(kafka_direct_hash, g_direct_equal);
 }

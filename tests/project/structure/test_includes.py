@@ -16,7 +16,7 @@ LAYERS = [
     ("net",),
     ("model",),
     ("history",),
-    ("payload", "redact"),
+    ("measure", "payload", "redact"),
     ("findings",),
     ("host",),
     ("view", "report"),

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Records are late because a consumer asks the broker to collect them, or a producer keeps its batches open. */
+#include "findings/detector.h"
+
+#define MIN_AGE  1000 /* the median, in milliseconds */
+#define MIN_HELD 3
+
+/* Returns NULL unless most of a row's `total` responses or batches were held. */
+static struct kafka_finding *add_finding(struct kafka_finding_report *report, enum kafka_finding_kind kind,
+                                         const struct kafka_topic_row *row, int64_t total, const char *verb)
+{
+    const struct kafka_occurrences *held = &row->activity.held;
+    const struct kafka_key subject = {.topic = row->shown, .client = row->key.client, .group = row->group};
+    int64_t age = MIN(kafka_histogram_median(&row->activity.ages), INT32_MAX);
+    struct kafka_evidence evidence = {0};
+
+    if (age < MIN_AGE || held->count < MIN_HELD || held->count <= total / 2) {
+        return NULL;
+    }
+    kafka_evidence_add(&evidence, &held->first);
+    kafka_evidence_add(&evidence, &held->last);
+    struct kafka_finding *finding =
+        kafka_finding_add(report, kind, &subject, &evidence, "%s %s records of %s at a median age of %s",
+                          kafka_describe_client(report, subject.client), verb, kafka_describe_topic(report, row->shown),
+                          kafka_describe_duration(report, age * KAFKA_MILLISECOND));
+    finding->severity = KAFKA_FINDING_NOTE;
+    finding->count = held->count;
+    return finding;
+}
+
+static void report_findings(const void *state G_GNUC_UNUSED, struct kafka_finding_report *report)
+{
+    KAFKA_FOR_EACH (const struct kafka_topic_row, row, report->measurements->consumers) {
+        const struct kafka_activity *activity = &row->activity;
+        struct kafka_finding *finding =
+            add_finding(report, KAFKA_FINDING_REQUEST_STALLED, row, activity->filled, "received");
+        if (finding != NULL) {
+            kafka_finding_append(report, finding, "it asks the broker to wait up to %s for %d bytes",
+                                 kafka_describe_duration(report, activity->max_wait.highest * KAFKA_MILLISECOND),
+                                 activity->min_bytes.highest);
+            finding->settings = "fetch.min.bytes, fetch.max.wait.ms";
+        }
+    }
+    KAFKA_FOR_EACH (const struct kafka_topic_row, row, report->measurements->producers) {
+        struct kafka_finding *finding =
+            add_finding(report, KAFKA_FINDING_LATE_WRITES, row, row->totals.batches, "sent");
+        if (finding != NULL) {
+            kafka_finding_append(report, finding, "it collects each batch for that long");
+        }
+    }
+}
+
+const struct kafka_detector kafka_held_records_detector = {.report = report_findings};

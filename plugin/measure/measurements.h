@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The numbers of a meter, under the names known so far. Counts are -1, and pointers NULL, if they are unknown. */
+#ifndef KAFKA_MEASURE_MEASUREMENTS_H
+#define KAFKA_MEASURE_MEASUREMENTS_H
+
+#include "containers/list.h"
+#include "measure/histogram.h"
+#include "measure/totals.h"
+#include "model/groups.h"
+
+/* What a row is about. Unused members are zero, and there is no padding. */
+struct kafka_row_key {
+    const struct kafka_client *client;   /* NULL in a log file */
+    struct kafka_connection *connection; /* inside a meter: stands in for the client if the request is missing */
+    const struct kafka_member *member;   /* inside a meter */
+    const struct kafka_group *group;     /* a share group, or the group of a commit */
+    const struct kafka_topic *topic;
+    int32_t partition;
+    int32_t api_key;
+};
+
+/* The range of the values that requests had in one field. */
+struct kafka_setting {
+    bool is_known;
+    int32_t lowest;
+    int32_t highest;
+};
+
+/* How often something happened, and when. */
+struct kafka_occurrences {
+    int64_t count;
+    struct kafka_frame_time first;
+    struct kafka_frame_time last;
+};
+
+/* What a client did with one topic. */
+struct kafka_activity {
+    struct kafka_setting acks;
+    struct kafka_setting is_idempotent;
+    struct kafka_setting is_transactional;
+    struct kafka_setting reads_committed;
+    struct kafka_setting min_bytes;
+    struct kafka_setting max_wait;         /* milliseconds */
+    struct kafka_occurrences lookups;      /* Metadata requests */
+    struct kafka_occurrences requests;     /* Produce, Fetch or ShareFetch requests */
+    struct kafka_occurrences commits;      /* that the coordinator accepted */
+    int64_t single_commits;                /* among them, those that advanced by one offset */
+    int64_t responses;                     /* to Fetch or ShareFetch requests */
+    int64_t filled;                        /* among them, those with batches of the topic */
+    struct kafka_histogram ages;           /* milliseconds from the first timestamp of each record's batch */
+    struct kafka_histogram response_times; /* of Produce requests, in nanoseconds */
+
+    /* Fetch responses that waited for the minimum bytes, or produced batches that were open for long. */
+    struct kafka_occurrences held;
+    bool has_advanced;   /* a commit was above the previous one */
+    bool lacks_records;  /* a truncated message may hide some */
+    bool lacks_requests; /* a fetch session was too large to list its topics */
+};
+
+/* How a client has read one partition. */
+struct kafka_reading {
+    int64_t fetch_lag;                       /* in the latest response without an error */
+    int64_t refetched;                       /* records that this client had received before */
+    int64_t redelivered;                     /* records that its group had received before */
+    int64_t skipped;                         /* offsets that it jumped over after OFFSET_OUT_OF_RANGE */
+    struct kafka_connection *connections[2]; /* the current and the previous one */
+    int64_t max_age;                         /* milliseconds, if `has_age` */
+    bool has_age;
+    uint32_t lag_frame; /* of `fetch_lag` */
+    uint32_t frame;     /* of the latest record set or commit */
+    bool is_concurrent; /* two connections alternated, so the row may cover several consumers */
+};
+
+/* Offsets between a group's commit and the end of the log. */
+struct kafka_lags {
+    int64_t first;  /* at the first offset that it committed or looked up */
+    int64_t latest; /* at the latest */
+    int64_t end;    /* at the end */
+};
+
+/* The record sets or commits of one client with one API in one partition. */
+struct kafka_partition_row {
+    struct kafka_row_key key;
+    enum kafka_set_origin origin;
+    const struct kafka_topic *shown; /* key.topic, or the ID that it was resolved from */
+    struct kafka_totals totals;
+    struct kafka_reading reading;
+    struct kafka_lags lags;
+    wmem_array_t *groups;                   /* struct kafka_group * that the client may be consuming for */
+    struct kafka_metered_partition *source; /* private */
+    bool has_offsets;                       /* those groups have offsets for the partition */
+    bool is_commit;                         /* it has no record sets */
+    bool is_covered;                        /* a row of commits whose consumer has a Fetch row */
+    bool is_replication;
+};
+
+/* A producer or a consumer of one topic, which is NULL if it is unknown. */
+struct kafka_topic_row {
+    struct kafka_row_key key;
+    const struct kafka_topic *shown; /* key.topic, or the ID that it was resolved from */
+    struct kafka_activity activity;
+    struct kafka_totals totals;
+    int64_t records;     /* kafka_totals_records(), unless it may be incomplete */
+    int64_t partitions;  /* of the topic, according to Metadata */
+    int64_t used;        /* partitions in its Produce requests or Fetch responses */
+    int64_t top_records; /* in the busiest partition */
+    int32_t top_partition;
+    bool is_idle; /* it only looked the topic up */
+
+    /* Of a producer, in records: */
+    int64_t failed;
+    int64_t unanswered;
+    int64_t retried;
+
+    /* Of a consumer: */
+    const struct kafka_group *group;
+    int64_t members;  /* of the group, when the client was last a member */
+    int64_t assigned; /* partitions of the topic, at that time */
+    bool is_member;   /* at the end */
+    int64_t redelivered;
+    int64_t fetches;
+    int64_t empty_fetches;
+    int64_t commits;
+    int64_t start_lag; /* this and the next two are sums over the partitions that it was the last to hold */
+    int64_t end_lag;
+    int64_t fetch_lag;
+    int64_t lag_unknown; /* partitions that are missing from end_lag */
+};
+
+/* All requests of a client, including those without a topic. */
+struct kafka_client_row {
+    struct kafka_row_key key;
+    int64_t requests;
+    int64_t without_acks; /* among them, Produce requests with acks=0 */
+    int64_t responses;
+    int64_t errors;      /* codes, except those that healthy clients receive */
+    int64_t slowest;     /* processing time in nanoseconds; see kafka_times_processing() */
+    int16_t slowest_api; /* valid if `slowest` is positive */
+};
+
+/* A group, and those of its members that are active at the end. */
+struct kafka_group_row {
+    struct kafka_row_key key;
+    int64_t members;
+    int64_t idle;                       /* known to have no partitions */
+    int64_t stable;                     /* nanoseconds since the last rebalance, or since the start */
+    int64_t committing;                 /* among the others, those with an accepted commit in that time */
+    const struct kafka_member *fullest; /* with the most partitions; NULL if there are no members */
+};
+
+/* The lists hold pointers; iterate with KAFKA_FOR_EACH. */
+struct kafka_measurements {
+    wmem_array_t *partitions; /* struct kafka_partition_row, in the order of their first messages */
+    wmem_array_t *producers;  /* struct kafka_topic_row, busiest first */
+    wmem_array_t *consumers;  /* likewise */
+    wmem_array_t *clients;    /* struct kafka_client_row */
+    wmem_array_t *groups;     /* struct kafka_group_row */
+    int64_t unmatched;        /* responses whose request is missing */
+    nstime_t last_time;       /* of the latest message */
+};
+
+struct kafka_meter;
+
+/* Returns the numbers so far, which live as long as `scope` and the meter. Takes time linear in the rows. */
+const struct kafka_measurements *kafka_meter_read(const struct kafka_meter *meter, wmem_allocator_t *scope);
+
+/* Returns the percentage of a row's records that are in its busiest partition, or -1. */
+int64_t kafka_top_share(const struct kafka_topic_row *row);
+
+/* Returns whether one of several partitions has at least 80 % of 100 records or more. */
+static inline bool kafka_is_skewed(int64_t top_records, int64_t records, int64_t partitions)
+{
+    return partitions > 1 && records >= 100 && top_records >= records - records / 5;
+}
+
+/* Returns whether some members commit, and others that may have partitions have not for 10 s. */
+static inline bool kafka_has_silent_members(const struct kafka_group_row *group)
+{
+    return group->stable >= 10000 * KAFKA_MILLISECOND && group->committing > 0 &&
+           group->committing < group->members - group->idle;
+}
+
+#endif

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Counts what each client achieves, from the messages that it is given: all of them for the findings, and those that
+ * pass the filter for a table. Its memory grows with clients, partitions and unanswered Produce requests.
+ */
+#ifndef KAFKA_MEASURE_METER_H
+#define KAFKA_MEASURE_METER_H
+
+#include "history/records/entries.h"
+
+struct kafka_meter_options {
+    bool decompress;       /* read all records, to measure and validate their batches */
+    bool followers;        /* give replication rows of partitions, too */
+    bool counts_refetched; /* keep the offsets that each client has received; the meter can then be read only once */
+};
+
+struct kafka_meter;
+
+/* Allocates a meter in `scope`, which must not outlive the history. */
+struct kafka_meter *kafka_meter_new(wmem_allocator_t *scope, struct kafka_history *history,
+                                    struct kafka_meter_options options);
+
+/* Frees the offsets of `counts_refetched`. Does not access the history. */
+void kafka_meter_clear(struct kafka_meter *meter);
+
+/*
+ * Call these for each message in capture order, for each of its record sets, and for each entry of the set. Any pass.
+ * The second returns whether the entries are needed. The third may read the records, and so change entries->result.
+ */
+void kafka_meter_add_message(struct kafka_meter *meter, const struct kafka_decoded *message);
+bool kafka_meter_add_set(struct kafka_meter *meter, const struct kafka_decoded *message,
+                         const struct kafka_record_set *set);
+void kafka_meter_add_entry(struct kafka_meter *meter, struct kafka_entries *entries);
+
+#endif

@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The rows that a meter keeps, in the form in which messages name their subjects. Private to this directory. */
+#ifndef KAFKA_MEASURE_ROWS_H
+#define KAFKA_MEASURE_ROWS_H
+
+#include "containers/list.h"
+#include "history/records/offset_set.h"
+#include "measure/measurements.h"
+#include "measure/meter.h"
+
+/* A map whose values start with a struct kafka_row_key, and stay in the order of their insertion. */
+struct kafka_rows {
+    wmem_allocator_t *scope;
+    size_t size; /* of a value */
+    wmem_map_t *map;
+    wmem_array_t *list;
+};
+
+struct kafka_rows kafka_rows_new(wmem_allocator_t *scope, size_t size);
+
+/* Returns the value for a key, or NULL. */
+void *kafka_rows_find(const struct kafka_rows *rows, struct kafka_row_key key);
+
+/* Returns the value for a key, adding a zeroed one if needed. */
+void *kafka_rows_get(const struct kafka_rows *rows, struct kafka_row_key key);
+
+/* Returns the key of a partition, in the form that it has. `group` may be NULL. */
+static inline struct kafka_row_key kafka_partition_key(const struct kafka_partition *partition,
+                                                       const struct kafka_group *group)
+{
+    return (struct kafka_row_key){.group = group, .topic = partition->topic, .partition = partition->index};
+}
+
+/* An offset, and the frame that showed it; frame 0 if it is unknown. */
+struct kafka_sample {
+    int64_t offset;
+    uint32_t frame;
+};
+
+/* What responses have said about a partition. */
+struct kafka_metered_log {
+    struct kafka_row_key key;
+    struct kafka_sample first; /* high watermark */
+    struct kafka_sample latest;
+    const struct kafka_connection *source; /* of the latest */
+    struct kafka_sample partition_count;   /* of the topic; only in partition 0 */
+};
+
+/* A committed offset, and the high watermark at that time or -1. */
+struct kafka_commit {
+    struct kafka_sample committed;
+    int64_t watermark;
+};
+
+/* The offsets of a group in a partition. */
+struct kafka_metered_commits {
+    struct kafka_row_key key;
+    struct kafka_commit first;
+    struct kafka_commit latest;
+};
+
+/* The offset after the highest that a group, or a client without one, has received from a partition. */
+struct kafka_delivered_end {
+    struct kafka_row_key key;
+    int64_t offset;
+};
+
+/* The requests of a client with one API for one topic, which is NULL if it is unknown. */
+struct kafka_metered_topic {
+    struct kafka_row_key key;
+    struct kafka_activity activity;
+    uint64_t counted_message; /* the latest in `activity`; see kafka_meter.messages */
+    bool is_replication;
+    uint64_t filled_message; /* the latest with records of the topic */
+};
+
+/* The record sets or commits of a client with one API in one partition. */
+struct kafka_metered_partition {
+    struct kafka_row_key key;
+    enum kafka_set_origin origin;
+    const struct kafka_partition *partition;
+    struct kafka_totals totals;
+    struct kafka_reading reading;
+    struct kafka_metered_topic *topic; /* NULL in a row of commits */
+    struct kafka_metered_log *log;     /* likewise */
+    struct kafka_delivered_end *end;   /* NULL unless the client has sent Fetch requests */
+    struct kafka_offset_set delivered; /* only with kafka_meter_options.counts_refetched */
+    int64_t out_of_range;              /* fetch offset that was just rejected, or -1 */
+};
+
+struct kafka_metered_client {
+    struct kafka_client_row row;
+    wmem_array_t *fetched;            /* struct kafka_metered_partition *, or NULL */
+    uint32_t group_count;             /* when the groups of those were last determined */
+    bool has_producer_id;             /* it has sent InitProducerId */
+    const struct kafka_member *agent; /* for which it last sent TxnOffsetCommit, or NULL */
+};
+
+struct kafka_metered_member {
+    struct kafka_row_key key;
+    uint32_t commit_frame; /* of its latest accepted commit, or 0 */
+};
+
+struct kafka_meter {
+    struct kafka_history *history;
+    struct kafka_meter_options options;
+    struct kafka_rows clients;    /* struct kafka_metered_client */
+    struct kafka_rows members;    /* struct kafka_metered_member */
+    struct kafka_rows topics;     /* struct kafka_metered_topic */
+    struct kafka_rows partitions; /* struct kafka_metered_partition */
+    struct kafka_rows logs;       /* struct kafka_metered_log */
+    struct kafka_rows commits;    /* struct kafka_metered_commits */
+    struct kafka_rows ends;       /* struct kafka_delivered_end */
+    uint64_t messages;
+    int64_t unmatched; /* responses */
+
+    /* Of the current message and record set. */
+    struct kafka_frame_time now;
+    uint64_t examined_message; /* the latest for which `is_held` was determined */
+    bool is_held;
+    struct kafka_row_key sender;
+    struct kafka_metered_client *client;
+    struct kafka_metered_topic *topic;   /* the latest that was looked up, or NULL */
+    struct kafka_metered_partition *row; /* NULL if the set is ignored */
+};
+
+/*
+ * Returns the latest high watermarks of a partition under all its forms, or NULL if there are none or they belong to
+ * topics in several clusters.
+ */
+const struct kafka_metered_log *kafka_meter_find_log(const struct kafka_meter *meter,
+                                                     const struct kafka_partition *partition);
+
+/* Returns a group's offsets under all forms of a partition. Their frames are 0 if there are none. */
+struct kafka_metered_commits kafka_meter_find_commits(const struct kafka_meter *meter, const struct kafka_group *group,
+                                                      const struct kafka_partition *partition);
+
+/* Returns the only one of a client's groups that has an offset for the partition, or NULL. */
+const struct kafka_group *kafka_meter_find_committer(const struct kafka_meter *meter, const struct kafka_client *client,
+                                                     const struct kafka_partition *partition);
+
+/* Returns the key under which a row is presented: that of its client and its topic's name, as far as they are known. */
+struct kafka_row_key kafka_meter_resolve(const struct kafka_meter *meter, struct kafka_row_key key);
+
+/* Returns whether a key stands for responses on a connection that has turned out to be a follower's. */
+bool kafka_is_replica_key(struct kafka_row_key key);
+
+/* Returns `form` if it is an ID that stands for `shown`, so that an inferred name is marked; otherwise `shown`. */
+const struct kafka_topic *kafka_shown_topic(const struct kafka_topic *shown, const struct kafka_topic *form);
+
+void kafka_setting_merge(struct kafka_setting *sum, struct kafka_setting part);
+void kafka_occurrences_merge(struct kafka_occurrences *sum, const struct kafka_occurrences *part);
+
+/* The offset after the highest write that a broker has acknowledged in a partition. */
+struct kafka_written_end {
+    struct kafka_row_key key;
+    int64_t offset;
+    const struct kafka_connection *connection;
+};
+
+/* Returns the list of struct kafka_partition_row *, in the scope of `written`, which it fills. */
+wmem_array_t *kafka_meter_read_partitions(const struct kafka_meter *meter, const struct kafka_rows *written);
+
+/* Returns the lags of the group in the partition of a resolved key. */
+struct kafka_lags kafka_meter_find_lags(const struct kafka_meter *meter, const struct kafka_rows *written,
+                                        struct kafka_row_key key);
+
+#endif

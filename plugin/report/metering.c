@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "compat.h"
+
+#include "report/metering.h"
+
+#include "report/names.h"
+
+void kafka_metering_init(struct kafka_report *report, struct kafka_meter_options options, const char *topic,
+                         const char *group)
+{
+    struct kafka_metering *metering = report->state;
+
+    metering->options = options;
+    metering->group = group;
+    kafka_topic_selection_init(&metering->topic, topic);
+}
+
+static void on_entry(void *meter, struct kafka_entries *entries)
+{
+    kafka_meter_add_entry(meter, entries);
+}
+
+void kafka_metering_on_message(struct kafka_report *report, const struct kafka_tapped *message)
+{
+    struct kafka_metering *metering = report->state;
+    wmem_array_t *sets = kafka_scan_sets(message);
+
+    if (metering->meter == NULL) {
+        metering->meter = kafka_meter_new(report->scope, message->history, metering->options);
+    }
+    kafka_meter_add_message(metering->meter, message->decoded);
+    for (uint32_t i = 0; i < kafka_list_count(sets); i++) {
+        const struct kafka_record_set *set = wmem_array_index(sets, i);
+        if (kafka_meter_add_set(metering->meter, message->decoded, set)) {
+            kafka_scan_entries(&report->scan, message, set, on_entry, metering->meter);
+        }
+    }
+}
+
+void kafka_metering_clear(struct kafka_report *report)
+{
+    struct kafka_metering *metering = report->state;
+
+    if (metering->meter != NULL) {
+        kafka_meter_clear(metering->meter);
+    }
+    kafka_topic_selection_clear(&metering->topic);
+}
+
+const struct kafka_measurements *kafka_metering_read(const struct kafka_report *report)
+{
+    static const struct kafka_measurements none;
+    struct kafka_metering *metering = report->state;
+
+    if (metering->result == NULL) {
+        metering->result = metering->meter != NULL ? kafka_meter_read(metering->meter, report->scope) : &none;
+    }
+    return metering->result;
+}
+
+bool kafka_metering_is_group(const struct kafka_metering *metering, const struct kafka_group *group)
+{
+    return group->id == kafka_model_intern(kafka_report_history()->model, kafka_name_of(metering->group));
+}
+
+bool kafka_metering_selects(struct kafka_metering *metering, const struct kafka_topic *topic,
+                            const struct kafka_group *group)
+{
+    bool is_unknown = metering->group != NULL && group == NULL;
+
+    if ((metering->group != NULL && group != NULL && !kafka_metering_is_group(metering, group)) ||
+        !kafka_topic_selection_includes_row(&metering->topic, topic)) {
+        return false;
+    }
+    metering->without_group += is_unknown;
+    return !is_unknown;
+}
+
+void kafka_metering_warn(struct kafka_report *report)
+{
+    const struct kafka_metering *metering = report->state;
+
+    kafka_topic_selection_warn(&metering->topic, &report->warnings, "row", "rows");
+    if (metering->without_group > 0) {
+        kafka_warn(&report->warnings,
+                   "group= skipped %" PRIu64
+                   " row%s of consumers whose group is unknown; omit it, or also capture the group's coordinator",
+                   metering->without_group, metering->without_group == 1 ? "" : "s");
+    }
+}
+
+struct kafka_elements kafka_list_codecs(const struct kafka_totals *totals)
+{
+    struct kafka_elements codecs = {0};
+
+    for (int codec = -1; (codec = g_bit_nth_lsf(totals->codecs, codec)) >= 0;) {
+        kafka_elements_add(&codecs, NULL, "%s", kafka_codec_name((enum kafka_codec)codec));
+    }
+    return codecs;
+}
+
+struct kafka_elements kafka_list_errors(const struct kafka_totals *totals)
+{
+    struct kafka_elements errors = {0};
+
+    for (uint32_t i = 0; i < kafka_list_count(totals->errors); i++) {
+        const struct kafka_error_count *error = wmem_array_index(totals->errors, i);
+        kafka_elements_add(&errors, NULL, "%s %" PRId64, kafka_error_text(error->code), error->count);
+    }
+    return errors;
+}
+
+struct kafka_cell kafka_cell_median_age(const struct kafka_topic_row *row)
+{
+    const struct kafka_histogram *ages = &row->activity.ages;
+
+    return kafka_cell_if(ages->count > 0, kafka_cell_milliseconds(kafka_histogram_median(ages)));
+}
+
+struct kafka_cell kafka_cell_maximum_age(const struct kafka_topic_row *row)
+{
+    return kafka_cell_if(row->activity.ages.count > 0, kafka_cell_milliseconds(row->activity.ages.maximum));
+}

@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The state, callbacks and cells of the tables that present a meter (measure/). */
+#ifndef KAFKA_REPORT_METERING_H
+#define KAFKA_REPORT_METERING_H
+
+#include "measure/measurements.h"
+#include "measure/meter.h"
+#include "report/table.h"
+#include "report/topic_selection.h"
+
+/* clang-format off */
+#define KAFKA_TOPIC_OPTION {"topic", KAFKA_OPTION_STRING, .description = "Only this topic, given by name or ID"}
+#define KAFKA_GROUP_OPTION {"group", KAFKA_OPTION_STRING, .description = "Only the consumers of this group"}
+/* clang-format on */
+
+/* The state of such a table. */
+struct kafka_metering {
+    struct kafka_meter_options options;
+    struct kafka_meter *meter;               /* NULL before the first message */
+    const struct kafka_measurements *result; /* NULL until it is read */
+    struct kafka_topic_selection topic;
+    const char *group;      /* NULL selects all rows */
+    uint64_t without_group; /* rows that group= skipped because their group is unknown */
+};
+
+/* `topic` and `group` are the values of the options, or NULL; they are borrowed. */
+void kafka_metering_init(struct kafka_report *report, struct kafka_meter_options options, const char *topic,
+                         const char *group);
+
+void kafka_metering_on_message(struct kafka_report *report, const struct kafka_tapped *message);
+void kafka_metering_clear(struct kafka_report *report);
+
+/* Returns the numbers of a report or part; never NULL. Call after the last packet. */
+const struct kafka_measurements *kafka_metering_read(const struct kafka_report *report);
+
+/* Returns whether a group is the one in group=. */
+bool kafka_metering_is_group(const struct kafka_metering *metering, const struct kafka_group *group);
+
+/* Returns whether a row passes topic= and group=, and counts it if that is unknown. `group` may be NULL. */
+bool kafka_metering_selects(struct kafka_metering *metering, const struct kafka_topic *topic,
+                            const struct kafka_group *group);
+
+/* Warns about those rows. */
+void kafka_metering_warn(struct kafka_report *report);
+
+/* These return a list that must be freed with kafka_elements_clear(). */
+struct kafka_elements kafka_list_codecs(const struct kafka_totals *totals);
+struct kafka_elements kafka_list_errors(const struct kafka_totals *totals);
+
+/* These return the age of a row's records in seconds, or null. */
+struct kafka_cell kafka_cell_median_age(const struct kafka_topic_row *row);
+struct kafka_cell kafka_cell_maximum_age(const struct kafka_topic_row *row);
+
+/* Returns `cell` if all requests had the same value in a setting, otherwise null. */
+static inline struct kafka_cell kafka_cell_if_uniform(struct kafka_setting setting, struct kafka_cell cell)
+{
+    return kafka_cell_if(setting.is_known && setting.lowest == setting.highest, cell);
+}
+
+#endif

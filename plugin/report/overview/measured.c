@@ -1,0 +1,517 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "compat.h"
+
+#include "report/overview/measured.h"
+
+#include "findings/findings.h"
+#include "findings/lru.h"
+#include "findings/network/links.h"
+#include "findings/timeline.h"
+#include "report/names.h"
+#include "wire/text/escape.h"
+
+#define LINE_WIDTH  100
+#define LABEL_WIDTH 13
+
+/* A member's pause in fetching is mentioned from this length on, beyond its maximum wait. */
+#define MIN_PAUSE (5000 * KAFKA_MILLISECOND)
+
+/* A smaller lag, in offsets, is not mentioned. */
+#define MIN_LAG 10
+
+/* Healthy clients look up a topic once or twice before they use it. */
+#define MIN_LOOKUPS 3
+
+/* A sum, and the subject with the largest term. */
+struct standout {
+    int64_t total;
+    int64_t largest;
+    const char *name; /* NULL until a term is positive */
+};
+
+struct context {
+    const struct kafka_finding_report *report;
+    const struct kafka_measurements *measured;
+    struct kafka_links links;
+    const char *gap; /* what keeps messages from being measured, or NULL */
+};
+
+static void add(struct standout *standout, int64_t term, const char *name)
+{
+    standout->total = kafka_add64(standout->total, MAX(term, 0));
+    if (term > standout->largest) {
+        standout->largest = term;
+        standout->name = name;
+    }
+}
+
+/* Adds a term to a subject's sum in `sums`, and keeps the subject with the largest sum. `name` must be interned. */
+static void add_to(struct standout *standout, struct kafka_lru *sums, int64_t term, const char *name)
+{
+    if (term > 0) {
+        int64_t *sum = kafka_lru_get(sums, &(struct kafka_key){.name = name, .object = standout});
+        int64_t total = kafka_add64(standout->total, term);
+        *sum = kafka_add64(*sum, term);
+        add(standout, *sum, name);
+        standout->total = total;
+    }
+}
+
+static struct kafka_lru *new_sums(const struct context *context)
+{
+    return kafka_lru_new_totals(context->report->scope, sizeof(int64_t));
+}
+
+static const char *name_of(const struct kafka_client *client)
+{
+    return client->id != NULL ? client->id : client->address != NULL ? client->address : "a client";
+}
+
+static const char *group_or_client(const struct kafka_topic_row *row)
+{
+    return row->group != NULL ? row->group->id : name_of(row->key.client);
+}
+
+static const char *duration(const struct context *context, int64_t nanoseconds)
+{
+    return kafka_describe_duration(context->report, nanoseconds);
+}
+
+/* Appends ", 3 failed (checkout)" or ", 5 failed (checkout: 3)", unless the total is 0. */
+static void append_count(wmem_strbuf_t *line, const struct standout *count, const char *label)
+{
+    if (count->name == NULL) {
+        return;
+    }
+    wmem_strbuf_append_printf(line, ", %" PRId64 " %s (%s", count->total, label, count->name);
+    if (count->largest < count->total) {
+        wmem_strbuf_append_printf(line, ": %" PRId64, count->largest);
+    }
+    wmem_strbuf_append_c(line, ')');
+}
+
+static void append_ages(const struct context *context, wmem_strbuf_t *line, wmem_array_t *rows)
+{
+    const struct kafka_topic_row *oldest = NULL;
+    int64_t age = 0;
+
+    KAFKA_FOR_EACH (const struct kafka_topic_row, row, rows) {
+        int64_t median = kafka_histogram_median(&row->activity.ages);
+        if (row->activity.ages.count > 0 && (oldest == NULL || median > age)) {
+            oldest = row;
+            age = median;
+        }
+    }
+    if (oldest != NULL) {
+        wmem_strbuf_append_printf(
+            line, "; median age up to %s (%s)",
+            duration(context, CLAMP(age, INT64_MIN / 2 / KAFKA_MILLISECOND, INT64_MAX / 2 / KAFKA_MILLISECOND) *
+                                  KAFKA_MILLISECOND),
+            name_of(oldest->key.client));
+    }
+}
+
+static void append_skew(wmem_strbuf_t *line, wmem_array_t *rows)
+{
+    KAFKA_FOR_EACH (const struct kafka_topic_row, row, rows) {
+        if (kafka_is_skewed(row->top_records, row->records, row->used)) {
+            wmem_strbuf_append_printf(line, "; %" PRId64 " %% in one partition (%s)", kafka_top_share(row),
+                                      name_of(row->key.client));
+            return;
+        }
+    }
+}
+
+/* Ends a line about messages. If it is empty, that means `absence` only if all messages were read. */
+static void append_gap(const struct context *context, wmem_strbuf_t *line, const char *absence)
+{
+    if (wmem_strbuf_get_len(line) == 0) {
+        wmem_strbuf_append(line, context->gap != NULL ? "unknown" : absence);
+    }
+    if (context->gap != NULL) {
+        wmem_strbuf_append_printf(line, "; %s", context->gap);
+    }
+}
+
+static const char *host_of(const struct context *context, const struct kafka_link *link)
+{
+    return link->sender != NULL
+               ? name_of(link->sender)
+               : kafka_strings_intern(context->report->history->model->strings,
+                                      kafka_format_address(context->report->scope, &link->client->sender), false)
+                     ->text;
+}
+
+static void describe_connections(const struct context *context, wmem_strbuf_t *line)
+{
+    struct kafka_lru *sums = new_sums(context);
+    struct standout failed = {0};
+    struct standout closed = {0};
+    int64_t opened = 0;
+    int64_t one_way = 0;
+
+    for (const struct kafka_link *link = context->links.begin; link < context->links.end; link++) {
+        bool is_attempt = link->client->syn.frame != 0 && !link->server->has_origin && link->tcp->talker == NULL;
+        bool has_failed =
+            is_attempt ? link->server->rst.frame != 0 || link->client->syn_count > 1 || link->client->icmp != NULL
+                       : link->tcp->tls_failure != NULL;
+        add_to(&failed, sums, has_failed, host_of(context, link));
+        add_to(&closed, sums, !is_attempt && !has_failed && link->closed.frame != 0 && !link->closed.by_client,
+               host_of(context, link));
+        opened += link->client->syn.frame != 0 || link->server->syn.frame != 0;
+        one_way += link->tcp->talker != NULL && (link->client->last.frame == 0 || link->server->last.frame == 0);
+    }
+    if (context->links.begin == context->links.end) {
+        wmem_strbuf_append(line, "none seen");
+        return;
+    }
+    wmem_strbuf_append_printf(line, "%" PRId64 " seen", (int64_t)(context->links.end - context->links.begin));
+    if (!context->report->history->tcp->has_empty_segments) {
+        wmem_strbuf_append(line, "; no handshakes or closes captured");
+        return;
+    }
+    wmem_strbuf_append_printf(line, ", %" PRId64 " new", opened);
+    append_count(line, &failed, "failed");
+    append_count(line, &closed, "closed by the broker's side");
+    if (one_way > 0) {
+        wmem_strbuf_append_printf(line, "; %" PRId64 " with packets in one direction only", one_way);
+    }
+}
+
+/* The client that has looked up a topic most often without using it. */
+static void append_lookups(const struct context *context, wmem_strbuf_t *line)
+{
+    wmem_array_t *lists[] = {context->measured->producers, context->measured->consumers};
+    const struct kafka_topic_row *most = NULL;
+
+    for (size_t i = 0; i < array_length(lists); i++) {
+        KAFKA_FOR_EACH (const struct kafka_topic_row, row, lists[i]) {
+            int64_t count = row->is_idle ? row->activity.lookups.count : 0;
+            most = count >= MIN_LOOKUPS && (most == NULL || count > most->activity.lookups.count) ? row : most;
+        }
+    }
+    if (most != NULL) {
+        wmem_strbuf_append_printf(line, "; %s looked up %" PRId64 " times, not seen in use (%s)",
+                                  kafka_describe_topic(context->report, most->key.topic), most->activity.lookups.count,
+                                  name_of(most->key.client));
+    }
+}
+
+static void describe_requests(const struct context *context, wmem_strbuf_t *line)
+{
+    const struct kafka_client_row *slowest = NULL;
+    struct standout errors = {0};
+    int64_t requests = 0;
+    int64_t responses = 0;
+    int64_t without_acks = 0;
+
+    KAFKA_FOR_EACH (const struct kafka_client_row, row, context->measured->clients) {
+        requests += row->requests;
+        responses += row->responses;
+        without_acks += row->without_acks;
+        add(&errors, row->errors, name_of(row->key.client));
+        slowest = row->slowest > (slowest != NULL ? slowest->slowest : 0) ? row : slowest;
+    }
+    if (requests > 0) {
+        wmem_strbuf_append_printf(line, "%" PRId64 " sent, %" PRId64 " answered", requests, responses);
+        if (without_acks > 0) {
+            wmem_strbuf_append_printf(line, ", %" PRId64 " with acks=0", without_acks);
+        }
+        append_count(line, &errors, errors.total == 1 ? "error" : "errors");
+    }
+    if (slowest != NULL) {
+        wmem_strbuf_append_printf(line, "; processing time up to %s (%s of %s)", duration(context, slowest->slowest),
+                                  kafka_api_text(slowest->slowest_api), name_of(slowest->key.client));
+    }
+    append_lookups(context, line);
+    append_gap(context, line, "none seen");
+}
+
+static void describe_writes(const struct context *context, wmem_strbuf_t *line)
+{
+    struct kafka_lru *sums = new_sums(context);
+    const struct kafka_topic_row *unlucky = NULL; /* none of its records was acknowledged */
+    struct standout sent = {0};
+    struct standout failed = {0};
+    struct standout unanswered = {0};
+    struct standout without_acks = {0};
+    int64_t acknowledged = 0;
+    bool is_incomplete = false;
+
+    KAFKA_FOR_EACH (const struct kafka_topic_row, row, context->measured->producers) {
+        const struct kafka_totals *totals = &row->totals;
+        const char *name = name_of(row->key.client);
+        add_to(&sent, sums, kafka_totals_all_records(totals) - totals->retried, name);
+        add_to(&failed, sums, totals->records[KAFKA_STATUS_FAILED], name);
+        add_to(&unanswered, sums, totals->records[KAFKA_STATUS_UNACKNOWLEDGED], name);
+        add_to(&without_acks, sums, totals->without_acks, name);
+        acknowledged += totals->records[KAFKA_STATUS_ACKNOWLEDGED];
+        is_incomplete |= row->records < 0;
+        unlucky = unlucky == NULL && row->records == 0 && totals->records[KAFKA_STATUS_FAILED] > 0 ? row : unlucky;
+    }
+    const char *bound = is_incomplete ? "at least " : "";
+    if (sent.name != NULL && acknowledged == 0 && without_acks.total == 0) {
+        wmem_strbuf_append_printf(
+            line, "%s%" PRId64 " record%s sent, %s (%s)", bound, sent.total, kafka_plural(sent.total),
+            failed.total > 0 || context->gap == NULL ? "none acknowledged" : "outcome unknown", sent.name);
+    } else if (sent.name != NULL && sent.total == without_acks.total) {
+        wmem_strbuf_append_printf(line, "%s%" PRId64 " record%s sent with acks=0", bound, sent.total,
+                                  kafka_plural(sent.total));
+    } else if (sent.name != NULL) {
+        wmem_strbuf_append_printf(line, "%s%" PRId64 " record%s acknowledged", bound, acknowledged,
+                                  kafka_plural(acknowledged));
+        append_count(line, &without_acks, "sent with acks=0");
+        append_count(line, &failed, "failed");
+        append_count(line, &unanswered, "unanswered");
+        if (unlucky != NULL) {
+            wmem_strbuf_append_printf(line, "; none acknowledged for %s (%s)",
+                                      kafka_describe_topic(context->report, unlucky->key.topic),
+                                      name_of(unlucky->key.client));
+        }
+    }
+    append_ages(context, line, context->measured->producers);
+    append_skew(line, context->measured->producers);
+    append_gap(context, line, "no records sent");
+}
+
+/* The member that has gone longest without a Fetch request, although it may have partitions. */
+static void append_pause(const struct context *context, wmem_strbuf_t *line)
+{
+    const struct kafka_tcp_connections *tcp = context->report->history->tcp;
+    struct standout pause = {0};
+    struct standout silent = {0};
+
+    KAFKA_FOR_EACH (const struct kafka_topic_row, row, context->measured->consumers) {
+        const struct kafka_occurrences *fetches = &row->activity.requests;
+        if (row->is_member && row->assigned != 0 && row->fetches > 0) {
+            int64_t length = kafka_time_between(&fetches->last.time, &tcp->last_time);
+            bool is_long = length >= MIN_PAUSE + MAX(row->activity.max_wait.highest, 0) * KAFKA_MILLISECOND;
+            add(&pause, is_long ? length : 0, name_of(row->key.client));
+        }
+        add(&silent, row->is_member && row->assigned != 0 && row->fetches == 0, name_of(row->key.client));
+    }
+    if (pause.name != NULL) {
+        wmem_strbuf_append_printf(line, "; no Fetch in the last %s (%s)", duration(context, pause.largest), pause.name);
+    }
+    if (silent.name != NULL) {
+        wmem_strbuf_append_printf(line, "; no Fetch seen (%s)", silent.name);
+    }
+}
+
+static void describe_reads(const struct context *context, wmem_strbuf_t *line)
+{
+    struct kafka_lru *sums = new_sums(context);
+    struct standout again = {0};
+    struct standout lag = {0};
+    int64_t delivered = 0;
+    bool has_consumer = false;
+    bool is_incomplete = false;
+
+    KAFKA_FOR_EACH (const struct kafka_topic_row, row, context->measured->consumers) {
+        delivered += kafka_totals_records(&row->totals);
+        has_consumer |= !row->is_idle;
+        is_incomplete |= row->activity.lacks_records;
+        add_to(&again, sums, row->redelivered, group_or_client(row));
+        add_to(&lag, sums, row->end_lag, group_or_client(row));
+    }
+    if (has_consumer && (delivered > 0 || context->gap == NULL)) {
+        wmem_strbuf_append_printf(line, "%s%" PRId64 " delivered", is_incomplete ? "at least " : "", delivered);
+        append_count(line, &again, "again");
+        append_ages(context, line, context->measured->consumers);
+        append_skew(line, context->measured->consumers);
+        if (lag.largest >= MIN_LAG) {
+            wmem_strbuf_append_printf(line, "; lag of at least %" PRId64 " (%s)", lag.largest, lag.name);
+        }
+        append_pause(context, line);
+    }
+    append_gap(context, line, "no consumer seen");
+}
+
+static void describe_groups(const struct context *context, wmem_strbuf_t *line)
+{
+    const struct kafka_finding_report *report = context->report;
+    wmem_array_t *events =
+        kafka_findings_timeline(report->history->findings, report->scope, (struct kafka_findings_request){0}).events;
+    const struct kafka_group_row *silent = NULL;
+    struct kafka_lru *sums = new_sums(context);
+    struct standout rebalances = {0};
+    struct standout idle = {0};
+    int64_t members = 0;
+
+    KAFKA_FOR_EACH (const struct kafka_timeline_event, event, events) {
+        if (event->kind == KAFKA_TIMELINE_REBALANCE) {
+            add_to(&rebalances, sums, 1, event->group->id);
+        }
+    }
+    KAFKA_FOR_EACH (const struct kafka_group_row, row, context->measured->groups) {
+        members += row->members;
+        add(&idle, row->idle, row->key.group->id);
+        silent = silent == NULL && kafka_has_silent_members(row) ? row : silent;
+    }
+    uint32_t count = kafka_list_count(context->measured->groups);
+    if (count > 0) {
+        wmem_strbuf_append_printf(line, "%u seen, %" PRId64 " member%s at the end", count, members,
+                                  kafka_plural(members));
+        append_count(line, &idle, "without partitions");
+        append_count(line, &rebalances, rebalances.total == 1 ? "rebalance" : "rebalances");
+    }
+    if (silent != NULL) {
+        wmem_strbuf_append_printf(line, "; %" PRId64 " of %" PRId64 " members committed in the last %s (%s)",
+                                  silent->committing, silent->members, duration(context, silent->stable),
+                                  silent->key.group->id);
+    }
+    append_gap(context, line, "no members seen");
+}
+
+static void describe_path(const struct context *context, wmem_strbuf_t *line)
+{
+    static const char *const labels[KAFKA_TCP_DELAY_KINDS] = {[KAFKA_TCP_DELAY_LOSS] = "retransmission delay",
+                                                              [KAFKA_TCP_DELAY_LATE_ACK] = "late ACK",
+                                                              [KAFKA_TCP_DELAY_ZERO_WINDOW] = "zero window"};
+    struct standout longest[KAFKA_TCP_DELAY_KINDS] = {0};
+    int64_t counts[KAFKA_TCP_DELAY_KINDS] = {0};
+    struct standout stuck = {0};
+    int64_t segments = 0;
+
+    for (const struct kafka_link *link = context->links.begin; link < context->links.end; link++) {
+        for (const struct kafka_tcp_flow *flow = link->tcp->flows; flow < link->tcp->flows + 2; flow++) {
+            segments += flow->segments;
+            add(&stuck, kafka_flow_stuck_time(flow), host_of(context, link));
+            for (enum kafka_tcp_delay_kind kind = 0; kind < KAFKA_TCP_DELAY_KINDS; kind++) {
+                const struct kafka_tcp_delays delays = kafka_flow_delays(flow, kind);
+                counts[kind] += delays.count;
+                add(&longest[kind], delays.longest, host_of(context, link));
+            }
+        }
+    }
+    wmem_strbuf_append_printf(line, "%" PRId64 " TCP segment%s with data", segments, kafka_plural(segments));
+    if (segments > 0 && !context->report->history->tcp->has_empty_segments) {
+        wmem_strbuf_append(line, "; delays unknown without the ACKs");
+        return;
+    }
+    for (enum kafka_tcp_delay_kind kind = 0; kind < KAFKA_TCP_DELAY_KINDS; kind++) {
+        if (longest[kind].name != NULL) {
+            wmem_strbuf_append_printf(line, "; %" PRId64 " %s%s, up to %s (%s)", counts[kind], labels[kind],
+                                      kafka_plural(counts[kind]), duration(context, longest[kind].largest),
+                                      longest[kind].name);
+        }
+    }
+    if (stuck.name != NULL) {
+        wmem_strbuf_append_printf(line, "; data not delivered for %s (%s)", duration(context, stuck.largest),
+                                  stuck.name);
+    }
+}
+
+static const char *describe_gap(const struct context *context)
+{
+    const struct kafka_coverage *coverage = context->report->history->coverage;
+    wmem_strbuf_t *text = wmem_strbuf_new(context->report->scope, "");
+    int64_t encrypted = 0;
+    int64_t expected = 0;
+    int64_t responses = 0;
+
+    for (const struct kafka_link *link = context->links.begin; link < context->links.end; link++) {
+        encrypted += link->is_encrypted && link->tcp->has_tls_data;
+    }
+    KAFKA_FOR_EACH (const struct kafka_client_row, row, context->measured->clients) {
+        expected += row->requests - row->without_acks;
+        responses += row->responses;
+    }
+    if (encrypted > 0) {
+        wmem_strbuf_append_printf(text, ", %" PRId64 " connection%s encrypted", encrypted, kafka_plural(encrypted));
+    }
+    if (coverage->truncated > 0) {
+        wmem_strbuf_append_printf(text, ", %" PRIu64 " message%s truncated", coverage->truncated,
+                                  kafka_plural((int64_t)coverage->truncated));
+    }
+    if (expected > 0 && responses == 0) {
+        wmem_strbuf_append(text, ", no responses captured");
+    } else if (kafka_list_count(context->measured->clients) == 0 && context->measured->unmatched > 0) {
+        wmem_strbuf_append(text, ", no requests captured");
+    } else if (kafka_list_count(context->measured->clients) == 0 && encrypted == 0) {
+        wmem_strbuf_append(text, ", no messages read");
+    }
+    return wmem_strbuf_get_len(text) > 0 ? wmem_strbuf_get_str(text) + strlen(", ") : NULL;
+}
+
+static const char *describe_redaction(const struct kafka_finding_report *report)
+{
+    uint64_t count = report->uncompared_records;
+
+    return wmem_strdup_printf(
+        report->scope, "contents: redacted, so poison-pill could not run%s",
+        count == 0
+            ? ""
+            : wmem_strdup_printf(report->scope, "; %" PRIu64 " record%s not compared for duplicates, loops or keys",
+                                 count, kafka_plural((int64_t)count)));
+}
+
+const char *const *kafka_measured_lines(const struct kafka_finding_report *report)
+{
+    static const struct {
+        const char *label;
+        void (*describe)(const struct context *context, wmem_strbuf_t *line);
+    } subjects[] = {{"connections", describe_connections}, {"requests", describe_requests},
+                    {"writes", describe_writes},           {"reads", describe_reads},
+                    {"groups", describe_groups},           {"path", describe_path}};
+    const char **lines = wmem_alloc0_array(report->scope, const char *, array_length(subjects) + 2);
+    struct context context = {report, report->measurements, kafka_links_collect(report), NULL};
+
+    context.gap = describe_gap(&context);
+    for (size_t i = 0; i < array_length(subjects); i++) {
+        wmem_strbuf_t *line = wmem_strbuf_new(report->scope, "");
+        subjects[i].describe(&context, line);
+        lines[i] = wmem_strdup_printf(report->scope, "%s: %s", subjects[i].label, wmem_strbuf_get_str(line));
+    }
+    lines[array_length(subjects)] = report->history->is_redacted ? describe_redaction(report) : NULL;
+    return lines;
+}
+
+const char *kafka_measured_title(const struct kafka_finding_report *report)
+{
+    const struct kafka_tcp_connections *tcp = report->history->tcp;
+
+    return wmem_strdup_printf(
+        report->scope, "Measured in %s",
+        kafka_describe_duration(report, MAX(kafka_time_between(&tcp->first_time, &tcp->last_time), 0)));
+}
+
+/* Returns the length of the first phrase of a text, up to and including its comma or semicolon. */
+static size_t phrase_length(const char *text)
+{
+    size_t length = 1;
+
+    while (text[length] != '\0' && !(text[length] == ' ' && strchr(",;", text[length - 1]) != NULL)) {
+        length++;
+    }
+    return length;
+}
+
+/* A long line continues after a comma or semicolon. */
+static void write_line(struct kafka_writer *writer, const char *line)
+{
+    GString *out = writer->line;
+    const char *first = strchr(line, ':') + strlen(": ");
+    size_t start = out->len;
+
+    g_string_append_printf(out, "  %-*.*s", LABEL_WIDTH, (int)strcspn(line, ":"), line);
+    for (const char *text = first; *text != '\0';) {
+        size_t length = phrase_length(text);
+        if (text > first && out->len - start + length > LINE_WIDTH) {
+            start = out->len + 1;
+            g_string_append_printf(out, "\n %*s", LABEL_WIDTH, "");
+        }
+        kafka_append_escaped(out, text, length, KAFKA_QUOTE_NONE);
+        text += length;
+    }
+    kafka_writer_end_line(writer, "\n");
+}
+
+void kafka_measured_write(struct kafka_writer *writer, const char *title, const char *const *lines)
+{
+    g_string_append_printf(writer->line, "\n%s", title);
+    kafka_writer_end_line(writer, "\n");
+    for (; *lines != NULL; lines++) {
+        write_line(writer, *lines);
+    }
+}
