@@ -210,9 +210,7 @@ static void count_message(struct kafka_findings *findings, const struct kafka_fi
         findings->reader = (struct kafka_reader){.options = packet->options, .cache = findings->history->read_cache};
         findings->frame_bytes = 0;
     }
-    if (findings->examined.messages++ == 0) {
-        findings->examined.first = packet->at;
-    }
+    findings->examined.messages++;
     findings->examined.last = packet->at;
 }
 

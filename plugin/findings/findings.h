@@ -13,7 +13,6 @@ struct kafka_examined {
     uint64_t messages;                         /* or chunks of a log file */
     uint64_t entries[KAFKA_READ_RESULTS];      /* batches, by result */
     uint32_t first_frames[KAFKA_READ_RESULTS]; /* of those batches */
-    struct kafka_frame_time first;
     struct kafka_frame_time last;
 };
 

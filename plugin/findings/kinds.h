@@ -10,8 +10,7 @@
  */
 /* clang-format off */
 #define KAFKA_FINDING_LIST(KIND, DETECTOR)                                                                             \
-    KIND(ACKED_RECORDS_LOST, "acked-records-lost", ERROR,                                                              \
-         "acks, min.insync.replicas, unclean.leader.election.enable")                                                  \
+    KIND(ACKED_RECORDS_LOST, "acked-records-lost", ERROR, "acks, min.insync.replicas, unclean.leader.election.enable") \
         DETECTOR(lost_writes) DETECTOR(lost_reads)                                                                     \
     KIND(OFFSET_RESET, "offset-reset", ERROR, "auto.offset.reset, retention.ms, retention.bytes")                      \
         DETECTOR(offset_reset)                                                                                         \

@@ -18,8 +18,7 @@ struct group {
     uint32_t current; /* members with the latest generation */
     uint32_t idle;
     const struct assignment *first_idle;
-    const struct assignment *largest; /* while that member was idle; or NULL */
-    const struct assignment *stray;   /* with a topic outside its subscription */
+    const struct assignment *stray; /* with a topic outside its subscription */
     const struct kafka_topic *stray_topic;
     const struct assignment *starved; /* whose subscription has a topic that no member in the capture was assigned */
     const struct kafka_topic *starved_topic;
@@ -122,18 +121,6 @@ static void find_starved(struct group *group, const struct assignment *each, con
     }
 }
 
-static void find_largest(struct group *group, const struct assignment *each)
-{
-    const struct assignment *idle = group->first_idle;
-
-    if (idle != NULL && each->at.frame < idle->member->answered.frame &&
-        each->member->answered.frame > idle->at.frame &&
-        kafka_list_count(each->partitions) >
-            (group->largest != NULL ? kafka_list_count(group->largest->partitions) : 0)) {
-        group->largest = each;
-    }
-}
-
 static struct kafka_evidence evidence_of(const struct assignment *assignment)
 {
     struct kafka_evidence evidence = {0};
@@ -177,11 +164,7 @@ static void report_idle(struct kafka_finding_report *report, const struct group 
         group->members, kafka_plural(group->members), member->group->id, kafka_describe_client(report, member->client),
         kafka_describe_duration(report, kafka_evidence_duration(&evidence)));
 
-    if (group->largest != NULL) {
-        uint32_t count = kafka_list_count(group->largest->partitions);
-        kafka_finding_append(report, finding, "%s was assigned %u partition%s",
-                             kafka_describe_client(report, group->largest->member->client), count, kafka_plural(count));
-    } else if (group->idle == group->members) {
+    if (group->idle == group->members) {
         kafka_finding_append(report, finding,
                              "unless members outside the capture have all partitions, the subscribed topics "
                              "are missing or unavailable");
@@ -198,9 +181,7 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
         add_member(report, kafka_lru_get(groups, &(struct kafka_key){.group = each->member->group}), each, topics);
     }
     for (const struct assignment *each = NULL; (each = kafka_lru_next(state, each)) != NULL;) {
-        struct group *group = kafka_lru_get(groups, &(struct kafka_key){.group = each->member->group});
-        find_starved(group, each, topics);
-        find_largest(group, each);
+        find_starved(kafka_lru_get(groups, &(struct kafka_key){.group = each->member->group}), each, topics);
     }
     for (const struct group *each = NULL; (each = kafka_lru_next(groups, each)) != NULL;) {
         if (each->stray != NULL || each->starved != NULL) {

@@ -162,12 +162,9 @@ static void end_run(const struct scan *scan, const struct route *route, bool has
         return;
     }
     enum diagnosis diagnosis = find_diagnosis(scan, run, has_recovered);
-    if (diagnosis != BLOCKED && !is_final &&
-        kafka_evidence_duration(&run->links.evidence) < (diagnosis == FILTERED ? MIN_DURATION : MIN_OUTAGE)) {
-        if (has_recovered) {
-            return;
-        }
-        diagnosis = MAYBE_RESTART;
+    bool is_brief = kafka_evidence_duration(&run->links.evidence) < (diagnosis == FILTERED ? MIN_DURATION : MIN_OUTAGE);
+    if (diagnosis == MAYBE_RESTART || (diagnosis != BLOCKED && !is_final && is_brief)) {
+        return;
     }
     struct route *total = kafka_lru_get(
         scan->totals, &(struct kafka_key){.endpoint = run->links.first->server->sender, .number = diagnosis});
@@ -277,10 +274,7 @@ static void report_findings(const void *state G_GNUC_UNUSED, struct kafka_findin
         end_run(&scan, route, false);
     }
     for (const struct route *total = NULL; (total = kafka_lru_next(scan.totals, total)) != NULL;) {
-        enum diagnosis diagnosis = (enum diagnosis)kafka_lru_key(total)->number;
-        if (diagnosis != MAYBE_RESTART) {
-            report_total(report, total, diagnosis);
-        }
+        report_total(report, total, (enum diagnosis)kafka_lru_key(total)->number);
     }
 }
 

@@ -7,6 +7,7 @@
 #include "findings/lru.h"
 #include "findings/network/links.h"
 #include "findings/timeline.h"
+#include "report/coverage.h"
 #include "report/names.h"
 #include "wire/text/escape.h"
 
@@ -253,7 +254,7 @@ static void describe_writes(const struct context *context, wmem_strbuf_t *line)
     if (sent.name != NULL && acknowledged == 0 && without_acks.total == 0) {
         wmem_strbuf_append_printf(
             line, "%s%" PRId64 " record%s sent, %s (%s)", bound, sent.total, kafka_plural(sent.total),
-            failed.total > 0 || context->gap == NULL ? "none acknowledged" : "outcome unknown", sent.name);
+            unanswered.total == 0 || context->gap == NULL ? "none acknowledged" : "outcome unknown", sent.name);
     } else if (sent.name != NULL && sent.total == without_acks.total) {
         wmem_strbuf_append_printf(line, "%s%" PRId64 " record%s sent with acks=0", bound, sent.total,
                                   kafka_plural(sent.total));
@@ -404,7 +405,8 @@ static void describe_path(const struct context *context, wmem_strbuf_t *line)
 
 static const char *describe_gap(const struct context *context)
 {
-    const struct kafka_coverage *coverage = context->report->history->coverage;
+    const struct kafka_coverage coverage = kafka_coverage_counts(KAFKA_SINCE_RESET);
+    uint64_t unread = kafka_coverage_total(&coverage, "message");
     wmem_strbuf_t *text = wmem_strbuf_new(context->report->scope, "");
     int64_t encrypted = 0;
     int64_t expected = 0;
@@ -420,15 +422,18 @@ static const char *describe_gap(const struct context *context)
     if (encrypted > 0) {
         wmem_strbuf_append_printf(text, ", %" PRId64 " connection%s encrypted", encrypted, kafka_plural(encrypted));
     }
-    if (coverage->truncated > 0) {
-        wmem_strbuf_append_printf(text, ", %" PRIu64 " message%s truncated", coverage->truncated,
-                                  kafka_plural((int64_t)coverage->truncated));
+    if (coverage.truncated > 0) {
+        wmem_strbuf_append_printf(text, ", %" PRIu64 " message%s truncated", coverage.truncated,
+                                  kafka_plural((int64_t)coverage.truncated));
+    }
+    if (unread > 0) {
+        wmem_strbuf_append_printf(text, ", %" PRIu64 " message%s not read", unread, kafka_plural((int64_t)unread));
     }
     if (expected > 0 && responses == 0) {
         wmem_strbuf_append(text, ", no responses captured");
     } else if (kafka_list_count(context->measured->clients) == 0 && context->measured->unmatched > 0) {
         wmem_strbuf_append(text, ", no requests captured");
-    } else if (kafka_list_count(context->measured->clients) == 0 && encrypted == 0) {
+    } else if (kafka_list_count(context->measured->clients) == 0 && wmem_strbuf_get_len(text) == 0) {
         wmem_strbuf_append(text, ", no messages read");
     }
     return wmem_strbuf_get_len(text) > 0 ? wmem_strbuf_get_str(text) + strlen(", ") : NULL;
