@@ -24,8 +24,3 @@ def test_a_member_that_does_not_release_its_partitions() -> None:
     (row,) = findings("unrevoked")
     assert (row["kind"], row["client_id"]) == ("rebalance-stalled", "kyc-check-a")
     assert "without releasing its partitions" in row["summary"]
-
-
-def test_one_member_has_all_partitions() -> None:
-    (row,) = findings("range-assignor")
-    assert "assay-reader-1 at 10.88.4.115 was assigned 4 partitions" in str(row["symptoms"])

@@ -1,0 +1,175 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The measurements at the end of kafka,findings, and the findings that are derived from the same numbers."""
+
+import re
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from tests.common.cases import case
+from tests.common.messages import FETCH, compact, int16, int32, int64
+from tests.common.tables import run_table, table
+from tests.common.traffic import Client, Traffic, structs
+from tests.common.tshark import Tshark
+from tests.report.findings.sides import absent, certain, expect
+from tests.report.measured.test_rows import NOT_LEADER, aged
+
+LABELS = ["connections", "requests", "writes", "reads", "groups", "path"]
+
+
+def text_of(path: Path, spec: str = "findings") -> str:
+    return run_table(path, spec, output_format="text", check_stderr=False).text
+
+
+def measured(path: Path) -> dict[str, str]:
+    block = text_of(path).split("\nMeasured in ")[1]
+    assert max(map(len, block.splitlines())) <= 100
+    lines = dict(line.split(maxsplit=1) for line in re.sub(r"\n {15}", " ", block).splitlines()[1:])
+    assert list(lines) == LABELS
+    return lines
+
+
+@pytest.mark.parametrize(
+    ("name", "label", "text"),
+    [
+        ("measured/all-writes-fail", "writes", "140 records sent, none acknowledged (app)"),
+        ("measured/min-bytes", "reads", "median age up to 4.5 s (door-controller)"),
+        ("measured/scale-up", "reads", "117 again (log-shippers)"),
+        ("measured/inside-names", "requests", "web-orders looked up 54 times, not seen in use (my-app)"),
+        ("measured/hot-key", "reads", "98 % in one partition (enricher-a)"),
+        ("measured/range-assignor", "groups", "2 without partitions (assay-results)"),
+        ("measured/dead-thread", "reads", "no Fetch seen (location-in-0)"),
+        ("measured/leaked-reader", "groups", "1 of 3 members committed in the last 42.2 s (tracking)"),
+        ("measured/unrevoked", "reads", "no Fetch in the last 55.5 s (kyc-check-a)"),
+        ("setups/saturated-uplink", "path", "(session-router)"),
+    ],
+)
+def test_recorded_harm_is_visible(name: str, label: str, text: str) -> None:
+    assert text in measured(case(name))[label]
+
+
+@pytest.mark.parametrize(
+    ("name", "kind", "text"),
+    [
+        ("min-bytes", "request-stalled", "it asks the broker to wait up to 9.0 s for 10000 bytes"),
+        ("hot-key", "consumer-stalled", "867 of the 883 records fetched are in partition 0"),
+        ("range-assignor", "lag-growing", "assay-reader-1 at 10.88.4.115 has 4 partitions, and no other member"),
+        ("leaked-reader", "consumer-stalled", "only 1 of its 3 members committed"),
+    ],
+)
+def test_findings_give_the_explanation(name: str, kind: str, text: str) -> None:
+    (row,) = table(case(f"measured/{name}"), "findings")
+    assert row["kind"] == kind and text in row["summary"]
+
+
+@pytest.mark.parametrize("name", ["scale-up", "leaked-reader", "three-libraries"])
+def test_the_lines_agree_with_the_tables(name: str) -> None:
+    path = case(f"measured/{name}")
+    consumers = table(path, "consumers")
+    totals = [sum(row[column] or 0 for row in consumers) for column in ("records", "redelivered")]
+    acknowledged = sum(row["records"] for row in table(path, "producers") if row["acks"] != 0)
+    lines = measured(path)
+    assert lines["reads"].startswith("{} delivered, {} again".format(*totals))
+    assert lines["writes"].startswith(f"{acknowledged} records acknowledged")
+
+
+def test_all_formats_have_the_same_lines() -> None:
+    path = case("measured/scale-up")
+    lines = [f"{label}: {text}" for label, text in measured(path).items()]
+    assert re.findall(r"kafka,findings: note: measured (.*)", run_table(path, "findings").stderr) == lines
+    assert table(path, "summary")[0]["measured"] == lines
+    assert text_of(path, "summary").endswith(text_of(path)[text_of(path).index("\nMeasured in ") :])
+
+
+def test_a_filter_does_not_apply() -> None:
+    assert "Measured in 55.3 s, without the filter\n" in text_of(case("measured/scale-up"), "findings,frame.number<200")
+
+
+def test_brief_failures_are_only_measured(scratch: Path) -> None:
+    traffic = Traffic()
+    Client(traffic, "healthy").produce(aged(traffic, 5, 10), 0)
+    for name in ("checkout", "checkout", "cart"):
+        Client(traffic, name).produce(aged(traffic, 0, 2), error=NOT_LEADER, delay=1000)
+    path = traffic.write(scratch / "brief.pcap")
+    assert text_of(path).startswith("No findings")
+    assert measured(path) == {
+        "connections": "4 seen, 4 new",
+        "requests": "4 sent, 4 answered, 3 errors (checkout: 2); processing time up to 1.0 s (Produce of checkout)",
+        "writes": "10 records acknowledged, 6 failed (checkout: 4); none acknowledged for orders (checkout); "
+        "median age up to 5 ms (healthy)",
+        "reads": "no consumer seen",
+        "groups": "no members seen",
+        "path": "8 TCP segments with data",
+    }
+
+
+def test_what_cannot_be_read_is_unknown() -> None:
+    lines = measured(case("tls-without-keys"))
+    assert {lines[label] for label in LABELS[1:5]} == {"unknown; 1 connection encrypted"}
+    assert "outcome unknown" in measured(case("setups/requests-only"))["writes"]
+
+
+def test_failed_connections_name_the_host() -> None:
+    assert re.search(r"\d+ failed \(10\.", measured(case("setups/firewall-reject"))["connections"])
+
+
+@pytest.mark.parametrize(("large", "status"), [(False, 0), (True, 21)])
+def test_most_messages_are_truncated(scratch: Path, large: bool, status: int) -> None:
+    """Each request is truncated. They are half of the messages, or all of them with acks=0."""
+    traffic = Traffic()
+    client = Client(traffic)
+    for offset in range(10):
+        client.produce(aged(traffic, 0, 30), None if large else 30 * offset, acks=0 if large else 1)
+    path = scratch / "truncated.pcap"
+    subprocess.run(["editcap", "-s", "200", traffic.write(scratch / "whole.pcap"), path], check=True)
+    command = Tshark().command(["-r", path, "-q", "-z", "kafka,findings,fail=note"])
+    assert subprocess.run(command, capture_output=True, check=False).returncode == status
+    assert measured(path)["writes"].endswith("; 10 messages truncated")
+
+
+@expect(
+    "request-stalled",
+    certain().having("wait up to 2.0 s for 5000 bytes", severity="note", client_id="app", topic="orders"),
+    absent(min_bytes=1),
+    absent(min_bytes=30),  # The responses are much larger.
+    absent(age=900),
+    absent(wait=900),
+    absent(responses=2),
+)
+def test_minimum_bytes(traffic: Traffic, min_bytes: int = 5000, age: int = 1100, wait: int = 2000, responses: int = 3):
+    client = Client(traffic)
+    for offset in range(responses):
+        wanted = int32(0) + int32(-1) + int64(offset) + int32(-1) + int64(-1) + int32(10**6)
+        body = int32(-1) + int32(2000) + int32(min_bytes) + int32(10**6) + bytes(5) + int32(-1)
+        body += structs(compact("orders") + structs(wanted)) + structs() + compact("")
+        found = int32(0) + int16(0) + 2 * int64(offset + 1) + int64(0) + structs() + int32(-1)
+        found += compact(bytes(aged(traffic, age - wait, offset=offset)))
+        client.exchange(FETCH, 12, body, bytes(10) + structs(compact("orders") + structs(found)), wait)
+
+
+@expect(
+    "late-writes",
+    certain().having("median age of 2.0 s", severity="note"),
+    absent(span=900),  # The newest record has waited too, or the clock is behind.
+    absent(age=900, span=900),
+    absent(batches=2),
+)
+def test_linger(traffic: Traffic, age: int = 2000, span: int = 1900, batches: int = 3) -> None:
+    client = Client(traffic)
+    for index in range(batches):
+        traffic.wait(age)
+        client.produce(aged(traffic, age, 2, span=span), 2 * index)
+
+
+@pytest.mark.parametrize(("step", "is_explained"), [(1, True), (2, False)])
+def test_lag_with_a_commit_for_each_record(scratch: Path, step: int, is_explained: bool) -> None:
+    traffic = Traffic()
+    client = Client(traffic)
+    for second in range(40):
+        client.fetch(second * step, aged(traffic, 0, step, second * step), watermark=20 * (second + 1))
+        client.commit((second + 1) * step)
+        traffic.wait(1000)
+    (row,) = table(traffic.write(scratch / "lag.pcap"), "findings")
+    assert row["kind"] == "lag-growing"
+    assert row["summary"].endswith("; 39 of its 40 commits were for a single record") == is_explained
