@@ -72,7 +72,7 @@ def test_window_sizes() -> None:
     windows = defaultdict(dict)
     for name, key, value in re.findall(r"^gui\.geom\.(.*)\.(\w+): (.*)", "\n".join(lines("recent")), re.MULTILINE):
         windows[name][key] = value
-    menu = [f"Kafka/{number} {title}" for number, title in enumerate(MENU.values(), 1)]
+    menu = [f"Kafka/{number:02} {title}" for number, title in enumerate(MENU.values(), 1)]
     assert list(windows) == ["Funnel Kafka Summary", "Funnel Kafka Findings", *menu[2:], "IOGraphDialog"]
     for window in windows.values():
         assert int(window.get("x", 0)) + int(window["width"]) <= 1440
