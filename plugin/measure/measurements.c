@@ -11,7 +11,7 @@ struct topic_sum {
     struct kafka_topic_row row;
     bool has_several_groups;
     bool is_shared;        /* a partition was read on alternating connections */
-    bool has_reconnected;  /* or on several */
+    bool has_reconnected;  /* a partition was read on several connections */
     int64_t known_lags[3]; /* terms in start_lag, end_lag and fetch_lag */
 };
 
@@ -41,13 +41,15 @@ struct holder {
     struct topic_sum *sum;
     uint32_t frame;
     int64_t fetch_lag;
+    int64_t records; /* that all of its consumers have fetched */
+    bool is_fetched;
 };
 
 struct builder {
     const struct kafka_meter *meter;
     struct kafka_rows written;
     struct kafka_rows sums;        /* struct topic_sum; the API key is the role */
-    struct kafka_rows clients;     /* struct client_sum; likewise */
+    struct kafka_rows clients;     /* struct client_sum; the API key is the role */
     struct kafka_rows memberships; /* by client and group */
     struct kafka_rows holders;     /* by partition, and group or client */
     struct kafka_rows assigned;    /* set of clients and partitions */
@@ -327,6 +329,8 @@ static void hold_partition(const struct builder *builder, const struct kafka_par
 
     if (sum != NULL) {
         struct holder *holder = hold(builder, sum, sum->row.group, part->key.partition, part->reading.frame);
+        holder->records += kafka_totals_records(&part->totals);
+        holder->is_fetched |= !part->is_commit;
         holder->fetch_lag = holder->sum == sum ? part->reading.fetch_lag : holder->fetch_lag;
     }
 }
@@ -360,14 +364,20 @@ static int64_t find_partition_count(const struct kafka_meter *meter, const struc
     return latest.offset;
 }
 
-static void complete_producer(struct kafka_topic_row *row)
+static void complete_producer(const struct builder *builder, struct kafka_topic_row *row)
 {
     const struct kafka_activity *activity = &row->activity;
+    const struct kafka_metered_client *client =
+        kafka_rows_find(&builder->meter->clients, (struct kafka_row_key){.client = row->key.client});
     bool lacks_acks = activity->acks.is_known && activity->acks.lowest == 0 && activity->acks.highest == 0;
 
     row->failed = row->records < 0 || lacks_acks ? -1 : row->totals.records[KAFKA_STATUS_FAILED];
     row->unanswered = row->records < 0 || lacks_acks ? -1 : row->totals.records[KAFKA_STATUS_UNACKNOWLEDGED];
     row->retried = row->records < 0 || activity->is_idempotent.lowest == 0 ? -1 : row->totals.retried;
+    /* The capture may have only one direction. */
+    if (row->unanswered > 0 && client != NULL && client->row.responses == 0) {
+        row->records = row->failed = -1;
+    }
 }
 
 static void complete_consumer(const struct builder *builder, struct topic_sum *sum, const struct client_sum *client)
@@ -442,12 +452,36 @@ static wmem_array_t *list_rows(const struct builder *builder, enum role role)
         if (role == CONSUMER) {
             complete_consumer(builder, sum, client);
         } else {
-            complete_producer(row);
+            complete_producer(builder, row);
         }
         wmem_array_append(rows, (const void *)&row, 1);
     }
     wmem_array_sort(rows, compare_rows);
     return rows;
+}
+
+static wmem_array_t *list_subscriptions(const struct builder *builder, wmem_array_t *consumers)
+{
+    const struct kafka_rows rows = kafka_rows_new(builder->sums.scope, sizeof(struct kafka_subscription_row));
+
+    KAFKA_FOR_EACH (const struct holder, holder, builder->holders.list) {
+        struct kafka_row_key key = holder->key;
+        key.partition = 0;
+        struct kafka_subscription_row *row = kafka_rows_get(&rows, key);
+        row->partitions += holder->is_fetched;
+        row->top_partition = holder->records > row->top_records ? holder->key.partition : row->top_partition;
+        row->top_records = MAX(row->top_records, holder->records);
+    }
+    KAFKA_FOR_EACH (const struct kafka_topic_row, consumer, consumers) {
+        struct kafka_subscription_row *row = kafka_rows_get(
+            &rows, (struct kafka_row_key){.client = consumer->group == NULL ? consumer->key.client : NULL,
+                                          .group = consumer->group,
+                                          .topic = consumer->key.topic});
+        row->commits += consumer->activity.commits.count;
+        row->single_commits += consumer->activity.single_commits;
+        kafka_add_known(&row->records, consumer->records);
+    }
+    return rows.list;
 }
 
 const struct kafka_measurements *kafka_meter_read(const struct kafka_meter *meter, wmem_allocator_t *scope)
@@ -498,6 +532,7 @@ const struct kafka_measurements *kafka_meter_read(const struct kafka_meter *mete
         .unmatched = meter->unmatched,
         .last_time = meter->now.time,
     };
+    result->subscriptions = list_subscriptions(&builder, result->consumers);
     return result;
 }
 

@@ -148,15 +148,27 @@ struct kafka_group_row {
     const struct kafka_member *fullest; /* with the most partitions; NULL if there are no members */
 };
 
+/* The consumers of one topic in one group, or one consumer without a group. */
+struct kafka_subscription_row {
+    struct kafka_row_key key;
+    int64_t records;
+    int64_t partitions;  /* in their Fetch responses */
+    int64_t top_records; /* in the busiest of those */
+    int32_t top_partition;
+    int64_t commits;
+    int64_t single_commits;
+};
+
 /* The lists hold pointers; iterate with KAFKA_FOR_EACH. */
 struct kafka_measurements {
-    wmem_array_t *partitions; /* struct kafka_partition_row, in the order of their first messages */
-    wmem_array_t *producers;  /* struct kafka_topic_row, busiest first */
-    wmem_array_t *consumers;  /* likewise */
-    wmem_array_t *clients;    /* struct kafka_client_row */
-    wmem_array_t *groups;     /* struct kafka_group_row */
-    int64_t unmatched;        /* responses whose request is missing */
-    nstime_t last_time;       /* of the latest message */
+    wmem_array_t *partitions;    /* struct kafka_partition_row, in the order of their first messages */
+    wmem_array_t *producers;     /* struct kafka_topic_row, busiest first */
+    wmem_array_t *consumers;     /* struct kafka_topic_row, busiest first */
+    wmem_array_t *subscriptions; /* struct kafka_subscription_row */
+    wmem_array_t *clients;       /* struct kafka_client_row */
+    wmem_array_t *groups;        /* struct kafka_group_row */
+    int64_t unmatched;           /* responses whose request is missing */
+    nstime_t last_time;          /* of the latest message */
 };
 
 struct kafka_meter;

@@ -531,8 +531,10 @@ void kafka_meter_add_entry(struct kafka_meter *meter, struct kafka_entries *entr
     kafka_histogram_add(&activity->ages, meter->topics.scope, age, count.records);
     row->reading.max_age = row->reading.has_age ? MAX(row->reading.max_age, age) : age;
     row->reading.has_age = true;
-    /* The newest record is fresh, so the batch was sent as soon as it was closed. */
-    if (row->origin == KAFKA_SET_PRODUCE && age >= MIN_HOLD && age_of(meter, created.last) < age / 2) {
+    /* The batch was opened after the previous one had been sent, and its newest record is fresh. */
+    if (row->origin == KAFKA_SET_PRODUCE && age >= MIN_HOLD && age_of(meter, created.last) < age / 2 &&
+        row->sent.secs != 0 && kafka_time_between(&row->sent, &meter->now.time) / KAFKA_MILLISECOND >= age - age / 10) {
         occur(&activity->held, &meter->now);
     }
+    row->sent = meter->now.time;
 }

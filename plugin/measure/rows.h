@@ -37,7 +37,7 @@ struct kafka_sample {
     uint32_t frame;
 };
 
-/* What responses have said about a partition. */
+/* The high watermarks of a partition. */
 struct kafka_metered_log {
     struct kafka_row_key key;
     struct kafka_sample first; /* high watermark */
@@ -82,9 +82,10 @@ struct kafka_metered_partition {
     struct kafka_totals totals;
     struct kafka_reading reading;
     struct kafka_metered_topic *topic; /* NULL in a row of commits */
-    struct kafka_metered_log *log;     /* likewise */
+    struct kafka_metered_log *log;     /* NULL until there is a high watermark */
     struct kafka_delivered_end *end;   /* NULL unless the client has sent Fetch requests */
     struct kafka_offset_set delivered; /* only with kafka_meter_options.counts_refetched */
+    nstime_t sent;                     /* when the latest batch was produced; zero before the first */
     int64_t out_of_range;              /* fetch offset that was just rejected, or -1 */
 };
 

@@ -68,7 +68,7 @@ static void add_outcome(struct kafka_totals *totals, const struct kafka_history 
 }
 
 /* Counts the sets whose outcome is final, and grows the list only if many still await a response. */
-static void make_room(struct kafka_totals *totals, const struct kafka_history *history)
+static void compact_pending(struct kafka_totals *totals, const struct kafka_history *history)
 {
     uint32_t kept = 0;
 
@@ -96,7 +96,7 @@ void kafka_totals_add_set(struct kafka_totals *totals, const struct kafka_decode
         return;
     }
     if (totals->pending_count == totals->pending_capacity) {
-        make_room(totals, message->history);
+        compact_pending(totals, message->history);
     }
     totals->pending[totals->pending_count++] = (struct kafka_pending_set){message->exchange, set->partition, 0};
 }

@@ -5,15 +5,6 @@
 
 #define MIN_SINGLE_COMMITS 20
 
-/* The rows of a group, or of a client without one, for one topic. */
-struct consumer {
-    const struct kafka_topic_row *busiest; /* with the partition that has the most records */
-    int64_t records;
-    int64_t partitions;
-    int64_t commits;
-    int64_t single_commits;
-};
-
 static struct kafka_key key_of(const struct kafka_group *group, const struct kafka_client *client,
                                const struct kafka_topic *topic)
 {
@@ -21,14 +12,12 @@ static struct kafka_key key_of(const struct kafka_group *group, const struct kaf
 }
 
 static void explain_records(const struct kafka_finding_report *report, struct kafka_finding *finding,
-                            const struct consumer *consumer)
+                            const struct kafka_subscription_row *consumer)
 {
-    const struct kafka_topic_row *row = consumer->busiest;
-
-    if (kafka_is_skewed(row->top_records, consumer->records, consumer->partitions) &&
-        (finding->partition < 0 || finding->partition == row->top_partition)) {
+    if (kafka_is_skewed(consumer->top_records, consumer->records, consumer->partitions) &&
+        (finding->partition < 0 || finding->partition == consumer->top_partition)) {
         kafka_finding_append(report, finding, "%" PRId64 " of the %" PRId64 " records fetched are in partition %d",
-                             row->top_records, consumer->records, row->top_partition);
+                             consumer->top_records, consumer->records, consumer->top_partition);
     }
     if (consumer->single_commits >= MIN_SINGLE_COMMITS && consumer->single_commits > consumer->commits / 2) {
         kafka_finding_append(report, finding, "%" PRId64 " of its %" PRId64 " commits were for a single record",
@@ -52,17 +41,12 @@ static void explain_members(const struct kafka_finding_report *report, struct ka
 
 void kafka_explain_slow_reads(const struct kafka_finding_report *report)
 {
-    struct kafka_lru *consumers = kafka_lru_new_totals(report->scope, sizeof(struct consumer));
+    struct kafka_lru *consumers = kafka_lru_new_totals(report->scope, sizeof(struct kafka_subscription_row));
     struct kafka_lru *groups = kafka_lru_new_totals(report->scope, sizeof(struct kafka_group_row));
 
-    KAFKA_FOR_EACH (const struct kafka_topic_row, row, report->measurements->consumers) {
-        const struct kafka_key key = key_of(row->group, row->key.client, row->key.topic);
-        struct consumer *sum = kafka_lru_get(consumers, &key);
-        sum->busiest = sum->busiest == NULL || row->top_records > sum->busiest->top_records ? row : sum->busiest;
-        sum->partitions += row->used;
-        sum->commits += row->activity.commits.count;
-        sum->single_commits += row->activity.single_commits;
-        kafka_add_known(&sum->records, row->records);
+    KAFKA_FOR_EACH (const struct kafka_subscription_row, row, report->measurements->subscriptions) {
+        const struct kafka_key key = key_of(row->key.group, row->key.client, row->key.topic);
+        *(struct kafka_subscription_row *)kafka_lru_get(consumers, &key) = *row;
     }
     KAFKA_FOR_EACH (const struct kafka_group_row, row, report->measurements->groups) {
         *(struct kafka_group_row *)kafka_lru_get(groups, &(struct kafka_key){.group = row->key.group}) = *row;
@@ -70,7 +54,7 @@ void kafka_explain_slow_reads(const struct kafka_finding_report *report)
     KAFKA_FOR_EACH (struct kafka_finding, finding, report->findings) {
         const struct kafka_key *subject = &finding->subject;
         const struct kafka_key key = key_of(subject->group, subject->client, kafka_key_topic(subject));
-        const struct consumer *consumer = kafka_lru_find(consumers, &key);
+        const struct kafka_subscription_row *consumer = kafka_lru_find(consumers, &key);
         const struct kafka_group_row *group = kafka_lru_find(groups, &(struct kafka_key){.group = subject->group});
         bool is_slow = finding->kind == KAFKA_FINDING_LAG_GROWING || finding->kind == KAFKA_FINDING_CONSUMER_STALLED;
         if (is_slow && consumer != NULL) {

@@ -483,6 +483,7 @@ static bool may_have_recovered(const struct state *state, const struct kafka_fin
     const struct activity *work = kafka_lru_find(state->activities, &key);
     key.api_key = KAFKA_API_FIND_COORDINATOR;
     const struct activity *lookup = kafka_lru_find(state->activities, &key);
+    const struct kafka_group *group = kafka_client_group(last->client); /* a rebalance may hand the partition over */
     int32_t leader = kafka_partition_leadership(last->partition)->leader;
     bool has_moved = failure->latest.code == KAFKA_ERROR_NOT_COORDINATOR
                          ? lookup != NULL && lookup->success.frame > last->at.frame
@@ -490,6 +491,7 @@ static bool may_have_recovered(const struct state *state, const struct kafka_fin
                                kafka_lru_find(brokers, &(struct kafka_key){.number = leader}) == NULL;
 
     return (work != NULL && work->truncated_frame > failure->run.start.frame) ||
+           (api_key == KAFKA_API_FETCH && group != NULL && group->changed.frame > last->at.frame) ||
            (has_moved && kafka_time_between(&last->at.time, &report->history->tcp->last_time) >= MIN_EPISODE_PAUSE);
 }
 

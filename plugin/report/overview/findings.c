@@ -81,7 +81,8 @@ enum { OPTION_FAIL, OPTION_INTERVAL, OPTION_CONTENTS };
 static const struct kafka_option options[] = {
     /* The choices are in the order of enum kafka_finding_severity. */
     [OPTION_FAIL] = {"fail", KAFKA_OPTION_CHOICE,
-                     "Exit with 20 for a finding this severe or worse, or else with 21 if the messages cannot be read",
+                     "Exit with 20 for a finding this severe or worse, or else with 21 if a connection was not "
+                     "decrypted, or most messages are truncated or unknown",
                      .choices = "error|warning|note"},
     [OPTION_INTERVAL] = {"interval", KAFKA_OPTION_INTEGER, "Print new and ended findings every N seconds", .min = 1,
                          .max = 86400},

@@ -34,7 +34,9 @@ struct context {
     const struct kafka_finding_report *report;
     const struct kafka_measurements *measured;
     struct kafka_links links;
-    const char *gap; /* what keeps messages from being measured, or NULL */
+    struct kafka_lru *hosts; /* client ID → the number of its addresses */
+    struct kafka_lru *names; /* client → its name in the lines */
+    const char *gap;         /* what keeps messages from being measured, or NULL */
 };
 
 static void add(struct standout *standout, int64_t term, const char *name)
@@ -46,7 +48,8 @@ static void add(struct standout *standout, int64_t term, const char *name)
     }
 }
 
-/* Adds a term to a subject's sum in `sums`, and keeps the subject with the largest sum. `name` must be interned. */
+/* Adds a term to a subject's sum in `sums`, and keeps the subject with the largest sum. Names are compared by address.
+ */
 static void add_to(struct standout *standout, struct kafka_lru *sums, int64_t term, const char *name)
 {
     if (term > 0) {
@@ -63,19 +66,29 @@ static struct kafka_lru *new_sums(const struct context *context)
     return kafka_lru_new_totals(context->report->scope, sizeof(int64_t));
 }
 
-static const char *name_of(const struct kafka_client *client)
+/* Returns the client ID, with the address if other hosts use the same ID. The result is the same for each call. */
+static const char *name_of(const struct context *context, const struct kafka_client *client)
 {
-    return client->id != NULL ? client->id : client->address != NULL ? client->address : "a client";
+    const int64_t *hosts = kafka_lru_find(context->hosts, &(struct kafka_key){.name = client->id});
+    const char **name = kafka_lru_get(context->names, &(struct kafka_key){.client = client});
+
+    if (*name == NULL) {
+        *name = client->id == NULL && client->address != NULL         ? client->address
+                : client->id == NULL || (hosts != NULL && *hosts > 1) ? kafka_describe_client(context->report, client)
+                                                                      : client->id;
+    }
+    return *name;
 }
 
-static const char *group_or_client(const struct kafka_topic_row *row)
+static const char *group_or_client(const struct context *context, const struct kafka_topic_row *row)
 {
-    return row->group != NULL ? row->group->id : name_of(row->key.client);
+    return row->group != NULL ? row->group->id : name_of(context, row->key.client);
 }
 
 static const char *duration(const struct context *context, int64_t nanoseconds)
 {
-    return kafka_describe_duration(context->report, nanoseconds);
+    return wmem_strdup_printf(context->report->scope, "%s%s", nanoseconds < 0 ? "-" : "",
+                              kafka_describe_duration(context->report, ABS(nanoseconds)));
 }
 
 /* Appends ", 3 failed (checkout)" or ", 5 failed (checkout: 3)", unless the total is 0. */
@@ -108,16 +121,16 @@ static void append_ages(const struct context *context, wmem_strbuf_t *line, wmem
             line, "; median age up to %s (%s)",
             duration(context, CLAMP(age, INT64_MIN / 2 / KAFKA_MILLISECOND, INT64_MAX / 2 / KAFKA_MILLISECOND) *
                                   KAFKA_MILLISECOND),
-            name_of(oldest->key.client));
+            name_of(context, oldest->key.client));
     }
 }
 
-static void append_skew(wmem_strbuf_t *line, wmem_array_t *rows)
+static void append_skew(const struct context *context, wmem_strbuf_t *line, wmem_array_t *rows)
 {
     KAFKA_FOR_EACH (const struct kafka_topic_row, row, rows) {
         if (kafka_is_skewed(row->top_records, row->records, row->used)) {
             wmem_strbuf_append_printf(line, "; %" PRId64 " %% in one partition (%s)", kafka_top_share(row),
-                                      name_of(row->key.client));
+                                      name_of(context, row->key.client));
             return;
         }
     }
@@ -137,7 +150,7 @@ static void append_gap(const struct context *context, wmem_strbuf_t *line, const
 static const char *host_of(const struct context *context, const struct kafka_link *link)
 {
     return link->sender != NULL
-               ? name_of(link->sender)
+               ? name_of(context, link->sender)
                : kafka_strings_intern(context->report->history->model->strings,
                                       kafka_format_address(context->report->scope, &link->client->sender), false)
                      ->text;
@@ -157,7 +170,9 @@ static void describe_connections(const struct context *context, wmem_strbuf_t *l
             is_attempt ? link->server->rst.frame != 0 || link->client->syn_count > 1 || link->client->icmp != NULL
                        : link->tcp->tls_failure != NULL;
         add_to(&failed, sums, has_failed, host_of(context, link));
-        add_to(&closed, sums, !is_attempt && !has_failed && link->closed.frame != 0 && !link->closed.by_client,
+        add_to(&closed, sums,
+               !is_attempt && !has_failed && link->closed.frame != 0 && !link->closed.by_client &&
+                   link->client->last.frame != 0,
                host_of(context, link));
         opened += link->client->syn.frame != 0 || link->server->syn.frame != 0;
         one_way += link->tcp->talker != NULL && (link->client->last.frame == 0 || link->server->last.frame == 0);
@@ -183,18 +198,18 @@ static void describe_connections(const struct context *context, wmem_strbuf_t *l
 static void append_lookups(const struct context *context, wmem_strbuf_t *line)
 {
     wmem_array_t *lists[] = {context->measured->producers, context->measured->consumers};
-    const struct kafka_topic_row *most = NULL;
+    const struct kafka_topic_row *unused = NULL;
 
     for (size_t i = 0; i < array_length(lists); i++) {
         KAFKA_FOR_EACH (const struct kafka_topic_row, row, lists[i]) {
             int64_t count = row->is_idle ? row->activity.lookups.count : 0;
-            most = count >= MIN_LOOKUPS && (most == NULL || count > most->activity.lookups.count) ? row : most;
+            unused = count >= MIN_LOOKUPS && (unused == NULL || count > unused->activity.lookups.count) ? row : unused;
         }
     }
-    if (most != NULL) {
+    if (unused != NULL) {
         wmem_strbuf_append_printf(line, "; %s looked up %" PRId64 " times, not seen in use (%s)",
-                                  kafka_describe_topic(context->report, most->key.topic), most->activity.lookups.count,
-                                  name_of(most->key.client));
+                                  kafka_describe_topic(context->report, unused->key.topic),
+                                  unused->activity.lookups.count, name_of(context, unused->key.client));
     }
 }
 
@@ -210,7 +225,7 @@ static void describe_requests(const struct context *context, wmem_strbuf_t *line
         requests += row->requests;
         responses += row->responses;
         without_acks += row->without_acks;
-        add(&errors, row->errors, name_of(row->key.client));
+        add(&errors, row->errors, name_of(context, row->key.client));
         slowest = row->slowest > (slowest != NULL ? slowest->slowest : 0) ? row : slowest;
     }
     if (requests > 0) {
@@ -221,8 +236,8 @@ static void describe_requests(const struct context *context, wmem_strbuf_t *line
         append_count(line, &errors, errors.total == 1 ? "error" : "errors");
     }
     if (slowest != NULL) {
-        wmem_strbuf_append_printf(line, "; processing time up to %s (%s of %s)", duration(context, slowest->slowest),
-                                  kafka_api_text(slowest->slowest_api), name_of(slowest->key.client));
+        wmem_strbuf_append_printf(line, "; processing time up to %s (%s from %s)", duration(context, slowest->slowest),
+                                  kafka_api_text(slowest->slowest_api), name_of(context, slowest->key.client));
     }
     append_lookups(context, line);
     append_gap(context, line, "none seen");
@@ -231,27 +246,29 @@ static void describe_requests(const struct context *context, wmem_strbuf_t *line
 static void describe_writes(const struct context *context, wmem_strbuf_t *line)
 {
     struct kafka_lru *sums = new_sums(context);
-    const struct kafka_topic_row *unlucky = NULL; /* none of its records was acknowledged */
+    const struct kafka_topic_row *failing = NULL; /* none of its records was acknowledged */
     struct standout sent = {0};
     struct standout failed = {0};
     struct standout unanswered = {0};
     struct standout without_acks = {0};
+    struct standout duplicates = {0};
     int64_t acknowledged = 0;
     bool is_incomplete = false;
 
     KAFKA_FOR_EACH (const struct kafka_topic_row, row, context->measured->producers) {
         const struct kafka_totals *totals = &row->totals;
-        const char *name = name_of(row->key.client);
+        const char *name = name_of(context, row->key.client);
         add_to(&sent, sums, kafka_totals_all_records(totals) - totals->retried, name);
         add_to(&failed, sums, totals->records[KAFKA_STATUS_FAILED], name);
         add_to(&unanswered, sums, totals->records[KAFKA_STATUS_UNACKNOWLEDGED], name);
         add_to(&without_acks, sums, totals->without_acks, name);
+        add_to(&duplicates, sums, totals->records[KAFKA_STATUS_DUPLICATE], name);
         acknowledged += totals->records[KAFKA_STATUS_ACKNOWLEDGED];
-        is_incomplete |= row->records < 0;
-        unlucky = unlucky == NULL && row->records == 0 && totals->records[KAFKA_STATUS_FAILED] > 0 ? row : unlucky;
+        is_incomplete |= row->activity.lacks_records;
+        failing = failing == NULL && row->records == 0 && totals->records[KAFKA_STATUS_FAILED] > 0 ? row : failing;
     }
     const char *bound = is_incomplete ? "at least " : "";
-    if (sent.name != NULL && acknowledged == 0 && without_acks.total == 0) {
+    if (sent.name != NULL && acknowledged == 0 && without_acks.total == 0 && duplicates.total == 0) {
         wmem_strbuf_append_printf(
             line, "%s%" PRId64 " record%s sent, %s (%s)", bound, sent.total, kafka_plural(sent.total),
             unanswered.total == 0 || context->gap == NULL ? "none acknowledged" : "outcome unknown", sent.name);
@@ -262,17 +279,18 @@ static void describe_writes(const struct context *context, wmem_strbuf_t *line)
         wmem_strbuf_append_printf(line, "%s%" PRId64 " record%s acknowledged", bound, acknowledged,
                                   kafka_plural(acknowledged));
         append_count(line, &without_acks, "sent with acks=0");
+        append_count(line, &duplicates, "already stored");
         append_count(line, &failed, "failed");
         append_count(line, &unanswered, "unanswered");
-        if (unlucky != NULL) {
+        if (failing != NULL) {
             wmem_strbuf_append_printf(line, "; none acknowledged for %s (%s)",
-                                      kafka_describe_topic(context->report, unlucky->key.topic),
-                                      name_of(unlucky->key.client));
+                                      kafka_describe_topic(context->report, failing->key.topic),
+                                      name_of(context, failing->key.client));
         }
     }
     append_ages(context, line, context->measured->producers);
-    append_skew(line, context->measured->producers);
-    append_gap(context, line, "no records sent");
+    append_skew(context, line, context->measured->producers);
+    append_gap(context, line, "no records seen");
 }
 
 /* The member that has gone longest without a Fetch request, although it may have partitions. */
@@ -287,9 +305,9 @@ static void append_pause(const struct context *context, wmem_strbuf_t *line)
         if (row->is_member && row->assigned != 0 && row->fetches > 0) {
             int64_t length = kafka_time_between(&fetches->last.time, &tcp->last_time);
             bool is_long = length >= MIN_PAUSE + MAX(row->activity.max_wait.highest, 0) * KAFKA_MILLISECOND;
-            add(&pause, is_long ? length : 0, name_of(row->key.client));
+            add(&pause, is_long ? length : 0, name_of(context, row->key.client));
         }
-        add(&silent, row->is_member && row->assigned != 0 && row->fetches == 0, name_of(row->key.client));
+        add(&silent, row->is_member && row->assigned != 0 && row->fetches == 0, name_of(context, row->key.client));
     }
     if (pause.name != NULL) {
         wmem_strbuf_append_printf(line, "; no Fetch in the last %s (%s)", duration(context, pause.largest), pause.name);
@@ -311,17 +329,20 @@ static void describe_reads(const struct context *context, wmem_strbuf_t *line)
     KAFKA_FOR_EACH (const struct kafka_topic_row, row, context->measured->consumers) {
         delivered += kafka_totals_records(&row->totals);
         has_consumer |= !row->is_idle;
-        is_incomplete |= row->activity.lacks_records;
-        add_to(&again, sums, row->redelivered, group_or_client(row));
-        add_to(&lag, sums, row->end_lag, group_or_client(row));
+        is_incomplete |= row->records < 0;
+        add_to(&again, sums, row->redelivered, group_or_client(context, row));
+        add_to(&lag, sums, row->end_lag, group_or_client(context, row));
     }
-    if (has_consumer && (delivered > 0 || context->gap == NULL)) {
-        wmem_strbuf_append_printf(line, "%s%" PRId64 " delivered", is_incomplete ? "at least " : "", delivered);
+    if (has_consumer) {
+        wmem_strbuf_append(line, delivered == 0 && (is_incomplete || context->gap != NULL)
+                                     ? "deliveries unknown"
+                                     : wmem_strdup_printf(context->report->scope, "%s%" PRId64 " delivered",
+                                                          is_incomplete ? "at least " : "", delivered));
         append_count(line, &again, "again");
         append_ages(context, line, context->measured->consumers);
-        append_skew(line, context->measured->consumers);
+        append_skew(context, line, context->measured->consumers);
         if (lag.largest >= MIN_LAG) {
-            wmem_strbuf_append_printf(line, "; lag of at least %" PRId64 " (%s)", lag.largest, lag.name);
+            wmem_strbuf_append_printf(line, "; committed lag of at least %" PRId64 " (%s)", lag.largest, lag.name);
         }
         append_pause(context, line);
     }
@@ -460,8 +481,13 @@ const char *const *kafka_measured_lines(const struct kafka_finding_report *repor
                     {"writes", describe_writes},           {"reads", describe_reads},
                     {"groups", describe_groups},           {"path", describe_path}};
     const char **lines = wmem_alloc0_array(report->scope, const char *, array_length(subjects) + 2);
-    struct context context = {report, report->measurements, kafka_links_collect(report), NULL};
+    struct context context = {report, report->measurements, kafka_links_collect(report),
+                              .hosts = kafka_lru_new_totals(report->scope, sizeof(int64_t)),
+                              .names = kafka_lru_new_totals(report->scope, sizeof(const char *))};
 
+    KAFKA_FOR_EACH (const struct kafka_client_row, row, context.measured->clients) {
+        ++*(int64_t *)kafka_lru_get(context.hosts, &(struct kafka_key){.name = row->key.client->id});
+    }
     context.gap = describe_gap(&context);
     for (size_t i = 0; i < array_length(subjects); i++) {
         wmem_strbuf_t *line = wmem_strbuf_new(report->scope, "");

@@ -87,7 +87,7 @@ static void add_row(struct kafka_report *report, const struct kafka_topic_row *r
     const struct kafka_histogram *times = &activity->response_times;
     const struct kafka_totals *totals = &row->totals;
     int64_t requests = activity->requests.count;
-    bool is_complete = row->records >= 0;
+    bool is_complete = !activity->lacks_records;
     struct kafka_elements codecs = kafka_list_codecs(totals);
     struct kafka_elements errors = kafka_list_errors(totals);
     const struct kafka_cell cells[COLUMN_COUNT] = {

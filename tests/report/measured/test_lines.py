@@ -10,7 +10,7 @@ import pytest
 from tests.common.cases import case
 from tests.common.messages import FETCH, compact, int16, int32, int64
 from tests.common.tables import run_table, table
-from tests.common.traffic import Client, Traffic, structs
+from tests.common.traffic import Client, Topic, Traffic, structs
 from tests.common.tshark import Tshark
 from tests.report.findings.sides import absent, certain, expect
 from tests.report.measured.test_rows import NOT_LEADER, aged
@@ -95,7 +95,7 @@ def test_brief_failures_are_only_measured(scratch: Path) -> None:
     assert text_of(path).startswith("No findings")
     assert measured(path) == {
         "connections": "4 seen, 4 new",
-        "requests": "4 sent, 4 answered, 3 errors (checkout: 2); processing time up to 1.0 s (Produce of checkout)",
+        "requests": "4 sent, 4 answered, 3 errors (checkout: 2); processing time up to 1.0 s (Produce from checkout)",
         "writes": "10 records acknowledged, 6 failed (checkout: 4); none acknowledged for orders (checkout); "
         "median age up to 5 ms (healthy)",
         "reads": "no consumer seen",
@@ -153,12 +153,13 @@ def test_minimum_bytes(traffic: Traffic, min_bytes: int = 5000, age: int = 1100,
     certain().having("median age of 2.0 s", severity="note"),
     absent(span=900),  # The newest record has waited too, or the clock is behind.
     absent(age=900, span=900),
-    absent(batches=2),
+    absent(batches=3),
+    absent(pause=10),  # The timestamps are those of events.
 )
-def test_linger(traffic: Traffic, age: int = 2000, span: int = 1900, batches: int = 3) -> None:
+def test_linger(traffic: Traffic, age: int = 2000, span: int = 1900, batches: int = 4, pause: int = 2000) -> None:
     client = Client(traffic)
     for index in range(batches):
-        traffic.wait(age)
+        traffic.wait(pause)
         client.produce(aged(traffic, age, 2, span=span), 2 * index)
 
 
@@ -173,3 +174,51 @@ def test_lag_with_a_commit_for_each_record(scratch: Path, step: int, is_explaine
     (row,) = table(traffic.write(scratch / "lag.pcap"), "findings")
     assert row["kind"] == "lag-growing"
     assert row["summary"].endswith("; 39 of its 40 commits were for a single record") == is_explained
+
+
+def test_a_gap_does_not_hide_a_stalled_consumer(scratch: Path) -> None:
+    traffic = Traffic()
+    client = Client(traffic)
+    client.fetch(0, watermark=5000)
+    client.commit(0)
+    traffic.wait(8000)
+    client.heartbeat()
+    Client(traffic, "writer", topic=Topic("other")).produce(traffic.batch(30), 0)
+    path = scratch / "truncated.pcap"
+    subprocess.run(["editcap", "-s", "200", traffic.write(scratch / "whole.pcap"), path], check=True)
+    assert measured(path)["reads"] == (
+        "deliveries unknown; committed lag of at least 5000 (group); no Fetch in the last 8.0 s (app); "
+        "1 message truncated"
+    )
+
+
+def test_hosts_that_share_a_client_id(scratch: Path) -> None:
+    traffic = Traffic()
+    Client(traffic, "rdkafka").produce(aged(traffic, 0), 0)
+    Client(traffic, "rdkafka", address="10.0.0.2").produce(aged(traffic, 0), error=NOT_LEADER)
+    assert "1 failed (rdkafka at 10.0.0.2)" in measured(traffic.write(scratch / "shared.pcap"))["writes"]
+
+
+@pytest.mark.parametrize("partitions", [1, 2])
+def test_a_hot_partition_that_changes_owners(scratch: Path, partitions: int) -> None:
+    traffic = Traffic()
+    clients = [Client(traffic, name, member=name) for name in ("old", "new")]
+    clients[1].fetch(0, watermark=0, partition=partitions - 1)
+    for second in range(40):
+        client = clients[second >= 35]
+        client.fetch(10 * second, aged(traffic, 0, 10, 10 * second), watermark=50 * (second + 1))
+        client.commit(10 * (second + 1))
+        traffic.wait(1000)
+    (row,) = table(traffic.write(scratch / "lag.pcap"), "findings")
+    assert re.findall(r"\d+ of the \d+ records", row["summary"]) == ["400 of the 400 records"] * (partitions - 1)
+
+
+@expect("persistent-error", certain().having("no success followed"), absent(rebalances=True))
+def test_failed_fetches_before_a_rebalance(traffic: Traffic, rebalances: bool = False) -> None:
+    client = Client(traffic)
+    client.heartbeat()
+    for _ in range(3):
+        traffic.wait(3000)
+        client.fetch(0, error=NOT_LEADER)
+    if rebalances:
+        client.join()

@@ -202,4 +202,4 @@ def test_records_are_unknown_if_truncation_may_hide_a_batch(
 
 def test_requests_without_responses() -> None:
     (row,) = table(case("setups/requests-only"), "producers", check_stderr=False)
-    assert row["records"] == 0 and row["unanswered"] > 0 and row["time_p50"] is None
+    assert pick(row, "records", "failed", "time_p50") == (None, None, None) and row["unanswered"] > 0
