@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The tables findings, timeline and windows, however the traffic is divided into hosts, files and windows."""
+"""The tables that are computed per window, however the traffic is divided into hosts, files and windows."""
 
 import base64
 import contextlib
@@ -7,11 +7,13 @@ import io
 import itertools
 import json
 import lzma
+import operator
 import re
 import subprocess
 from datetime import datetime
 from pathlib import Path
 
+import duckdb
 import pytest
 
 from kafka_pcap import timeline, workers
@@ -78,6 +80,19 @@ def plugin_rows(path: Path, name: str) -> list[dict]:
     return [{column: row[column] for column in row if column != "relative_time"} for row in found]
 
 
+def assert_measured_like_the_plugin(out: Path, window: dict, path: Path, *options: str) -> None:
+    """`path` has the packets of the window."""
+    stderr = run_table(path, "findings,contents=no", options, check_stderr=False).stderr
+    assert window["measured"] == re.findall(r"^kafka,findings: note: measured (.*)", stderr, re.M)
+    assert len(window["measured"]) == 6
+    key = {column: window[column] for column in ("file", "start_time", "end_time")}
+    for name in "producers", "consumers":
+        stored = [row for row in rows(out, f"FROM {name}") if key.items() <= row.items()]
+        expected = [key | row for row in table_with_warnings(path, name, options)[0]]
+        order = operator.itemgetter("client_id", "address", "topic", "topic_id")
+        assert sorted(stored, key=lambda row: str(order(row))) == sorted(expected, key=lambda row: str(order(row)))
+
+
 @pytest.mark.parametrize("name", ["broker-killed-below-min-isr", "healthy-burst"])
 def test_a_whole_capture_equals_the_plugin(scratch, name) -> None:
     path = drill(name, scratch)
@@ -93,10 +108,54 @@ def test_a_whole_capture_equals_the_plugin(scratch, name) -> None:
         times = [frame.time_ns / 1e9 for frame in frames(path)]
         assert (window["file"], window["whole"]) == (str(path), True)
         assert [window["start_time"], window["end_time"]] == pytest.approx([min(times), max(times)], abs=2e-6)
-        passed = f"passed: {window['passed']}; " if window["passed"] else ""
-        statement = f"kafka,findings: note: {passed}not checked: {window['not_checked'] or 'nothing'}"
-        assert statement in run_table(path, "findings", check_stderr=False).stderr.splitlines()
+        assert_measured_like_the_plugin(out, window, path)
     assert bool(expected) != name.startswith("healthy")
+
+
+def test_each_window_is_measured_like_the_plugin(scratch, capsys) -> None:
+    path = drill("healthy-maintenance-at-client", scratch)
+    out = ingest(path, *in_windows(path))
+    windows, times = rows(out, "FROM windows"), [frame.time_ns / 1e9 for frame in frames(path)]
+    names = [f'-ouat:kafka_topic_ids:"{row["topic_id"]}","{row["topic"]}"' for row in rows(out, "FROM topic_ids")]
+    assert len(windows) == 3
+    for window in windows:
+        inside = [
+            n for n, time in enumerate(times, 1) if window["start_time"] - 2e-6 < time < window["end_time"] + 2e-6
+        ]
+        part = scratch_dir() / "part.pcapng"
+        subprocess.run(["editcap", "-r", path, part, f"{inside[0]}-{inside[-1]}"], check=True)
+        assert_measured_like_the_plugin(out, window, part, *names)
+    for name in "producers", "consumers":
+        assert len(rows(out, f"SELECT DISTINCT start_time FROM {name}")) > 1
+    rows(out, "findings")
+    assert "findings cover only what was measured; see the query windows" in capsys.readouterr().err
+
+
+def test_without_measurements_no_findings_do_not_look_healthy(scratch, capsys) -> None:
+    out = ingest(drill("acls-missing", scratch), "--pref=kafka.detect_findings:off")
+    assert rows(out, "SELECT measured FROM windows") == [{"measured": None}]
+    assert rows(out, "findings") == []
+    assert "nothing was measured, so findings may be missing" in capsys.readouterr().err
+
+
+def test_the_results_of_an_earlier_version_are_not_reused(scratch, capsys, monkeypatch) -> None:
+    path = drill("acls-missing", scratch)
+    with monkeypatch.context() as patch:
+        patch.setattr("kafka_pcap.ingest.FORMAT", 2)
+        out = ingest(path)
+    expected = rows(out, "findings")
+    for name in "producers", "consumers":
+        (out / "tables" / f"{name}.parquet").unlink()
+    duckdb.sql("SELECT 'a' AS passed, 'b' AS not_checked").write_parquet(str(out / "tables" / "windows.parquet"))
+    capsys.readouterr()
+    assert rows(out, "findings") == expected
+    assert "from an earlier version" in capsys.readouterr().err
+    assert main(["report", str(out), "-o", str(scratch / "report.html")]) == 1
+    assert "outdated; run kafka-pcap ingest again" in capsys.readouterr().err
+    ingest(path, out=out)
+    assert rows(out, "findings") == expected
+    stderr = capsys.readouterr().err
+    assert "already done: 0" in stderr and "earlier version" not in stderr
 
 
 def test_record_contents_need_the_option(scratch) -> None:
@@ -247,8 +306,12 @@ def test_windows_get_the_topic_names_of_all_captures(scratch) -> None:
     client = Connection(capture).open()
     client.request(request(METADATA, 12, 1, bytes(4), tags=b"\0"))
     client.response(response(1, int32(0) + b"\1\0" + int32(1) + compact_array([topic + b"\0"]) + b"\0", b"\0"))
-    out = ingest(path, capture.write(scratch / "other.pcap"), *in_windows(path)[:2])
+    other = capture.write(scratch / "other.pcap")
+    query = "SELECT DISTINCT topic, topic_id FROM consumers WHERE topic IS DISTINCT FROM 'price-rules'"
+    out = ingest(path, other, *in_windows(path)[:2])
     assert "jobs-0" in rows(out, "FROM findings")[0]["summary"]
+    assert rows(ingest(path), query) == [{"topic": None, "topic_id": unnamed["topic_id"]}]
+    assert rows(out, query) == rows(ingest(path, other), query) == [{"topic": "jobs", "topic_id": None}]
 
 
 def test_two_hosts(scratch) -> None:
@@ -268,7 +331,7 @@ def test_a_failed_window_is_reported_and_resumed(installed, scratch, capsys) -> 
     arguments = path, *in_windows(path), f"--tshark={script}"
     out = ingest(*arguments, status=1)
     assert "not examined for findings; tshark ended with status -9" in capsys.readouterr().err
-    assert len(rows(out, "FROM windows WHERE passed IS NULL AND not_checked LIKE 'everything%'")) == 1
+    assert len(rows(out, "FROM windows WHERE measured IS NULL")) == 1
     assert "errors, so rows and findings may be missing" in capsys.readouterr().err
     ingest(*arguments, out=out)
     assert "windows for findings: 3, already done: 2" in capsys.readouterr().err

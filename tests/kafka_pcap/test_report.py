@@ -2,6 +2,7 @@
 """The report command, and its page as a browser shows it."""
 
 import base64
+import lzma
 import os
 import re
 import shutil
@@ -20,7 +21,7 @@ from playwright.sync_api import Page
 
 from kafka_pcap.cli import main
 from kafka_pcap.report.charts import EVENTS
-from tests.common.cases import case
+from tests.common.cases import CASES, case
 from tests.common.fetch import fetch_request, fetch_response
 from tests.common.messages import array, int16, int32, int64, produce_response, request, response, string
 from tests.common.pcap_writer import ACK, CLIENT, FIN, RST, SERVER, Capture, Connection
@@ -132,7 +133,11 @@ def test_findings_are_those_of_the_plugin(report) -> None:
             assert part in card
     assert str(path.parent) not in shown.source
     assert shown.text(".verdict.error h2") == f"Findings: {len(findings)} error"
-    assert "reads (no consumer seen)" in shown.text("#checks")
+    assert shown.text("#measured h3") == "Measured"
+    subjects, values = (shown.page.locator(f"#measured {tag}").all_text_contents() for tag in ("dt", "dd"))
+    lines = [f"{subject.lower()}: {value}" for subject, value in zip(subjects, values, strict=True)]
+    assert lines == table(path, "summary,contents=no")[0]["measured"]
+    assert "reads: no consumer seen" in lines
     for chart in shown.page.locator("[id^=chart-]").all():
         assert chart.evaluate("chart => chart.layout.shapes[0].x0").startswith(utc(findings[0]["first_time"]))
         assert utc(findings[0]["first_time"])[11:16] in chart.locator(".xaxislayer-above").text_content()
@@ -179,9 +184,11 @@ def test_numbers_equal_the_tables(report, ingested) -> None:
 def test_the_header_agrees_with_the_summary(report, name: str) -> None:
     summary = table(case(name), "summary", check_stderr=False)
     sections = Counter(row["section"] for row in summary)
+    roles = "producer", "consumer", "client"
+    clients = {(row["address"], row["client_id"]) for row in summary if row["section"] in roles}
     header = " ".join(report(case(name)).text("header").split())
     for count, noun in (
-        (sections["client"], "client"),
+        (len(clients), "client"),
         (sections["topic"], "topic"),
         (summary[0]["requests"], "request"),
     ):
@@ -231,7 +238,8 @@ def test_long_polls_gaps_and_lag(report, scratch) -> None:
 @pytest.mark.parametrize(
     ("name", "style", "headline", "reason"),
     [
-        ("drills/healthy-long-polls", "healthy", "No findings", "No gaps"),
+        ("drills/healthy-idle-connections-closed", "healthy", "No findings", "No gaps"),
+        ("drills/healthy-long-polls", "note", "Findings: 1 note", "No gaps"),
         ("drills/healthy-capture-gaps", "unknown", "No findings in what could be read", "segments are missing"),
         ("drills/healthy-tls-long-polls", "unknown", "No Kafka messages could be read", "not decrypted"),
     ],
@@ -281,6 +289,7 @@ def test_a_corrupt_capture_does_not_look_healthy(report, scratch) -> None:
 def test_an_unexamined_incident_does_not_look_healthy(report) -> None:
     shown = report(LOST_RECORDS, "--pref=kafka.detect_findings:off")
     assert shown.text(".verdict.unknown h2") == "No checks for findings could run"
+    assert shown.text("#measured dl").strip() == "Nothing was measured."
 
 
 def test_a_merged_finding_has_the_numbers_of_each_host(report, scratch) -> None:
@@ -295,7 +304,7 @@ def test_a_merged_finding_has_the_numbers_of_each_host(report, scratch) -> None:
 def test_windows_are_stated(report) -> None:
     shown = report(case("drills/healthy-broker-restart"), "--chunk-size=1M", "--overlap=200K", "--window-size=2M")
     assert re.search(r"examined in \d+ windows", shown.text(".verdict.unknown"))
-    assert shown.text("#checks").count("Window") > 1
+    assert shown.text("#measured").count("Window") > 1
 
 
 def test_evidence_is_shown_once(report, scratch) -> None:
@@ -420,7 +429,8 @@ def temporary(scratch, monkeypatch) -> Path:
 
 
 def test_replacing_a_report_among_the_captures(installed, scratch, temporary) -> None:
-    capture, output = Path(shutil.copy(case("drills/healthy-long-polls"), scratch)), scratch / "report.html"
+    capture, output = scratch / "healthy.pcapng", scratch / "report.html"
+    capture.write_bytes(lzma.decompress((CASES / "drills" / "healthy-burst.pcapng.xz").read_bytes()))
     output.write_text("earlier")
     output.chmod(0o644)
     assert main(["report", str(scratch), "-o", str(output)]) == 0

@@ -28,6 +28,7 @@ def test_report_of_an_ingested_folder(scratch):
         capture.write(captures / f"{build.__name__}.pcap")
     assert main(["ingest", str(captures), "-o", str(scratch / "out"), "--workers=1"]) == 0
     assert duckdb.sql(f"FROM '{scratch}/out/tables/messages.parquet' WHERE client_id = '{MARKER}-client'").fetchall()
+    assert duckdb.sql(f"FROM '{scratch}/out/tables/producers.parquet' WHERE client_id = '{MARKER}-client'").fetchall()
     page = report(scratch / "out")
     assert MARKER not in page
     assert "orders" in page

@@ -144,7 +144,8 @@ def test_only_kafka_connections_are_decrypted(recorder, tshark) -> None:
         "; 0 dropped",
         "other processes",
         f"record again with --port {recorder.port},9092",
-        "Passed: ",
+        "Measured in ",
+        "5 records acknowledged",
     ):
         assert text in recorder.messages
     assert recorder.messages.count("credentials and records") == 1

@@ -86,7 +86,7 @@ def test_records_without_space_for_serial_numbers_are_not_compared() -> None:
     output, messages = redact(produce(tight))
     assert "1 of 1 compressed batch had no space" in messages
     assert [row["payload"] for row in table(output, "records")] == ["x" * 500]
-    assert "1 record could not be compared" in run_table(output, "findings", output_format="text").text
+    assert "1 record not compared" in run_table(output, "findings", output_format="text").text
 
 
 @pytest.mark.parametrize("size", [1000, 500_000])
@@ -117,7 +117,7 @@ def test_lost_findings_are_reported_and_the_copy_says_why() -> None:
     subprocess.run(["editcap", output, part, "1"], check=True)
     for path in output, part:
         text = run_table(path, "findings", output_format="text", check_stderr=False).text
-        assert "the capture is redacted, so poison-pill could not run" in text
+        assert "contents     redacted, so poison-pill could not run" in text
 
 
 @pytest.mark.parametrize("name", ["java-4.4-sasl-scram256", "go-franz-4.4-tls13-dsb", "kcat-4.4-tls-nokeys"])

@@ -40,11 +40,10 @@ QUICK = {
     "drills/stale-dns",
     "incidents/hot-partition",
 }
-# Columns with contents, checksums, and the statement that the capture is redacted.
+# Columns with contents and checksums.
 CHANGED_COLUMNS = {
     "records": {"key", "key_base64", "payload", "payload_base64", "headers"},
     "batches": {"crc"},
-    "summary": {"not_checked"},
 }
 TEXT_COLUMNS = {"message", "reason", "value"}  # These may be overwritten.
 WITH_FINDINGS = {"findings", "summary", "timeline"}
@@ -103,6 +102,9 @@ def test_tables(tshark: Tshark, name: str) -> None:
         exceptions = WITH_FINDINGS
     assert ("the findings differ" in messages) == ("findings" in exceptions)
     assert header_names(redacted["records"]) == header_names(original["records"])
+    assert redacted.keys() >= {"producers", "consumers"}
+    if measured := redacted["summary"][0]["measured"]:
+        assert measured.pop().startswith("contents: redacted")
     for table, rows in redacted.items():
         if table not in exceptions:
             assert len(rows) == len(original[table]), table

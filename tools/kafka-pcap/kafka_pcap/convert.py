@@ -21,7 +21,7 @@ from kafka_pcap.rings import describe
 
 # Status 2 has other causes too, such as a full disk. These do not go away in a second attempt.
 BAD_CAPTURE = re.compile(r"cut short|damaged or corrupt|isn't a capture file|doesn't support|from a pipe")
-CHECKS = re.compile(r"kafka,findings: note: (?:passed: (.*?); )?not checked: (?:nothing|(.*))")
+MEASURED = re.compile(r"kafka,findings: note: measured (.*)")
 # The only note of the plugin that describes the capture rather than one table.
 COPIES = re.compile(r"note: (.* address translation.*)")
 # A cheap table. What it warns about in a window concerns the packets, so the chunks have reported it.
@@ -44,7 +44,7 @@ class Job:
         return self.directory / "chunks" / f"{chunk.id}-{self.fingerprint}"
 
     def report(self, chunk: Chunk) -> dict[str, Any] | None:
-        """Returns the chunk's `files`, `warnings`, `notes`, `errors` and `checks`, or None if it is not converted."""
+        """Returns the chunk's `files`, `warnings`, `notes`, `errors` and `measured`, or None if it is not converted."""
         path = self.folder(chunk) / "chunk.json"
         return json.loads(path.read_bytes()) if path.exists() else None
 
@@ -61,7 +61,7 @@ class Job:
     def options(self, table: str) -> str:
         """The plugin's options for a table, each after a comma."""
         if table in plugin.EXAMINATIONS:
-            return "" if "records" in self.tables else ",contents=no"
+            return "" if "records" in self.tables or table in plugin.MEASUREMENTS else ",contents=no"
         return plugin.TABLES[table]
 
 
@@ -153,13 +153,13 @@ def _report(chunk: Chunk, status: int, lines: list[str]) -> dict[str, Any]:
         path, frame = chunk.locate(int(match[1]))
         return f"in frame {frame} of {path.name}"
 
-    warnings, notes, errors, checks = {}, {}, [], {"passed": None, "not_checked": "all traffic"}
+    warnings, notes, errors, measured = {}, {}, [], []
     for line in lines:
         text = re.sub(r"^(kafka,\w+|tshark): ", "", line)
         if status != 0 and not line.startswith("kafka,"):
             errors.append(f"{describe(chunk.files)}: {text.replace('The standard input', 'the file')}")
-        elif match := CHECKS.fullmatch(line):
-            checks = dict(zip(checks, match.groups(), strict=True))
+        elif match := MEASURED.fullmatch(line):
+            measured.append(match[1])
         elif match := COPIES.fullmatch(text):
             notes[match[1]] = None
         elif chunk.is_window and f"kafka,{BASELINE}: {text}" in lines:
@@ -167,7 +167,7 @@ def _report(chunk: Chunk, status: int, lines: list[str]) -> dict[str, Any]:
         elif not text.startswith(("note: ", "this table does not apply to log files")):
             warnings[re.sub(r"in frame ([1-9]\d*)", original_frame, text)] = None  # Every table repeats them.
     files = list(map(str, chunk.files))
-    return {"files": files, "warnings": list(warnings), "notes": list(notes), "errors": errors, "checks": checks}
+    return {"files": files, "warnings": list(warnings), "notes": list(notes), "errors": errors, "measured": measured}
 
 
 def _publish(work: Path, folder: Path) -> None:

@@ -30,7 +30,7 @@ EVIDENCE = "STRUCT(file VARCHAR, filter VARCHAR, summary VARCHAR)[]"
 
 QUERIES = {
     "findings": "FROM merged_findings ORDER BY rank",
-    "windows": "FROM examined_windows ORDER BY file, start_time",
+    "windows": "SELECT * EXCLUDE (source) FROM examined_windows ORDER BY file, start_time",
 }
 
 
@@ -164,9 +164,9 @@ def _read(db: duckdb.DuckDBPyConnection, job: Job, window: Chunk) -> list[Row]:
 def _window_row(job: Job, window: Chunk) -> Row:
     start, end = (None if time is None else round(time * 1e6) for time in window.period)
     report = job.report(window)
-    checks = report["checks"] if report else {"not_checked": "everything, because of an error during the ingest"}
+    measured = report["measured"] if report else None
     file = printable(str(window.files[0]))
-    return {"file": file, "start_time": start, "end_time": end, "whole": window.is_whole} | checks
+    return {"file": file, "start_time": start, "end_time": end, "whole": window.is_whole, "measured": measured or None}
 
 
 def create_tables(db: duckdb.DuckDBPyConnection, job: Job, windows: list[Chunk], scratch: Path) -> None:
@@ -183,5 +183,6 @@ def create_tables(db: duckdb.DuckDBPyConnection, job: Job, windows: list[Chunk],
     create_table(db, "merged_findings", types, rows, scratch)
 
     types = {"file": "VARCHAR", "start_time": "TIMESTAMPTZ", "end_time": "TIMESTAMPTZ", "whole": "BOOLEAN"}
-    types |= {"passed": "VARCHAR", "not_checked": "VARCHAR"}
-    create_table(db, "examined_windows", types, [_window_row(job, window) for window in windows], scratch)
+    types |= {"measured": "VARCHAR[]", "source": "BIGINT"}
+    rows = [_window_row(job, window) | {"source": source} for source, window in enumerate(windows)]
+    create_table(db, "examined_windows", types, rows, scratch)

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import duckdb
 
-from kafka_pcap import findings, timeline
+from kafka_pcap import findings, measurements, timeline
 from kafka_pcap.chunks import Chunk
 from kafka_pcap.console import Error
 from kafka_pcap.convert import Job
@@ -160,6 +160,11 @@ def check_path(folder: Path) -> Path:
     return path
 
 
+def is_outdated(tables: Path) -> bool:
+    """Returns whether an earlier version wrote this folder of tables."""
+    return not all((tables / f"{name}.parquet").is_file() for name in measurements.QUERIES)
+
+
 def certain_topic_names(job: Job, chunks: list[Chunk]) -> tuple[tuple[str, str], ...]:
     """Returns the topic IDs that have one valid name in the chunks, with that name, as far as a command line allows."""
     if not (paths := [job.folder(chunk) / "topic_ids.parquet" for chunk in chunks if job.folder(chunk).exists()]):
@@ -184,7 +189,8 @@ def _write_tables(
     db.execute(PREPARE)
     findings.create_tables(db, job, examined, output.parent)
     timeline.create_tables(db, job, examined, output.parent)
-    for table, query in (queries | findings.QUERIES | {"timeline": timeline.QUERY}).items():
+    measurements.create_tables(db, job, examined, output.parent)
+    for table, query in (queries | findings.QUERIES | measurements.QUERIES | {"timeline": timeline.QUERY}).items():
         path = output / f"{table}.parquet"
         db.execute(f"COPY ({query}) TO ? (FORMAT parquet, COMPRESSION zstd, ROW_GROUP_SIZE_BYTES '32MB')", [str(path)])
         db.execute(f"CREATE VIEW {table} AS FROM {read_parquet(path)}")

@@ -14,7 +14,7 @@ from pathlib import Path
 import duckdb
 
 from kafka_pcap.console import Error, log, printable
-from kafka_pcap.merge import ERROR, NOTE, UNFINISHED, check_path
+from kafka_pcap.merge import ERROR, NOTE, UNFINISHED, check_path, is_outdated
 from kafka_pcap.parquet import read_parquet
 
 QUERIES = {path.stem: path for path in sorted(Path(__file__).with_name("queries").glob("*.sql"))}
@@ -107,9 +107,14 @@ def _mention(problems: list[str], directory: Path) -> None:
 
 def _state_limits(db: duckdb.DuckDBPyConnection) -> None:
     """Keeps an empty list of findings from being mistaken for a healthy capture."""
-    query = "SELECT DISTINCT not_checked FROM windows WHERE not_checked IS NOT NULL ORDER BY 1"
-    if limits := db.execute(query).fetchall():
-        log(f"not checked: {limits[0][0]}" if len(limits) == 1 else "some checks were limited; see the query windows")
+    windows = [lines for (lines,) in db.execute("SELECT measured FROM windows").fetchall()]
+    if not any(windows):
+        log("nothing was measured, so findings may be missing")
+    elif len(windows) > 1:
+        log("findings cover only what was measured; see the query windows")
+    else:
+        for line in windows[0]:
+            log(f"measured {line}")
 
 
 def run(args: argparse.Namespace) -> int:
@@ -117,6 +122,8 @@ def run(args: argparse.Namespace) -> int:
     query = _query_text(args.query)
     directory = check_path(args.directory)
     problems = _problems(directory)
+    if outdated := is_outdated(directory / "tables"):
+        log("warning: these tables are from an earlier version and lack some data; run kafka-pcap ingest again")
     if args.query != "warnings":
         _mention(problems, args.directory)
     sys.stdout.reconfigure(encoding="utf-8", newline="\n")
@@ -128,7 +135,7 @@ def run(args: argparse.Namespace) -> int:
             for path in (directory / "tables").glob("*.parquet"):
                 if path.stem.isidentifier():
                     db.execute(f'CREATE VIEW "{path.stem}" AS FROM {read_parquet(path)}')
-            if args.query == "findings":
+            if args.query == "findings" and not outdated:
                 _state_limits(db)
             if (result := db.sql(query)) is not None:
                 sys.stdout.writelines(line + "\n" for line in FORMATS[args.format](result))

@@ -11,8 +11,7 @@ import duckdb
 
 from kafka_pcap import files, ingest
 from kafka_pcap.console import Error, log
-from kafka_pcap.merge import ERROR, NOTE, UNFINISHED, check_path
-from kafka_pcap.parquet import read_parquet
+from kafka_pcap.merge import ERROR, NOTE, UNFINISHED, check_path, is_outdated
 from kafka_pcap.report import page
 from kafka_pcap.report.data import TABLES, Tables
 from kafka_pcap.report.text import counted
@@ -44,7 +43,7 @@ def _check_tables(directory: Path) -> Path:
     if (
         (directory / UNFINISHED).exists()
         or not all((folder / f"{name}.parquet").is_file() for name in TABLES)
-        or "unconfirmed" not in duckdb.sql(f"FROM {read_parquet(folder / 'messages.parquet')}").columns
+        or is_outdated(folder)
     ):
         raise Error(f"the tables in {directory} are unfinished or outdated; run kafka-pcap ingest again")
     if (folder / "records.parquet").exists():

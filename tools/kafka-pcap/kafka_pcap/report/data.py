@@ -137,7 +137,7 @@ class Tables:
 
     def windows(self) -> Top:
         query = """SELECT * REPLACE (epoch(start_time) AS start_time, epoch(end_time) AS end_time),
-            bool_and(whole) OVER () AS all_whole, count(passed) OVER () > 0 AS any_passed FROM windows"""
+            bool_and(whole) OVER () AS all_whole, count(measured) OVER () > 0 AS any_measured FROM windows"""
         return self._top(query, "start_time, file")
 
     def lanes(self) -> list[Row]:

@@ -97,7 +97,7 @@ def render(tables: Tables, problems: list[str], remarks: list[str]) -> str:
     for (severity, _), count in counts.items():
         severities[severity] += count
     is_readable = totals["requests"] + totals["responses"] > 0
-    is_checked = any(window["any_passed"] for window in windows.rows)
+    is_checked = any(window["any_measured"] for window in windows.rows)
     is_complete = not problems and any(window["all_whole"] for window in windows.rows)
     scripts = [get_plotlyjs(), (TEMPLATES / "page.js").read_text(encoding="utf-8")]
     environment = _environment(files)

@@ -1,0 +1,30 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Lists the producers and consumers of each window. Medians and lags cannot be added, so windows are not merged."""
+
+from pathlib import Path
+
+import duckdb
+
+from kafka_pcap import plugin
+from kafka_pcap.chunks import Chunk
+from kafka_pcap.convert import Job
+from kafka_pcap.parquet import create_table, read_parquet
+
+QUERIES = {
+    table: f"""
+    SELECT w.file, w.start_time, w.end_time, t.* EXCLUDE (source) REPLACE (
+        coalesce(names.topic, t.topic) AS topic, if(NOT names.inferred, NULL, t.topic_id) AS topic_id)
+    FROM window_{table} t JOIN examined_windows w USING (source) LEFT JOIN names USING (topic_id)
+    ORDER BY w.file, w.start_time, source, t.client_id, t.address, coalesce(names.topic, t.topic), t.topic_id
+    """
+    for table in plugin.MEASUREMENTS
+}
+
+
+def create_tables(db: duckdb.DuckDBPyConnection, job: Job, windows: list[Chunk], scratch: Path) -> None:
+    """Creates what QUERIES read. Call findings.create_tables() first, with the same windows."""
+    for table in plugin.MEASUREMENTS:
+        create_table(db, f"window_{table}", job.sql_types(table) | {"source": "BIGINT"}, [], scratch)
+        for source, window in enumerate(windows):
+            if (path := job.folder(window) / f"{table}.parquet").exists():
+                db.execute(f"INSERT INTO window_{table} BY NAME SELECT *, {source} AS source FROM {read_parquet(path)}")
