@@ -7,12 +7,7 @@
 #define KAFKA_MEASURE_METER_H
 
 #include "history/records/entries.h"
-
-struct kafka_meter_options {
-    bool decompress;       /* read all records, to measure and validate their batches */
-    bool followers;        /* give replication rows of partitions, too */
-    bool counts_refetched; /* keep the offsets that each client has received; the meter can then be read only once */
-};
+#include "measure/options.h"
 
 struct kafka_meter;
 

@@ -6,7 +6,7 @@
 #include "containers/list.h"
 #include "history/records/offset_set.h"
 #include "measure/measurements.h"
-#include "measure/meter.h"
+#include "measure/options.h"
 
 /* A map whose values start with a struct kafka_row_key, and stay in the order of their insertion. */
 struct kafka_rows {
