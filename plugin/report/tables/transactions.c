@@ -204,8 +204,6 @@ static void set_captured(struct kafka_cell *cells, struct row *row, const nstime
     cells[COLUMN_PARTIAL] = kafka_cell_boolean(transaction->is_partial);
     cells[COLUMN_DURATION] = kafka_cell_if(!transaction->is_partial, kafka_cell_seconds(&transaction->duration));
     cells[COLUMN_REQUESTS] = kafka_cell_integer(row->requests);
-    cells[COLUMN_FAILED] = kafka_cell_integer(row->totals.records[KAFKA_STATUS_FAILED]);
-    cells[COLUMN_UNACKNOWLEDGED] = kafka_cell_integer(row->totals.records[KAFKA_STATUS_UNACKNOWLEDGED]);
     cells[COLUMN_OFFSETS] = kafka_cell_strings(&row->offsets);
 }
 
@@ -245,6 +243,8 @@ static void add_row(void *data, void *context)
         set_logged(cells, row, &report->start);
     } else {
         set_captured(cells, row, &report->start);
+        cells[COLUMN_FAILED] = kafka_cell_integer(totals.records[KAFKA_STATUS_FAILED]);
+        cells[COLUMN_UNACKNOWLEDGED] = kafka_cell_integer(totals.records[KAFKA_STATUS_UNACKNOWLEDGED]);
     }
     kafka_report_add_row(report, cells);
     row->is_added = true;
