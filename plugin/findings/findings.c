@@ -121,8 +121,10 @@ static void dispatch_record(void *context, const struct kafka_data_record *recor
 static void dispatch_entry(struct dispatch *dispatch)
 {
     struct kafka_entries *entries = &dispatch->entries;
+    bool is_dense = kafka_entries_is_dense(entries);
     bool wants_records = false;
 
+    entries->listener = (struct kafka_record_listener){0};
     for (struct instance *each = dispatch->detectors; each->hooks != NULL; each++) {
         each->wants_records =
             each->hooks->on_entry != NULL && each->hooks->on_entry(each->state, dispatch->message, entries);
@@ -133,14 +135,21 @@ static void dispatch_entry(struct dispatch *dispatch)
         const struct kafka_record_topic *internal =
             kafka_internal_topic_find(history->model->topic_ids, &entries->set->ref.topic);
         dispatch->has_serials = history->is_redacted && internal == NULL;
-        kafka_entries_read(entries, internal, dispatch_record, dispatch);
+        entries->listener = (struct kafka_record_listener){internal, dispatch_record, dispatch};
+    }
+    /* The meter has to read such an entry. A second read would count against the limits of the packet again. */
+    if (dispatch->is_measured && !is_dense) {
+        kafka_meter_add_entry(dispatch->findings->meter, entries);
+    }
+    if (wants_records && !entries->is_read) {
+        kafka_entries_read(entries, entries->listener.topic, dispatch_record, dispatch);
     }
     for (const struct instance *each = dispatch->detectors; each->hooks != NULL; each++) {
         if (each->hooks->on_entry_end != NULL) {
             each->hooks->on_entry_end(each->state, dispatch->message, entries);
         }
     }
-    if (dispatch->is_measured) {
+    if (dispatch->is_measured && is_dense) {
         kafka_meter_add_entry(dispatch->findings->meter, entries);
     }
     if (dispatch->findings->examined.entries[entries->result]++ == 0) {

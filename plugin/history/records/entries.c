@@ -7,6 +7,7 @@ void kafka_entries_init(struct kafka_entries *entries, const struct kafka_record
     entries->reader = reader;
     entries->cursor = set->records;
     entries->next_offset = set->assigned_offset;
+    entries->listener = (struct kafka_record_listener){0};
 }
 
 bool kafka_entries_next(struct kafka_entries *entries)
@@ -87,7 +88,7 @@ int64_t kafka_entries_offset(const struct kafka_entries *entries, const struct k
 }
 
 struct counter {
-    const struct kafka_record_set *set;
+    const struct kafka_entries *entries;
     kafka_range_cb *callback;
     void *context;
 };
@@ -95,15 +96,19 @@ struct counter {
 static void count_record(void *context, const struct kafka_data_record *record)
 {
     const struct counter *counter = context;
-    struct kafka_status_range range = kafka_record_status(counter->set, record->offset);
+    const struct kafka_record_listener *listener = &counter->entries->listener;
+    struct kafka_status_range range = kafka_record_status(counter->entries->set, record->offset);
 
+    if (listener->callback != NULL) {
+        listener->callback(listener->context, record);
+    }
     range.last = range.first;
     counter->callback(counter->context, &range, 1);
 }
 
-/* Returns whether the entry is a batch with a record at each of its offsets. */
-static bool is_dense(const struct kafka_record_set_entry *entry)
+bool kafka_entries_is_dense(const struct kafka_entries *entries)
 {
+    const struct kafka_record_set_entry *entry = &entries->entry;
     const struct kafka_batch *batch = &entry->batch;
 
     return entry->kind == KAFKA_ENTRY_BATCH && batch->record_count == (int64_t)batch->last_offset_delta + 1 &&
@@ -118,8 +123,9 @@ void kafka_entries_count(struct kafka_entries *entries, bool always_read, kafka_
     if (entries->result == KAFKA_READ_CORRUPT || !kafka_entry_has_header(entry) || kafka_entry_is_control(entry)) {
         return;
     }
-    if (always_read || !is_dense(entry)) {
-        kafka_entries_read(entries, NULL, count_record, &(struct counter){entries->set, callback, context});
+    if (always_read || !kafka_entries_is_dense(entries)) {
+        kafka_entries_read(entries, entries->listener.topic, count_record,
+                           &(struct counter){entries, callback, context});
         return;
     }
     int64_t last = kafka_batch_last_offset(&entry->batch);

@@ -6,11 +6,19 @@
 #include "history/records/sets.h"
 #include "wire/record/reader.h"
 
+/* The arguments of kafka_entries_read(). */
+struct kafka_record_listener {
+    const struct kafka_record_topic *topic;
+    kafka_data_record_cb *callback; /* NULL if there is no listener */
+    void *context;
+};
+
 struct kafka_entries {
     const struct kafka_record_set *set;
     struct kafka_reader *reader;
     struct kafka_cursor cursor;
-    int64_t next_offset; /* `assigned_offset` of the next entry */
+    int64_t next_offset;                   /* `assigned_offset` of the next entry */
+    struct kafka_record_listener listener; /* also receives the records that kafka_entries_count() reads */
     /* The current entry. */
     struct kafka_record_set_entry entry;
     enum kafka_read_result result; /* never KAFKA_READ_PARTIAL; reading or counting the records updates it */
@@ -42,6 +50,9 @@ const struct kafka_rejection *kafka_entries_rejection(const struct kafka_entries
 
 /* Returns the log offset of a record of the current entry, or -1 if it is unknown. */
 int64_t kafka_entries_offset(const struct kafka_entries *entries, const struct kafka_data_record *record);
+
+/* Returns whether the current entry is a batch with a record at each of its offsets. */
+bool kafka_entries_is_dense(const struct kafka_entries *entries);
 
 /* Receives one data record for each offset in `range`. In a Produce request, the offsets are those on the wire. */
 typedef void kafka_range_cb(void *context, const struct kafka_status_range *range, uint32_t records);
