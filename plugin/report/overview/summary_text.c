@@ -103,7 +103,8 @@ static void write_omitted(struct kafka_writer *writer, struct section section, u
         return;
     }
     for (unsigned i = shown; i < section.count; i++) {
-        failing += section.rows[i][KAFKA_SUMMARY_ERRORS].integer > 0;
+        const struct kafka_cell *row = section.rows[i];
+        failing += row[KAFKA_SUMMARY_ERRORS].integer > 0 || row[KAFKA_SUMMARY_FAILED].integer > 0;
     }
     g_string_append_printf(writer->line, "and %u more", section.count - shown);
     if (failing > 0) {
