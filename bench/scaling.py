@@ -330,8 +330,9 @@ FILTER = " || ".join(
     )
 )
 TABLES = (
-    "batches changes clients errors groups latency,by=topic records slow topics transactions tree unanswered".split()
-)
+    "batches changes clients consumers errors groups latency,by=topic producers records slow topics transactions tree "
+    "unanswered"
+).split()
 MODES = {
     "first pass": ["-q", "-z", "io,phs"],
     "`-2`": ["-2", "-q", "-z", "io,phs"],

@@ -36,6 +36,12 @@ def table_with_warnings(path: Path, spec: str, options: Sequence[str] = ()) -> t
     return parse_rows(result), [line for line in result.warnings if line.startswith("kafka,")]
 
 
+def measured(path: Path, options: Sequence[str] = ()) -> dict[str, str]:
+    """Returns the lines with which kafka,findings ends, by label."""
+    stderr = run_table(path, "findings", options, check_stderr=False).stderr
+    return dict(re.findall(r"(?m)^kafka,findings: note: measured (\w+): (.*)", stderr))
+
+
 def pick(row: dict, *names: str) -> tuple:
     return tuple(row[name] for name in names)
 

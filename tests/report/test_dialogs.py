@@ -27,7 +27,7 @@ def dialog(
     """Returns the rows and warnings of a dialog. A log file must consist of one chunk."""
     count = 1 if path.suffix == ".log" else len(list(frames(path)))
     text = wireshark(count, *extra_libraries).read(path, ["-q", *options, "-z", f"kafka,{name}"]).text
-    assert f"Kafka/{list(MENU).index(name) + 1} {MENU[name]}:" in text
+    assert f"Kafka/{list(MENU).index(name) + 1:02} {MENU[name]}:" in text
     names, *rows = [[cell.strip() for cell in line.split(" |")[:-1]] for line in text.splitlines() if " |" in line]
     return [dict(zip(names, row, strict=True)) for row in rows], re.findall("Warning: (.*)", text)
 
@@ -46,7 +46,9 @@ def test_dialog_matches_json(name: str) -> None:
     (source,) = (REPO / "plugin/report").glob(f"*/{name}.c")
     leading = "".join(re.findall(r'\.dialog_order =\s+"(.*)"', source.read_text(encoding="utf-8"))).split()
     assert list(shown[0])[: len(leading)] == leading
-    spec = {"topics": "topics,decompress=yes", "records": "records,decode=yes"}.get(name, name)
+    # In a dialog, as with a filter, the times since the last fetch and commit end with the last message.
+    specs = {"topics": "topics,decompress=yes", "records": "records,decode=yes", "consumers": "consumers,kafka"}
+    spec = specs.get(name, name)
     for cells, row in zip(shown, table(path, spec), strict=True):
         if "time" in cells:
             assert datetime.fromisoformat(cells.pop("time")).timestamp() == row["time"]

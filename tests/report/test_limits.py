@@ -119,7 +119,7 @@ def test_truncated_client_id_is_marked(scratch: Path) -> None:
     topics = array([string("topic") + array([int32(0) + int32(len(records)) + records])])
     connection.request(request(0, 3, 1, string(None) + int16(0) + int32(0) + topics, "c" * 300))
     path = connection.capture.write(scratch / "long.pcap")
-    for name in ("topics", "clients"):
+    for name in ("topics", "producers", "clients"):
         assert [row["client_id"] for row in table(path, name)] == ["c" * 249 + "\N{HORIZONTAL ELLIPSIS}"]
 
 

@@ -574,6 +574,12 @@ def test_tables(name: str, style: str, timing: str, passes: int) -> None:
             [row for row in each if not row["severity"] and row.get("section") != "capture"]
             for each in (expected, rows)
         )
+    if timing == "never" and name in ("producers", "consumers"):  # only the omitted Metadata counts the partitions
+        assert {row["partitions"] for row in rows if row["topic"] is None} == {None}
+        unnamed = {pick(with_names(row), "client_id", "topic") for row in rows if row["topic"] is None}
+        expected = [
+            {**row, "partitions": None} if pick(row, "client_id", "topic") in unnamed else row for row in expected
+        ]
     if timing == "never" or passes == 1:
         rows = [with_names(row) if timing == "never" or "frame" in row else row for row in rows]
     if style == "mixed" and passes == 1:

@@ -59,6 +59,8 @@ def test_text_fits_a_wide_terminal(name: str) -> None:
         ("clients", "healthy-rolling-restart"),
         ("latency", "throttled"),
         ("topics", "offset-reset"),
+        ("producers", "broker-killed"),
+        ("consumers", "healthy-rolling-restart"),
     ],
 )
 def test_text_of_incidents_fits(name: str, incident: str) -> None:

@@ -91,16 +91,21 @@ def test_text_names_each_period(scratch: Path) -> None:
         connection.request(produce_request(number, bytes(Batch()), 0))
     path = connection.capture.write(scratch / "healthy.pcap")
     text = run_table(path, "findings", ["-M", "3"], "text", check_stderr=False).text
-    text = re.sub(r"(?m)^(Passed|Not checked):.*\n(  .*\n)*", "", text)
-    assert re.sub(r"\d{4}-\d\d-\d\dT[\d:.]+Z|[\d.]+ s\b", "T", text).splitlines() == [
+    assert re.findall(r"(?m)^  writes +([^;\n]*)", text) == [
+        "unknown",
+        "3 records sent with acks=0",
+        "1 record sent with acks=0",
+    ]
+    text = re.sub(r"\nMeasured in .*\n(  .*\n)*", "", text)
+    assert re.sub(r"\d{4}-\d\d-\d\dT[\d:.]+Z", "T", text).splitlines() == [
         "== kafka,findings: frames 1 to 3, T to T",
         "No Kafka messages could be read for frames 1 to 3",
         "",
         "== kafka,findings: frames 4 to 6 (numbered from 1 below), T to T",
-        "No findings for frames 4 to 6 (examined: 3 messages, 3 record batches, T)",
+        "No findings for frames 4 to 6 (examined: 3 messages, 3 record batches)",
         "",
         "== kafka,findings: frames 7 to 7 (numbered from 1 below), T to T",
-        "No findings for frames 7 to 7 (examined: 1 message, 1 record batch, T)",
+        "No findings for frames 7 to 7 (examined: 1 message, 1 record batch)",
     ]
 
 

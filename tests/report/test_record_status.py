@@ -119,8 +119,9 @@ def test_lag_is_that_of_the_group() -> None:
     assert [pick(row, "lag", "end_lag") for row in consumers] == [(3797, 3914), (3747, 4105)]
 
 
-def test_one_pass_gives_the_same_totals_as_two() -> None:
-    assert table(case("incidents/lag-growing"), "topics") == table(case("incidents/lag-growing"), "topics", ["-2"])
+@pytest.mark.parametrize("name", ["topics", "producers", "consumers"])
+def test_one_pass_gives_the_same_totals_as_two(name: str) -> None:
+    assert table(case("incidents/lag-growing"), name) == table(case("incidents/lag-growing"), name, ["-2"])
 
 
 @pytest.mark.parametrize("name", ["records", "topics"])

@@ -37,6 +37,13 @@ def test_each_batch_is_read_once_per_pass(scratch: Path, options: list[str], pas
     assert reads(capture.capture.write(scratch / "six.pcap"), *options, *TOGETHER) == (6 * passes, 6 * passes)
 
 
+def test_findings_alone_read_a_legacy_wrapper_once(scratch: Path) -> None:
+    """Its header does not tell how many records there are to measure."""
+    capture = RecordCapture()
+    capture.produce(9, bytes(legacy_wrapper([LegacyRecord()])))
+    assert reads(capture.capture.write(scratch / "wrapper.pcap"), *z_option("findings")) == (1, 1)
+
+
 def test_the_schema_store_shares_with_a_table(scratch: Path) -> None:
     connection = Connection(Capture()).open()
     connection.request(produce_request(1, batch(10), 0, "_schemas"))
@@ -103,5 +110,6 @@ def test_tables_and_findings_do_not_walk_again(scratch: Path, api: str, walks: i
     fields of a Produce request are searched for a transactional ID.
     """
     request, response = EXCHANGES[api]
-    tables = [word for spec in ("findings", "topics", "partitions", "latency", "errors") for word in z_option(spec)]
+    specs = "findings", "topics", "producers", "consumers", "partitions", "latency", "errors"
+    tables = [word for spec in specs for word in z_option(spec)]
     assert walks_per_exchange(scratch, request, response, *tables) == walks

@@ -55,7 +55,7 @@ def test_log_file(scratch: Path) -> None:
 
 def test_healthy_capture() -> None:
     text, buttons = window(capture("java-4.4-produce-fetch-gzip").path)
-    assert text.startswith("No findings (examined: ") and "\nPassed: " in text
+    assert text.startswith("No findings (examined: ") and "\nMeasured in " in text
     assert not buttons
 
 

@@ -215,7 +215,8 @@ def test_many_topics_do_not_bury_another_error(cluster):
     cluster.produce(76)
     assert [rank for _, rank in cluster.found("rank")] == list(range(1, 302))
     text = run_table(cluster.path, "findings", [], "text").text
-    lines = text.splitlines()
+    lines = text.partition("\nMeasured in ")[0].splitlines()
+    assert len(text.splitlines()) < len(lines) + 12
     assert len(lines) < 30 and " for t250-0;" in lines[1] and "UNSUPPORTED_COMPRESSION_TYPE" in text
     assert "Not shown: 297 similar findings for t2, t3, t4, t5, t6 and 292 more;" in text
 

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from tests.common.cases import CASES, case
-from tests.common.tables import run_table, table
+from tests.common.tables import measured, table
 from tests.common.tshark import Tshark
 from tests.report.findings.slices import slices
 
@@ -85,40 +85,45 @@ def test_the_first_heartbeats_of_a_streams_group(name: str, is_found: bool) -> N
     assert len(rows) == is_found
 
 
-def coverage(path: Path) -> dict[str, str]:
-    lines = run_table(path, "findings", (), "text", check_stderr=False).text.splitlines()
-    return dict(map(str.strip, line.split(":", 1)) for line in lines if line.startswith(("Passed:", "Not checked:")))
+def test_a_clean_result_says_what_was_measured() -> None:
+    assert measured(case("drills/healthy-broker-restart")) == {
+        "connections": "14 seen, 6 new, 3 closed by the broker's side (basket-api: 1)",
+        "requests": "603 sent, 600 answered, 12 errors (basket-view: 8); "
+        "processing time up to 779 ms (Produce of basket-api)",
+        "writes": "290 records acknowledged, 4 failed (basket-api); median age up to 9 ms (basket-api)",
+        "reads": "290 delivered; median age up to 24 ms (basket-view)",
+        "groups": "1 seen, 1 member at the end",
+        "path": "1560 TCP segments with data",
+    }
 
 
-def test_a_clean_result_lists_the_checks_that_passed() -> None:
-    passed = coverage(case("drills/healthy-broker-restart"))["Passed"]
-    assert all(f"{check} (" in passed for check in ("connections", "requests", "writes", "reads", "groups", "path"))
+def test_only_connections_and_path_are_measured_in_encrypted_traffic() -> None:
+    assert measured(case("drills/healthy-tls-long-polls")) == {
+        "connections": "4 seen, 1 new",
+        **dict.fromkeys(["requests", "writes", "reads", "groups"], "unknown; 4 connections encrypted"),
+        "path": "180 TCP segments with data",
+    }
 
 
-def test_encrypted_traffic_passes_only_two_checks() -> None:
-    lines = coverage(case("drills/healthy-tls-long-polls"))
-    assert [word for word in lines["Passed"].split() if word.isalpha()] == ["connections", "path"]
-    assert "requests, writes, reads, groups (" in lines["Not checked"]
+def test_reads_are_measured_for_a_topic_id_without_a_name() -> None:
+    reads = measured(case("drills/poll-timeout"))["reads"]
+    assert reads == "5941 delivered, 2964 again (mailer); median age up to 39.4 s (mailer)"
 
 
-def test_a_topic_id_without_a_name_limits_the_reads() -> None:
-    assert "2 partitions known only by topic ID" in coverage(case("drills/poll-timeout"))["Not checked"]
-    assert "topic ID" not in coverage(case("drills/healthy-streams-protocol"))["Not checked"]
+def test_the_measurements_beside_an_error_show_it_too() -> None:
+    requests = measured(case("drills/topic-misspelled"))["requests"]
+    assert requests.endswith("; order_events.v1 looked up 27 times, not seen in use (checkout)")
 
 
-def test_no_check_passes_beside_an_error() -> None:
-    assert "Passed" not in coverage(case("drills/topic-misspelled"))
+def test_a_capture_without_empty_segments_says_so(tshark: Tshark, scratch: Path) -> None:
+    tshark.run(["-r", case("drills/healthy-broker-restart"), "-Y", "tcp.len > 0", "-w", scratch / "part.pcapng"])
+    lines = measured(scratch / "part.pcapng")
+    assert lines["connections"] == "13 seen; no handshakes or closes captured"
+    assert lines["path"] == "1560 TCP segments with data; delays unknown without the ACKs"
 
 
-@pytest.mark.parametrize(
-    ("options", "passed", "reason"),
-    [(["-Y", "tcp.len > 0"], "connections", "no packets without payload"), (["-s", "120"], "requests", "truncated")],
-)
-def test_a_partial_capture_does_not_pass(scratch: Path, options: list[str], passed: str, reason: str) -> None:
-    source, part = case("drills/healthy-broker-restart"), scratch / "part.pcapng"
-    if "-s" in options:
-        subprocess.run(["editcap", *options, source, part], check=True)
-    else:
-        Tshark().run(["-r", source, *options, "-w", part])
-    lines = coverage(part)
-    assert f"{passed} (" not in lines.get("Passed", "") and reason in lines["Not checked"]
+def test_a_truncated_capture_says_so(scratch: Path) -> None:
+    subprocess.run(["editcap", "-s", "120", case("drills/healthy-broker-restart"), scratch / "part.pcapng"], check=True)
+    lines = measured(scratch / "part.pcapng")
+    assert lines["requests"].endswith("; 1150 messages truncated")
+    assert {lines[label] for label in ("writes", "reads", "groups")} == {"unknown; 1150 messages truncated"}

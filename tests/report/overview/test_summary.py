@@ -22,8 +22,18 @@ def test_totals_equal_those_of_the_tables(name: str, passes: tuple[str, ...]) ->
     summary, clients, topics, findings = (
         table(case(name), spec, passes, check_stderr=False) for spec in ("summary", "clients", "topics", "findings")
     )
-    columns = "address", "client_id", "software", "requests"
-    assert Counter(section(summary, "client", *columns)) == Counter(pick(row, *columns) for row in clients)
+    columns = "address", "client_id", "software"
+    active = {*section(summary, "producer", *columns), *section(summary, "consumer", *columns)}
+    assert active <= {pick(row, *columns) for row in clients}
+    assert Counter(section(summary, "client", *columns, "requests")) == Counter(
+        pick(row, *columns, "requests") for row in clients if pick(row, *columns) not in active
+    )
+    for role, count in ("producer", "produced"), ("consumer", "consumed"):
+        columns = "address", "client_id", "topic", "topic_id", "age_p50"
+        rows = table(case(name), f"{role}s", passes, check_stderr=False)
+        assert [row for row in section(summary, role, *columns, count) if row[-1]] == [
+            pick(row, *columns, "records") for row in rows if row["records"]
+        ]
     assert sum(count for (count,) in section(summary, "broker", "requests")) == summary[0]["requests"]
     assert summary[0]["requests"] == sum(row["requests"] for row in clients)
     for api, column in ("Produce", "produced"), ("Fetch", "consumed"):
@@ -92,12 +102,19 @@ def test_text_fits_a_screen_and_json_is_complete(scratch: Path) -> None:
     assert Counter(row["section"] for row in table(path, "summary")) == {
         "capture": 1,
         "finding": 1,
-        **dict.fromkeys(["broker", "client", "topic", "group"], 200),
+        **dict.fromkeys(["broker", "producer", "consumer", "topic", "group"], 200),
     }
     lines = run_table(path, "summary", output_format="text").text.splitlines()
-    assert len(lines) <= 45 and lines.count("and 195 more; see format=json") == 2
-    assert "and 195 more (1 with errors); see format=json" in lines
-    assert [line.split()[0] for line in lines if line.startswith("client-")] == [f"client-{200 - i}" for i in range(5)]
+    assert len(lines) == 49
+    assert [line for line in lines if line.startswith("and ")] == [
+        "and 194 more; see format=json",
+        "and 197 more (1 with errors); see kafka,producers",
+        "and 197 more; see kafka,consumers",
+        "and 195 more (1 with errors); see format=json",
+        "and 195 more; see format=json",
+    ]
+    clients = [line.split()[0] for line in lines if line.startswith("client-")]
+    assert clients == [f"client-{number}" for number in (200, 199, 198, 1, 10, 100)]
 
 
 def test_encrypted_capture_does_not_look_healthy() -> None:

@@ -18,7 +18,7 @@ def overview(tshark, path, option: str, output_format: str = "json", options: tu
 def names(path) -> tuple[set, set, list[str]]:
     rows, warnings = table_with_warnings(path, "summary,contents=no")
     return (
-        {row["client_id"] for row in rows if row["section"] == "client"},
+        {row["client_id"] for row in rows if row["section"] in ("producer", "consumer", "client")},
         {row["topic"] for row in rows if row["section"] == "topic"},
         [line.partition(": ")[2] for line in warnings if WARNING in line],
     )
@@ -40,13 +40,14 @@ def test_no_planted_name_is_shown(tshark, scratch, build, output_format, options
 def test_counts_are_kept_and_other_tables_have_the_names(tshark, scratch):
     path = lookalikes.confirmed_later().write(scratch / "a.pcap")
     rows, _ = table_with_warnings(path, "summary,contents=no")
-    clients = {pick(row, "client_id", "requests") for row in rows if row["section"] == "client"}
-    assert clients == {("client", 1), (None, 9)}
+    producers = [pick(row, "client_id", "topic", "produced") for row in rows if row["section"] == "producer"]
+    assert producers == [(None, None, 0), ("client", "orders", 1)]
+    assert rows[0]["requests"] == 10
     assert names(path)[1:] == ({"orders", None}, [f"9 unconfirmed messages {WARNING}"])
     assert {row["group"] for row in rows} == {None}
     for specs in ("summary,contents=no", "summary"), ("summary", "summary,contents=no"):
         both = tshark.read(path, ["-q", *z_option(specs[0]), *z_option(specs[1])], check_stderr=False)
-        assert both.text.count(f'"{MARKER}-client"') == 1
+        assert both.text.count(f'"{MARKER}-client"') == 2  # as a producer and as a consumer
     rows, _ = table_with_warnings(path, "messages")
     assert [row["correlation_id"] for row in rows if not row["unconfirmed"]] == [500]
 

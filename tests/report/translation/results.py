@@ -12,7 +12,7 @@ from tests.common.tshark import Tshark, scratch_dir
 
 CAPTURES = Path(__file__).parent / "captures"
 NOTE = "note: connections were captured before and after address translation; the copies were omitted"
-TABLES = ("findings", "summary", "topics", "clients", "errors", "groups", "unanswered", "timeline", "messages")
+TABLES = "findings summary topics producers consumers clients errors groups unanswered timeline messages".split()
 FRAMES = re.compile(r"frame|evidence|filter")
 
 

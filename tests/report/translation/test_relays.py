@@ -34,10 +34,10 @@ def test_real_relay(tshark: Tshark, scratch: Path, name: str) -> None:
     assert tshark.fields(path, ["frame.number"], ["-Y", "kafka.producer.duplicate || kafka.copy"]) == []
     leg = keep_one_leg(tshark, path, scratch / "leg.pcapng")
     assert total(leg, "records") == 180
-    assert [leg.tables[table] for table in ("topics", "findings")] == [
-        reference.tables[table] for table in ("topics", "findings")
-    ]
-    assert not [line for line in leg.warnings | reference.warnings if "relay" in line]
+    for each in "topics", "producers", "consumers", "findings":
+        assert leg.tables[each] == reference.tables[each]
+    # "(relay)" is the name of the group in a measured line.
+    assert not [line for line in leg.warnings | reference.warnings if "relay" in line.replace("(relay)", "")]
 
 
 def connect(traffic: Traffic, client: str, broker: str, port: int = 9092) -> Connection:

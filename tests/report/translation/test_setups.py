@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Mirrors, tunnels, ports and filters that hide traffic. In each case, a producer writes 10 batches of 2 records."""
 
-import re
 from pathlib import Path
 
 import pytest
@@ -9,7 +8,7 @@ import pytest
 from tests.common.cases import case
 from tests.common.marks import PASSES
 from tests.common.pcap_writer import Capture
-from tests.common.tables import run_table, table, table_with_warnings
+from tests.common.tables import measured, table, table_with_warnings
 from tests.common.traffic import Client, Traffic
 from tests.common.translation import read_packets
 from tests.common.tshark import Tshark
@@ -54,18 +53,18 @@ def test_tunnel_whose_traffic_is_also_captured_outside(scratch: Path) -> None:
     assert [row["records"] for row in table(Capture(frames=both).write(scratch / "node.pcap"), "topics")] == [20]
 
 
-def not_checked(path: Path) -> str:
-    return re.search(r"Not checked: (.*)", run_table(path, "findings", output_format="text", check_stderr=False).text)[
-        1
-    ]
-
-
 def test_one_direction(scratch: Path) -> None:
-    assert "requests, writes (no responses captured)" in not_checked(case("setups/requests-only"))
+    lines = measured(case("setups/requests-only"))
+    assert lines["requests"] == "12 sent, 0 answered; no responses captured"
+    assert lines["writes"] == (
+        "20 records sent, outcome unknown (client); median age up to 5.1 s (client); no responses captured"
+    )
     responses = [
         packet for packet in read_packets(case("setups/redirect-halves")) if packet[1][34:36] == (9092).to_bytes(2)
     ]
-    assert "writes, reads, groups (no requests captured)" in not_checked(
-        Capture(frames=responses).write(scratch / "responses.pcap")
-    )
-    assert "seen" not in not_checked(case("setups/broker-on-irc-port"))
+    for path, gap in [
+        (Capture(frames=responses).write(scratch / "responses.pcap"), "no requests captured"),
+        (case("setups/broker-on-irc-port"), "no messages read"),
+    ]:
+        lines = measured(path)
+        assert {lines[label] for label in ("requests", "writes", "reads", "groups")} == {f"unknown; {gap}"}
