@@ -515,28 +515,22 @@ void kafka_meter_add_entry(struct kafka_meter *meter, struct kafka_entries *entr
     struct kafka_activity *activity = &row->topic->activity;
 
     kafka_totals_add_entry(&row->totals, entries, meter->options.decompress, on_range, &count);
-    if (kafka_entry_has_header(entry) && !kafka_entry_is_control(entry)) {
-        kafka_create_times_add(&created, entry);
-    }
-    /* Unlike the histogram, this includes batches that were fetched but not delivered, such as aborted ones. */
-    if (created.last >= 0 && entries->result != KAFKA_READ_CORRUPT && row->origin != KAFKA_SET_LOG) {
-        int64_t age = age_of(meter, created.first);
-        row->reading.max_age = row->reading.has_age ? MAX(row->reading.max_age, age) : age;
-        row->reading.has_age = true;
-    }
-    if (count.records == 0) {
-        return;
-    }
-    if (row->origin == KAFKA_SET_PRODUCE) {
+    if (row->origin == KAFKA_SET_PRODUCE && count.records > 0) {
         observe(&activity->is_idempotent, is_batch && entry->batch.producer_id >= 0);
         observe(&activity->is_transactional,
                 is_batch && (entry->batch.attributes & KAFKA_ATTRIBUTE_TRANSACTIONAL) != 0);
+    }
+    if (kafka_entry_has_header(entry) && entries->result != KAFKA_READ_CORRUPT && row->origin != KAFKA_SET_LOG) {
+        kafka_create_times_add(&created, entry);
     }
     if (created.last < 0) {
         return;
     }
     int64_t age = age_of(meter, created.first);
     kafka_histogram_add(&activity->ages, meter->topics.scope, age, count.records);
+    /* Unlike the histogram, this includes batches that were fetched but not delivered, such as aborted ones. */
+    row->reading.max_age = row->reading.has_age ? MAX(row->reading.max_age, age) : age;
+    row->reading.has_age = true;
     /* The batch was opened after the previous one had been sent, and its newest record is fresh. */
     if (row->origin == KAFKA_SET_PRODUCE && age >= MIN_HOLD && age_of(meter, created.last) < age / 2 &&
         row->sent.secs != 0 && kafka_time_between(&row->sent, &meter->now.time) / KAFKA_MILLISECOND >= age - age / 10) {

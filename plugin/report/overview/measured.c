@@ -202,7 +202,7 @@ static void append_lookups(const struct context *context, wmem_strbuf_t *line)
 
     for (size_t i = 0; i < array_length(lists); i++) {
         KAFKA_FOR_EACH (const struct kafka_topic_row, row, lists[i]) {
-            int64_t count = row->is_idle ? row->activity.lookups.count : 0;
+            int64_t count = row->is_idle && row->records == 0 ? row->activity.lookups.count : 0;
             unused = count >= MIN_LOOKUPS && (unused == NULL || count > unused->activity.lookups.count) ? row : unused;
         }
     }

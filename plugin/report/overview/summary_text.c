@@ -12,9 +12,8 @@
 #define TEXT_WIDTH   2000
 #define MAX_CLUSTERS 3
 #define MAX_BROKERS  6
-#define MAX_CLIENTS  3
 #define MAX_FINDINGS 8
-#define MAX_ROWS     5
+#define MAX_ROWS     3
 
 #define FULL_OUTPUT (kafka_has_gui() ? "tshark -z kafka,summary,format=json" : "format=json")
 
@@ -178,9 +177,9 @@ void kafka_summary_write_text(struct kafka_report *report, const struct kafka_fi
 
     write_capture(writer, capture, clusters);
     write_table(report, find_section(report, "broker"), broker_columns, MAX_BROKERS, clusters.count > 1, FULL_OUTPUT);
-    write_table(report, find_section(report, "producer"), producer_columns, MAX_CLIENTS, false, "kafka,producers");
-    write_table(report, find_section(report, "consumer"), consumer_columns, MAX_CLIENTS, false, "kafka,consumers");
-    write_table(report, find_section(report, "client"), client_columns, MAX_CLIENTS, false, "kafka,clients");
+    write_table(report, find_section(report, "producer"), producer_columns, MAX_ROWS, false, "kafka,producers");
+    write_table(report, find_section(report, "consumer"), consumer_columns, MAX_ROWS, false, "kafka,consumers");
+    write_table(report, find_section(report, "client"), client_columns, MAX_ROWS, false, "kafka,clients");
     write_table(report, find_section(report, "topic"), topic_columns, MAX_ROWS, false, FULL_OUTPUT);
     write_table(report, find_section(report, "group"), group_columns, MAX_ROWS, false, FULL_OUTPUT);
     kafka_writer_end_line(writer, "\n");

@@ -89,7 +89,7 @@ def test_a_clean_result_says_what_was_measured() -> None:
     assert measured(case("drills/healthy-broker-restart")) == {
         "connections": "14 seen, 6 new, 3 closed by the broker's side (basket-api: 1)",
         "requests": "603 sent, 600 answered, 12 errors (basket-view: 8); "
-        "processing time up to 779 ms (Produce of basket-api)",
+        "processing time up to 779 ms (Produce from basket-api)",
         "writes": "290 records acknowledged, 4 failed (basket-api); median age up to 9 ms (basket-api)",
         "reads": "290 delivered; median age up to 24 ms (basket-view)",
         "groups": "1 seen, 1 member at the end",
@@ -125,5 +125,5 @@ def test_a_capture_without_empty_segments_says_so(tshark: Tshark, scratch: Path)
 def test_a_truncated_capture_says_so(scratch: Path) -> None:
     subprocess.run(["editcap", "-s", "120", case("drills/healthy-broker-restart"), scratch / "part.pcapng"], check=True)
     lines = measured(scratch / "part.pcapng")
-    assert lines["requests"].endswith("; 1150 messages truncated")
+    assert lines["requests"].endswith("; 1150 messages truncated") and "looked up" not in lines["requests"]
     assert {lines[label] for label in ("writes", "reads", "groups")} == {"unknown; 1150 messages truncated"}

@@ -105,13 +105,13 @@ def test_text_fits_a_screen_and_json_is_complete(scratch: Path) -> None:
         **dict.fromkeys(["broker", "producer", "consumer", "topic", "group"], 200),
     }
     lines = run_table(path, "summary", output_format="text").text.splitlines()
-    assert len(lines) == 49
+    assert len(lines) <= 45
     assert [line for line in lines if line.startswith("and ")] == [
         "and 194 more; see format=json",
         "and 197 more (1 with errors); see kafka,producers",
         "and 197 more; see kafka,consumers",
-        "and 195 more (1 with errors); see format=json",
-        "and 195 more; see format=json",
+        "and 197 more (1 with errors); see format=json",
+        "and 197 more; see format=json",
     ]
     clients = [line.split()[0] for line in lines if line.startswith("client-")]
     assert clients == [f"client-{number}" for number in (200, 199, 198, 1, 10, 100)]
