@@ -104,8 +104,7 @@ struct kafka_topic_row {
     int64_t partitions;  /* of the topic, according to Metadata */
     int64_t used;        /* partitions in its Produce requests or Fetch responses */
     int64_t top_records; /* in the busiest partition */
-    int32_t top_partition;
-    bool is_idle; /* it only looked the topic up */
+    bool is_idle;        /* it only looked the topic up */
 
     /* Of a producer, in records: */
     int64_t failed;

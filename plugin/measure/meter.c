@@ -280,17 +280,27 @@ static void attach_end(const struct kafka_meter *meter, struct kafka_metered_par
     const struct kafka_group *group = kafka_list_count(client->groups) > 1
                                           ? kafka_meter_find_committer(meter, client, row->partition)
                                           : kafka_client_group(client);
-    const struct kafka_row_key key = {.client = group == NULL ? client : NULL,
-                                      .group = group,
-                                      .topic = kafka_topic_resolve(row->key.topic),
-                                      .partition = row->key.partition};
+    struct kafka_row_key key = {.client = group == NULL ? client : NULL,
+                                .group = group,
+                                .topic = kafka_topic_resolve(row->key.topic),
+                                .partition = row->key.partition};
     const struct kafka_delivered_end *old = row->end;
 
-    if (old == NULL || memcmp(&old->key, &key, sizeof key) != 0) {
-        row->end = kafka_rows_get(&meter->ends, key);
-        if (old != NULL && (old->key.topic == key.topic || kafka_topic_predecessor(key.topic) == NULL)) {
-            row->end->offset = MAX(row->end->offset, old->offset);
-        }
+    if (old != NULL && memcmp(&old->key, &key, sizeof key) == 0) {
+        return;
+    }
+    row->end = kafka_rows_get(&meter->ends, key);
+    /* The offsets of a topic that was created again may belong to its predecessor. */
+    bool is_recreated = kafka_topic_predecessor(key.topic) != NULL;
+    if (old != NULL && (old->key.topic == key.topic || !is_recreated)) {
+        row->end->offset = MAX(row->end->offset, old->offset);
+    }
+    /* A member that has stopped fetching leaves its offset under the form that was current then. */
+    const struct kafka_topic_forms forms = kafka_topic_forms(row->key.topic);
+    for (unsigned i = 0; !is_recreated && i < forms.count; i++) {
+        key.topic = forms.all[i];
+        const struct kafka_delivered_end *other = kafka_rows_find(&meter->ends, key);
+        row->end->offset = MAX(row->end->offset, other != NULL ? other->offset : 0);
     }
 }
 

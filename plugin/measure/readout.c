@@ -145,16 +145,12 @@ static void add_partition(const struct builder *builder, const struct kafka_part
     struct topic_sum *sum = part->is_commit || part->is_replication
                                 ? NULL
                                 : find_sum(builder, part->key, part->origin == KAFKA_SET_PRODUCE ? PRODUCER : CONSUMER);
-    int64_t records = kafka_totals_records(&part->totals);
 
     if (sum == NULL) {
         return;
     }
     kafka_totals_merge(&sum->row.totals, builder->meter->history, &part->totals);
-    if (records > sum->row.top_records) {
-        sum->row.top_records = records;
-        sum->row.top_partition = part->key.partition;
-    }
+    sum->row.top_records = MAX(sum->row.top_records, kafka_totals_records(&part->totals));
     sum->row.used++;
     sum->row.redelivered += part->reading.redelivered;
     sum->is_shared |= part->reading.is_concurrent && part->origin == KAFKA_SET_FETCH;
@@ -291,8 +287,9 @@ static void add_lookups(const struct builder *builder, const struct kafka_metere
     bool is_used =
         kafka_rows_find(&builder->used, (struct kafka_row_key){.client = key.client, .topic = key.topic}) != NULL ||
         find_sum(builder, key, CONSUMER) != NULL;
-    bool has_roles[] = {get_client(builder, key.client, PRODUCER)->is_active || client->has_producer_id,
-                        get_client(builder, key.client, CONSUMER)->is_active};
+    bool is_producer = get_client(builder, key.client, PRODUCER)->is_active || client->has_producer_id;
+    bool has_roles[] = {is_producer, get_client(builder, key.client, CONSUMER)->is_active ||
+                                         (!is_producer && key.client->groups != NULL)};
 
     for (size_t i = 0; i < G_N_ELEMENTS(roles); i++) {
         struct topic_sum *sum = find_sum(builder, key, roles[i]);

@@ -83,8 +83,7 @@ void kafka_metering_warn(struct kafka_report *report)
     kafka_topic_selection_warn(&metering->topic, &report->warnings, "row", "rows");
     if (metering->without_group > 0) {
         kafka_warn(&report->warnings,
-                   "group= skipped %" PRIu64
-                   " row%s of consumers whose group is unknown; omit it, or also capture the group's coordinator",
+                   "group= skipped %" PRIu64 " row%s of consumers whose group is unknown; omit it to see them",
                    metering->without_group, metering->without_group == 1 ? "" : "s");
     }
 }

@@ -20,11 +20,12 @@ static struct kafka_finding *add_finding(struct kafka_finding_report *report, en
     kafka_evidence_add(&evidence, &held->first);
     kafka_evidence_add(&evidence, &held->last);
     struct kafka_finding *finding =
-        kafka_finding_add(report, kind, &subject, &evidence, "%s %s records of %s at a median age of %s",
+        kafka_finding_add(report, kind, &subject, &evidence, "%s %s batches of %s at a median age of %s",
                           kafka_describe_client(report, subject.client), verb, kafka_describe_topic(report, row->shown),
                           kafka_describe_duration(report, age * KAFKA_MILLISECOND));
     finding->severity = KAFKA_FINDING_NOTE;
     finding->count = held->count;
+    finding->host = NULL; /* It explains nothing about the other clients there. */
     return finding;
 }
 

@@ -207,7 +207,7 @@ static void append_lookups(const struct context *context, wmem_strbuf_t *line)
         }
     }
     if (unused != NULL) {
-        wmem_strbuf_append_printf(line, "; %s looked up %" PRId64 " times, not seen in use (%s)",
+        wmem_strbuf_append_printf(line, "; %s looked up %" PRId64 " times but not seen in use (%s)",
                                   kafka_describe_topic(context->report, unused->key.topic),
                                   unused->activity.lookups.count, name_of(context, unused->key.client));
     }

@@ -107,12 +107,12 @@ def test_only_connections_and_path_are_measured_in_encrypted_traffic() -> None:
 
 def test_reads_are_measured_for_a_topic_id_without_a_name() -> None:
     reads = measured(case("drills/poll-timeout"))["reads"]
-    assert reads == "5941 delivered, 2964 again (mailer); median age up to 39.4 s (mailer)"
+    assert reads == "at least 5941 delivered, 2964 again (mailer); median age up to 39.4 s (mailer)"
 
 
 def test_the_measurements_beside_an_error_show_it_too() -> None:
     requests = measured(case("drills/topic-misspelled"))["requests"]
-    assert requests.endswith("; order_events.v1 looked up 27 times, not seen in use (checkout)")
+    assert requests.endswith("; order_events.v1 looked up 27 times but not seen in use (checkout)")
 
 
 def test_a_capture_without_empty_segments_says_so(tshark: Tshark, scratch: Path) -> None:
@@ -126,4 +126,5 @@ def test_a_truncated_capture_says_so(scratch: Path) -> None:
     subprocess.run(["editcap", "-s", "120", case("drills/healthy-broker-restart"), scratch / "part.pcapng"], check=True)
     lines = measured(scratch / "part.pcapng")
     assert lines["requests"].endswith("; 1150 messages truncated") and "looked up" not in lines["requests"]
-    assert {lines[label] for label in ("writes", "reads", "groups")} == {"unknown; 1150 messages truncated"}
+    assert lines["writes"] == lines["groups"] == "unknown; 1150 messages truncated"
+    assert lines["reads"] == "deliveries unknown; 1150 messages truncated"

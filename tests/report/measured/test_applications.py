@@ -58,6 +58,7 @@ def test_consumer(truth: dict) -> None:
     if truth["protocol"] in ("classic", "consumer"):
         members = sum(other.get("group") == truth["group"] for other in TRUTH)
         assert pick(row, "members", "assigned", "commits") == (members, len(truth["last_assignment"]), truth["commits"])
+        assert row["left"] is True  # All applications close.
         assert row["end_lag"] == (0 if truth["records"] else None)
     if truth["records"] == 0:
         assert pick(row, "fetches", "since_fetch", "age_p50", "min_bytes") == (0, None, None, None)

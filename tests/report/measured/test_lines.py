@@ -36,7 +36,7 @@ def measured(path: Path) -> dict[str, str]:
         ("measured/all-writes-fail", "writes", "140 records sent, none acknowledged (app)"),
         ("measured/min-bytes", "reads", "median age up to 4.5 s (door-controller)"),
         ("measured/scale-up", "reads", "117 again (log-shippers)"),
-        ("measured/inside-names", "requests", "web-orders looked up 54 times, not seen in use (my-app)"),
+        ("measured/inside-names", "requests", "web-orders looked up 54 times but not seen in use (my-app)"),
         ("measured/hot-key", "reads", "98 % in one partition (enricher-a)"),
         ("measured/range-assignor", "groups", "2 without partitions (assay-results)"),
         ("measured/dead-thread", "reads", "no Fetch seen (location-in-0)"),

@@ -2,6 +2,7 @@
 """The numbers of kafka,producers and kafka,consumers, on generated traffic."""
 
 import subprocess
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -13,6 +14,7 @@ from tests.common.tables import pick, table
 from tests.common.traffic import METADATA, Client, Topic, Traffic, structs
 
 NOT_LEADER = 6
+TRANSACTIONAL = 0x10
 
 
 @pytest.fixture
@@ -97,6 +99,23 @@ def test_redelivery_is_counted_for_the_group(
     assert rows(traffic, scratch, "consumers", "client_id", "group", "records", "redelivered") == [
         ("old", "group", 10, 0),
         ("new", group, 6, redelivered),
+    ]
+
+
+def test_redelivery_after_the_topic_has_been_named(traffic: Traffic, scratch: Path) -> None:
+    old, new = (Client(traffic, name, member=name, by_id=[FETCH]) for name in ("old", "new"))
+    batch = aged(traffic, 0, 10)
+    old.heartbeat()
+    old.fetch(0, batch)
+    for offset in range(10, 15):  # These writes reveal the name of the ID.
+        written = aged(traffic, 0, 1, offset)
+        Client(traffic, "writer").produce(written, offset, partition=1)
+        new.fetch(offset, written, partition=1)
+    new.heartbeat()
+    new.fetch(0, batch)
+    assert rows(traffic, scratch, "consumers", "client_id", "topic", "redelivered", "left") == [
+        ("new", "orders", 10, False),
+        ("old", "orders", 0, False),
     ]
 
 
@@ -203,3 +222,10 @@ def test_records_are_unknown_if_truncation_may_hide_a_batch(
 def test_requests_without_responses() -> None:
     (row,) = table(case("setups/requests-only"), "producers", check_stderr=False)
     assert pick(row, "records", "failed", "time_p50") == (None, None, None) and row["unanswered"] > 0
+
+
+def test_the_age_in_topics_includes_aborted_batches(traffic: Traffic, scratch: Path) -> None:
+    batch = replace(aged(traffic, 3000), attributes=TRANSACTIONAL, producer_id=7, producer_epoch=0, base_sequence=0)
+    Client(traffic).fetch(0, batch, stable=1, aborted=[(7, 0)])
+    assert rows(traffic, scratch, "topics", "aborted", "age") == [(1, 3)]
+    assert rows(traffic, scratch, "consumers", "records", "age_max") == [(0, None)]

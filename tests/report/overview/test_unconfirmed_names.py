@@ -41,7 +41,7 @@ def test_counts_are_kept_and_other_tables_have_the_names(tshark, scratch):
     path = lookalikes.confirmed_later().write(scratch / "a.pcap")
     rows, _ = table_with_warnings(path, "summary,contents=no")
     producers = [pick(row, "client_id", "topic", "produced") for row in rows if row["section"] == "producer"]
-    assert producers == [(None, None, 0), ("client", "orders", 1)]
+    assert producers == [(None, None, None), ("client", "orders", 1)]
     assert rows[0]["requests"] == 10
     assert names(path)[1:] == ({"orders", None}, [f"9 unconfirmed messages {WARNING}"])
     assert {row["group"] for row in rows} == {None}
