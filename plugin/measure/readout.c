@@ -413,7 +413,7 @@ static void complete_consumer(const struct builder *builder, struct topic_sum *s
     bool may_hold_elsewhere = row->assigned < 0 && kafka_list_count(assignment_of(membership->latest)) > 0 &&
                               (is_unnamed || client->has_unnamed_fetch);
     row->is_member = membership->latest->is_active;
-    row->members = row->is_member ? row->group->active.length : membership->latest->group_size;
+    row->members = row->is_member ? membership->key.group->active.length : membership->latest->group_size;
     row->assigned = membership->lacks_assignment || may_hold_elsewhere ? -1 : MAX(row->assigned, 0);
 }
 
