@@ -42,7 +42,7 @@ def measured(path: Path) -> dict[str, str]:
         ("measured/dead-thread", "reads", "no Fetch seen (location-in-0)"),
         ("measured/leaked-reader", "groups", "1 of 3 members committed in the last 42.2 s (tracking)"),
         ("measured/unrevoked", "reads", "no Fetch in the last 55.5 s (kyc-check-a)"),
-        ("setups/saturated-uplink", "path", "(session-router)"),
+        ("setups/saturated-uplink", "writes", "median age up to 18.2 s (session-router)"),
     ],
 )
 def test_recorded_harm_is_visible(name: str, label: str, text: str) -> None:
