@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The target kafka_schema compiles the schema to KAFKA_GENERATED_WIRE_SOURCES, KAFKA_GENERATED_VIEW_SOURCES and the
-# header schema/keys.h in KAFKA_GENERATED_DIR.
+# header schema/keys.h in KAFKA_GENERATED_DIR, and the advice of the findings to KAFKA_GENERATED_ADVICE.
 
 # The tests prefer the system Python, for which Debian's pytest package is installed.
 if(KAFKA_TESTS AND NOT DEFINED Python3_EXECUTABLE AND EXISTS /usr/bin/python3)
@@ -15,6 +15,7 @@ set(
     "${KAFKA_GENERATED_DIR}/password_configs_data.c" "${KAFKA_GENERATED_DIR}/privacy_data.c"
     "${KAFKA_GENERATED_DIR}/removed_data.c")
 set(KAFKA_GENERATED_VIEW_SOURCES "${KAFKA_GENERATED_DIR}/display_data.c" "${KAFKA_GENERATED_DIR}/values_data.c")
+set(KAFKA_GENERATED_ADVICE "${KAFKA_GENERATED_DIR}/advice_data.c")
 
 file(
     GLOB_RECURSE KAFKA_SCHEMA_FILES CONFIGURE_DEPENDS
@@ -38,5 +39,14 @@ add_custom_command(
     DEPENDS ${KAFKA_SCHEMA_FILES}
     COMMENT "Compiling the schema"
     VERBATIM)
-# A single target owns the command, so that parallel builds do not run it twice.
-add_custom_target(kafka_schema DEPENDS ${KAFKA_GENERATED_WIRE_SOURCES} ${KAFKA_GENERATED_VIEW_SOURCES})
+add_custom_command(
+    OUTPUT "${KAFKA_GENERATED_ADVICE}"
+    BYPRODUCTS "${KAFKA_GENERATED_DIR}/advice_ids.h"
+    COMMAND "${Python3_EXECUTABLE}" -B -m tools.advice "${KAFKA_GENERATED_DIR}"
+    WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}"
+    DEPENDS plugin/findings/advice.ini tools/advice.py
+    COMMENT "Compiling the advice"
+    VERBATIM)
+# A single target owns the commands, so that parallel builds do not run them twice.
+add_custom_target(
+    kafka_schema DEPENDS ${KAFKA_GENERATED_WIRE_SOURCES} ${KAFKA_GENERATED_VIEW_SOURCES} "${KAFKA_GENERATED_ADVICE}")

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "findings/finding.h"
 
+#include "containers/list.h"
+
 void kafka_evidence_add_frame(struct kafka_evidence *evidence, uint32_t frame)
 {
     for (uint32_t i = 0; i < evidence->count; i++) {
@@ -41,4 +43,55 @@ void kafka_evidence_merge(struct kafka_evidence *evidence, const struct kafka_ev
 int64_t kafka_evidence_duration(const struct kafka_evidence *evidence)
 {
     return kafka_time_between(&evidence->first.time, &evidence->last.time);
+}
+
+struct kafka_advice kafka_finding_advice(const struct kafka_finding *finding)
+{
+    static const char *const none[] = {NULL};
+    const struct kafka_advice *advice = &kafka_advice[finding->advice];
+
+    return finding->cause != NULL ? (struct kafka_advice){finding->cause, none, advice->remedy} : *advice;
+}
+
+static const char *const part_names[] = {"kind",  "error", "broker",    "address",  "host",
+                                         "group", "topic", "partition", "client_id"};
+
+static const char *format_number(wmem_allocator_t *scope, int32_t number, int32_t unknown)
+{
+    return number != unknown ? wmem_strdup_printf(scope, "%d", number) : NULL;
+}
+
+/* Returns the values of `part_names`, each of which may be NULL. */
+static const char **list_parts(wmem_allocator_t *scope, const struct kafka_finding *finding)
+{
+    const char *parts[G_N_ELEMENTS(part_names)] = {kafka_finding_types[finding->kind].name,
+                                                   format_number(scope, finding->error, 0),
+                                                   format_number(scope, finding->broker, -1),
+                                                   finding->address,
+                                                   finding->host,
+                                                   finding->group,
+                                                   finding->topic,
+                                                   format_number(scope, finding->partition, -1),
+                                                   finding->client_id};
+
+    return (const char **)wmem_memdup(scope, (const void *)parts, sizeof parts);
+}
+
+const char **kafka_finding_identity(wmem_allocator_t *scope, const struct kafka_finding *finding)
+{
+    const char **parts = list_parts(scope, finding);
+    const char **identity = wmem_alloc0_array(scope, const char *, G_N_ELEMENTS(part_names) + 1);
+
+    KAFKA_FOR_EACH (const struct kafka_finding, other, finding->similar) {
+        const char **others = list_parts(scope, other);
+        for (size_t i = 0; i < G_N_ELEMENTS(part_names); i++) {
+            parts[i] = g_strcmp0(parts[i], others[i]) == 0 ? parts[i] : NULL;
+        }
+    }
+    for (size_t i = 0, count = 0; i < G_N_ELEMENTS(part_names); i++) {
+        if (parts[i] != NULL) {
+            identity[count++] = wmem_strdup_printf(scope, "%s=%s", part_names[i], parts[i]);
+        }
+    }
+    return identity;
 }

@@ -33,28 +33,43 @@ void kafka_evidence_merge(struct kafka_evidence *evidence, const struct kafka_ev
 /* Returns the length of the period in nanoseconds. */
 int64_t kafka_evidence_duration(const struct kafka_evidence *evidence);
 
-/* Whatever is unknown or does not apply is NULL or -1. Strings must live as long as the report. */
+/*
+ * Whatever is unknown or does not apply is NULL or -1. Strings must live as long as the report, and renderers escape
+ * them. The text states only what the packets show. Guesses belong to the possible causes of the advice.
+ */
 struct kafka_finding {
     enum kafka_finding_kind kind;
     enum kafka_finding_severity severity; /* initially that of the kind */
-    bool is_likely;                       /* the confidence is "likely" rather than "certain" */
-    int16_t error;                        /* the error code concerned, or 0; used for folding */
-    const char *summary; /* one sentence with the numbers, without a final period; renderers escape it */
-    const char *topic;   /* from kafka_describe_topic() */
+    enum kafka_advice_id advice;          /* likewise */
+    int16_t error;                        /* the error code concerned, or 0 */
+    const char *title;                    /* the subject and the harm, without a final period */
+    const char *observed;                 /* sentences */
+    const char *cause;                    /* sentences that replace the causes of the advice */
+    const char *topic;                    /* from kafka_describe_topic() */
     int32_t partition;
     int32_t broker;
     const char *group;
     const char *client_id;
-    const char *host;     /* the client's address; used for folding */
-    const char *address;  /* of the broker or host concerned, without the port */
-    int64_t offset;       /* the first offset concerned */
-    int64_t count;        /* the main number of the summary, such as the records lost */
-    const char *settings; /* initially those of the kind */
+    const char *host;    /* the client's address */
+    const char *address; /* of the broker or host concerned, without the port */
+    int64_t offset;      /* the first offset concerned */
+    int64_t count;       /* the main number, such as the records lost */
     struct kafka_evidence evidence;
     struct kafka_key subject;
     struct kafka_topic_ref topic_ref; /* `topic` as a name or ID; set by kafka_findings_report() */
-    wmem_array_t *symptoms;           /* const struct kafka_finding * folded into this one, or NULL; set by fold.h */
+    /* Set by fold.h. Arrays of struct kafka_finding *, or NULL: */
+    wmem_array_t *effects;
+    wmem_array_t *similar; /* the same fault with another subject */
 };
+
+/* Returns the advice with the finding's own cause. It has possible causes only if it has no cause. */
+struct kafka_advice kafka_finding_advice(const struct kafka_finding *finding);
+
+/*
+ * Returns what a finding is about, such as {"kind=lag-growing", "group=billing", NULL}, allocated in `scope`. It has
+ * only the parts that the similar findings share.
+ */
+const char **kafka_finding_identity(wmem_allocator_t *scope, const struct kafka_finding *finding);
 
 /* Returns an element of an array of struct kafka_finding *. */
 static inline struct kafka_finding *kafka_finding_at(wmem_array_t *findings, uint32_t index)

@@ -277,11 +277,8 @@ static void resolve_topic(const struct kafka_findings *findings, const struct ka
     bool is_inferred = !is_withdrawn && kafka_topic_inferred_frame(used) != 0;
     finding->topic_ref = is_inferred ? used->ref : kafka_topic_named(topic)->ref;
     if (is_withdrawn || is_inferred) {
-        kafka_finding_append(report, finding, "the topic name%s %s",
-                             strstr(finding->summary, finding->topic) != NULL
-                                 ? ""
-                                 : wmem_strdup_printf(report->scope, " (%s)", finding->topic),
-                             is_withdrawn ? "may be wrong" : "is inferred");
+        kafka_finding_observe(report, finding, "The topic name %s %s", finding->topic,
+                              is_withdrawn ? "may be wrong" : "is inferred");
     }
 }
 
@@ -301,7 +298,8 @@ struct kafka_finding_report kafka_findings_report(const struct kafka_findings *f
                                           .history = findings->history,
                                           .measurements = kafka_meter_read(findings->meter, scope),
                                           .findings = wmem_array_new(scope, sizeof(struct kafka_finding *)),
-                                          .omits_contents = request.omits_contents || findings->history->is_redacted};
+                                          .omits_contents = request.omits_contents || findings->history->is_redacted,
+                                          .keeps_similar = request.keeps_similar};
 
     kafka_backlogs_flush(findings->history, request.is_interim);
     collect(findings, false, &report);

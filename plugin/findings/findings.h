@@ -40,6 +40,7 @@ void kafka_findings_track_log(struct kafka_findings *findings, const struct kafk
 /* All false gives the complete result for the packets so far. */
 struct kafka_findings_request {
     bool omits_contents; /* see struct kafka_finding_report */
+    bool keeps_similar;  /* likewise */
     bool is_interim;     /* more packets follow, so what they may change can wait */
 };
 

@@ -7,24 +7,31 @@
 #include "containers/list.h"
 #include "wire/schema/schema.h"
 
-/* A symptom may be seen this long before or after the evidence of its cause. */
+/* An effect may begin this long after the last evidence of its cause. Similar findings may be as far apart. */
 #define SLACK (10000 * KAFKA_MILLISECOND)
+
+/* After a broker's outage, groups need a session timeout (45 s by default) to settle. */
+#define RECOVERY (60000 * KAFKA_MILLISECOND)
+
+/* A fault shows only in the next packet that it affects, so its first evidence may follow that of an effect. */
+#define LEAD (2000 * KAFKA_MILLISECOND)
 
 /* Bounds the time: only this many findings of a kind are tried as causes. */
 #define MAX_CAUSES 256
 
-/* What a symptom must share with its cause, besides the time. */
+/* What an effect must share with its cause, besides the time. */
 enum {
     TOPIC = 1, /* and the partition, if both have one */
     GROUP = 2,
     CLIENT = 4,
     BROKER = 8,
-    OUTAGE = 16,   /* the symptom is an error that a missing broker provokes */
-    BLOCK = 32,    /* the symptom's group waits where the cause blocks consumers */
-    TIMEOUT = 64,  /* the symptom is REQUEST_TIMED_OUT */
-    HOST = 128,    /* of the client */
-    CODE = 256,    /* of the error */
-    MISSING = 512, /* the cause is UNKNOWN_TOPIC_OR_PARTITION */
+    OUTAGE = 16,    /* the effect is an error that a missing broker provokes */
+    BLOCK = 32,     /* the effect's group waits where the cause blocks consumers */
+    TIMEOUT = 64,   /* the effect is REQUEST_TIMED_OUT */
+    HOST = 128,     /* of the client */
+    CODE = 256,     /* of the error */
+    MISSING = 512,  /* the cause is UNKNOWN_TOPIC_OR_PARTITION */
+    EARLIER = 1024, /* the cause began well before the effect */
 };
 
 _Static_assert(KAFKA_FINDING_KINDS <= 64, "sets of kinds have 64 bits");
@@ -48,13 +55,18 @@ _Static_assert(KAFKA_FINDING_KINDS <= 64, "sets of kinds have 64 bits");
 #define CLIENT_EFFECTS                                                                                                 \
     (SLOW_READS | KIND(TRANSACTIONS_ABORTING) | KIND(LATE_WRITES) | KIND(METADATA_STORM) | KIND(BUSY_POLLING))
 
+#define OUTAGE_EFFECTS                                                                                                 \
+    (KIND(FOLLOWER_STALLED) | KIND(PARTITION_OFFLINE) | KIND(NOT_ENOUGH_REPLICAS) | KIND(OPEN_TRANSACTION) |           \
+     KIND(REQUEST_STALLED) | KIND(COORDINATOR_MOVING) | KIND(MEMBER_EVICTED) | KIND(RECONNECT_STORM) | GROUP_EFFECTS | \
+     CLIENT_EFFECTS)
+
 /*
- * The first matching rule wins. A cause must also precede its symptom in kinds.h, and a kind explains itself only if
- * the rule has no other cause. Harm to data is never a symptom.
+ * The first matching rule wins. Unless it requires EARLIER, a cause must precede its effect in kinds.h. A kind explains
+ * itself only if the rule has no other cause. Harm to data is never an effect.
  */
 static const struct rule {
     uint64_t causes;
-    uint64_t symptoms;
+    uint64_t effects;
     unsigned shared;
 } rules[] = {
     /* A broker has several listeners, and is also a client. */
@@ -67,9 +79,8 @@ static const struct rule {
      KIND(ADVERTISED_UNREACHABLE) | KIND(CONNECTION_FAILING) | KIND(CONNECTION_DROPPED) | KIND(BROKER_FROZEN) |
          PATH_FAULTS,
      BROKER},
-    {BROKER_FAULTS, KIND(FOLLOWER_STALLED) | SLOW_READS, BROKER},
     {BROKER_FAULTS, KIND(PERSISTENT_ERROR), OUTAGE},
-    {BROKER_FAULTS, KIND(REQUEST_STALLED) | KIND(LATE_WRITES) | KIND(METADATA_STORM), 0},
+    {BROKER_FAULTS, OUTAGE_EFFECTS, 0},
 
     {KIND(ADVERTISED_UNREACHABLE), KIND(CONNECTION_FAILING), BROKER},
     {KIND(ADVERTISED_UNREACHABLE), KIND(HOT_PARTITION), CLIENT},
@@ -77,6 +88,7 @@ static const struct rule {
     {KIND(CLUSTER_MISMATCH), KIND(PERSISTENT_ERROR), CLIENT},
     {KIND(UNSUPPORTED_VERSION), KIND(CONNECTION_FAILING), CLIENT},
     {KIND(CONNECTION_FAILING), KIND(AUTHENTICATION_FAILING) | KIND(CONNECTION_DROPPED) | KIND(CONNECTION_LEAK), BROKER},
+    {KIND(CONNECTION_DROPPED), KIND(CONNECTION_FAILING), BROKER | HOST | EARLIER},
     {KIND(CONNECTION_FAILING), KIND(METADATA_STORM), HOST},
     {CONNECTION_FAULTS | REQUEST_FAULTS | KIND(RESTART_LOOP) | KIND(REBALANCE_STORM) | KIND(PRODUCER_PER_MESSAGE),
      KIND(RECONNECT_STORM), HOST},
@@ -91,12 +103,14 @@ static const struct rule {
     {CONNECTION_FAULTS | REQUEST_FAULTS, CLIENT_EFFECTS, CLIENT},
 
     {KIND(CORRUPT_BATCH) | KIND(POISON_PILL), KIND(CONSUMER_STALLED), TOPIC},
+    {KIND(CORRUPT_BATCH) | KIND(POISON_PILL), KIND(RESTART_LOOP), TOPIC | BLOCK},
     {KIND(CORRUPT_BATCH), KIND(RESTART_LOOP), TOPIC},
     {KIND(OPEN_TRANSACTION), SLOW_READS, TOPIC | GROUP},
     {KIND(OPEN_TRANSACTION), KIND(LAG_GROWING), TOPIC | BLOCK},
     {KIND(COORDINATOR_MOVING), KIND(PERSISTENT_ERROR), GROUP | OUTAGE},
     {KIND(PERSISTENT_ERROR), KIND(UNASSIGNED_PARTITIONS), CLIENT | MISSING},
     {GROUP_FAULTS, KIND(MEMBER_EVICTED), GROUP},
+    {KIND(REBALANCE_STORM), KIND(RESTART_LOOP), GROUP | EARLIER},
     {GROUP_FAULTS | KIND(MEMBER_EVICTED) | KIND(UNASSIGNED_PARTITIONS) | KIND(PERSISTENT_ERROR) | GROUP_EFFECTS,
      GROUP_EFFECTS, GROUP},
     {KIND(CONSUMER_STALLED), KIND(CONSUMER_STALLED), GROUP},
@@ -126,65 +140,84 @@ static bool is_outage_error(int16_t code)
     }
 }
 
+static uint64_t kind_bit(const struct kafka_finding *finding)
+{
+    return UINT64_C(1) << finding->kind;
+}
+
 static bool is_same(const char *one, const char *other)
 {
     return one != NULL && other != NULL && strcmp(one, other) == 0;
 }
 
-static bool is_blocked(const struct kafka_finding *cause, const struct kafka_finding *symptom)
+static bool is_blocked(const struct kafka_finding *cause, const struct kafka_finding *effect)
 {
-    if (symptom->offset < 0) {
-        return cause->group == NULL && is_same(cause->client_id, symptom->client_id);
+    if (effect->offset < 0) {
+        return cause->group == NULL && is_same(cause->client_id, effect->client_id);
     }
     /* Many clients do not commit past the marker of the previous transaction. */
-    return cause->offset >= symptom->offset && cause->offset - symptom->offset <= 1;
+    return cause->offset >= effect->offset && cause->offset - effect->offset <= 1;
 }
 
-static bool explains(const struct kafka_finding *cause, const struct kafka_finding *symptom, unsigned required)
+static bool explains(const struct kafka_finding *cause, const struct kafka_finding *effect, unsigned required)
 {
-    bool is_same_partition = cause->partition < 0 || symptom->partition < 0 || cause->partition == symptom->partition;
-    bool is_same_broker = cause->broker >= 0 && symptom->broker >= 0 ? cause->broker == symptom->broker
-                                                                     : is_same(cause->address, symptom->address);
-    bool is_same_client = is_same(cause->client_id, symptom->client_id) &&
-                          (cause->host == NULL || symptom->host == NULL || is_same(cause->host, symptom->host));
-    bool is_slowed = cause->kind == KAFKA_FINDING_THROTTLED && symptom->kind == KAFKA_FINDING_LAG_GROWING;
-    int64_t slack = cause->kind == symptom->kind && cause->error == 0 ? 0 : SLACK;
-    unsigned shared = (is_same(cause->topic, symptom->topic) && is_same_partition ? TOPIC : 0U) |
-                      (is_same(cause->group, symptom->group) ? GROUP : 0U) | (is_same_client ? CLIENT : 0U) |
-                      (cause->error == symptom->error ? CODE : 0U) | (is_same_broker ? BROKER : 0U) |
-                      (is_same(cause->host, symptom->host) ? HOST : 0U) | (is_blocked(cause, symptom) ? BLOCK : 0U) |
-                      (is_outage_error(symptom->error) ? OUTAGE : 0U) |
+    bool is_same_partition = cause->partition < 0 || effect->partition < 0 || cause->partition == effect->partition;
+    bool is_same_broker = cause->broker >= 0 && effect->broker >= 0 ? cause->broker == effect->broker
+                                                                    : is_same(cause->address, effect->address);
+    bool is_same_client = is_same(cause->client_id, effect->client_id) &&
+                          (cause->host == NULL || effect->host == NULL || is_same(cause->host, effect->host));
+    bool is_slowed = cause->kind == KAFKA_FINDING_THROTTLED && effect->kind == KAFKA_FINDING_LAG_GROWING;
+    int64_t lead = kafka_time_between(&effect->evidence.first.time, &cause->evidence.first.time);
+    int64_t slack = cause->kind == effect->kind && cause->error == 0                     ? 0
+                    : (kind_bit(cause) & BROKER_FAULTS) != 0 && (required & BROKER) == 0 ? RECOVERY
+                                                                                         : SLACK;
+    unsigned shared = (is_same(cause->topic, effect->topic) && is_same_partition ? TOPIC : 0U) |
+                      (is_same(cause->group, effect->group) ? GROUP : 0U) | (is_same_client ? CLIENT : 0U) |
+                      (cause->error == effect->error ? CODE : 0U) | (is_same_broker ? BROKER : 0U) |
+                      (is_same(cause->host, effect->host) ? HOST : 0U) | (is_blocked(cause, effect) ? BLOCK : 0U) |
+                      (is_outage_error(effect->error) ? OUTAGE : 0U) |
                       (cause->error == KAFKA_ERROR_UNKNOWN_TOPIC_OR_PARTITION ? MISSING : 0U) |
-                      (symptom->error == KAFKA_ERROR_REQUEST_TIMED_OUT ? TIMEOUT : 0U);
-    /* Without a common subject, whatever began well before the cause is unrelated. */
-    const struct kafka_frame_time *since =
-        (required & ~(unsigned)(OUTAGE | TIMEOUT)) == 0 ? &symptom->evidence.first : &symptom->evidence.last;
+                      (effect->error == KAFKA_ERROR_REQUEST_TIMED_OUT ? TIMEOUT : 0U) | (lead < -LEAD ? EARLIER : 0U);
 
     /* What may be intended does not explain harm, except that a quota certainly slows its client down. */
-    if (cause->severity == KAFKA_FINDING_NOTE && !is_slowed && symptom->severity != KAFKA_FINDING_NOTE) {
+    if (cause->severity == KAFKA_FINDING_NOTE && !is_slowed && effect->severity != KAFKA_FINDING_NOTE) {
         return false;
     }
-    return (shared & required) == required && kafka_time_between(&since->time, &cause->evidence.first.time) <= slack &&
-           kafka_time_between(&cause->evidence.last.time, &symptom->evidence.first.time) <= slack;
+    return (shared & required) == required && lead <= LEAD &&
+           kafka_time_between(&cause->evidence.last.time, &effect->evidence.first.time) <= slack;
 }
 
-/* The findings of one kind so far. The symptom of a symptom is listed under the first cause. */
-struct causes {
-    const struct kafka_finding *findings[MAX_CAUSES];
-    struct kafka_finding *roots[MAX_CAUSES];
-    unsigned count;
+struct node {
+    struct kafka_finding *finding;
+    const struct node *cause; /* or NULL */
 };
 
-static struct kafka_finding *find_cause(const struct causes *by_kind, const struct kafka_finding *symptom)
+/* The nodes of one kind that are tried as causes. */
+struct causes {
+    const struct node *begin;
+    const struct node *end;
+};
+
+/* The effect of an effect is listed under the first cause. */
+static const struct node *find_root(const struct node *node)
 {
-    uint64_t own = UINT64_C(1) << symptom->kind;
+    while (node->cause != NULL) {
+        node = node->cause;
+    }
+    return node;
+}
+
+static const struct node *find_cause(const struct causes *by_kind, const struct node *effect)
+{
+    uint64_t own = kind_bit(effect->finding);
 
     for (const struct rule *rule = rules; rule < rules + G_N_ELEMENTS(rules); rule++) {
-        uint64_t kinds = (rule->symptoms & own) == 0 ? 0 : rule->causes == own ? own : rule->causes & ~own;
+        uint64_t kinds = (rule->effects & own) == 0 ? 0 : rule->causes == own ? own : rule->causes & ~own;
         for (const struct causes *causes = by_kind; kinds != 0; causes++, kinds >>= 1) {
-            for (unsigned i = 0; (kinds & 1) != 0 && i < causes->count; i++) {
-                if (explains(causes->findings[i], symptom, rule->shared)) {
-                    return causes->roots[i];
+            for (const struct node *cause = causes->begin; (kinds & 1) != 0 && cause != causes->end; cause++) {
+                if ((cause < effect || (rule->shared & EARLIER) != 0) &&
+                    explains(cause->finding, effect->finding, rule->shared) && find_root(cause) != effect) {
+                    return cause;
                 }
             }
         }
@@ -200,13 +233,10 @@ static int compare_frames(const void *one, const void *other)
     return (a > b) - (a < b);
 }
 
-/* Among the listeners of a broker that is down, the one about which most is known becomes the cause. */
-static int count_doubts(const struct kafka_finding *finding)
+/* Among the listeners of a broker that is down, one with a known ID becomes the cause. */
+static bool is_unidentified(const struct kafka_finding *finding)
 {
-    if (finding->kind != KAFKA_FINDING_BROKER_DOWN) {
-        return 0;
-    }
-    return (finding->is_likely ? 1 : 0) + (finding->broker < 0 ? 1 : 0);
+    return finding->kind == KAFKA_FINDING_BROKER_DOWN && finding->broker < 0;
 }
 
 static int compare_findings(const void *one, const void *other)
@@ -217,11 +247,11 @@ static int compare_findings(const void *one, const void *other)
     if (a->kind != b->kind) {
         return (int)a->kind - (int)b->kind;
     }
-    if (count_doubts(a) != count_doubts(b)) {
-        return count_doubts(a) - count_doubts(b);
+    if (is_unidentified(a) != is_unidentified(b)) {
+        return is_unidentified(a) - is_unidentified(b);
     }
     int order = compare_frames(&a->evidence.first.frame, &b->evidence.first.frame);
-    return order != 0 ? order : strcmp(a->summary, b->summary);
+    return order != 0 ? order : strcmp(a->title, b->title);
 }
 
 static int compare_severities(const void *one, const void *other)
@@ -232,27 +262,123 @@ static int compare_severities(const void *one, const void *other)
     return order != 0 ? order : compare_findings(one, other);
 }
 
-wmem_array_t *kafka_findings_fold(struct kafka_finding_report *report)
+static void add(wmem_allocator_t *scope, wmem_array_t **list, const struct kafka_finding *finding)
 {
-    struct causes *by_kind = wmem_alloc0(report->scope, KAFKA_FINDING_KINDS * sizeof *by_kind);
-    wmem_array_t *folded = wmem_array_new(report->scope, sizeof(struct kafka_finding *));
+    kafka_list_add(list, scope, (const void *)&finding, sizeof(struct kafka_finding *));
+}
+
+/* Returns zero for the same fault. Effects show only their titles, so their advice may differ. */
+static int compare_faults(const struct kafka_finding *a, const struct kafka_finding *b, bool are_effects)
+{
+    int order = are_effects ? (int)a->kind - (int)b->kind : (int)a->advice - (int)b->advice;
+
+    order = order != 0 ? order : a->error - b->error;
+    return order != 0 || are_effects ? order
+                                     : (a->severity == KAFKA_FINDING_NOTE) - (b->severity == KAFKA_FINDING_NOTE);
+}
+
+static int compare_roots(const void *one, const void *other)
+{
+    int order =
+        compare_faults(*(const struct kafka_finding *const *)one, *(const struct kafka_finding *const *)other, false);
+
+    return order != 0 ? order : compare_findings(one, other);
+}
+
+static int compare_effects(const void *one, const void *other)
+{
+    return compare_faults(*(const struct kafka_finding *const *)one, *(const struct kafka_finding *const *)other, true);
+}
+
+/* By severity, then by descending count. */
+static int compare_weights(const void *one, const void *other)
+{
+    const struct kafka_finding *a = *(const struct kafka_finding *const *)one;
+    const struct kafka_finding *b = *(const struct kafka_finding *const *)other;
+
+    return a->severity == b->severity && a->count != b->count ? (a->count < b->count) - (a->count > b->count)
+                                                              : compare_severities(one, other);
+}
+
+/* Returns the weightiest of `count` findings, which now stands for the others. */
+static struct kafka_finding *merge(wmem_allocator_t *scope, struct kafka_finding **findings, uint32_t count)
+{
+    qsort((void *)findings, count, sizeof(struct kafka_finding *), compare_weights);
+    struct kafka_finding *first = findings[0];
+    for (uint32_t i = 1; i < count; i++) {
+        KAFKA_FOR_EACH (const struct kafka_finding, effect, findings[i]->effects) {
+            add(scope, &first->effects, effect);
+        }
+        findings[i]->effects = NULL;
+        add(scope, &first->similar, findings[i]);
+        kafka_evidence_merge(&first->evidence, &findings[i]->evidence);
+    }
+    if (count > 1) {
+        first->title = wmem_strdup_printf(scope, "%s (and %u similar)", first->title, count - 1);
+    }
+    return first;
+}
+
+/* Returns the list with one finding for each fault. `list` may be NULL, and is reordered. */
+static wmem_array_t *merge_similar(wmem_allocator_t *scope, wmem_array_t *list, bool are_effects)
+{
+    uint32_t count = kafka_list_count(list);
+    wmem_array_t *merged = NULL;
+
+    if (count < 2) {
+        return list;
+    }
+    wmem_array_sort(list, are_effects ? compare_effects : compare_roots);
+    struct kafka_finding **all = (struct kafka_finding **)wmem_array_get_raw(list);
+    for (uint32_t begin = 0, end = 0; begin < count; begin = end) {
+        struct kafka_evidence period = all[end++]->evidence;
+        while (end < count && compare_faults(all[begin], all[end], are_effects) == 0 &&
+               (are_effects || kafka_time_between(&period.last.time, &all[end]->evidence.first.time) <= SLACK)) {
+            kafka_evidence_merge(&period, &all[end++]->evidence);
+        }
+        add(scope, &merged, merge(scope, all + begin, end - begin));
+    }
+    return merged;
+}
+
+/* Moves the effects to their causes, and returns the remaining findings. */
+static wmem_array_t *assign_effects(const struct kafka_finding_report *report)
+{
+    uint32_t count = wmem_array_get_count(report->findings);
+    struct node *nodes = wmem_alloc0_array(report->scope, struct node, count + 1);
+    struct causes by_kind[KAFKA_FINDING_KINDS] = {{0}};
+    wmem_array_t *roots = wmem_array_new(report->scope, sizeof(struct kafka_finding *));
 
     wmem_array_sort(report->findings, compare_findings);
-    for (unsigned i = 0; i < wmem_array_get_count(report->findings); i++) {
-        struct kafka_finding *finding = kafka_finding_at(report->findings, i);
-        struct kafka_finding *cause = find_cause(by_kind, finding);
-        struct causes *peers = &by_kind[finding->kind];
-        qsort(finding->evidence.frames, finding->evidence.count, sizeof(uint32_t), compare_frames);
-        if (peers->count < MAX_CAUSES) {
-            peers->roots[peers->count] = cause != NULL ? cause : finding;
-            peers->findings[peers->count++] = finding;
-        }
-        if (cause != NULL) {
-            cause->severity = MIN(cause->severity, finding->severity);
-        }
-        kafka_list_add(cause != NULL ? &cause->symptoms : &folded, report->scope, (const void *)&finding,
-                       sizeof(void *));
+    for (uint32_t i = 0; i < count; i++) {
+        nodes[i].finding = kafka_finding_at(report->findings, i);
+        struct causes *causes = &by_kind[nodes[i].finding->kind];
+        causes->begin = causes->begin != NULL ? causes->begin : &nodes[i];
+        causes->end = &nodes[i] - causes->begin < MAX_CAUSES ? &nodes[i + 1] : causes->end;
     }
-    wmem_array_sort(folded, compare_severities);
-    return folded;
+    for (struct node *node = nodes; node < nodes + count; node++) {
+        node->cause = find_cause(by_kind, node);
+    }
+    for (const struct node *node = nodes; node < nodes + count; node++) {
+        struct kafka_finding *root = find_root(node)->finding;
+        root->severity = MIN(root->severity, node->finding->severity);
+        add(report->scope, node->cause != NULL ? &root->effects : &roots, node->finding);
+    }
+    return roots;
+}
+
+wmem_array_t *kafka_findings_fold(const struct kafka_finding_report *report)
+{
+    wmem_array_t *roots = assign_effects(report);
+
+    roots = report->keeps_similar ? roots : merge_similar(report->scope, roots, false);
+    KAFKA_FOR_EACH (struct kafka_finding, root, roots) {
+        root->effects = report->keeps_similar ? root->effects : merge_similar(report->scope, root->effects, true);
+        if (root->effects != NULL) {
+            wmem_array_sort(root->effects, compare_severities);
+        }
+        qsort(root->evidence.frames, root->evidence.count, sizeof(uint32_t), compare_frames);
+    }
+    wmem_array_sort(roots, compare_severities);
+    return roots;
 }

@@ -15,8 +15,9 @@ struct kafka_finding *kafka_finding_add(struct kafka_finding_report *report, enu
     *finding = (struct kafka_finding){
         .kind = kind,
         .severity = kafka_finding_types[kind].severity,
+        .advice = kafka_finding_types[kind].advice,
         .error = key.error,
-        .summary = wmem_strdup_vprintf(report->scope, format, arguments),
+        .title = wmem_strdup_vprintf(report->scope, format, arguments),
         .topic = kafka_key_topic(&key) != NULL ? kafka_describe_topic(report, kafka_key_topic(&key)) : NULL,
         .partition = key.partition != NULL ? key.partition->index : -1,
         .broker = -1,
@@ -25,7 +26,6 @@ struct kafka_finding *kafka_finding_add(struct kafka_finding_report *report, enu
         .host = key.client != NULL ? key.client->address : NULL,
         .offset = -1,
         .count = -1,
-        .settings = kafka_finding_types[kind].settings,
         .evidence = *evidence,
         .subject = key,
     };
@@ -34,21 +34,38 @@ struct kafka_finding *kafka_finding_add(struct kafka_finding_report *report, enu
     return finding;
 }
 
-void kafka_finding_append(const struct kafka_finding_report *report, struct kafka_finding *finding, const char *format,
-                          ...)
+G_GNUC_PRINTF(3, 0)
+static void append_sentence(wmem_allocator_t *scope, const char **text, const char *format, va_list arguments)
+{
+    const char *sentence = wmem_strdup_vprintf(scope, format, arguments);
+
+    *text = wmem_strdup_printf(scope, "%s%s%s.", *text != NULL ? *text : "", *text != NULL ? " " : "", sentence);
+}
+
+void kafka_finding_observe(const struct kafka_finding_report *report, struct kafka_finding *finding, const char *format,
+                           ...)
 {
     va_list arguments;
 
     va_start(arguments, format);
-    finding->summary = wmem_strdup_printf(report->scope, "%s; %s", finding->summary,
-                                          wmem_strdup_vprintf(report->scope, format, arguments));
+    append_sentence(report->scope, &finding->observed, format, arguments);
+    va_end(arguments);
+}
+
+void kafka_finding_explain(const struct kafka_finding_report *report, struct kafka_finding *finding, const char *format,
+                           ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    append_sentence(report->scope, &finding->cause, format, arguments);
     va_end(arguments);
 }
 
 void kafka_finding_quote(const struct kafka_finding_report *report, struct kafka_finding *finding, const char *message)
 {
     if (message != NULL && !report->omits_contents) {
-        kafka_finding_append(report, finding, "the broker's message is \"%s\"", message);
+        kafka_finding_observe(report, finding, "The broker's message is \"%s\"", message);
     }
 }
 
@@ -56,7 +73,7 @@ void kafka_finding_add_icmp(const struct kafka_finding_report *report, struct ka
                             const struct kafka_icmp *error)
 {
     if (error != NULL) {
-        kafka_finding_append(report, finding, "%s", kafka_icmp_describe(report->scope, error));
+        kafka_finding_observe(report, finding, "%s", kafka_icmp_describe(report->scope, error));
         struct kafka_evidence evidence = {0};
         kafka_evidence_add_frame(&evidence, error->at.frame);
         kafka_evidence_merge(&evidence, &finding->evidence);
@@ -99,6 +116,24 @@ const char *kafka_describe_client(const struct kafka_finding_report *report, con
     return client->address != NULL ? wmem_strdup_printf(report->scope, "%s at %s", name, client->address) : name;
 }
 
+const char *kafka_name_client(const struct kafka_client *client)
+{
+    return client->id != NULL ? client->id : client->address != NULL ? client->address : "a client";
+}
+
+const char *kafka_capitalize(const struct kafka_finding_report *report, const char *text)
+{
+    char *copy = wmem_strdup(report->scope, text);
+
+    *copy = g_ascii_toupper(*copy);
+    return copy;
+}
+
+const char *kafka_describe_count(const struct kafka_finding_report *report, int64_t count, const char *noun)
+{
+    return wmem_strdup_printf(report->scope, "%" PRId64 " %s%s", count, noun, kafka_plural(count));
+}
+
 const char *kafka_describe_topic(const struct kafka_finding_report *report, const struct kafka_topic *topic)
 {
     const struct kafka_topic *named = kafka_topic_named(topic);
@@ -135,8 +170,8 @@ const char *kafka_describe_duration(const struct kafka_finding_report *report, i
 const char *kafka_describe_silence(enum kafka_silence_kind silence)
 {
     return silence == KAFKA_SILENT_PROCESS
-               ? "the broker sent nothing on any connection, although its host answered at the TCP level"
-               : "the broker sent nothing on any captured connection, so it may have been frozen or unreachable";
+               ? "The broker sent nothing on any connection, although its host acknowledged packets"
+               : "The broker sent nothing on any captured connection";
 }
 
 static bool have_different_names(const struct kafka_topic *one, const struct kafka_topic *other)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The list that detectors add findings to, and helpers for their summaries. The report owns all returned text. */
+/* The list that detectors add findings to, and helpers for their text. The report owns all returned text. */
 #ifndef KAFKA_FINDINGS_REPORT_H
 #define KAFKA_FINDINGS_REPORT_H
 
@@ -21,19 +21,22 @@ struct kafka_finding_report {
     uint64_t uncompared_records; /* redacted without serial numbers, and therefore skipped by a detector */
     /* The text must quote neither records, nor brokers' messages or clients' reasons, which may quote records. */
     bool omits_contents;
+    bool keeps_similar; /* the same fault with several subjects gives several findings */
 };
 
 /*
- * Adds a certain finding, and returns it for the caller to complete. Its topic, partition, group, client ID and error
- * are those of `subject`, which may be NULL.
+ * Adds a finding with the formatted title, and returns it for the caller to complete. Its topic, partition, group,
+ * client ID and error are those of `subject`, which may be NULL.
  */
 struct kafka_finding *kafka_finding_add(struct kafka_finding_report *report, enum kafka_finding_kind kind,
                                         const struct kafka_key *subject, const struct kafka_evidence *evidence,
                                         const char *format, ...) G_GNUC_PRINTF(5, 6);
 
-/* Appends "; " and a clause, such as the cause, to the summary. */
-void kafka_finding_append(const struct kafka_finding_report *report, struct kafka_finding *finding, const char *format,
-                          ...) G_GNUC_PRINTF(3, 4);
+/* These append a sentence to what was observed, or to the cause that the packets show. They add its period. */
+void kafka_finding_observe(const struct kafka_finding_report *report, struct kafka_finding *finding, const char *format,
+                           ...) G_GNUC_PRINTF(3, 4);
+void kafka_finding_explain(const struct kafka_finding_report *report, struct kafka_finding *finding, const char *format,
+                           ...) G_GNUC_PRINTF(3, 4);
 
 /* Appends a broker's error message, unless it is NULL or the report omits contents. */
 void kafka_finding_quote(const struct kafka_finding_report *report, struct kafka_finding *finding, const char *message);
@@ -54,6 +57,15 @@ const char *kafka_describe_broker(const struct kafka_finding_report *report, con
 /* Describes a client as "billing at 10.0.0.5", or by the part that is known, or as "a client". */
 const char *kafka_describe_client(const struct kafka_finding_report *report, const struct kafka_client *client);
 
+/* Like kafka_describe_client(), for a title: the address appears only if there is no client ID. */
+const char *kafka_name_client(const struct kafka_client *client);
+
+/* Returns a copy of `text` that starts with a capital letter, for text that starts with a word such as "broker". */
+const char *kafka_capitalize(const struct kafka_finding_report *report, const char *text);
+
+/* Returns "1 record" or "2 records" for the noun "record". */
+const char *kafka_describe_count(const struct kafka_finding_report *report, int64_t count, const char *noun);
+
 /* Returns the name now known for a topic, or else "topic ID X", or "an unknown topic" for NULL. */
 const char *kafka_describe_topic(const struct kafka_finding_report *report, const struct kafka_topic *topic);
 
@@ -64,7 +76,7 @@ const char *kafka_describe_partition(const struct kafka_finding_report *report,
 /* Formats nanoseconds as "250 ms" or "12.3 s". */
 const char *kafka_describe_duration(const struct kafka_finding_report *report, int64_t duration);
 
-/* Describes a broker's silence as a clause. The text is static. */
+/* Describes a broker's silence as a sentence without its period. The text is static. */
 const char *kafka_describe_silence(enum kafka_silence_kind silence);
 
 /* Returns the plural ending for a count: "s" or "". */

@@ -310,7 +310,6 @@ static void show_records(struct tree_builder *builder, const struct kafka_leaf *
     } else {
         kafka_show_record_set(show, tree, item, &builder->field_state.topic_partition, &leaf->value);
     }
-    kafka_lag_check_records(&builder->field_state.lag, show, item, &builder->field_state.topic_partition.topic, leaf);
     kafka_isolation_show_records(show, tree, item, leaf);
 }
 

@@ -51,3 +51,8 @@ def to_hex(record: dict, name: str) -> str | None:
     if f"{name}_base64" in record:
         return base64.b64decode(record[f"{name}_base64"]).hex()
     return None if record[name] is None else record[name].encode().hex()
+
+
+def text_of(finding: dict) -> str:
+    """Returns the title, observation and causes of a row of kafka,findings."""
+    return " ".join([f"{finding['title']}.", finding["observed"], finding["cause"] or "", *finding["possible_causes"]])

@@ -494,7 +494,9 @@ static unsigned check_findings(const struct capture *capture)
 
     for (unsigned i = 0; i < count; i++) {
         const struct kafka_finding *finding = kafka_finding_at(findings, i);
-        touch_text(finding->summary);
+        touch_text(finding->title);
+        touch_text(finding->observed);
+        touch_text(finding->cause);
         touch_text(finding->topic);
         touch_text(finding->group);
         touch_text(finding->client_id);

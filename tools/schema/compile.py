@@ -47,8 +47,7 @@ def main() -> None:
             apis = {api.key: api.name for api in schema.apis}
             severities = errors.severities(arguments.schema, error_codes, apis)
             causes = errors.causes(arguments.schema, error_codes, apis)
-            settings = errors.settings(arguments.schema, error_codes)
-            arguments.errors_out.write_text(errors.write(error_codes, severities, causes, settings), encoding="utf-8")
+            arguments.errors_out.write_text(errors.write(error_codes, severities, causes), encoding="utf-8")
         if arguments.password_configs_out:
             arguments.password_configs_out.write_text(password_configs.write(arguments.schema), encoding="utf-8")
         if arguments.privacy_out:

@@ -72,21 +72,12 @@ def causes(directory: Path, errors: list[Error], apis: Mapping[int, str]) -> lis
     return found
 
 
-def settings(directory: Path, errors: list[Error]) -> dict[int, str]:
-    """Returns the settings to check for the errors that match a row of error-settings.tsv, by error code."""
-    rules = Rules.read(directory / "error-settings.tsv", 1)
-    found = {error.code: rule.columns[0] for error in errors if (rule := rules.find(error.name))}
-    rules.check_all_used()
-    return found
-
-
 def write(
     errors: list[Error],
     by_api: Mapping[int, Mapping[int, str]],
     api_causes: list[tuple[int, int, str]],
-    to_check: Mapping[int, str],
 ) -> str:
-    """Returns the C error tables, given the results of severities(), causes() and settings().
+    """Returns the C error tables, given the results of severities() and causes().
 
     Each error stores its most common severity. APIs with a different one go into a table of exceptions.
     """
@@ -94,7 +85,7 @@ def write(
     for error in errors:
         (default, _), *_ = Counter(by_api[error.code].values()).most_common(1)
         values = [str(error.code), c_string(error.name), _severity(default), c_string(error.description)]
-        values += [str(error.retriable).lower(), c_string(to_check[error.code]) if error.code in to_check else "NULL"]
+        values.append(str(error.retriable).lower())
         rows.append(f"    {{{', '.join(values)}}},")
         exceptions += [
             f"    {{{error.code}, {key}, {_severity(severity)}}},"

@@ -73,22 +73,23 @@ static void report_sasl(const struct kafka_lru *all, const struct logins *logins
     const char *user = kafka_lru_key(logins)->user;
     const struct logins *anywhere = user != NULL ? kafka_lru_find(all, &(struct kafka_key){.user = user}) : NULL;
     const struct kafka_error *error = kafka_error_find(logins->code);
-    wmem_strbuf_t *text = wmem_strbuf_new(report->scope, error != NULL ? error->name : "an unknown error");
-
-    if (user != NULL) {
-        wmem_strbuf_append_printf(text, " for user %s", user);
-    }
-    if (logins->mechanism != NULL && g_str_is_ascii(logins->mechanism)) {
-        wmem_strbuf_append_printf(text, " (%.20s)", logins->mechanism);
-    }
-    if (anywhere != NULL && anywhere->accepted != NULL) {
-        wmem_strbuf_append_printf(text, "; that user was accepted from %s",
-                                  kafka_describe_client(report, anywhere->accepted));
-    }
+    bool has_mechanism = logins->mechanism != NULL && g_str_is_ascii(logins->mechanism);
     struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_AUTHENTICATION_FAILING, NULL, &failures->evidence,
-        "%" PRId64 " SASL login%s from %s failed with %s", failures->count, kafka_plural(failures->count),
-        kafka_tally_clients(report, failures), wmem_strbuf_get_str(text));
+        report, KAFKA_FINDING_AUTHENTICATION_FAILING, NULL, &failures->evidence, "%s failed to authenticate%s%s",
+        kafka_name_client(failures->client), user != NULL ? " as " : "", user != NULL ? user : "");
+
+    kafka_finding_observe(report, finding, "%s from %s failed with %s%s",
+                          kafka_describe_count(report, failures->count, "SASL login"),
+                          kafka_tally_clients(report, failures), error != NULL ? error->name : "an unknown error",
+                          has_mechanism ? wmem_strdup_printf(report->scope, " (%.20s)", logins->mechanism) : "");
+    if (anywhere != NULL && anywhere->accepted != NULL) {
+        kafka_finding_observe(report, finding, "That user was accepted from %s",
+                              kafka_describe_client(report, anywhere->accepted));
+    }
+    if (error != NULL && logins->code != KAFKA_ERROR_SASL_AUTHENTICATION_FAILED) {
+        finding->advice = KAFKA_ADVICE_AUTHENTICATION_FAILING_MECHANISM;
+        finding->cause = error->meaning;
+    }
     kafka_tally_describe(report, failures, finding);
     finding->error = logins->code;
 }
@@ -106,7 +107,7 @@ struct handshakes {
     int64_t count;
 };
 
-static void report_handshakes(void *key, void *value, void *context)
+static void report_handshakes(void *key G_GNUC_UNUSED, void *value, void *context)
 {
     struct kafka_finding_report *report = context;
     const struct handshakes *failed = value;
@@ -114,25 +115,34 @@ static void report_handshakes(void *key, void *value, void *context)
     bool is_certain = !failure->is_inferred &&
                       (failure->kind == KAFKA_TLS_FAILED_ALERT || failure->kind == KAFKA_TLS_FAILED_PLAINTEXT);
 
-    if (is_certain || failed->count >= MIN_FAILURES) {
-        struct kafka_finding *finding = kafka_finding_add(
-            report, KAFKA_FINDING_AUTHENTICATION_FAILING, NULL, &failed->evidence, "%" PRId64 " %s%s %s", failed->count,
-            failure->kind == KAFKA_TLS_FAILED_PLAINTEXT ? "plaintext connection" : "TLS handshake",
-            kafka_plural(failed->count), (const char *)key);
-        finding->address = kafka_format_address(report->scope, &kafka_tcp_peer(failure->client)->sender);
-        finding->host = kafka_format_address(report->scope, &failure->client->sender);
-        finding->count = failed->count;
-        if (kafka_tcp_peer(failure->client)->source->is_plaintext) {
-            kafka_finding_append(report, finding, "that listener does not use TLS");
-        }
-        finding->is_likely = !is_certain;
-        finding->settings = "security.protocol, ssl.truststore.location, ssl.keystore.location, ssl.client.auth";
+    if (!is_certain && failed->count < MIN_FAILURES) {
+        return;
     }
+    const struct kafka_tcp_flow *server = kafka_tcp_peer(failure->client);
+    const char *host = kafka_format_address(report->scope, &failure->client->sender);
+    bool is_plaintext = failure->kind == KAFKA_TLS_FAILED_PLAINTEXT;
+    const char *attempts =
+        kafka_describe_count(report, failed->count, is_plaintext ? "plaintext connection" : "TLS handshake");
+    struct kafka_finding *finding =
+        kafka_finding_add(report, KAFKA_FINDING_AUTHENTICATION_FAILING, NULL, &failed->evidence,
+                          "%s from %s to port %u failed", attempts, host, server->sender.port);
+    kafka_finding_observe(report, finding, "%s failed with %s, ended by the %s", failed->count == 1 ? "It" : "They",
+                          kafka_tls_failure_name(report->scope, failure), failure->by_client ? "client" : "broker");
+    finding->advice = KAFKA_ADVICE_AUTHENTICATION_FAILING_TLS;
+    if (is_plaintext || server->source->is_plaintext) {
+        finding->advice = KAFKA_ADVICE_AUTHENTICATION_FAILING_PLAINTEXT;
+        kafka_finding_explain(report, finding, "%s",
+                              is_plaintext ? "The listener uses TLS, and the client does not"
+                                           : "That listener does not use TLS");
+    }
+    finding->address = kafka_format_address(report->scope, &server->sender);
+    finding->host = host;
+    finding->count = failed->count;
 }
 
 static void report_tls(struct kafka_finding_report *report)
 {
-    wmem_map_t *by_text = wmem_map_new(report->scope, kafka_str_hash, g_str_equal);
+    wmem_map_t *all = wmem_map_new(report->scope, kafka_str_hash, g_str_equal);
     const struct kafka_links links = kafka_links_collect(report);
 
     for (const struct kafka_link *link = links.begin; link < links.end; link++) {
@@ -140,20 +150,20 @@ static void report_tls(struct kafka_finding_report *report)
         if (!is_tls_rejected(failure)) {
             continue;
         }
-        const char *text = wmem_strdup_printf(
-            report->scope, "from %s to port %u failed with %s, ended by the %s",
-            kafka_format_address(report->scope, &failure->client->sender), kafka_tcp_peer(failure->client)->sender.port,
-            kafka_tls_failure_name(report->scope, failure), failure->by_client ? "client" : "broker");
-        struct handshakes *failed = wmem_map_lookup(by_text, text);
+        const char *key = wmem_strdup_printf(report->scope, "%s %u %s %d",
+                                             kafka_format_address(report->scope, &failure->client->sender),
+                                             kafka_tcp_peer(failure->client)->sender.port,
+                                             kafka_tls_failure_name(report->scope, failure), failure->by_client);
+        struct handshakes *failed = wmem_map_lookup(all, key);
         if (failed == NULL) {
             failed = wmem_new0(report->scope, struct handshakes);
-            wmem_map_insert(by_text, text, failed);
+            wmem_map_insert(all, key, failed);
         }
         failed->failure = failure;
         failed->count++;
         kafka_evidence_add(&failed->evidence, &failure->at);
     }
-    wmem_map_foreach(by_text, report_handshakes, report);
+    wmem_map_foreach(all, report_handshakes, report);
 }
 
 static void report_findings(const void *state, struct kafka_finding_report *report)

@@ -97,10 +97,13 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
          mismatch = kafka_lru_next(clusters->mismatches, mismatch)) {
         const struct claim *claims = mismatch->claims;
         const struct kafka_advertised *listener = &mismatch->listener;
-        struct kafka_finding *finding = kafka_finding_add(
-            report, KAFKA_FINDING_CLUSTER_MISMATCH, &(struct kafka_key){.client = mismatch->client},
-            &mismatch->evidence, "%s belongs to cluster %s according to %s, but to cluster %s according to %s",
-            listener->endpoint.length != 0 ? kafka_format_endpoint(report->scope, &listener->endpoint) : listener->host,
+        struct kafka_finding *finding =
+            kafka_finding_add(report, KAFKA_FINDING_CLUSTER_MISMATCH, &(struct kafka_key){.client = mismatch->client},
+                              &mismatch->evidence, "Two clusters claim %s",
+                              listener->endpoint.length != 0 ? kafka_format_endpoint(report->scope, &listener->endpoint)
+                                                             : listener->host);
+        kafka_finding_observe(
+            report, finding, "It belongs to cluster %s according to %s, but to cluster %s according to %s",
             claims[0].cluster_id, kafka_format_endpoint(report->scope, &claims[0].connection->broker.endpoint),
             claims[1].cluster_id, kafka_format_endpoint(report->scope, &claims[1].connection->broker.endpoint));
         finding->broker = listener->id;

@@ -156,29 +156,28 @@ static const char *describe_failures(const struct kafka_finding_report *report, 
 static const char *describe_end(const struct outage *outage)
 {
     if (outage->silence->end.frame != 0) {
-        return outage->silence->start.frame != 0 ? "responded again later" : "responded later";
+        return "It responded later";
     }
-    return outage->listener == &unknown_listener ? "never responded" : "did not respond again";
+    return outage->listener == &unknown_listener ? "It never responded" : "It did not respond again";
 }
 
 /* A Metadata response covers only the topics that were requested, so the broker may lead more. */
-static const char *describe_led(const struct kafka_finding_report *report, const struct kafka_advertised *broker,
-                                const char *verb)
+static void observe_led(const struct kafka_finding_report *report, struct kafka_finding *finding,
+                        const struct kafka_advertised *broker, const char *verb)
 {
     uint32_t named = MIN(broker->led, G_N_ELEMENTS(broker->first_led));
     wmem_strbuf_t *text = wmem_strbuf_new(report->scope, "");
 
-    if (named > 0) {
-        wmem_strbuf_append_printf(text, "; it %s at least", verb);
-    }
     for (uint32_t i = 0; i < named; i++) {
-        wmem_strbuf_append_printf(text, "%s %s", i > 0 ? "," : "",
+        wmem_strbuf_append_printf(text, "%s%s", i > 0 ? ", " : "",
                                   kafka_describe_partition(report, broker->first_led[i]));
     }
     if (broker->led > named) {
         wmem_strbuf_append_printf(text, " and %u more", broker->led - named);
     }
-    return wmem_strbuf_get_str(text);
+    if (named > 0) {
+        kafka_finding_observe(report, finding, "It %s at least %s", verb, wmem_strbuf_get_str(text));
+    }
 }
 
 static int32_t find_id(const struct kafka_finding_report *report, const struct outage *outage)
@@ -213,19 +212,19 @@ static void report_down(const struct scan *scan, const struct outage *outage)
     kafka_evidence_add_frame(&evidence, silence->end.frame);
     kafka_evidence_merge(&evidence, &outage->evidence);
     int32_t id = find_id(report, outage);
+    const char *endpoint = kafka_format_endpoint(report->scope, outage->endpoint);
     const struct kafka_advertised *leader =
         outage->listener->is_shared ? &unknown_listener.advertised : &silence->leader;
     struct kafka_finding *finding = kafka_finding_add(
         report, KAFKA_FINDING_BROKER_DOWN, &(struct kafka_key){.partition = leader->first_led[0]}, &evidence,
-        "%s at %s was unreachable for at least %s (%s) and %s%s",
-        id >= 0 ? wmem_strdup_printf(report->scope, "Broker %d", id) : "The broker",
-        kafka_format_endpoint(report->scope, outage->endpoint), kafka_describe_duration(report, duration),
-        describe_failures(report, outage), describe_end(outage),
-        describe_led(report, leader, is_leader ? "was still the leader of" : "had been the leader of"));
+        "Broker %s was unreachable for at least %s", id >= 0 ? wmem_strdup_printf(report->scope, "%d", id) : endpoint,
+        kafka_describe_duration(report, duration));
+    kafka_finding_observe(report, finding, "%s had %s", endpoint, describe_failures(report, outage));
+    observe_led(report, finding, leader, is_leader ? "was still the leader of" : "had been the leader of");
+    kafka_finding_observe(report, finding, "%s", describe_end(outage));
     finding->broker = id;
     finding->count = outage->attempts;
     kafka_finding_add_icmp(report, finding, outage->icmp);
-    finding->is_likely = !is_leader || outage->attempts == 0 || outage->icmp != NULL;
     finding->address = kafka_format_address(report->scope, outage->endpoint);
 }
 
@@ -251,18 +250,20 @@ static void report_unreachable(struct kafka_finding_report *report, const struct
     kafka_evidence_merge(&evidence, &outage->evidence);
     const struct kafka_advertised *leader = listener->is_shared ? &unknown_listener.advertised : broker;
     const struct kafka_key subject = {.partition = leader->first_led[0], .client = listener->recipient};
+    const char *endpoint = kafka_format_endpoint(report->scope, outage->endpoint);
+    const char *name = listener->is_shared ? "a broker" : wmem_strdup_printf(report->scope, "broker %d", broker->id);
     struct kafka_finding *finding =
-        kafka_finding_add(report, KAFKA_FINDING_ADVERTISED_UNREACHABLE, &subject, &evidence,
-                          "%s is advertised to %s %s %s, which never responded (%s in %s)%s%s",
-                          listener->is_shared ? "A broker" : wmem_strdup_printf(report->scope, "Broker %d", broker->id),
+        kafka_finding_add(report, KAFKA_FINDING_ADVERTISED_UNREACHABLE, &subject, &evidence, "%s cannot reach %s at %s",
+                          kafka_name_client(listener->recipient), name, endpoint);
+    kafka_finding_observe(report, finding, "The broker is advertised to %s %s",
                           kafka_describe_client(report, listener->recipient),
-                          is_named ? "by a host name that appears to resolve to" : "as",
-                          kafka_format_endpoint(report->scope, outage->endpoint), describe_failures(report, outage),
-                          kafka_describe_duration(report, kafka_evidence_duration(&evidence)),
-                          is_alive ? "" : "; the broker itself may be down", describe_led(report, leader, "leads"));
+                          is_named ? "by a host name with that port" : "at that address");
+    observe_led(report, finding, leader, "leads");
+    kafka_finding_observe(report, finding, "The address never responded: %s in %s", describe_failures(report, outage),
+                          kafka_describe_duration(report, kafka_evidence_duration(&evidence)));
     finding->count = outage->attempts;
     kafka_finding_add_icmp(report, finding, outage->icmp);
-    finding->is_likely = is_named || !is_alive;
+    finding->advice = is_alive && !is_named ? KAFKA_ADVICE_ADVERTISED_UNREACHABLE_RUNNING : finding->advice;
     finding->address = kafka_format_address(report->scope, outage->endpoint);
     finding->broker = leader->id;
 }

@@ -16,12 +16,13 @@ static void explain_records(const struct kafka_finding_report *report, struct ka
 {
     if (kafka_is_skewed(consumer->top_records, consumer->records, consumer->partitions) &&
         (finding->partition < 0 || finding->partition == consumer->top_partition)) {
-        kafka_finding_append(report, finding, "%" PRId64 " of the %" PRId64 " records fetched are in partition %d",
-                             consumer->top_records, consumer->records, consumer->top_partition);
+        kafka_finding_observe(report, finding, "%" PRId64 " of the %" PRId64 " records fetched are in partition %d",
+                              consumer->top_records, consumer->records, consumer->top_partition);
+        finding->advice = finding->advice == KAFKA_ADVICE_LAG_GROWING ? KAFKA_ADVICE_LAG_GROWING_KEY : finding->advice;
     }
     if (consumer->single_commits >= MIN_SINGLE_COMMITS && consumer->single_commits > consumer->commits / 2) {
-        kafka_finding_append(report, finding, "%" PRId64 " of its %" PRId64 " commits were for a single record",
-                             consumer->single_commits, consumer->commits);
+        kafka_finding_observe(report, finding, "%" PRId64 " of its %" PRId64 " commits were for a single record",
+                              consumer->single_commits, consumer->commits);
     }
 }
 
@@ -31,11 +32,13 @@ static void explain_members(const struct kafka_finding_report *report, struct ka
     uint32_t held = kafka_list_count(group->fullest->assignment);
 
     if (group->idle > 0 && group->idle == group->members - 1 && held > 1) {
-        kafka_finding_append(report, finding, "%s has %u partitions, and no other member in the capture has any",
-                             kafka_describe_client(report, group->fullest->client), held);
+        kafka_finding_observe(report, finding, "%s has %u partitions, and no other member in the capture has any",
+                              kafka_describe_client(report, group->fullest->client), held);
+        finding->advice =
+            finding->advice == KAFKA_ADVICE_LAG_GROWING ? KAFKA_ADVICE_LAG_GROWING_ASSIGNOR : finding->advice;
     } else if (kafka_has_silent_members(group)) {
-        kafka_finding_append(report, finding, "only %" PRId64 " of its %" PRId64 " members committed in the last %s",
-                             group->committing, group->members, kafka_describe_duration(report, group->stable));
+        kafka_finding_observe(report, finding, "Only %" PRId64 " of its %" PRId64 " members committed in the last %s",
+                              group->committing, group->members, kafka_describe_duration(report, group->stable));
     }
 }
 

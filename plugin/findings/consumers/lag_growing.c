@@ -159,14 +159,17 @@ static void add_finding(struct kafka_finding_report *report, const struct group 
     kafka_evidence_add(&evidence, &start->at);
     kafka_evidence_add(&evidence, &end->at);
     kafka_evidence_add_frame(&evidence, group->worst.watermark_frame);
-    struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_LAG_GROWING, &subject, &evidence,
-        "The lag of group %s on %s%s grew by %" PRId64 " offsets in %s, reaching %s%" PRId64
-        ", while its commits advanced by %" PRId64,
-        worst->group->id, group->partitions > 1 ? several : "", kafka_describe_partition(report, worst->partition),
+    struct kafka_finding *finding = kafka_finding_add(report, KAFKA_FINDING_LAG_GROWING, &subject, &evidence,
+                                                      "The lag of group %s grew to %s%" PRId64, worst->group->id,
+                                                      end->assumed > 0 ? "at least " : "", reached);
+    kafka_finding_observe(
+        report, finding, "On %s%s, it grew by %" PRId64 " offsets in %s, while the commits advanced by %" PRId64,
+        group->partitions > 1 ? several : "", kafka_describe_partition(report, worst->partition),
         end->growth - end->assumed - start->growth, kafka_describe_duration(report, kafka_evidence_duration(&evidence)),
-        end->assumed > 0 ? "at least " : "", reached, end->consumed - start->consumed);
-    finding->is_likely = lag.is_inferred;
+        end->consumed - start->consumed);
+    if (lag.is_inferred && kafka_topic_inferred_frame(worst->partition->topic) == 0) {
+        kafka_finding_observe(report, finding, "The lag is inferred");
+    }
     if (group->worst.lag > group->lag - group->lag / 4) {
         finding->partition = worst->partition->index;
         finding->offset = worst->offset;

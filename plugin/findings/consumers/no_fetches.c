@@ -47,13 +47,14 @@ static void on_message(void *state, const struct kafka_decoded *message)
     }
 }
 
-/* Kafka Connect workers and Schema Registry use groups without consuming. Mid-stream, only their IDs show that. */
+/* Connect workers, MirrorMaker ("a->b") and Schema Registry do not consume. Mid-stream, only their IDs show that. */
 static bool may_have_partitions(const struct kafka_member *member)
 {
     if (member->join != NULL || member->assignment != NULL) {
         return kafka_list_count(member->assignment) > 0;
     }
-    return !g_str_has_prefix(member->id, "connect-") && !g_str_has_prefix(member->id, "sr-");
+    return !g_str_has_prefix(member->id, "connect-") && !g_str_has_prefix(member->id, "sr-") &&
+           strstr(member->id, "->") == NULL;
 }
 
 static struct host *get_host(struct kafka_lru *hosts, const struct kafka_tcp *tcp)
@@ -100,12 +101,14 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
             kafka_evidence_duration(&evidence) >= MIN_DURATION &&
             kafka_lru_add(done, &(struct kafka_key){.group = member->group})) {
             const struct kafka_key subject = {.client = kafka_lru_key(each)->client, .group = member->group};
-            kafka_finding_add(report, KAFKA_FINDING_CONSUMER_STALLED, &subject, &evidence,
-                              "%s sent heartbeats in group %s for %s, but no Fetch request; that is a fault unless it "
-                              "is paused, has no partitions, or fetches outside the capture",
-                              kafka_describe_client(report, subject.client), member->group->id,
-                              kafka_describe_duration(report, kafka_evidence_duration(&evidence)))
-                ->severity = KAFKA_FINDING_NOTE;
+            struct kafka_finding *finding = kafka_finding_add(
+                report, KAFKA_FINDING_CONSUMER_STALLED, &subject, &evidence,
+                "%s in group %s was not seen to fetch for %s", kafka_name_client(subject.client), member->group->id,
+                kafka_describe_duration(report, kafka_evidence_duration(&evidence)));
+            kafka_finding_observe(report, finding, "%s sent heartbeats, but no Fetch request",
+                                  kafka_describe_client(report, subject.client));
+            finding->advice = KAFKA_ADVICE_CONSUMER_STALLED_NO_FETCHES;
+            finding->severity = KAFKA_FINDING_NOTE;
         }
     }
 }

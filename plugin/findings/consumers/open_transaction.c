@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Finds transactions that keep read_committed consumers waiting at one last stable offset (KIP-98). */
 #include "findings/detector.h"
+#include "history/close.h"
 #include "history/fetch/blocked.h"
 #include "history/produce/transaction_log.h"
 #include "model/partitions.h"
@@ -10,7 +11,7 @@
 /* A failover delays a transaction's markers. A block that ended with few offsets waiting must last twice as long. */
 #define FEW_OFFSETS 20
 
-/* The default of transaction.timeout.ms. A shorter transaction may be intended, unless its producer is silent. */
+/* The default of transaction.timeout.ms. A shorter transaction that commits is routine. */
 #define USUAL_TIMEOUT (60000 * KAFKA_MILLISECOND)
 
 /* The blocks of all connections at one last stable offset. */
@@ -29,7 +30,8 @@ struct partition {
 /* The Produce requests of a transaction. The state maps each transaction to one. */
 struct activity {
     struct kafka_frame_time last;
-    int64_t longest_pause; /* in nanoseconds */
+    int64_t longest_pause;                     /* in nanoseconds */
+    const struct kafka_connection *connection; /* of the latest one */
 };
 
 static void *create(struct kafka_history *history)
@@ -45,7 +47,7 @@ static void on_message(void *writes, const struct kafka_decoded *message)
         struct activity *activity = kafka_lru_get(writes, &(struct kafka_key){.object = kafka_transactions_first(all)});
         int64_t pause =
             activity->last.frame != 0 ? kafka_time_between(&activity->last.time, &message->info.at.time) : 0;
-        *activity = (struct activity){message->info.at, MAX(activity->longest_pause, pause)};
+        *activity = (struct activity){message->info.at, MAX(activity->longest_pause, pause), message->connection};
     }
 }
 
@@ -109,6 +111,28 @@ static bool is_routine(const struct kafka_lru *writes, const struct partition *p
            kafka_evidence_duration(&partition->longest.evidence) < (timeout > 0 ? timeout : USUAL_TIMEOUT);
 }
 
+/* A long transaction is a fault only if its producer stopped, or it exceeded its own timeout. */
+static void explain(const struct kafka_finding_report *report, struct kafka_finding *finding,
+                    const struct kafka_lru *writes, const struct partition *partition)
+{
+    const struct kafka_transaction *owner = partition->owner;
+
+    if (owner == NULL || kafka_transaction_commits(owner)) {
+        return;
+    }
+    const struct activity *activity = kafka_lru_find(writes, &(struct kafka_key){.object = owner});
+    const struct kafka_close_info closed =
+        activity != NULL ? kafka_tcp_close_info(activity->connection) : (struct kafka_close_info){0};
+    int64_t timeout = owner->history->timeout_ms * KAFKA_MILLISECOND;
+    if (closed.by_client && kafka_time_between(&closed.time, &partition->longest.block->last.time) >= MIN_DURATION) {
+        kafka_finding_explain(report, finding, "The producer disconnected without ending the transaction");
+        kafka_evidence_add_frame(&finding->evidence, closed.frame);
+    } else if (timeout > 0 && kafka_evidence_duration(&partition->longest.evidence) > timeout) {
+        kafka_finding_explain(report, finding, "The producer did not end the transaction within its timeout of %s",
+                              kafka_describe_duration(report, timeout));
+    }
+}
+
 static void add_finding(struct kafka_finding_report *report, const struct kafka_lru *writes,
                         const struct partition *partition)
 {
@@ -119,29 +143,26 @@ static void add_finding(struct kafka_finding_report *report, const struct kafka_
     const struct kafka_key subject = {
         .partition = kafka_lru_key(partition)->partition, .client = client, .group = kafka_client_group(client)};
     int64_t waiting = block->progress.high_watermark - offset_of(stall);
-    const char *others = wmem_strdup_printf(report->scope, "; consumers also waited on %u other partition%s",
-                                            partition->others, kafka_plural(partition->others));
-    struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_OPEN_TRANSACTION, &subject, &stall->evidence,
-        "An open transaction of %s at offset %" PRId64
-        " of %s blocked the read_committed consumer %s for %s %s, with %" PRId64 " offset%s waiting%s",
-        partition->owner != NULL ? partition->owner->history->id : "an unknown producer", offset_of(stall),
-        kafka_describe_partition(report, subject.partition), kafka_describe_client(report, client),
-        kafka_describe_duration(report, kafka_evidence_duration(&stall->evidence)),
-        block->end_frame != 0 ? "until the block ended" : "and was not seen to end", waiting, kafka_plural(waiting),
-        partition->others > 0 ? others : "");
+    struct kafka_finding *finding =
+        kafka_finding_add(report, KAFKA_FINDING_OPEN_TRANSACTION, &subject, &stall->evidence,
+                          "An open transaction blocked %s for %s", kafka_describe_partition(report, subject.partition),
+                          kafka_describe_duration(report, kafka_evidence_duration(&stall->evidence)));
 
-    if (partition->owner != NULL && kafka_transaction_commits(partition->owner)) {
-        finding->severity = KAFKA_FINDING_NOTE;
-        kafka_finding_append(report, finding, "its producer committed it, so its length may be intended");
-    } else if (may_be_active(writes, partition) &&
-               (partition->owner != NULL || kafka_evidence_duration(&stall->evidence) < USUAL_TIMEOUT)) {
-        finding->severity = KAFKA_FINDING_NOTE;
-        kafka_finding_append(report, finding, "%s",
-                             partition->owner != NULL
-                                 ? "its producer kept writing, so its length may be intended"
-                                 : "a capture at the producer would show whether it is still in use");
+    kafka_finding_observe(
+        report, finding, "The read_committed consumer %s waited at offset %" PRId64 ", with %s after it",
+        kafka_describe_client(report, client), offset_of(stall), kafka_describe_count(report, waiting, "offset"));
+    if (partition->others > 0) {
+        kafka_finding_observe(report, finding, "Consumers also waited on %s",
+                              kafka_describe_count(report, partition->others, "other partition"));
     }
+    kafka_finding_observe(report, finding, "The transaction%s%s %s", partition->owner != NULL ? " of " : "",
+                          partition->owner != NULL ? partition->owner->history->id : "",
+                          partition->owner != NULL && kafka_transaction_commits(partition->owner) ? "was then committed"
+                          : block->end_frame != 0                                                 ? "then ended"
+                                                  : "was not seen to end");
+    explain(report, finding, writes, partition);
+    finding->advice = finding->cause != NULL ? KAFKA_ADVICE_OPEN_TRANSACTION_ABANDONED : finding->advice;
+    finding->severity = finding->cause != NULL ? finding->severity : KAFKA_FINDING_NOTE;
     finding->offset = offset_of(stall);
     finding->count = waiting;
     kafka_evidence_add_frame(&finding->evidence, partition->owner != NULL ? partition->owner->first_frame : 0);

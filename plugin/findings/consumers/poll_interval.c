@@ -24,6 +24,7 @@ struct group {
     const struct kafka_member_event *join; /* the latest one, for its timeouts */
     const struct kafka_client *clients[MAX_LISTED + 1]; /* the first to drop out */
     unsigned client_count;
+    bool has_recurred; /* one consumer has dropped out twice; some clients leave and join once as they shut down */
     struct kafka_sole_topic topic;
     struct kafka_evidence evidence;
 };
@@ -107,6 +108,7 @@ static void on_message(void *state, const struct kafka_decoded *message)
     struct consumer *consumer = get_consumer(state, message->sender->group, message->connection);
     if (consumer->leave != NULL && !consumer->leave->is_rejected && was_stuck(consumer, join->rebalance_timeout)) {
         add_dropout(group, &group->unexplained, message->sender->client, &consumer->leave->at);
+        group->has_recurred |= consumer->has_dropped_out;
         consumer->has_dropped_out = true;
     }
     if (consumer->is_pending && group->pending > 0) {
@@ -124,7 +126,7 @@ static void track_leave(struct group *group, struct consumer *consumer, const st
         consumer->leave = leave;
         if (consumer->has_dropped_out && !consumer->is_pending &&
             was_stuck(consumer, consumer->join->rebalance_timeout)) {
-            consumer->is_pending = true;
+            consumer->is_pending = group->has_recurred = true;
             add_dropout(group, &group->pending, event->sender->client, &leave->at);
         }
     } else if (strstr(leave->reason, "poll timeout") != NULL) {
@@ -176,25 +178,25 @@ static const char *list_clients(const struct kafka_finding_report *report, const
     return wmem_strbuf_get_str(text);
 }
 
-static const char *describe(const struct kafka_finding_report *report, const struct group *group)
+static void describe(const struct kafka_finding_report *report, struct kafka_finding *finding,
+                     const struct group *group)
 {
-    uint32_t stalls = group->unexplained + group->pending;
-    wmem_strbuf_t *text = wmem_strbuf_new(report->scope, "");
+    const char *clients = list_clients(report, group);
 
     if (group->stated > 0) {
-        wmem_strbuf_append_printf(text, "left %u time%s because the poll timeout expired", group->stated,
-                                  kafka_plural(group->stated));
+        kafka_finding_observe(report, finding, "%s gave the poll timeout as the reason %s", clients,
+                              kafka_describe_count(report, group->stated, "time"));
     }
-    if (stalls > 0) {
-        wmem_strbuf_append_printf(text, "%sleft after a stall %u time%s and rejoined %u time%s without restarting",
-                                  group->stated > 0 ? ", and " : "", stalls, kafka_plural(stalls), group->unexplained,
-                                  kafka_plural(group->unexplained));
+    if (group->unexplained + group->pending > 0) {
+        kafka_finding_observe(report, finding, "%s left after a stall %s, and rejoined %s without restarting", clients,
+                              kafka_describe_count(report, group->unexplained + group->pending, "time"),
+                              kafka_describe_count(report, group->unexplained, "time"));
     }
     /* Only a client that states the reason is known to send its poll interval as the rebalance timeout. */
     if (group->stated > 0 && group->join != NULL && group->join->rebalance_timeout > 0) {
-        wmem_strbuf_append_printf(text, " (maximum poll interval %" PRId64 " ms)", group->join->rebalance_timeout);
+        kafka_finding_observe(report, finding, "The maximum poll interval is %" PRId64 " ms",
+                              group->join->rebalance_timeout);
     }
-    return wmem_strbuf_get_str(text);
 }
 
 static void report_findings(const void *state, struct kafka_finding_report *report)
@@ -206,13 +208,15 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
                                           .client = group->clients[0],
                                           .group = kafka_lru_key(group)->group};
         int64_t count = (int64_t)group->stated + group->unexplained;
-        if (group->stated == 0 && count < MIN_DROPOUTS) {
+        if (group->stated == 0 && (count < MIN_DROPOUTS || !group->has_recurred)) {
             continue;
         }
-        struct kafka_finding *finding =
-            kafka_finding_add(report, KAFKA_FINDING_POLL_INTERVAL, &subject, &group->evidence, "In group %s, %s %s",
-                              subject.group->id, list_clients(report, group), describe(report, group));
-        finding->is_likely = group->stated == 0;
+        struct kafka_finding *finding = kafka_finding_add(
+            report, KAFKA_FINDING_POLL_INTERVAL, &subject, &group->evidence, "Members of group %s left %s %s",
+            subject.group->id, kafka_describe_count(report, count + group->pending, "time"),
+            group->stated > 0 ? "because they polled too late" : "after a stall");
+        describe(report, finding, group);
+        finding->advice = group->stated > 0 ? finding->advice : KAFKA_ADVICE_POLL_INTERVAL_UNSTATED;
         finding->count = count + group->pending;
     }
 }

@@ -39,7 +39,7 @@ const char *kafka_describe_consumer(const struct kafka_finding_report *report, c
 {
     return consumer->group != NULL
                ? wmem_strdup_printf(report->scope, "Group %s", consumer->group->id)
-               : wmem_strdup_printf(report->scope, "Consumer %s", kafka_describe_client(report, consumer->client));
+               : wmem_strdup_printf(report->scope, "Consumer %s", kafka_name_client(consumer->client));
 }
 
 static struct kafka_log_growth *track_log(const struct kafka_readers *state, const struct input *input)
@@ -222,9 +222,11 @@ static void track_lower_commit(struct kafka_consumer *consumer, const struct kaf
         }
         rewind.origin = KAFKA_REWIND_RESTART;
     }
-    if (consumer->rewind_count++ == 0 || rewind.origin > consumer->rewind.origin) {
+    if (consumer->rewind_count == 0 || rewind.origin > consumer->rewind.origin) {
         consumer->rewind = rewind;
     }
+    consumer->rewind_count += consumer->rewound.last.frame != response->at.frame;
+    kafka_evidence_add(&consumer->rewound, &response->at);
 }
 
 static void track_advance(struct kafka_consumer *consumer, struct kafka_reader_state *reader, const struct input *input)

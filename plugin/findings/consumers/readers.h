@@ -83,7 +83,8 @@ struct kafka_consumer {
     int64_t longest_gap;              /* between advancing commits, in any partitions; likewise */
     struct kafka_frame_time fetched;  /* the latest Fetch response with a partition */
     struct kafka_frame_time started;  /* the first lookup of its offsets, if that preceded all fetching */
-    uint32_t rewind_count;
+    uint32_t rewind_count;            /* responses that showed a lower commit, in any partitions */
+    struct kafka_evidence rewound;
     struct kafka_rewind rewind; /* the first of the most suspicious origin */
 };
 
@@ -126,7 +127,7 @@ struct kafka_frame_time kafka_log_find_growth(const struct kafka_log_growth *log
 /* Returns the key of the consumer that a reader belongs to. */
 struct kafka_key kafka_consumer_key(const struct kafka_reader_state *reader);
 
-/* Returns "Group g" or "Consumer c at 10.0.0.5". The report owns the text. */
+/* Returns "Group g" or "Consumer c". The report owns the text. */
 const char *kafka_describe_consumer(const struct kafka_finding_report *report, const struct kafka_key *consumer);
 
 /*

@@ -28,32 +28,36 @@ struct topic {
 
 static void report_rewind(struct kafka_finding_report *report, const struct kafka_consumer *consumer)
 {
-    static const char *const origins[] = {
-        [KAFKA_REWIND_UNSEEN] =
-            "found the lower offset, which a client outside the capture had set, perhaps on purpose",
-        [KAFKA_REWIND_TOOL] = "set it from outside the group, perhaps on purpose",
-        [KAFKA_REWIND_UNKNOWN] =
-            "committed the lower offset, and its Fetch requests would show whether it went back on purpose",
-        [KAFKA_REWIND_RESTART] = "restarted before the committed offset, perhaps on purpose",
-        [KAFKA_REWIND_SEEK] = "then went back to that offset, perhaps on purpose",
-        [KAFKA_REWIND_MEMBER] = "committed the lower offset, so a restart or rebalance would process records again",
+    static const struct {
+        const char *action;
+        enum kafka_advice_id advice;
+    } origins[] = {
+        [KAFKA_REWIND_UNSEEN] = {"found the lower offset, and the capture lacks its commit",
+                                 KAFKA_ADVICE_COMMIT_REWOUND_OUTSIDE},
+        [KAFKA_REWIND_TOOL] = {"set it from outside the group", KAFKA_ADVICE_COMMIT_REWOUND_OUTSIDE},
+        [KAFKA_REWIND_UNKNOWN] = {"committed the lower offset, and the capture lacks its Fetch requests",
+                                  KAFKA_ADVICE_COMMIT_REWOUND},
+        [KAFKA_REWIND_RESTART] = {"had restarted before the committed offset", KAFKA_ADVICE_COMMIT_REWOUND_SEEK},
+        [KAFKA_REWIND_SEEK] = {"then went back to that offset", KAFKA_ADVICE_COMMIT_REWOUND_SEEK},
+        [KAFKA_REWIND_MEMBER] = {"committed the lower offset", KAFKA_ADVICE_COMMIT_REWOUND},
     };
     const struct kafka_rewind *rewind = &consumer->rewind;
     const struct kafka_key subject = {
         .partition = rewind->partition, .client = rewind->client, .group = kafka_lru_key(consumer)->group};
     struct kafka_evidence evidence = {0};
 
-    kafka_evidence_add(&evidence, &rewind->from.at);
+    kafka_evidence_add_frame(&evidence, rewind->from.at.frame);
     kafka_evidence_add(&evidence, &rewind->to.at);
+    kafka_evidence_merge(&evidence, &consumer->rewound);
     struct kafka_finding *finding =
         kafka_finding_add(report, KAFKA_FINDING_COMMIT_REWOUND, &subject, &evidence,
-                          "The committed offsets of group %s went backwards %u time%s, for example from %" PRId64
-                          " to %" PRId64 " in %s; %s %s",
-                          subject.group->id, consumer->rewind_count, kafka_plural(consumer->rewind_count),
-                          rewind->from.offset, rewind->to.offset, kafka_describe_partition(report, rewind->partition),
-                          kafka_describe_client(report, rewind->client), origins[rewind->origin]);
+                          "The committed offsets of group %s went backwards %s", subject.group->id,
+                          kafka_describe_count(report, consumer->rewind_count, "time"));
+    kafka_finding_observe(report, finding, "In %s, it went from %" PRId64 " to %" PRId64 ". %s %s",
+                          kafka_describe_partition(report, rewind->partition), rewind->from.offset, rewind->to.offset,
+                          kafka_describe_client(report, rewind->client), origins[rewind->origin].action);
     finding->severity = rewind->origin == KAFKA_REWIND_MEMBER ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
-    finding->settings = rewind->origin == KAFKA_REWIND_MEMBER ? finding->settings : NULL;
+    finding->advice = origins[rewind->origin].advice;
     finding->offset = rewind->to.offset;
     finding->count = consumer->rewind_count;
 }
@@ -73,16 +77,17 @@ static void report_reread(struct kafka_finding_report *report, const struct topi
         return;
     }
     subject.client = reader->client;
-    kafka_evidence_add(&evidence, &reader->first);
+    kafka_evidence_add_frame(&evidence, reader->first.frame);
     kafka_evidence_add(&evidence, &reader->rewinds.first);
     kafka_evidence_add(&evidence, &reader->rewinds.last);
-    struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_RECORDS_REREAD, &subject, &evidence,
-        "Group %s received %s%" PRId64 " offsets of %s again after %s rejoined, because %s", subject.group->id,
-        topic->repeated_last > topic->reread ? "at least " : "", MAX(topic->reread, topic->repeated_last),
-        kafka_describe_topic(report, subject.topic), kafka_describe_client(report, reader->client),
-        is_off_by_one ? "it commits the offset of the last record instead of the next one"
-                      : "it had not committed them; that is a fault unless it rebuilds its state at each start");
+    struct kafka_finding *finding =
+        kafka_finding_add(report, KAFKA_FINDING_RECORDS_REREAD, &subject, &evidence,
+                          "Group %s received %s%" PRId64 " offsets of %s again", subject.group->id,
+                          topic->repeated_last > topic->reread ? "at least " : "",
+                          MAX(topic->reread, topic->repeated_last), kafka_describe_topic(report, subject.topic));
+    kafka_finding_observe(report, finding, "%s went back to them after it rejoined",
+                          kafka_describe_client(report, reader->client));
+    finding->advice = is_off_by_one ? KAFKA_ADVICE_RECORDS_REREAD_OFF_BY_ONE : finding->advice;
     finding->severity = reader->rewinds.count > 1 ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
     finding->offset = reader->rewinds.offset;
     finding->count = MAX(topic->reread, topic->repeated_last);
@@ -140,22 +145,19 @@ static void report_new_partitions(const struct kafka_readers *state, struct kafk
     }
     subject.client = reader->client;
     kafka_evidence_add(&evidence, &reader->seen);
-    struct kafka_finding *finding =
-        kafka_finding_add(report, KAFKA_FINDING_UNASSIGNED_PARTITIONS, &subject, &evidence,
-                          "%s has not noticed %u new partition%s of %s for %s, and %" PRId64
-                          " offsets there are unread; unless a member outside the capture has them, it finds them only "
-                          "when it refreshes its metadata",
-                          kafka_describe_consumer(report, &subject), count, kafka_plural(count),
-                          kafka_describe_topic(report, subject.topic),
+    struct kafka_finding *finding = kafka_finding_add(
+        report, KAFKA_FINDING_UNASSIGNED_PARTITIONS, &subject, &evidence, "%s was not seen to read %s of %s",
+        kafka_describe_consumer(report, &subject), kafka_describe_count(report, count, "new partition"),
+        kafka_describe_topic(report, subject.topic));
+    kafka_finding_observe(report, finding, "In %s, %" PRId64 " offsets were written there, and no rebalance followed",
                           kafka_describe_duration(report, kafka_evidence_duration(&evidence)), unread);
     finding->severity = subject.group != NULL && subject.group->type == KAFKA_GROUP_CLASSIC &&
                                 kafka_list_count(subject.group->roster) <= subject.group->active.length &&
                                 kafka_evidence_duration(&evidence) >= 2 * MIN_UNNOTICED
                             ? KAFKA_FINDING_WARNING
                             : KAFKA_FINDING_NOTE;
-    finding->is_likely = true;
     finding->count = unread;
-    finding->settings = "metadata.max.age.ms, topic.metadata.refresh.interval.ms";
+    finding->advice = KAFKA_ADVICE_UNASSIGNED_PARTITIONS_NEW;
 }
 
 static void report_topics(const struct kafka_readers *state, struct kafka_finding_report *report)
@@ -204,12 +206,11 @@ static void report_trailing(const struct kafka_readers *state, struct kafka_find
         struct kafka_evidence evidence = {0};
         kafka_evidence_add(&evidence, &written);
         kafka_evidence_add(&evidence, &each->committed_since);
-        struct kafka_finding *finding =
-            kafka_finding_add(report, KAFKA_FINDING_LAG_GROWING, &subject, &evidence,
-                              "%s fell at least %s behind on %s, where its lag grew from %" PRId64 " to %" PRId64
-                              "; a longer capture would show whether it catches up",
-                              kafka_describe_consumer(report, &subject), kafka_describe_duration(report, trail),
-                              kafka_describe_partition(report, each->partition), each->first_lag, lag);
+        struct kafka_finding *finding = kafka_finding_add(
+            report, KAFKA_FINDING_LAG_GROWING, &subject, &evidence, "%s fell at least %s behind on %s",
+            kafka_describe_consumer(report, &subject), kafka_describe_duration(report, trail),
+            kafka_describe_partition(report, each->partition));
+        kafka_finding_observe(report, finding, "Its lag grew from %" PRId64 " to %" PRId64, each->first_lag, lag);
         /* A consumer that processes long batches is behind for much of the time. One that drains a partition at a time
          * is steady overall. */
         const struct kafka_consumer *consumer = kafka_lru_find(state->consumers, &key);
@@ -245,14 +246,14 @@ static void report_trends(const struct kafka_readers *state, struct kafka_findin
             .topic = each->partition->topic, .client = each->client, .group = kafka_lru_key(each)->group};
         kafka_evidence_add(&evidence, &start->at);
         kafka_evidence_add(&evidence, &end->at);
-        kafka_finding_add(report, KAFKA_FINDING_LAG_GROWING, &subject, &evidence,
-                          "%s fell behind by %" PRId64 " more offsets in %s while it fetched %" PRId64
-                          "; its lag on %s reached %" PRId64,
-                          kafka_describe_consumer(report, &subject), end->growth - start->growth,
-                          kafka_describe_duration(report, kafka_evidence_duration(&evidence)),
-                          end->consumed - start->consumed, kafka_describe_partition(report, each->partition),
-                          each->peak)
-            ->count = each->peak;
+        struct kafka_finding *finding = kafka_finding_add(
+            report, KAFKA_FINDING_LAG_GROWING, &subject, &evidence, "%s fell behind by %" PRId64 " more offsets in %s",
+            kafka_describe_consumer(report, &subject), end->growth - start->growth,
+            kafka_describe_duration(report, kafka_evidence_duration(&evidence)));
+        kafka_finding_observe(report, finding, "%s fetched %" PRId64 " offsets, and its lag on %s reached %" PRId64,
+                              kafka_describe_client(report, each->client), end->consumed - start->consumed,
+                              kafka_describe_partition(report, each->partition), each->peak);
+        finding->count = each->peak;
     }
     report_trailing(state, report, reported);
 }

@@ -198,14 +198,14 @@ static void add_finding(struct kafka_finding_report *report, const struct suspec
     if (suspects->count > MAX_LISTED) {
         wmem_strbuf_append_printf(suspects->text, " and %u more", suspects->count - MAX_LISTED);
     }
-    struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_RESTART_LOOP, &subject, &loop->evidence,
-        "Group %s resumed %u times in %s at %s and received the same records each time %s; the last attempt was by %s",
-        subject.group->id, loop->attempts, kafka_describe_duration(report, kafka_evidence_duration(&loop->evidence)),
-        wmem_strbuf_get_str(suspects->text),
-        loop->has_ended ? "before its committed offset moved" : "without committing them",
-        kafka_describe_client(report, loop->client));
-    finding->is_likely = true;
+    struct kafka_finding *finding = kafka_finding_add(report, KAFKA_FINDING_RESTART_LOOP, &subject, &loop->evidence,
+                                                      "Group %s started %u times at the same %s", subject.group->id,
+                                                      loop->attempts, suspects->count == 1 ? "offset" : "offsets");
+    kafka_finding_observe(report, finding,
+                          "It resumed at %s, and received the same records each time %s. The last attempt was by %s",
+                          wmem_strbuf_get_str(suspects->text),
+                          loop->has_ended ? "until its committed offset moved" : "without committing them",
+                          kafka_describe_client(report, loop->client));
     finding->count = loop->attempts;
     if (suspects->count == 1) {
         finding->partition = suspects->key->partition->index;

@@ -114,7 +114,7 @@ static const char *describe_failures(const struct kafka_finding_report *report, 
                  {group->redelivered, "received again"},
                  {group->released, "released"},
                  {group->rejected, "rejected (discarded)"}};
-    wmem_strbuf_t *text = wmem_strbuf_new(report->scope, "does not complete its records");
+    wmem_strbuf_t *text = wmem_strbuf_new(report->scope, "Records");
 
     for (size_t i = 0, listed = 0; i < G_N_ELEMENTS(parts); i++) {
         if (parts[i].count > 0) {
@@ -141,29 +141,33 @@ static void report_group(struct kafka_finding_report *report, const struct group
     struct kafka_finding *finding =
         kafka_finding_add(report, is_stalled ? KAFKA_FINDING_CONSUMER_STALLED : KAFKA_FINDING_RECORDS_REREAD, &subject,
                           &worst->evidence, "Share group %s %s", subject.group->id,
-                          is_stalled ? "does not make progress" : describe_failures(report, group));
+                          is_stalled ? "holds records without acknowledging them" : "does not complete its records");
     const char *client = kafka_describe_client(report, worst->client);
     const char *partition = kafka_describe_partition(report, subject.partition);
     finding->count = failed;
-    finding->settings = "share.record.lock.duration.ms, max.poll.records, group.share.delivery.count.limit";
+    finding->advice = is_stalled            ? KAFKA_ADVICE_CONSUMER_STALLED_UNCOMMITTED
+                      : worst->failures > 0 ? KAFKA_ADVICE_RECORDS_REREAD_LOCK
+                                            : KAFKA_ADVICE_RECORDS_REREAD_SHARE;
+    if (!is_stalled) {
+        kafka_finding_observe(report, finding, "%s", describe_failures(report, group));
+    }
     finding->severity = is_harmed || (failed >= MIN_RECORDS && failed > group->acquired / 2) ? KAFKA_FINDING_WARNING
                                                                                              : KAFKA_FINDING_NOTE;
     if (worst->failures > 0) {
-        kafka_finding_append(report, finding,
-                             "%s acknowledged records of %s %safter their lock had expired or been lost in a leader "
-                             "change (INVALID_RECORD_STATE)",
-                             client, partition,
-                             worst->late > 0 ? wmem_strdup_printf(report->scope, "%s later, ",
-                                                                  kafka_describe_duration(report, worst->late))
-                                             : "");
+        kafka_finding_observe(report, finding, "%s acknowledged records of %s%s, and got INVALID_RECORD_STATE", client,
+                              partition,
+                              worst->late > 0 ? wmem_strdup_printf(report->scope, " after %s",
+                                                                   kafka_describe_duration(report, worst->late))
+                                              : "");
     } else if (is_held) {
         kafka_evidence_add(&finding->evidence, &worst->held);
-        kafka_finding_append(report, finding, "%s has not acknowledged records of %s for %s", client, partition,
-                             kafka_describe_duration(report, held_for(report, worst)));
+        finding->evidence.last.time = report->history->tcp->last_time;
+        kafka_finding_observe(report, finding, "%s has not acknowledged records of %s for %s", client, partition,
+                              kafka_describe_duration(report, held_for(report, worst)));
     } else if (worst->deliveries > 1) {
         finding->offset = worst->offset;
-        kafka_finding_append(report, finding, "offset %" PRId64 " of %s was delivered %d times", worst->offset,
-                             partition, worst->deliveries);
+        kafka_finding_observe(report, finding, "Offset %" PRId64 " of %s was delivered %d times", worst->offset,
+                              partition, worst->deliveries);
     }
 }
 

@@ -329,63 +329,56 @@ static void explain(struct kafka_finding_report *report, struct kafka_finding *f
     switch (stall->symptom) {
     case STUCK:
         finding->severity = KAFKA_FINDING_ERROR;
-        kafka_finding_append(report, finding,
-                             "%u Fetch responses to %s had no complete batch, although the log ends at %" PRId64,
-                             reader->empty.count, client, reader->end);
+        finding->advice = KAFKA_ADVICE_CONSUMER_STALLED_EMPTY;
+        kafka_finding_observe(report, finding,
+                              "%u Fetch responses to %s had no complete batch, although the log ends at %" PRId64,
+                              reader->empty.count, client, reader->end);
         if (reader->exchange->api_version < KAFKA_FIRST_SOFT_LIMIT_VERSION) {
-            kafka_finding_append(report, finding,
-                                 "the next batch is larger than its fetch size, which Fetch v%d cannot exceed",
-                                 reader->exchange->api_version);
-            finding->settings = "max.partition.fetch.bytes, max.message.bytes";
+            kafka_finding_explain(report, finding,
+                                  "The next batch is larger than its fetch size, which Fetch v%d cannot exceed",
+                                  reader->exchange->api_version);
+            finding->advice = KAFKA_ADVICE_CONSUMER_STALLED_FETCH_SIZE;
         }
         break;
     case LOOPING:
         finding->severity = kafka_lru_key(reader)->group != NULL ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
-        kafka_finding_append(report, finding,
-                             "%s went back %u times and received the same records, so it may fail on one of them",
-                             client, reader->rewinds.count);
+        finding->advice = KAFKA_ADVICE_CONSUMER_STALLED_LOOPING;
+        kafka_finding_observe(report, finding, "%s went back %u times and received the same records", client,
+                              reader->rewinds.count);
         break;
     case HIDDEN:
         finding->severity = KAFKA_FINDING_WARNING;
-        finding->settings = "min.insync.replicas, acks, replica.lag.time.max.ms";
-        kafka_finding_append(report, finding,
-                             "%s keeps fetching, but the high watermark does not advance although later writes were "
-                             "acknowledged, so too few replicas are in sync or one of them lags",
-                             client);
+        finding->advice = KAFKA_ADVICE_CONSUMER_STALLED_WATERMARK;
+        kafka_finding_observe(
+            report, finding,
+            "%s keeps fetching. The high watermark does not advance, although later writes were acknowledged", client);
         break;
     case STOPPED:
-        kafka_finding_append(report, finding,
-                             "%s stopped with records left to process, and no consumer in the capture took over",
-                             client);
+        finding->advice = KAFKA_ADVICE_CONSUMER_STALLED_STOPPED;
+        kafka_finding_observe(
+            report, finding, "%s stopped fetching with records left, and no consumer in the capture took over", client);
         break;
     case IGNORED:
-        kafka_finding_append(report, finding,
-                             "%s holds the partition but was not seen to fetch from it, which is a fault unless the "
-                             "application paused it or is busy",
-                             client);
+        kafka_finding_observe(report, finding, "%s holds the partition, but was not seen to fetch from it", client);
         break;
     case UNFETCHED:
         if (kafka_tcp_close_info(reader->connection).by_client && reader->coordinator != NULL &&
             kafka_tcp_close_info(reader->coordinator).by_client) {
-            kafka_finding_append(report, finding,
-                                 "%s disconnected and no member took over, as when a static member is gone but its "
-                                 "session has not expired",
-                                 client);
-            finding->settings = "group.instance.id, session.timeout.ms";
-            break;
+            finding->advice = KAFKA_ADVICE_CONSUMER_STALLED_DISCONNECTED;
+            kafka_finding_observe(report, finding, "%s disconnected, and no member in the capture took over", client);
+        } else {
+            kafka_finding_observe(report, finding, "%s no longer fetches the partition", client);
         }
-        kafka_finding_append(
-            report, finding,
-            "%s no longer fetches the partition, which is a fault unless the application paused it or is busy", client);
         break;
     case UNCOMMITTED:
-        kafka_finding_append(report, finding,
-                             "%s has received records up to offset %" PRId64
-                             " without committing them, which is a fault unless it is busy or stores offsets elsewhere",
-                             client, reader->data_end - 1);
+        finding->advice = KAFKA_ADVICE_CONSUMER_STALLED_UNCOMMITTED;
+        kafka_finding_observe(report, finding,
+                              "%s has received records up to offset %" PRId64 " without committing them", client,
+                              reader->data_end - 1);
         break;
     default:
-        kafka_finding_append(report, finding, "%s then continued, so it was paused, busy or interrupted", client);
+        finding->advice = KAFKA_ADVICE_CONSUMER_STALLED_UNCOMMITTED;
+        kafka_finding_observe(report, finding, "%s had received records, and committed only after that time", client);
         break;
     }
 }
@@ -402,15 +395,12 @@ static void add_finding(struct kafka_finding_report *report, const struct stall 
     kafka_evidence_add(&evidence, &stall->period.since);
     kafka_evidence_add(&evidence, stall->symptom == PAUSED ? &reader->pause.last : &reader->seen);
     struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_CONSUMER_STALLED, &subject, &evidence, "%s %s %s%s for %s",
+        report, KAFKA_FINDING_CONSUMER_STALLED, &subject, &evidence, "%s %s %s for %s",
         kafka_describe_consumer(report, &subject),
-        offset >= 0 ? wmem_strdup_printf(report->scope, "did not get past offset %" PRId64 " of", offset)
-                    : "did not advance a commit for",
-        kafka_describe_partition(report, reader->partition),
-        stall->others > 0 ? wmem_strdup_printf(report->scope, " (and %u other partition%s)", stall->others,
-                                               kafka_plural(stall->others))
-                          : "",
-        kafka_describe_duration(report, stall->period.duration));
+        offset < 0 ? "did not commit"
+                   : wmem_strdup_printf(report->scope, "%s offset %" PRId64 " of",
+                                        stall->symptom <= UNCOMMITTED ? "did not commit past" : "stayed at", offset),
+        kafka_describe_partition(report, reader->partition), kafka_describe_duration(report, stall->period.duration));
     finding->severity = KAFKA_FINDING_NOTE;
     finding->offset = offset;
     finding->count = stall->others + 1;
@@ -423,11 +413,13 @@ static void add_finding(struct kafka_finding_report *report, const struct stall 
     if (stall->symptom != PAUSED && offset >= 0 && offset == reader->new_codec_offset) {
         finding->severity =
             MIN(finding->severity, stall->symptom == STOPPED ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE);
-        finding->is_likely = true;
-        finding->settings = "compression.type";
-        kafka_finding_append(report, finding,
-                             "that is its first batch with %s compression, which it may be unable to read",
-                             kafka_codec_name(reader->new_codec));
+        finding->advice = KAFKA_ADVICE_CONSUMER_STALLED_CODEC;
+        kafka_finding_observe(report, finding, "That offset has its first batch with %s compression",
+                              kafka_codec_name(reader->new_codec));
+    }
+    if (stall->others > 0) {
+        kafka_finding_observe(report, finding, "The same holds for %s",
+                              kafka_describe_count(report, stall->others, "other partition"));
     }
 }
 

@@ -86,12 +86,13 @@ static void report_findings(const void *context, struct kafka_finding_report *re
         struct kafka_key subject = *kafka_lru_key(each);
         subject.group = kafka_client_group(subject.client);
         struct kafka_finding *finding = kafka_finding_add(
-            report, KAFKA_FINDING_ABORTED_RECORDS_DELIVERED, &subject, &each->evidence,
-            "%s received %" PRId64 " aborted record%s of %s; %s", kafka_describe_client(report, subject.client),
-            each->count, kafka_plural(each->count), kafka_describe_topic(report, subject.topic),
-            each->reads_committed
-                ? "it uses read_committed, but the broker did not list the transaction as aborted"
-                : "it uses read_uncommitted, which is harmless only if the application expects such records");
+            report, KAFKA_FINDING_ABORTED_RECORDS_DELIVERED, &subject, &each->evidence, "%s received %s of %s",
+            kafka_name_client(subject.client), kafka_describe_count(report, each->count, "aborted record"),
+            kafka_describe_topic(report, subject.topic));
+        kafka_finding_observe(report, finding, "%s fetched them with %s, and then their abort marker",
+                              kafka_describe_client(report, subject.client),
+                              each->reads_committed ? "read_committed" : "read_uncommitted");
+        finding->advice = each->reads_committed ? finding->advice : KAFKA_ADVICE_ABORTED_RECORDS_DELIVERED_UNCOMMITTED;
         finding->count = each->count;
         finding->severity = each->reads_committed ? KAFKA_FINDING_ERROR : KAFKA_FINDING_NOTE;
     }

@@ -99,13 +99,13 @@ static void on_entry_end(void *context, const struct kafka_decoded *message, con
 static void report_log_defect(struct kafka_finding_report *report, const struct corruption *corruption)
 {
     const struct kafka_key *key = kafka_lru_key(corruption);
-    struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_CORRUPT_BATCH, key, &corruption->evidence,
-        "The log file of %s has %s in %" PRId64 " frame%s", kafka_describe_partition(report, key->partition),
-        (const char *)key->object, corruption->count, kafka_plural(corruption->count));
+    struct kafka_finding *finding =
+        kafka_finding_add(report, KAFKA_FINDING_CORRUPT_BATCH, key, &corruption->evidence,
+                          "The log file of %s is corrupt", kafka_describe_partition(report, key->partition));
 
+    kafka_finding_observe(report, finding, "It has %s in %s", (const char *)key->object,
+                          kafka_describe_count(report, corruption->count, "frame"));
     finding->count = corruption->count;
-    finding->settings = NULL;
 }
 
 static void report_corruption(const void *context, struct kafka_finding_report *report)
@@ -123,14 +123,14 @@ static void report_corruption(const void *context, struct kafka_finding_report *
                              : corruption->broker != NULL ? kafka_describe_broker(report, corruption->broker)
                                                           : "the log file";
         struct kafka_finding *finding = kafka_finding_add(
-            report, KAFKA_FINDING_CORRUPT_BATCH, key, &corruption->evidence,
-            "%" PRId64 " batch%s of %s from %s %s corrupt%s", corruption->count, corruption->count == 1 ? "" : "es",
-            kafka_describe_partition(report, key->partition), source, corruption->count == 1 ? "is" : "are",
-            corruption->offset >= 0
-                ? wmem_strdup_printf(report->scope, ", starting at offset %" PRId64, corruption->offset)
-                : "");
-        kafka_finding_append(report, finding, "%s%s", corruption->count == 1 ? "" : "in the first, ",
-                             corruption->reason);
+            report, KAFKA_FINDING_CORRUPT_BATCH, key, &corruption->evidence, "%" PRId64 " batch%s of %s %s corrupt",
+            corruption->count, corruption->count == 1 ? "" : "es", kafka_describe_partition(report, key->partition),
+            corruption->count == 1 ? "is" : "are");
+        kafka_finding_observe(
+            report, finding, "In the %sbatch from %s%s, %s", corruption->count == 1 ? "" : "first ", source,
+            corruption->offset >= 0 ? wmem_strdup_printf(report->scope, " at offset %" PRId64, corruption->offset) : "",
+            corruption->reason);
+        finding->advice = key->client != NULL ? KAFKA_ADVICE_CORRUPT_BATCH_PRODUCED : finding->advice;
         finding->offset = corruption->offset;
         finding->count = corruption->count;
         finding->broker = kafka_finding_broker_id(report, corruption->broker);

@@ -146,13 +146,17 @@ static void report_losses(const void *context, struct kafka_finding_report *repo
         }
         struct kafka_finding *finding =
             kafka_finding_add(report, KAFKA_FINDING_ACKED_RECORDS_LOST, key, &reader->evidence,
-                              "%s was truncated to offset %" PRId64 " in a leader change, losing %" PRId64
-                              " offset%s that %s had already read",
-                              kafka_describe_partition(report, key->partition), reader->first_lost, reader->lost,
-                              kafka_plural(reader->lost), kafka_describe_client(report, key->client));
+                              "%s of %s %s lost after being read", kafka_describe_count(report, reader->lost, "offset"),
+                              kafka_describe_partition(report, key->partition), reader->lost == 1 ? "was" : "were");
+        kafka_finding_observe(report, finding,
+                              reader->is_confirmed ? "%s had read them. The new leader's log ends at offset %" PRId64
+                                                     " for that epoch"
+                                                   : "%s had read them. It then received offset %" PRId64
+                                                     " again, with a later leader epoch",
+                              kafka_describe_client(report, key->client), reader->first_lost);
+        finding->advice = KAFKA_ADVICE_ACKED_RECORDS_LOST_REPLICATED;
         finding->offset = reader->first_lost;
         finding->count = reader->lost;
-        finding->is_likely = !reader->is_confirmed;
     }
 }
 

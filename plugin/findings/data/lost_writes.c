@@ -34,8 +34,11 @@ struct log {
 };
 
 struct loss {
-    struct run lost;                        /* the first run, widened to all lost offsets */
-    const struct kafka_connection *witness; /* whose acknowledgment was contradicted */
+    struct run lost;                          /* the first run, widened to all lost offsets */
+    const struct kafka_connection *witness;   /* whose acknowledgment was contradicted */
+    const struct kafka_connection *successor; /* whose response contradicted it */
+    int64_t truncation;                       /* the offset in that response */
+    bool is_divergence;                       /* that was a Fetch response */
     int64_t count;
     bool is_lower_bound;
     bool has_several_clients;
@@ -105,6 +108,9 @@ static void truncate_log(struct state *state, const struct kafka_occurrence *res
 
     kafka_evidence_add(&loss->evidence, &response->at);
     loss->witness = leader;
+    loss->successor = response->connection;
+    loss->truncation = offset;
+    loss->is_divergence = response->exchange->api_key == KAFKA_API_FETCH;
     loss->is_lower_bound = offset <= log->runs[0].first;
     log->end = 0;
     for (uint32_t i = 0; i < log->count; i++) {
@@ -306,17 +312,21 @@ static void report_losses(const void *context, struct kafka_finding_report *repo
         const struct kafka_key *key = kafka_lru_key(loss);
         const struct run *lost = &loss->lost;
         struct kafka_finding *finding = kafka_finding_add(
-            report, KAFKA_FINDING_ACKED_RECORDS_LOST, key, &loss->evidence,
-            "%s%" PRId64 " record%s acknowledged by %s (%s, offsets %" PRId64 " to %" PRId64
-            ", acks=%s) %s lost when the log was truncated",
-            loss->is_lower_bound ? "At least " : "", loss->count, kafka_plural(loss->count),
-            kafka_describe_broker(report, &lost->connection->broker), kafka_describe_partition(report, key->partition),
-            lost->first, lost->end - 1, lost->awaits_followers ? "all" : "1", loss->count == 1 ? "was" : "were");
+            report, KAFKA_FINDING_ACKED_RECORDS_LOST, key, &loss->evidence, "%s%s of %s %s lost",
+            loss->is_lower_bound ? "At least " : "", kafka_describe_count(report, loss->count, "acknowledged record"),
+            kafka_describe_partition(report, key->partition), loss->count == 1 ? "was" : "were");
+        kafka_finding_observe(report, finding, "%s acknowledged offsets %" PRId64 " to %" PRId64 " with acks=%s",
+                              kafka_capitalize(report, kafka_describe_broker(report, &lost->connection->broker)),
+                              lost->first, lost->end - 1, lost->awaits_followers ? "all" : "1");
+        kafka_finding_observe(report, finding, "%s then %s offset %" PRId64,
+                              kafka_capitalize(report, kafka_describe_broker(report, &loss->successor->broker)),
+                              loss->is_divergence ? "told it to truncate its log to" : "continued as the leader at",
+                              loss->truncation);
+        finding->advice = lost->awaits_followers ? KAFKA_ADVICE_ACKED_RECORDS_LOST_REPLICATED : finding->advice;
         finding->offset = lost->first;
         finding->count = loss->count;
         finding->client_id = loss->has_several_clients ? NULL : lost->client->id;
         finding->broker = kafka_finding_broker_id(report, &lost->connection->broker);
-        finding->is_likely = loss->is_lower_bound;
     }
 }
 

@@ -221,13 +221,33 @@ static void on_set(void *context, const struct kafka_decoded *message, const str
     }
 }
 
-static const char *describe_deleted(const struct kafka_finding_report *report, const struct reset *reset)
+static void describe_cause(const struct kafka_finding_report *report, struct kafka_finding *finding,
+                           const struct reset *reset)
 {
-    if (reset->deleted == reset->total) {
-        return " (already deleted)";
+    if (reset->deleted > 0) {
+        kafka_finding_observe(report, finding, "%s were already deleted",
+                              reset->deleted == reset->total
+                                  ? "These offsets"
+                                  : wmem_strdup_printf(report->scope, "%" PRId64 " of these offsets", reset->deleted));
     }
-    return reset->deleted > 0 ? wmem_strdup_printf(report->scope, " (%" PRId64 " already deleted)", reset->deleted)
-                              : "";
+    if (reset->successor != NULL) {
+        finding->severity = reset->to > reset->from ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
+        if (reset->successor == reset->group) {
+            kafka_finding_observe(report, finding, "It no longer found the offset that it had committed");
+            finding->advice = KAFKA_ADVICE_OFFSET_RESET_NO_COMMIT;
+        } else {
+            kafka_finding_explain(report, finding, "It found no committed offset under its new group ID, %s",
+                                  reset->successor->id);
+            finding->advice = KAFKA_ADVICE_OFFSET_RESET_NEW_GROUP;
+        }
+    } else if (reset->deleted == 0 && reset->was_rejected) {
+        kafka_finding_observe(report, finding, "It had received OFFSET_OUT_OF_RANGE");
+        finding->advice = KAFKA_ADVICE_OFFSET_RESET_OUT_OF_RANGE;
+    } else if (reset->deleted == 0) {
+        kafka_finding_observe(report, finding, "It did not start at its committed offset");
+        finding->advice = KAFKA_ADVICE_OFFSET_RESET_SEEK;
+        finding->severity = KAFKA_FINDING_NOTE;
+    }
 }
 
 /* Returns whether the group that committed the offset was still running, so that two consumers share a client ID. */
@@ -252,33 +272,19 @@ static void report_resets(const void *context, struct kafka_finding_report *repo
         }
         key.group = reset->group != NULL ? reset->group : kafka_client_group(key.client);
         struct kafka_finding *finding = kafka_finding_add(
-            report, KAFKA_FINDING_OFFSET_RESET, &key, &reset->evidence,
-            "%s%s%s %s %" PRId64 " offset%s%s in %s when its position was reset%s from %" PRId64 " to %" PRId64,
-            kafka_describe_client(report, key.client), key.group != NULL ? " in group " : "",
-            key.group != NULL ? key.group->id : "", reset->to > reset->from ? "skipped" : "went back", reset->total,
-            kafka_plural(reset->total), describe_deleted(report, reset),
-            kafka_describe_partition(report, key.partition),
-            reset->times > 1 ? wmem_strdup_printf(report->scope, " %u times, first", reset->times) : "", reset->from,
-            reset->to);
+            report, KAFKA_FINDING_OFFSET_RESET, &key, &reset->evidence, "%s%s %s %s in %s",
+            key.group != NULL ? "Group " : "", key.group != NULL ? key.group->id : kafka_name_client(key.client),
+            reset->to > reset->from ? "skipped" : "went back", kafka_describe_count(report, reset->total, "offset"),
+            kafka_describe_partition(report, key.partition));
+        kafka_finding_observe(report, finding, "The position of %s was reset%s from %" PRId64 " to %" PRId64,
+                              kafka_describe_client(report, key.client),
+                              reset->times > 1 ? wmem_strdup_printf(report->scope, " %u times, first", reset->times)
+                                               : "",
+                              reset->from, reset->to);
         finding->offset = reset->from;
         finding->count = reset->total;
-        finding->is_likely = !reset->was_rejected;
         finding->error = KAFKA_ERROR_OFFSET_OUT_OF_RANGE;
-        if (reset->successor != NULL) {
-            kafka_finding_append(report, finding, "%s%s",
-                                 reset->successor == reset->group
-                                     ? "its committed offset had expired or been deleted"
-                                     : "it found no committed offset under its new group ID, ",
-                                 reset->successor == reset->group ? "" : reset->successor->id);
-            finding->severity = reset->to > reset->from ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
-            finding->settings = "group.id, auto.offset.reset, offsets.retention.minutes";
-        } else if (!reset->was_rejected && reset->deleted == 0) {
-            kafka_finding_append(report, finding,
-                                 "it ignored its committed offset, which is a fault unless it seeks on purpose or "
-                                 "stores offsets elsewhere");
-            finding->severity = KAFKA_FINDING_NOTE;
-            finding->settings = NULL;
-        }
+        describe_cause(report, finding, reset);
     }
 }
 

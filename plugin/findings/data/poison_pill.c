@@ -41,6 +41,8 @@ struct pills {
     const struct kafka_payload_schema *schema; /* or NULL */
     const void *format;                        /* identifies the schema, or else the topic's keys or values */
     bool is_unconfirmed;                       /* as in struct kafka_payload */
+    const struct kafka_payload_baseline *baseline;
+    enum kafka_payload_shape shape;
     /* All of them: */
     int64_t count;
 };
@@ -49,8 +51,6 @@ struct pills {
 struct suspect {
     struct pills pill;
     int64_t identity; /* negative if produced, otherwise the offset */
-    const struct kafka_payload_baseline *baseline;
-    enum kafka_payload_shape shape;
 };
 
 struct partition {
@@ -168,8 +168,8 @@ static bool examine(struct state *state, const struct kafka_decoded *message, co
     if (has_format && payload.is_decodable) {
         (void)kafka_lru_get(state->fitting, &(struct kafka_key){.object = suspect->pill.format});
     }
-    suspect->baseline = payload.baseline;
-    suspect->shape = payload.shape;
+    suspect->pill.baseline = payload.baseline;
+    suspect->pill.shape = payload.shape;
     return true;
 }
 
@@ -178,7 +178,7 @@ static void classify_leading(struct state *state)
     for (unsigned i = 0; i < kafka_list_count(state->sample->leading); i++) {
         struct suspect *suspect = wmem_array_index(state->sample->leading, i);
         if (suspect->pill.problem == KAFKA_PAYLOAD_OK &&
-            kafka_baseline_classify(suspect->baseline, suspect->shape) == KAFKA_PAYLOAD_UNFRAMED) {
+            kafka_baseline_classify(suspect->pill.baseline, suspect->pill.shape) == KAFKA_PAYLOAD_UNFRAMED) {
             suspect->pill.problem = KAFKA_PAYLOAD_UNFRAMED;
             kafka_backlog_add(state->backlog, suspect);
         }
@@ -196,7 +196,7 @@ static void check_part(struct state *state, const struct kafka_decoded *message,
     if (!examine(state, message, set, record, &suspect)) {
         return;
     }
-    bool is_framed = suspect.shape >= KAFKA_SHAPE_UNKNOWN_ID;
+    bool is_framed = suspect.pill.shape >= KAFKA_SHAPE_UNKNOWN_ID;
     if (!is_framed) {
         sample->unframed[part]++;
     }
@@ -247,24 +247,21 @@ static void on_record(void *state, const struct kafka_decoded *message, const st
 }
 
 /* A schema file or rule that no record fits may be the wrong one, such as a schema from another registry. */
-static void set_confidence(const struct state *state, const struct kafka_finding_report *report,
-                           const struct pills *mismatch, struct kafka_finding *finding)
+static void check_schema(const struct state *state, const struct kafka_finding_report *report,
+                         const struct pills *mismatch, struct kafka_finding *finding)
 {
     const struct kafka_payload_schema *schema = mismatch->schema;
 
-    finding->is_likely = mismatch->problem != KAFKA_PAYLOAD_MISMATCH;
-    if (!finding->is_likely && mismatch->is_unconfirmed) {
-        finding->is_likely = true;
-        finding->summary = wmem_strdup_printf(report->scope, "%s; %s", finding->summary, KAFKA_UNCONFIRMED_SCHEMA);
+    if (mismatch->is_unconfirmed) {
+        kafka_finding_observe(report, finding, "%s", kafka_capitalize(report, KAFKA_UNCONFIRMED_SCHEMA));
+        finding->advice = KAFKA_ADVICE_POISON_PILL_SCHEMA;
+    } else if ((schema == NULL || schema->source.frame == 0) &&
+               kafka_lru_find(state->fitting, &(struct kafka_key){.object = mismatch->format}) == NULL) {
+        kafka_finding_observe(report, finding, "No record fits %s%s",
+                              schema != NULL ? "the schema from " : "that format",
+                              schema != NULL ? schema->source.name : "");
+        finding->advice = KAFKA_ADVICE_POISON_PILL_SCHEMA;
     }
-    if (finding->is_likely || (schema != NULL && schema->source.frame != 0) ||
-        kafka_lru_find(state->fitting, &(struct kafka_key){.object = mismatch->format}) != NULL) {
-        return;
-    }
-    finding->is_likely = true;
-    finding->summary = wmem_strdup_printf(
-        report->scope, "%s; no record fits %s%s, so check kafka.schema_path and the payload rules", finding->summary,
-        schema != NULL ? "the schema from " : "that format", schema != NULL ? schema->source.name : "");
 }
 
 static bool is_mixed(const struct state *state, const struct pills *pills)
@@ -285,26 +282,31 @@ static void report_partition(const struct state *state, struct kafka_finding_rep
     const struct pills *pills = is_produced ? &partition->produced : &partition->read;
     int64_t offset = pills->offset;
 
-    if (partition->mismatch.problem == KAFKA_PAYLOAD_OK && is_mixed(state, pills)) {
+    /* The first records of a topic may have been the exception. */
+    if (partition->mismatch.problem == KAFKA_PAYLOAD_OK &&
+        (is_mixed(state, pills) || kafka_baseline_classify(pills->baseline, pills->shape) != KAFKA_PAYLOAD_UNFRAMED)) {
         return;
     }
     if (is_produced) {
         int64_t base = kafka_outcome_find(report->history, pills->record.exchange, pills->record.wire).base_offset;
         offset = base >= 0 ? kafka_add64(base, offset) : -1;
     }
-    struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_POISON_PILL, key, &partition->evidence,
-        "%" PRId64 " record%s of %s cannot be deserialized, starting with a %s%s%s%s that %s", pills->count,
-        kafka_plural(pills->count), kafka_describe_partition(report, key->partition),
-        pills->part == KAFKA_PART_KEY ? "key" : "value",
-        offset >= 0 ? wmem_strdup_printf(report->scope, " at offset %" PRId64, offset) : "",
-        is_produced ? " from " : "", is_produced ? kafka_describe_client(report, pills->record.client) : "",
-        pills->problem == KAFKA_PAYLOAD_MISMATCH ? "does not fit its schema or format"
-                                                 : "has no schema ID, unlike others in the topic");
+    struct kafka_finding *finding =
+        kafka_finding_add(report, KAFKA_FINDING_POISON_PILL, key, &partition->evidence, "%s of %s %s the wrong format",
+                          kafka_describe_count(report, pills->count, "record"),
+                          kafka_describe_partition(report, key->partition), pills->count == 1 ? "has" : "have");
+    kafka_finding_observe(report, finding, "The %s%s%s%s %s", pills->part == KAFKA_PART_KEY ? "key" : "value",
+                          offset >= 0 ? wmem_strdup_printf(report->scope, " at offset %" PRId64, offset) : "",
+                          is_produced ? " from " : "",
+                          is_produced ? kafka_describe_client(report, pills->record.client) : "",
+                          pills->problem == KAFKA_PAYLOAD_MISMATCH ? "does not fit its schema or format"
+                                                                   : "has no schema ID, unlike others in the topic");
     finding->offset = MAX(offset, -1);
     finding->count = pills->count;
     finding->client_id = is_produced ? pills->record.client->id : NULL;
-    set_confidence(state, report, &partition->mismatch, finding);
+    if (partition->mismatch.problem == KAFKA_PAYLOAD_MISMATCH) {
+        check_schema(state, report, &partition->mismatch, finding);
+    }
 }
 
 static void report_pills(const void *context, struct kafka_finding_report *report)

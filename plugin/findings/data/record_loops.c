@@ -90,16 +90,16 @@ static void report_findings(const void *context, struct kafka_finding_report *re
             continue;
         }
         const struct kafka_key subject = {.topic = kafka_lru_key(each)->topic, .client = each->producer};
-        struct kafka_finding *finding =
-            kafka_finding_add(report, KAFKA_FINDING_RECORDS_REREAD, &subject, &each->evidence,
+        struct kafka_finding *finding = kafka_finding_add(
+            report, KAFKA_FINDING_RECORDS_REREAD, &subject, &each->evidence, "%s keeps writing the same records to %s",
+            kafka_name_client(each->producer), kafka_describe_topic(report, subject.topic));
+        kafka_finding_observe(report, finding,
                               "%s wrote at least %" PRId64 " copies of %" PRId64
-                              " records to %s, each after its host had read the previous copy; unless it repeats them "
-                              "on purpose, it consumes its own output",
-                              kafka_describe_client(report, each->producer), each->copies, each->looping,
-                              kafka_describe_topic(report, subject.topic));
+                              " records, each after its host had read the previous copy",
+                              kafka_describe_client(report, each->producer), each->copies, each->looping);
         finding->severity = KAFKA_FINDING_NOTE;
         finding->count = each->copies;
-        finding->settings = NULL;
+        finding->advice = KAFKA_ADVICE_RECORDS_REREAD_LOOP;
     }
 }
 

@@ -153,17 +153,20 @@ static void report_total(const struct state *state, struct kafka_finding_report 
         return;
     }
     struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_RETRY_DUPLICATES, key, &total->evidence,
-        "%s retried without idempotence and wrote %s%" PRId64 " duplicate record%s to %s, starting at offset %" PRId64
-        "%s",
-        kafka_describe_client(report, key->client), total->is_incomplete ? "at least " : "", count, kafka_plural(count),
-        kafka_describe_partition(report, key->partition), total->offset,
-        inferred > 0 ? wmem_strdup_printf(report->scope,
-                                          " (%" PRId64 " inferred from gaps in the acknowledged offsets)", inferred)
-                     : "");
+        report, KAFKA_FINDING_RETRY_DUPLICATES, key, &total->evidence, "%s wrote %s%s to %s",
+        kafka_name_client(key->client), total->is_incomplete ? "at least " : "",
+        kafka_describe_count(report, count, "duplicate record"), kafka_describe_partition(report, key->partition));
+    kafka_finding_observe(report, finding,
+                          "%s sent them again after a failed, late or missing response. They start at offset %" PRId64,
+                          kafka_describe_client(report, key->client), total->offset);
+    if (inferred > 0) {
+        kafka_finding_observe(
+            report, finding, "The count includes %" PRId64 " inferred from gaps in the acknowledged offsets", inferred);
+    }
     finding->offset = total->offset;
     finding->count = count;
-    finding->is_likely = inferred > 0 || total->has_new_timestamp;
+    finding->advice =
+        inferred > 0 || total->has_new_timestamp ? KAFKA_ADVICE_RETRY_DUPLICATES_INFERRED : finding->advice;
 }
 
 static void report_duplicates(const void *context, struct kafka_finding_report *report)

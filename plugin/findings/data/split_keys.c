@@ -150,15 +150,16 @@ static void report_findings(const void *context, struct kafka_finding_report *re
         bool is_one_client = each->clients[0] == each->clients[1];
         struct kafka_finding *finding = kafka_finding_add(
             report, KAFKA_FINDING_KEY_SPLIT, &(struct kafka_key){.topic = key->topic, .client = each->clients[1]},
-            &each->evidence, "%s%s%s sent at least %" PRId64 " keys of %s to different partitions; %s",
-            kafka_describe_client(report, each->clients[0]), is_one_client ? "" : " and ",
-            is_one_client ? "" : kafka_describe_client(report, each->clients[1]), each->count,
-            kafka_describe_topic(report, key->topic),
-            key->number == DISPUTED ? "each producer is consistent, so their partitioners or partition counts differ"
-            : key->number == SCATTERED
-                ? "the partitioner ignores keys, which matters only if their order or compaction does"
-                : "each moved once, as after a change of the partition count or the partitioner, which matters only if "
-                  "their order or compaction does");
+            &each->evidence, "At least %" PRId64 " keys of %s went to several partitions", each->count,
+            kafka_describe_topic(report, key->topic));
+        kafka_finding_observe(report, finding, "%s%s%s sent them", kafka_describe_client(report, each->clients[0]),
+                              is_one_client ? "" : " and ",
+                              is_one_client ? "" : kafka_describe_client(report, each->clients[1]));
+        if (key->number != MOVED) {
+            kafka_finding_observe(report, finding, "%s",
+                                  key->number == DISPUTED ? "Each producer is consistent" : "The keys keep moving");
+        }
+        finding->advice = key->number == DISPUTED ? finding->advice : KAFKA_ADVICE_KEY_SPLIT_MOVED;
         finding->count = each->count;
         finding->severity = key->number == DISPUTED ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
     }

@@ -124,29 +124,31 @@ static void on_entry_end(void *context, const struct kafka_decoded *message, con
     }
 }
 
-static const char *describe_problem(const struct kafka_finding_report *report, const struct batches *batches)
+static void describe_problem(const struct kafka_finding_report *report, struct kafka_finding *finding,
+                             const struct batches *batches)
 {
     int64_t hours = (batches->max_distance_ms / (HOUR_MS / 2) + 1) / 2;
     int64_t now_seconds = batches->evidence.first.time.secs;
     int64_t scale = batches->timestamp / MAX(now_seconds, 1);
+    enum problem problem = (enum problem)kafka_lru_key(batches)->number;
+    bool is_in_seconds = problem == ANCIENT && batches->timestamp > now_seconds / 2 && scale < 2;
 
-    switch (kafka_lru_key(batches)->number) {
-    case ANCIENT:
-        return wmem_strdup_printf(
-            report->scope, "timestamps such as %" PRId64 ", which %s, so retention may delete the records early",
-            batches->timestamp,
-            batches->timestamp > now_seconds / 2 && scale < 2 ? "is in seconds instead of milliseconds"
-                                                              : "is decades in the past");
-    case FUTURE:
-        return wmem_strdup_printf(
-            report->scope, "timestamps %s, so retention may keep their segments too long",
-            scale > 500000
-                ? "in microseconds or nanoseconds instead of milliseconds"
-                : wmem_strdup_printf(report->scope, "up to %" PRId64 " h ahead of the capture's clock", hours));
-    default:
-        return wmem_strdup_printf(
-            report->scope, "timestamps up to %" PRId64 " h old, and the broker deleted some of them during the capture",
-            hours);
+    if (problem == LATE) {
+        kafka_finding_observe(report, finding, "Its earlier batches were current");
+    } else if (problem == OLD) {
+        kafka_finding_observe(
+            report, finding,
+            "They were up to %" PRId64 " h old, and the broker deleted some of them during the capture", hours);
+        finding->advice = KAFKA_ADVICE_IMPLAUSIBLE_TIMESTAMP_OLD;
+    } else if (problem == FUTURE && scale <= 500000) {
+        kafka_finding_observe(report, finding, "They were up to %" PRId64 " h ahead of the capture's clock", hours);
+    } else {
+        kafka_finding_observe(report, finding, "The first has the timestamp %" PRId64, batches->timestamp);
+    }
+    if (is_in_seconds || (problem == FUTURE && scale > 500000)) {
+        kafka_finding_explain(report, finding, "The timestamps are in %s instead of milliseconds",
+                              is_in_seconds ? "seconds" : "microseconds or nanoseconds");
+        finding->advice = KAFKA_ADVICE_IMPLAUSIBLE_TIMESTAMP_UNIT;
     }
 }
 
@@ -154,21 +156,22 @@ static void report_batches(struct kafka_finding_report *report, const struct bat
 {
     const struct kafka_key *key = kafka_lru_key(batches);
     const struct kafka_key subject = {.topic = key->topic, .client = batches->first.client};
-    const char *start = wmem_strdup_printf(
-        report->scope, "%s %s %" PRId64 " batch%s %s %s", kafka_describe_client(report, subject.client),
-        batches->is_produced ? "sent" : "received", batches->count, batches->count == 1 ? "" : "es",
-        batches->is_produced ? "to" : "of", kafka_describe_topic(report, key->topic));
+    const char *topic = kafka_describe_topic(report, key->topic);
     struct kafka_finding *finding =
         key->number == LATE
             ? kafka_finding_add(report, KAFKA_FINDING_LATE_WRITES, &subject, &batches->evidence,
-                                "%s up to %s after their timestamps, although it had been current; unless it copies "
-                                "timestamps from its input, records are queuing in the producer",
-                                start, kafka_describe_duration(report, batches->max_distance_ms * KAFKA_MILLISECOND))
-            : kafka_finding_add(report, KAFKA_FINDING_IMPLAUSIBLE_TIMESTAMP, &subject, &batches->evidence, "%s with %s",
-                                start, describe_problem(report, batches));
+                                "%s sent records of %s up to %s after their timestamps",
+                                kafka_name_client(subject.client), topic,
+                                kafka_describe_duration(report, batches->max_distance_ms * KAFKA_MILLISECOND))
+            : kafka_finding_add(report, KAFKA_FINDING_IMPLAUSIBLE_TIMESTAMP, &subject, &batches->evidence,
+                                "Records of %s have timestamps far in the %s", topic,
+                                key->number == FUTURE ? "future" : "past");
 
+    kafka_finding_observe(report, finding, "%s %s %" PRId64 " such batch%s",
+                          kafka_describe_client(report, subject.client), batches->is_produced ? "sent" : "received",
+                          batches->count, batches->count == 1 ? "" : "es");
+    describe_problem(report, finding, batches);
     finding->count = batches->count;
-    finding->is_likely = key->number != ANCIENT;
 }
 
 static void report_findings(const void *context, struct kafka_finding_report *report)

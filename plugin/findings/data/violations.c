@@ -12,7 +12,6 @@
 
 static const char malformed[] = "malformed";
 static const char out_of_order[] = "out of order";
-static const char beyond_watermark[] = "with records at or beyond the high watermark";
 static const char invalid_header[] = "with an invalid batch header";
 static const char wrong_format[] = "with a record format or codec that the API version does not allow";
 
@@ -48,13 +47,6 @@ static void on_message(void *state, const struct kafka_decoded *message)
     }
 }
 
-static void on_set(void *state, const struct kafka_decoded *message, const struct kafka_record_set *set)
-{
-    if (set->is_beyond_watermark) {
-        add(state, message, beyond_watermark);
-    }
-}
-
 static void on_entry_end(void *state, const struct kafka_decoded *message, const struct kafka_entries *entries)
 {
     const struct kafka_record_set_entry *entry = &entries->entry;
@@ -84,18 +76,18 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
         const char *broker = kafka_describe_broker(report, tally->broker);
         bool is_request = key->client != NULL;
         struct kafka_finding *finding = kafka_finding_add(
-            report, KAFKA_FINDING_PROTOCOL_VIOLATION, NULL, &tally->evidence,
-            "%" PRId64 " %s%s%s%s from %s to %s %s %s", tally->count,
-            key->api_key >= 0 ? kafka_api_find(key->api_key)->name : "", key->api_key >= 0 ? " " : "",
-            is_request ? "request" : "response", kafka_plural(tally->count), is_request ? clients : broker,
-            is_request ? broker : clients, key->object == malformed ? (tally->count == 1 ? "was" : "were") : "arrived",
-            (const char *)key->object);
+            report, KAFKA_FINDING_PROTOCOL_VIOLATION, NULL, &tally->evidence, "%s violated the protocol in %s",
+            is_request ? kafka_name_client(key->client) : kafka_capitalize(report, broker),
+            kafka_describe_count(report, tally->count, is_request ? "request" : "response"));
+        kafka_finding_observe(report, finding, "%" PRId64 " %s%s%s%s from %s to %s %s %s", tally->count,
+                              key->api_key >= 0 ? kafka_api_find(key->api_key)->name : "", key->api_key >= 0 ? " " : "",
+                              is_request ? "request" : "response", kafka_plural(tally->count),
+                              is_request ? clients : broker, is_request ? broker : clients,
+                              key->object == malformed ? (tally->count == 1 ? "was" : "were") : "arrived",
+                              (const char *)key->object);
         kafka_tally_describe(report, tally, finding);
     }
 }
 
-const struct kafka_detector kafka_violations_detector = {.create = create,
-                                                         .on_message = on_message,
-                                                         .on_set = on_set,
-                                                         .on_entry_end = on_entry_end,
-                                                         .report = report_findings};
+const struct kafka_detector kafka_violations_detector = {
+    .create = create, .on_message = on_message, .on_entry_end = on_entry_end, .report = report_findings};

@@ -137,19 +137,21 @@ static void report_unassigned(struct kafka_finding_report *report, const struct 
                                       .client = assignment->member->client,
                                       .group = assignment->member->group};
     const struct kafka_evidence evidence = evidence_of(assignment);
-    struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_UNASSIGNED_PARTITIONS, &subject, &evidence,
-        group->stray != NULL ? "In group %s, %s was assigned partitions of %s, to which it does not subscribe; its "
-                               "members have different subscriptions"
-                             : "In group %s, %s subscribes to %s, but no member was assigned any of its partitions",
-        subject.group->id, kafka_describe_client(report, subject.client), kafka_describe_topic(report, subject.topic));
+    struct kafka_finding *finding =
+        kafka_finding_add(report, KAFKA_FINDING_UNASSIGNED_PARTITIONS, &subject, &evidence,
+                          group->stray != NULL ? "Group %s gave %s to a member that does not read it"
+                                               : "Group %s assigned %s to no member",
+                          subject.group->id, kafka_describe_topic(report, subject.topic));
 
+    kafka_finding_observe(report, finding,
+                          group->stray != NULL ? "%s does not subscribe to that topic" : "%s subscribes to that topic",
+                          kafka_describe_client(report, subject.client));
     if (group->stray == NULL) {
         finding->severity = KAFKA_FINDING_NOTE;
-        kafka_finding_append(report, finding, "check that the topic exists and that the group leader can describe it");
+        finding->advice = KAFKA_ADVICE_UNASSIGNED_PARTITIONS_TOPIC;
     } else if (group->starved != NULL) {
-        kafka_finding_append(report, finding, "no member was assigned %s",
-                             kafka_describe_topic(report, group->starved_topic));
+        kafka_finding_observe(report, finding, "No member was assigned %s",
+                              kafka_describe_topic(report, group->starved_topic));
     }
 }
 
@@ -160,15 +162,12 @@ static void report_idle(struct kafka_finding_report *report, const struct group 
 
     struct kafka_finding *finding = kafka_finding_add(
         report, KAFKA_FINDING_IDLE_MEMBERS, &(struct kafka_key){.client = member->client, .group = member->group},
-        &evidence, "%u of the %u member%s seen in group %s had no partitions, such as %s for %s", group->idle,
-        group->members, kafka_plural(group->members), member->group->id, kafka_describe_client(report, member->client),
-        kafka_describe_duration(report, kafka_evidence_duration(&evidence)));
+        &evidence, "%u of the %s seen in group %s had no partitions", group->idle,
+        kafka_describe_count(report, group->members, "member"), member->group->id);
 
-    if (group->idle == group->members) {
-        kafka_finding_append(report, finding,
-                             "unless members outside the capture have all partitions, the subscribed topics "
-                             "are missing or unavailable");
-    }
+    kafka_finding_observe(report, finding, "%s had none for %s", kafka_describe_client(report, member->client),
+                          kafka_describe_duration(report, kafka_evidence_duration(&evidence)));
+    finding->advice = group->idle == group->members ? KAFKA_ADVICE_IDLE_MEMBERS_ALL : finding->advice;
     finding->count = group->idle;
 }
 

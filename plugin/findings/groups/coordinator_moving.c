@@ -60,10 +60,9 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
         if (each->moves >= MIN_MOVES) {
             struct kafka_finding *finding =
                 kafka_finding_add(report, KAFKA_FINDING_COORDINATOR_MOVING, &subject, &each->evidence,
-                                  "The coordinator of group %s moved %u times in %s, and %s received NOT_COORDINATOR; "
-                                  "the leader of the group's partition of __consumer_offsets keeps changing",
-                                  subject.group->id, each->moves,
-                                  kafka_describe_duration(report, kafka_evidence_duration(&each->evidence)),
+                                  "The coordinator of group %s moved %u times in %s", subject.group->id, each->moves,
+                                  kafka_describe_duration(report, kafka_evidence_duration(&each->evidence)));
+            kafka_finding_observe(report, finding, "%s received NOT_COORDINATOR",
                                   kafka_describe_client(report, subject.client));
             finding->count = each->moves;
         }

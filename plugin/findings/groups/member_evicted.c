@@ -50,23 +50,24 @@ static void add_finding(struct kafka_finding_report *report, const struct group 
     const struct kafka_member_event *join = member->join == NULL && is_rejoin ? latest : member->join;
     struct kafka_finding *finding = kafka_finding_add(
         report, KAFKA_FINDING_MEMBER_EVICTED, &(struct kafka_key){.client = member->client, .group = member->group},
-        &group->evidence, "Group %s evicted a running member %u time%s; %s received %s", member->group->id,
-        group->evictions, kafka_plural(group->evictions), kafka_describe_client(report, member->client),
-        group->error == KAFKA_ERROR_UNKNOWN_MEMBER_ID ? "UNKNOWN_MEMBER_ID" : "FENCED_MEMBER_EPOCH");
+        &group->evidence, "Group %s evicted a running member %s", member->group->id,
+        kafka_describe_count(report, group->evictions, "time"));
+    kafka_finding_observe(report, finding, "%s received %s", kafka_describe_client(report, member->client),
+                          group->error == KAFKA_ERROR_UNKNOWN_MEMBER_ID ? "UNKNOWN_MEMBER_ID" : "FENCED_MEMBER_EPOCH");
 
     bool has_timeout = join != NULL && join->session_timeout > 0;
     finding->count = group->evictions;
     if (group->idle_time >= (has_timeout ? join->session_timeout * KAFKA_MILLISECOND : MIN_IDLE_TIME)) {
-        kafka_finding_append(
-            report, finding, "the coordinator had accepted no heartbeat from it for %s%s",
+        finding->advice = KAFKA_ADVICE_MEMBER_EVICTED_SESSION;
+        kafka_finding_observe(
+            report, finding, "The coordinator had accepted no heartbeat from it for %s%s",
             kafka_describe_duration(report, group->idle_time),
             has_timeout ? wmem_strdup_printf(report->scope, " (session timeout %" PRId64 " ms)", join->session_timeout)
                         : "");
     } else if (group->missed_rebalance) {
-        kafka_finding_append(report, finding, "it had not rejoined during a rebalance");
+        finding->advice = KAFKA_ADVICE_MEMBER_EVICTED_REBALANCE;
     } else if (group->evictions == 1) {
         finding->severity = KAFKA_FINDING_NOTE;
-        kafka_finding_append(report, finding, "the coordinator's log has the reason");
     }
 }
 

@@ -79,9 +79,12 @@ static void track_epoch(const struct state *state, struct group *group, const st
     track_laggard(group, member, since, now);
 }
 
-static const char *describe_omission(const struct kafka_member *laggard)
+static const char *describe_laggard(const struct kafka_finding_report *report, const struct group *group)
 {
-    return laggard->is_classic ? "rejoining" : "releasing its partitions";
+    return wmem_strdup_printf(report->scope, "%s sent heartbeats for %s without %s",
+                              kafka_describe_client(report, group->laggard->client),
+                              kafka_describe_duration(report, kafka_evidence_duration(&group->delay)),
+                              group->laggard->is_classic ? "rejoining" : "releasing its partitions");
 }
 
 static void track_response(const struct state *state, struct group *group, struct join_wait *wait,
@@ -207,9 +210,11 @@ static void report_wait(struct kafka_finding_report *report, const struct group 
     kafka_evidence_add(&evidence, &join->at);
     kafka_evidence_add(&evidence, &wait->answered);
     struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_REBALANCE_STALLED, &subject, &evidence, "%s waited %s for an assignment in group %s%s",
-        kafka_describe_client(report, subject.client), kafka_describe_duration(report, wait->duration),
-        subject.group->id, wait->has_ended ? "" : " and was not seen to receive one");
+        report, KAFKA_FINDING_REBALANCE_STALLED, &subject, &evidence, "A rebalance of group %s took %s%s",
+        subject.group->id, wait->has_ended ? "" : "at least ", kafka_describe_duration(report, wait->duration));
+    kafka_finding_observe(report, finding, "%s waited that long for an assignment%s",
+                          kafka_describe_client(report, subject.client),
+                          wait->has_ended ? "" : ", and was not seen to receive one");
     bool is_overdue = is_classic(wait) && join->rebalance_timeout > 0 &&
                       (wait->duration - SLACK) / KAFKA_MILLISECOND > join->rebalance_timeout;
     finding->severity = is_overdue || search.dead != NULL ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
@@ -219,21 +224,16 @@ static void report_wait(struct kafka_finding_report *report, const struct group 
     if (has_laggard) {
         finding->client_id = group->laggard->client->id;
         kafka_evidence_merge(&finding->evidence, &group->delay);
-        kafka_finding_append(
-            report, finding, "%s held up the rebalance: it sent heartbeats for %s without %s, so it is busy or hangs",
-            kafka_describe_client(report, group->laggard->client),
-            kafka_describe_duration(report, kafka_evidence_duration(&group->delay)), describe_omission(group->laggard));
+        kafka_finding_explain(report, finding, "%s", describe_laggard(report, group));
+        finding->advice = KAFKA_ADVICE_REBALANCE_STALLED_MEMBER;
     } else if (search.dead != NULL) {
-        finding->is_likely = true;
         kafka_evidence_add_frame(&finding->evidence, search.dead->answered.frame);
-        kafka_finding_append(report, finding,
-                             "%s had stopped without leaving, and keeps its partitions until its session expires",
-                             kafka_describe_client(report, search.dead->client));
-    } else {
-        kafka_finding_append(report, finding, "a capture at the coordinator would show which member it waited for");
+        kafka_finding_observe(report, finding, "%s had an earlier member ID, which did not leave the group",
+                              kafka_describe_client(report, search.dead->client));
+        finding->advice = KAFKA_ADVICE_REBALANCE_STALLED_SESSION;
     }
     if (is_classic(wait) && search.dead == NULL && join->rebalance_timeout > 0) {
-        kafka_finding_append(report, finding, "the rebalance timeout is %" PRId64 " ms", join->rebalance_timeout);
+        kafka_finding_observe(report, finding, "The rebalance timeout is %" PRId64 " ms", join->rebalance_timeout);
     }
 }
 
@@ -241,13 +241,15 @@ static void report_wait(struct kafka_finding_report *report, const struct group 
 static void report_laggard(struct kafka_finding_report *report, const struct group *group)
 {
     const struct kafka_key subject = {.client = group->laggard->client, .group = group->laggard->group};
+    struct kafka_finding *finding =
+        kafka_finding_add(report, KAFKA_FINDING_REBALANCE_STALLED, &subject, &group->delay,
+                          "%s held up a rebalance of group %s", kafka_name_client(subject.client), subject.group->id);
 
-    kafka_finding_add(
-        report, KAFKA_FINDING_REBALANCE_STALLED, &subject, &group->delay,
-        "%s held up a rebalance of group %s: it sent heartbeats for %s without %s, so it is busy or hangs",
-        kafka_describe_client(report, subject.client), subject.group->id,
-        kafka_describe_duration(report, kafka_evidence_duration(&group->delay)), describe_omission(group->laggard))
-        ->severity = KAFKA_FINDING_NOTE;
+    kafka_finding_observe(report, finding, "The rebalance was under way for at least %s",
+                          kafka_describe_duration(report, kafka_evidence_duration(&group->delay)));
+    kafka_finding_explain(report, finding, "%s", describe_laggard(report, group));
+    finding->advice = KAFKA_ADVICE_REBALANCE_STALLED_MEMBER;
+    finding->severity = KAFKA_FINDING_NOTE;
 }
 
 static void report_findings(const void *context, struct kafka_finding_report *report)

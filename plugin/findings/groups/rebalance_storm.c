@@ -21,7 +21,7 @@ static const char *const trigger_texts[TRIGGERS] = {
     [CRASH] = "replaced a member that had ended without leaving",
     [RESTART] = "dropped out and joined again",
     [JOB] = "dropped out and joined again",
-    [RETURN] = "restarted with a new member ID",
+    [RETURN] = "joined with a new member ID",
     [SUBSCRIPTION] = "changed its subscription",
 };
 
@@ -220,22 +220,28 @@ static void add_finding(struct kafka_finding_report *report, const struct kafka_
     const struct kafka_member *member = group->active.head != NULL ? group->active.head->data : NULL;
     bool is_timed = series->duration >= KAFKA_MILLISECOND;
     int64_t period = kafka_evidence_duration(&series->evidence);
-    struct kafka_finding *finding =
-        kafka_finding_add(report, KAFKA_FINDING_REBALANCE_STORM,
-                          &(struct kafka_key){.client = member != NULL ? member->client : NULL, .group = group},
-                          &series->evidence, "Group %s rebalanced %u times in %s%s%s", group->id, series->rebalances,
-                          kafka_describe_duration(report, period), is_timed ? ", which took at least " : "",
-                          is_timed ? kafka_describe_duration(report, series->duration) : "");
+    struct kafka_finding *finding = kafka_finding_add(
+        report, KAFKA_FINDING_REBALANCE_STORM,
+        &(struct kafka_key){.client = member != NULL ? member->client : NULL, .group = group}, &series->evidence,
+        "Group %s rebalanced %u times in %s", group->id, series->rebalances, kafka_describe_duration(report, period));
 
+    if (is_timed) {
+        kafka_finding_observe(report, finding, "The rebalances took at least %s in total",
+                              kafka_describe_duration(report, series->duration));
+    } else {
+        kafka_finding_observe(report, finding, "The capture does not show how long they took");
+    }
     finding->count = series->rebalances;
     if (has_culprit(series)) {
         finding->severity = series->trigger == JOB || (series->trigger == SUBSCRIPTION && period < MIN_PERIOD)
                                 ? KAFKA_FINDING_NOTE
                                 : KAFKA_FINDING_WARNING;
         finding->client_id = series->client != NULL ? series->client->id : series->name;
-        kafka_finding_append(report, finding, "%s %s %u times",
-                             series->client != NULL ? kafka_describe_client(report, series->client) : series->name,
-                             trigger_texts[series->trigger], series->triggers);
+        finding->advice = series->trigger == SUBSCRIPTION ? KAFKA_ADVICE_REBALANCE_STORM_SUBSCRIPTION
+                                                          : KAFKA_ADVICE_REBALANCE_STORM_MEMBER;
+        kafka_finding_explain(report, finding, "%s %s %u times",
+                              series->client != NULL ? kafka_describe_client(report, series->client) : series->name,
+                              trigger_texts[series->trigger], series->triggers);
         return;
     }
     /* The members of other protocols, such as Kafka Connect, keep working during a rebalance. */
@@ -244,9 +250,7 @@ static void add_finding(struct kafka_finding_report *report, const struct kafka_
                             ? KAFKA_FINDING_WARNING
                             : KAFKA_FINDING_NOTE;
     if (series->reason != NULL && !report->omits_contents) {
-        kafka_finding_append(report, finding, "the last reason given was \"%s\"", series->reason);
-    } else {
-        kafka_finding_append(report, finding, "the coordinator's log has the reasons");
+        kafka_finding_observe(report, finding, "The last reason given was \"%s\"", series->reason);
     }
 }
 

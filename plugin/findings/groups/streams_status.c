@@ -9,9 +9,9 @@
 enum status { READY, MISSING_SOURCE_TOPICS, INCORRECTLY_PARTITIONED_TOPICS, MISSING_INTERNAL_TOPICS, STATUSES };
 
 static const char *const reasons[STATUSES] = {
-    [MISSING_SOURCE_TOPICS] = "source topics are missing",
-    [INCORRECTLY_PARTITIONED_TOPICS] = "topics have the wrong number of partitions",
-    [MISSING_INTERNAL_TOPICS] = "internal topics have not been created",
+    [MISSING_SOURCE_TOPICS] = "Source topics are missing",
+    [INCORRECTLY_PARTITIONED_TOPICS] = "Topics have the wrong number of partitions",
+    [MISSING_INTERNAL_TOPICS] = "Internal topics have not been created",
 };
 
 struct heartbeat {
@@ -83,15 +83,17 @@ static void on_message(void *state, const struct kafka_decoded *message)
 static void add_finding(struct kafka_finding_report *report, const struct group *group, const struct episode *episode)
 {
     const struct kafka_key key = {.client = episode->client, .group = kafka_lru_key(group)->group};
-    struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_UNASSIGNED_PARTITIONS, &key, &episode->evidence,
-        "Streams group %s could not be assigned any tasks%s%s because %s", key.group->id,
-        has_lasted(episode) ? " for " : "",
-        has_lasted(episode) ? kafka_describe_duration(report, kafka_evidence_duration(&episode->evidence)) : "",
-        reasons[episode->status]);
+    struct kafka_finding *finding =
+        kafka_finding_add(report, KAFKA_FINDING_UNASSIGNED_PARTITIONS, &key, &episode->evidence,
+                          "Streams group %s got no tasks", key.group->id);
 
+    kafka_finding_observe(
+        report, finding, "The coordinator reported this to %s%s%s", kafka_describe_client(report, key.client),
+        has_lasted(episode) ? " for " : "",
+        has_lasted(episode) ? kafka_describe_duration(report, kafka_evidence_duration(&episode->evidence)) : "");
     kafka_finding_quote(report, finding, episode->detail);
-    finding->settings = episode->status == MISSING_INTERNAL_TOPICS ? "replication.factor" : NULL;
+    kafka_finding_explain(report, finding, "%s", reasons[episode->status]);
+    finding->advice = KAFKA_ADVICE_UNASSIGNED_PARTITIONS_STREAMS;
 }
 
 static void report_findings(const void *state, struct kafka_finding_report *report)

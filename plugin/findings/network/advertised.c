@@ -119,12 +119,12 @@ static void on_message(void *state, const struct kafka_decoded *message)
 static void report_shared(struct kafka_finding_report *report, const struct client *client)
 {
     const struct kafka_key *key = kafka_lru_key(client);
-    struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_ADVERTISED_SHARED, key, &client->misrouted,
-        "%u brokers are advertised as %s:%u, and %" PRId64 " requests from %s reached the wrong broker",
-        client->shared_count, client->shared.host, client->shared.endpoint.port, client->misrouted_count,
-        kafka_describe_client(report, key->client));
+    struct kafka_finding *finding = kafka_finding_add(report, KAFKA_FINDING_ADVERTISED_SHARED, key, &client->misrouted,
+                                                      "%u brokers are advertised as %s:%u", client->shared_count,
+                                                      client->shared.host, client->shared.endpoint.port);
 
+    kafka_finding_observe(report, finding, "%" PRId64 " requests from %s reached the wrong broker",
+                          client->misrouted_count, kafka_describe_client(report, key->client));
     finding->count = client->misrouted_count;
     finding->address = kafka_format_address(report->scope, &client->shared.endpoint);
 }
@@ -155,14 +155,16 @@ static void report_unused(struct kafka_finding_report *report, const struct clie
         return;
     }
     const struct kafka_key subject = {.client = kafka_lru_key(client)->client, .topic = leader->first_led[0]->topic};
-    struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_ADVERTISED_UNREACHABLE, &subject, &client->lookups,
-        "Broker %d is advertised as %s:%u to %s, which looked up %s but sent no work to any broker in the next %s; "
-        "unless it is idle, it cannot resolve or reach that host",
-        leader->id, leader->host, leader->endpoint.port, kafka_describe_client(report, subject.client),
-        kafka_describe_topic(report, subject.topic), kafka_describe_duration(report, wait));
+    struct kafka_finding *finding =
+        kafka_finding_add(report, KAFKA_FINDING_ADVERTISED_UNREACHABLE, &subject, &client->lookups,
+                          "%s looked up %s but never contacted its leader", kafka_name_client(subject.client),
+                          kafka_describe_topic(report, subject.topic));
+    kafka_finding_observe(report, finding,
+                          "Broker %d is advertised as %s:%u. %s sent no work to any broker in the next %s", leader->id,
+                          leader->host, leader->endpoint.port, kafka_describe_client(report, subject.client),
+                          kafka_describe_duration(report, wait));
     finding->severity = has_work ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
-    finding->is_likely = true;
+    finding->advice = KAFKA_ADVICE_ADVERTISED_UNREACHABLE_UNUSED;
     finding->broker = leader->id;
 }
 

@@ -176,16 +176,23 @@ static void end_run(const struct scan *scan, const struct route *route, bool has
     total->open = MAX(total->open, route->open);
 }
 
-static void append_block(struct kafka_finding_report *report, struct kafka_finding *finding, const struct route *total)
+static enum kafka_advice_id find_advice(const struct run *run, enum diagnosis diagnosis)
 {
-    kafka_finding_append(report, finding, "it kept serving other connections");
-    if (total->run.attempts[REJECTED] == 0) {
-        kafka_finding_append(report, finding, "a firewall or the broker's listen queue may block new ones");
-        finding->settings = "socket.listen.backlog.size, max.connections";
-    } else if (!total->run.has_other_request) {
-        kafka_finding_append(report, finding, "that suggests a connection limit (%" PRId64 " seen open from the host)",
-                             total->open);
-        finding->settings = "max.connections.per.ip, max.connections, max.connection.creation.rate";
+    switch (diagnosis) {
+    case FILTERED:
+        return KAFKA_ADVICE_CONNECTION_FAILING_FILTERED;
+    case BLOCKED:
+        return run->attempts[REJECTED] == 0 ? KAFKA_ADVICE_CONNECTION_FAILING_BLOCKED
+               : run->has_other_request     ? KAFKA_ADVICE_CONNECTION_FAILING_CLOSED
+                                            : KAFKA_ADVICE_CONNECTION_FAILING_LIMIT;
+    case CRASHED:
+        return KAFKA_ADVICE_CONNECTION_FAILING_CRASHED;
+    case NO_CONTROLLER:
+        return KAFKA_ADVICE_CONNECTION_FAILING_CONTROLLER;
+    case CUT_OFF:
+        return KAFKA_ADVICE_CONNECTION_FAILING_CLOSED;
+    default:
+        return KAFKA_ADVICE_CONNECTION_FAILING;
     }
 }
 
@@ -193,41 +200,35 @@ static void report_total(struct kafka_finding_report *report, const struct route
 {
     static const char *const outcomes[] = {"got no answer", "were refused", "were closed before any response"};
     const struct run *run = &total->run;
-    const char *duration = kafka_describe_duration(report, kafka_evidence_duration(&run->links.evidence));
+    int64_t count = count_attempts(run);
     const char *outcome = "failed";
 
     for (enum failure failure = 0; failure < FAILURE_KINDS; failure++) {
-        outcome =
-            run->attempts[failure] == count_attempts(run) && run->links.icmp == NULL ? outcomes[failure] : outcome;
+        outcome = run->attempts[failure] == count && run->links.icmp == NULL ? outcomes[failure] : outcome;
     }
     struct kafka_finding *finding = kafka_link_tally_report(
-        report, KAFKA_FINDING_CONNECTION_FAILING, &run->links, "%" PRId64 " connection attempt%s from %s to %s %s",
-        count_attempts(run), count_attempts(run) > 1 ? wmem_strdup_printf(report->scope, "s in %s", duration) : "",
-        kafka_link_tally_clients(report, &run->links), kafka_link_tally_servers(report, &run->links), outcome);
-    finding->count = count_attempts(run);
-    finding->is_likely = diagnosis != BLOCKED && diagnosis != FILTERED;
-    if (diagnosis == FILTERED) {
-        kafka_finding_append(report, finding, "check firewall rules, or the endpoints of a Kubernetes service");
-        finding->severity = count_attempts(run) < MIN_ATTEMPTS ? KAFKA_FINDING_WARNING : finding->severity;
-        finding->settings = NULL;
-    } else if (diagnosis == BLOCKED) {
-        append_block(report, finding, total);
+        report, KAFKA_FINDING_CONNECTION_FAILING, &run->links, "%s could not connect to %s",
+        run->links.has_other_hosts ? "Several hosts" : kafka_link_tally_client_name(report, &run->links),
+        kafka_link_tally_server_name(report, &run->links));
+    if (count > 1) {
+        kafka_finding_observe(report, finding, "%" PRId64 " attempts in %s %s", count,
+                              kafka_describe_duration(report, kafka_evidence_duration(&run->links.evidence)), outcome);
+    }
+    finding->count = count;
+    finding->advice = find_advice(run, diagnosis);
+    if (diagnosis == BLOCKED) {
+        kafka_finding_observe(report, finding, "The broker kept serving other connections");
     } else if (diagnosis == CRASHED) {
-        kafka_finding_append(report, finding, "it had stopped without closing TLS, as in a crash or a network failure");
-        finding->settings = NULL;
+        kafka_finding_observe(report, finding, "The broker had stopped without closing TLS");
     } else if (diagnosis == NO_CONTROLLER) {
-        kafka_finding_append(report, finding,
-                             "the sender is a broker and reaches no node on this port, so it may have no controller");
-        finding->settings = "controller.quorum.voters, controller.quorum.bootstrap.servers";
-    } else if (diagnosis == CUT_OFF) {
-        finding->settings = "security.protocol, max.connections.per.ip";
-    } else {
-        kafka_finding_append(
-            report, finding, "%s",
-            diagnosis == STILL_DOWN
-                ? "unless that broker was stopped on purpose, it is down, or the client has an outdated address for it"
-                : "unless that is only a stale bootstrap address, a broker is unreachable");
+        kafka_finding_observe(report, finding, "The sender is a broker, and reaches no node on this port");
+    } else if (diagnosis == MAYBE_STALE || diagnosis == STILL_DOWN) {
         finding->severity = KAFKA_FINDING_NOTE;
+    } else if (count < MIN_ATTEMPTS) {
+        finding->severity = KAFKA_FINDING_WARNING;
+    }
+    if (finding->advice == KAFKA_ADVICE_CONNECTION_FAILING_LIMIT) {
+        kafka_finding_observe(report, finding, "The host had at least %" PRId64 " open", total->open);
     }
 }
 

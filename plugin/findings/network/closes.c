@@ -307,8 +307,8 @@ static void check_survival(const struct route *route, const struct kafka_link *l
 }
 
 /* A broker ends an expired SASL session at the next request, whereas a proxy's limit applies at an exact age. */
-static void append_time_limit(struct kafka_finding_report *report, struct kafka_finding *finding,
-                              const struct series *series)
+static void describe_time_limit(struct kafka_finding_report *report, struct kafka_finding *finding,
+                                const struct series *series)
 {
     int64_t tolerance = series->min_age / 50 + 100 * KAFKA_MILLISECOND;
     bool is_exact = series->max_age - series->min_age <= tolerance;
@@ -318,12 +318,9 @@ static void append_time_limit(struct kafka_finding_report *report, struct kafka_
     if (series->aged < MIN_AGES || series->min_age < PROMPT || (!is_exact && !may_be_session)) {
         return;
     }
-    kafka_finding_append(report, finding, "each lasted about %s, which suggests %s%s%s",
-                         kafka_describe_duration(report, series->min_age),
-                         may_be_session ? "an expired SASL session that the client does not renew" : "",
-                         may_be_session && is_exact ? ", or " : "",
-                         is_exact ? "a connection lifetime limit in a proxy or firewall" : "");
-    finding->settings = may_be_session ? "connections.max.reauth.ms" : NULL;
+    kafka_finding_observe(report, finding, "Each lasted about %s", kafka_describe_duration(report, series->min_age));
+    finding->advice =
+        may_be_session ? KAFKA_ADVICE_CONNECTION_DROPPED_SESSION : KAFKA_ADVICE_CONNECTION_DROPPED_LIFETIME;
 }
 
 static const char *describe_request(const struct kafka_finding_report *report, const struct kafka_exchange *request)
@@ -334,75 +331,75 @@ static const char *describe_request(const struct kafka_finding_report *report, c
                               request->api_version);
 }
 
-static void append_cause(const struct kafka_lru *listeners, struct kafka_finding_report *report,
-                         struct kafka_finding *finding, const struct series *series)
+static void describe_cause(const struct kafka_lru *listeners, struct kafka_finding_report *report,
+                           struct kafka_finding *finding, const struct series *series)
 {
     const struct kafka_exchange *request = series->first.request;
     const struct listener *listener = find_listener(listeners, series->links.first);
 
     switch (series->first.cause) {
     case NOT_OFFERED:
-        kafka_finding_append(report, finding, "the client sends %s, but the broker supports versions %d to %d",
-                             describe_request(report, request), listener->versions[request->api_key].min,
-                             listener->versions[request->api_key].max);
+        kafka_finding_explain(report, finding, "The client sends %s, but the broker supports versions %d to %d",
+                              describe_request(report, request), listener->versions[request->api_key].min,
+                              listener->versions[request->api_key].max);
         break;
     case REMOVED:
-        kafka_finding_append(report, finding, "the client sends %s, which Kafka %s removed",
-                             describe_request(report, request),
-                             kafka_removed_in(request->api_key, request->api_version));
-        finding->is_likely = true;
+        kafka_finding_observe(report, finding, "The client sends %s, which Kafka %s removed",
+                              describe_request(report, request),
+                              kafka_removed_in(request->api_key, request->api_version));
+        finding->advice = KAFKA_ADVICE_UNSUPPORTED_VERSION_REMOVED;
         break;
     case MISSING_SASL:
-        finding->is_likely = true;
-        finding->settings = "security.protocol, sasl.mechanism, listener.security.protocol.map";
+        kafka_finding_observe(report, finding,
+                              "The client omits SASL, and each was closed at the first request after ApiVersions");
+        finding->advice = KAFKA_ADVICE_AUTHENTICATION_FAILING_NO_SASL;
         break;
     case OVERSIZED:
-        kafka_finding_append(report, finding, "%s had %" PRIu32 " bytes, which may exceed a size limit",
-                             series->links.count == 1 ? "it" : "the smallest", series->min_size - KAFKA_LENGTH_SIZE);
-        finding->is_likely = true;
-        finding->settings = "socket.request.max.bytes, max.request.size";
+        kafka_finding_observe(report, finding, "The %srequest had %" PRIu32 " bytes",
+                              series->links.count == 1 ? "" : "smallest ", series->min_size - KAFKA_LENGTH_SIZE);
+        finding->advice = KAFKA_ADVICE_CONNECTION_DROPPED_OVERSIZED;
         break;
     case ACKS_ZERO:
-        kafka_finding_append(
-            report, finding,
-            "that is a broker's only way to report an error, so records were lost; retry with acks=1 to see it");
-        finding->is_likely = true;
-        finding->settings = "acks, max.message.bytes";
+        finding->advice = KAFKA_ADVICE_CONNECTION_DROPPED_ACKS_ZERO;
         break;
     case AFTER_IDLE:
-        kafka_finding_append(
-            report, finding,
-            "a NAT gateway, firewall or load balancer may drop idle connections (here after %s or less)",
-            kafka_describe_duration(report, series->first.idle));
-        finding->is_likely = true;
-        finding->settings = "connections.max.idle.ms, socket.keepalive.enable";
+        kafka_finding_observe(report, finding, "The first had been idle for %s",
+                              kafka_describe_duration(report, series->first.idle));
+        finding->advice = KAFKA_ADVICE_CONNECTION_DROPPED_IDLE;
         break;
-    case UNEXPLAINED:
-        append_time_limit(report, finding, series);
-        finding->is_likely = series->links.first->is_encrypted;
+    case UNDELIVERED:
+        if (series->links.icmp != NULL) {
+            kafka_finding_explain(report, finding, "The sender of that ICMP error does not pass the packets on");
+            finding->advice = KAFKA_ADVICE_CONNECTION_DROPPED_BLOCKED;
+        } else {
+            kafka_finding_observe(report, finding, "TCP retransmitted requests without any acknowledgment");
+            finding->advice = KAFKA_ADVICE_CONNECTION_DROPPED_UNRESPONSIVE;
+        }
         break;
     default:
+        describe_time_limit(report, finding, series);
         break;
     }
 }
 
-static const char *describe_drops(const struct series *series)
+static const char *describe_drops(const struct kafka_finding_report *report, const struct series *series)
 {
     switch (series->first.cause) {
+    case NOT_OFFERED:
+    case REMOVED:
+        return wmem_strdup_printf(report->scope, "closed at %s", describe_request(report, series->first.request));
     case MISSING_SASL:
-        return "closed by the broker at the first request after ApiVersions, as happens when a client omits SASL";
+        return "closed without authentication";
     case OVERSIZED:
-        return "closed from the broker's side during a large request";
+        return "closed during a large request";
     case ACKS_ZERO:
-        return "closed by the broker after a Produce request with acks=0";
+        return "closed after a write with acks=0";
     case AFTER_IDLE:
-        return series->resets > 0 ? "reset at the first request after a pause" : "unresponsive after a pause";
+        return series->resets > 0 ? "reset after a pause" : "unresponsive after a pause";
     case UNDELIVERED:
-        return series->links.icmp != NULL ? "blocked"
-                                          : "unresponsive: TCP retransmitted requests without any acknowledgment";
+        return series->links.icmp != NULL ? "blocked" : "unresponsive";
     default:
-        return series->resets == series->links.count ? "reset from the broker's side while in use"
-                                                     : "closed from the broker's side while in use";
+        return series->resets == series->links.count ? "reset while in use" : "closed while in use";
     }
 }
 
@@ -422,13 +419,16 @@ static void report_series(const struct kafka_lru *listeners, struct kafka_findin
                                    : cause == MISSING_SASL                  ? KAFKA_FINDING_AUTHENTICATION_FAILING
                                                                             : KAFKA_FINDING_CONNECTION_DROPPED;
     struct kafka_finding *finding = kafka_link_tally_report(
-        report, kind, links, "%" PRId64 " connection%s from %s to %s %s %s", links->count, kafka_plural(links->count),
-        kafka_link_tally_clients(report, links), kafka_link_tally_servers(report, links),
-        links->count == 1 ? "was" : "were", describe_drops(series));
+        report, kind, links, "%s from %s to %s %s %s", kafka_describe_count(report, links->count, "connection"),
+        kafka_link_tally_client_name(report, links), kafka_link_tally_server_name(report, links),
+        links->count == 1 ? "was" : "were", describe_drops(report, series));
+    if (cause != UNDELIVERED && cause != AFTER_IDLE) {
+        kafka_finding_observe(report, finding, "The broker's side ended %s", links->count == 1 ? "it" : "them");
+    }
     finding->severity = is_recurring || cause == NOT_OFFERED ? KAFKA_FINDING_ERROR
                         : is_harmful                         ? KAFKA_FINDING_WARNING
                                                              : KAFKA_FINDING_NOTE;
-    append_cause(listeners, report, finding, series);
+    describe_cause(listeners, report, finding, series);
 }
 
 /* Returns whether the path detector has found the reason for which the link's data does not arrive. */
@@ -437,18 +437,38 @@ static bool is_black_hole(const struct kafka_link *link, bool has_black_hole)
     return has_black_hole && (kafka_flow_is_stuck_at_size(link->client) || kafka_flow_is_stuck_at_size(link->server));
 }
 
+/* Returns the set of hosts that have lost busy connections. Idleness then does not explain the loss of others. */
+static struct kafka_lru *find_cut_hosts(const struct kafka_lru *listeners, const struct kafka_finding_report *report,
+                                        struct kafka_links links)
+{
+    struct kafka_lru *hosts = kafka_lru_new_totals(report->scope, 0);
+
+    for (const struct kafka_link *link = links.begin; link < links.end; link++) {
+        const struct kafka_key host = kafka_host_key(link->client);
+        if (classify(listeners, link).cause == UNDELIVERED) {
+            (void)kafka_lru_add(hosts, &host);
+        }
+    }
+    return hosts;
+}
+
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
     const struct kafka_links links = kafka_links_collect(report);
     struct kafka_lru *all = kafka_lru_new_totals(report->scope, sizeof(struct series));
     struct kafka_lru *routes = kafka_lru_new_totals(report->scope, sizeof(struct route));
     bool has_black_hole = kafka_report_has_kind(report, KAFKA_FINDING_MTU_BLACK_HOLE);
+    const struct kafka_lru *cut_hosts = find_cut_hosts(state, report, links);
 
     for (const struct kafka_link *link = links.begin; link < links.end; link++) {
-        const struct drop drop = classify(state, link);
+        struct drop drop = classify(state, link);
+        const struct kafka_key host = kafka_host_key(link->client);
         struct kafka_key key = kafka_route_key(report, link, link->server->sender);
         struct route *route = kafka_lru_get(routes, &key);
         check_survival(route, link);
+        if (drop.cause == AFTER_IDLE && kafka_lru_find(cut_hosts, &host) != NULL) {
+            drop.cause = is_reset(link) ? UNEXPLAINED : UNDELIVERED;
+        }
         if (drop.cause != NO_DROP && !is_black_hole(link, has_black_hole)) {
             /* Undelivered data usually concerns one broker, and the other causes one client. */
             key.endpoint =

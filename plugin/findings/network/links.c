@@ -188,8 +188,10 @@ void kafka_link_tally_merge(struct kafka_link_tally *tally, const struct kafka_l
     tally->first = tally->first != NULL ? tally->first : link;
     tally->sender = tally->sender != NULL ? tally->sender : other->sender;
     tally->icmp = tally->icmp != NULL ? tally->icmp : other->icmp;
-    tally->has_other_clients |= other->has_other_clients || (other->sender != NULL && other->sender != tally->sender) ||
-                                !kafka_addresses_equal(&link->client->sender, &tally->first->client->sender);
+    tally->has_other_hosts |=
+        other->has_other_hosts || !kafka_addresses_equal(&link->client->sender, &tally->first->client->sender);
+    tally->has_other_clients |=
+        other->has_other_clients || tally->has_other_hosts || (other->sender != NULL && other->sender != tally->sender);
     tally->has_other_servers |=
         other->has_other_servers || !kafka_endpoints_equal(&link->server->sender, &tally->first->server->sender);
     tally->count += other->count;
@@ -205,13 +207,24 @@ void kafka_link_tally_add(struct kafka_link_tally *tally, const struct kafka_lin
                            &(struct kafka_link_tally){.first = link, .sender = link->sender, .icmp = icmp, .count = 1});
 }
 
-const char *kafka_link_tally_clients(const struct kafka_finding_report *report, const struct kafka_link_tally *tally)
+static const char *describe_clients(const struct kafka_finding_report *report, const struct kafka_link_tally *tally)
 {
     const struct kafka_client host = {.address = kafka_format_address(report->scope, &tally->first->client->sender)};
 
     return wmem_strdup_printf(report->scope, "%s%s",
                               kafka_describe_client(report, tally->sender != NULL ? tally->sender : &host),
                               tally->has_other_clients ? " and other clients" : "");
+}
+
+const char *kafka_link_tally_client_name(const struct kafka_finding_report *report,
+                                         const struct kafka_link_tally *tally)
+{
+    if (tally->has_other_hosts) {
+        return "several hosts";
+    }
+    return tally->sender != NULL && tally->sender->id != NULL && !tally->has_other_clients
+               ? tally->sender->id
+               : kafka_format_address(report->scope, &tally->first->client->sender);
 }
 
 static int32_t find_broker_id(const struct kafka_finding_report *report, const struct kafka_link *link)
@@ -221,7 +234,19 @@ static int32_t find_broker_id(const struct kafka_finding_report *report, const s
     return kafka_finding_broker_id(report, link->connection != NULL ? &link->connection->broker : &peer);
 }
 
-const char *kafka_link_tally_servers(const struct kafka_finding_report *report, const struct kafka_link_tally *tally)
+const char *kafka_link_tally_server_name(const struct kafka_finding_report *report,
+                                         const struct kafka_link_tally *tally)
+{
+    int32_t id = find_broker_id(report, tally->first);
+
+    if (tally->has_other_servers) {
+        return "several brokers";
+    }
+    return id >= 0 ? wmem_strdup_printf(report->scope, "broker %d", id)
+                   : kafka_format_endpoint(report->scope, &tally->first->server->sender);
+}
+
+static const char *describe_servers(const struct kafka_finding_report *report, const struct kafka_link_tally *tally)
 {
     int32_t id = find_broker_id(report, tally->first);
     const char *endpoint = kafka_format_endpoint(report->scope, &tally->first->server->sender);
@@ -242,6 +267,8 @@ struct kafka_finding *kafka_link_tally_report(struct kafka_finding_report *repor
     struct kafka_finding *finding = kafka_finding_add(report, kind, &subject, &tally->evidence, "%s",
                                                       wmem_strdup_vprintf(report->scope, format, arguments));
     va_end(arguments);
+    kafka_finding_observe(report, finding, "From %s to %s", describe_clients(report, tally),
+                          describe_servers(report, tally));
     kafka_finding_add_icmp(report, finding, tally->icmp);
     finding->count = tally->count;
     finding->broker = tally->has_other_servers ? -1 : find_broker_id(report, tally->first);

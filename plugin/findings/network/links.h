@@ -62,6 +62,7 @@ struct kafka_link_tally {
     const struct kafka_link *first;
     const struct kafka_client *sender; /* the first known one, or NULL */
     const struct kafka_icmp *icmp;     /* the first one about undelivered packets, or NULL */
+    bool has_other_hosts;
     bool has_other_clients;
     bool has_other_servers;
     int64_t count;
@@ -71,13 +72,15 @@ struct kafka_link_tally {
 void kafka_link_tally_add(struct kafka_link_tally *tally, const struct kafka_link *link);
 void kafka_link_tally_merge(struct kafka_link_tally *tally, const struct kafka_link_tally *other);
 
-/* These return "billing at 10.0.0.5 and other clients" and "broker 1 at 10.0.0.1:9092 and other brokers". */
-const char *kafka_link_tally_clients(const struct kafka_finding_report *report, const struct kafka_link_tally *tally);
-const char *kafka_link_tally_servers(const struct kafka_finding_report *report, const struct kafka_link_tally *tally);
+/* These name the two ends for a title, such as "billing" or "10.0.0.5", and "broker 1" or "several brokers". */
+const char *kafka_link_tally_client_name(const struct kafka_finding_report *report,
+                                         const struct kafka_link_tally *tally);
+const char *kafka_link_tally_server_name(const struct kafka_finding_report *report,
+                                         const struct kafka_link_tally *tally);
 
 /*
- * Adds a finding with the tally's evidence, count, subjects and ICMP error. Its address is the client's if brokers
- * differ.
+ * Adds a finding with the tally's evidence, count and subjects. It observes the two ends and the ICMP error. Its
+ * address is the client's if brokers differ.
  */
 struct kafka_finding *kafka_link_tally_report(struct kafka_finding_report *report, enum kafka_finding_kind kind,
                                               const struct kafka_link_tally *tally, const char *format, ...)

@@ -136,8 +136,8 @@ static void report_path(struct kafka_finding_report *report, struct path *path, 
 {
     const struct kafka_tcp_delays *delays = &path->delays;
     struct kafka_link_tally *links = &path->links;
-    const char *clients = kafka_link_tally_clients(report, links);
-    const char *servers = kafka_link_tally_servers(report, links);
+    const char *clients = kafka_link_tally_client_name(report, links);
+    const char *servers = kafka_link_tally_server_name(report, links);
     const char *longest = kafka_describe_duration(report, delays->longest);
     struct kafka_finding *finding;
 
@@ -145,32 +145,28 @@ static void report_path(struct kafka_finding_report *report, struct path *path, 
     kafka_evidence_add(&links->evidence, &delays->first);
     kafka_evidence_add(&links->evidence, &delays->last);
     if (problem == LOSS) {
-        finding = kafka_link_tally_report(
-            report, KAFKA_FINDING_PACKET_LOSS, links,
-            "Data between %s and %s waited for a TCP retransmission %u time%s in %" PRId64 " segments, for up to %s",
-            clients, servers, delays->count, kafka_plural(delays->count), path->segments, longest);
+        finding = kafka_link_tally_report(report, KAFKA_FINDING_PACKET_LOSS, links,
+                                          "Packet loss between %s and %s delayed data by up to %s", clients, servers,
+                                          longest);
+        kafka_finding_observe(report, finding, "Data waited for a TCP retransmission %s in %" PRId64 " segments",
+                              kafka_describe_count(report, delays->count, "time"), path->segments);
     } else if (problem == LATE_ACK) {
         finding = kafka_link_tally_report(report, KAFKA_FINDING_NETWORK_DELAY, links,
-                                          "Data between %s and %s took up to %s to be acknowledged by TCP (%u times "
-                                          "over 1 s), as on a congested link",
-                                          clients, servers, longest, delays->count);
+                                          "TCP between %s and %s took up to %s to acknowledge data", clients, servers,
+                                          longest);
+        kafka_finding_observe(report, finding, "%u acknowledgments took over 1 s", delays->count);
     } else {
-        finding = kafka_link_tally_report(
-            report, KAFKA_FINDING_ZERO_WINDOW, links,
-            "Data from %s waited for up to %s (%s in total) because %s did not read it (TCP zero window)",
-            is_client ? servers : clients, longest, kafka_describe_duration(report, delays->total),
-            is_client ? clients : servers);
+        finding = kafka_link_tally_report(report, KAFKA_FINDING_ZERO_WINDOW, links,
+                                          "Data waited up to %s because %s did not read it", longest,
+                                          is_client ? clients : servers);
+        kafka_finding_observe(report, finding, "The TCP window was zero for %s in total",
+                              kafka_describe_duration(report, delays->total));
     }
     if (problem == CLIENT_WINDOW) {
-        kafka_finding_append(report, finding,
-                             "the client's CPU, garbage collection and poll times show whether it is stalled or busy");
+        finding->advice = KAFKA_ADVICE_ZERO_WINDOW_CLIENT;
         finding->severity = KAFKA_FINDING_NOTE;
-    } else if (problem == BROKER_WINDOW) {
-        kafka_finding_append(report, finding,
-                             "a broker stops reading while it enforces a quota, or if it is overloaded");
-        finding->settings = "producer_byte_rate, request_percentage";
     } else if (is_client) {
-        kafka_finding_append(report, finding, "the affected connections share the client's host");
+        kafka_finding_observe(report, finding, "The affected connections share the client's host");
     }
     finding->count = delays->count;
     finding->broker = is_client ? -1 : finding->broker;
@@ -238,13 +234,16 @@ static void report_black_holes(struct kafka_finding_report *report, struct kafka
     for (const struct black_hole *hole = NULL; (hole = kafka_lru_next(all, hole)) != NULL;) {
         const struct kafka_icmp *icmp = hole->links.icmp;
         if (icmp != NULL || hole->is_confirmed) {
-            kafka_link_tally_report(report, KAFKA_FINDING_MTU_BLACK_HOLE, &hole->links,
-                                    "%" PRId64 " connection%s between %s and %s got stuck at a full-size packet%s",
-                                    hole->links.count, kafka_plural(hole->links.count),
-                                    kafka_link_tally_clients(report, &hole->links),
-                                    kafka_link_tally_servers(report, &hole->links),
-                                    icmp == NULL ? " while smaller ones arrived; check the path MTU" : "")
-                ->is_likely = icmp == NULL;
+            struct kafka_finding *finding = kafka_link_tally_report(
+                report, KAFKA_FINDING_MTU_BLACK_HOLE, &hole->links, "Full-size packets between %s and %s do not arrive",
+                kafka_link_tally_client_name(report, &hole->links), kafka_link_tally_server_name(report, &hole->links));
+            kafka_finding_observe(report, finding, "%s got stuck at one%s",
+                                  kafka_describe_count(report, hole->links.count, "connection"),
+                                  icmp == NULL ? ", while smaller packets arrived" : "");
+            if (icmp != NULL) {
+                kafka_finding_explain(report, finding,
+                                      "The packets exceed the MTU of a link, and the sender does not adapt");
+            }
         }
     }
 }

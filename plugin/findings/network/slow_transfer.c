@@ -81,14 +81,15 @@ static void on_set(void *state, const struct kafka_decoded *message, const struc
 
 static struct kafka_finding *report_requests(struct kafka_finding_report *report, const struct transfers *transfers)
 {
-    struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_SLOW_TRANSFER, &(struct kafka_key){.client = transfers->client}, &transfers->evidence,
-        "%s took %.1f s to send %" PRId64 " request%s to %s (%.0f kB at %.0f kB/s)",
-        kafka_describe_client(report, transfers->client), transfers->seconds, transfers->count,
-        kafka_plural(transfers->count), kafka_describe_broker(report, &kafka_lru_key(transfers)->connection->broker),
-        transfers->bytes / 1000, transfers->bytes / transfers->seconds / 1000);
+    struct kafka_finding *finding =
+        kafka_finding_add(report, KAFKA_FINDING_SLOW_TRANSFER, &(struct kafka_key){.client = transfers->client},
+                          &transfers->evidence, "%s took %.1f s to send %s", kafka_name_client(transfers->client),
+                          transfers->seconds, kafka_describe_count(report, transfers->count, "request"));
 
-    finding->settings = NULL;
+    kafka_finding_observe(report, finding, "%s sent %.0f kB to %s at %.0f kB/s",
+                          kafka_describe_client(report, transfers->client), transfers->bytes / 1000,
+                          kafka_describe_broker(report, &kafka_lru_key(transfers)->connection->broker),
+                          transfers->bytes / transfers->seconds / 1000);
     return finding;
 }
 
@@ -111,24 +112,21 @@ static struct kafka_finding *report_responses(struct kafka_finding_report *repor
         .partition = transfers->partition, .client = transfers->client, .group = kafka_client_group(transfers->client)};
     struct kafka_finding *finding = kafka_finding_add(
         report, KAFKA_FINDING_SLOW_TRANSFER, &subject, &transfers->evidence,
-        "%" PRId64 " Fetch responses from %s reached %s%s%s at only %.0f kB/s while its lag on %s went from %" PRId64
+        "%s lags behind and receives only %.0f kB/s", kafka_name_client(transfers->client), rate / 1000);
+    kafka_finding_observe(
+        report, finding,
+        "%" PRId64 " Fetch responses from %s reached %s%s%s at that rate. Its lag on %s went from %" PRId64
         " to %" PRId64,
         transfers->count, kafka_describe_broker(report, &connection->broker),
         kafka_describe_client(report, transfers->client), subject.group != NULL ? " in group " : "",
-        subject.group != NULL ? subject.group->id : "", rate / 1000,
-        kafka_describe_partition(report, transfers->partition), transfers->first_lag, transfers->last_lag);
+        subject.group != NULL ? subject.group->id : "", kafka_describe_partition(report, transfers->partition),
+        transfers->first_lag, transfers->last_lag);
     if (round_trip >= MIN_ROUND_TRIP && in_flight >= MIN_BUFFER && in_flight <= MAX_BUFFER) {
-        kafka_finding_append(
-            report, finding,
-            "that is %.0f kB per round trip of %s, as with a TCP window limited by a small socket buffer",
-            in_flight / 1000, kafka_describe_duration(report, round_trip));
-    } else {
-        finding->settings = NULL;
+        kafka_finding_observe(report, finding, "The rate is %.0f kB per round trip of %s", in_flight / 1000,
+                              kafka_describe_duration(report, round_trip));
+        finding->advice = KAFKA_ADVICE_SLOW_TRANSFER_WINDOW;
     }
-    if (transfers->last_lag <= transfers->first_lag) {
-        kafka_finding_append(report, finding, "this matters only if it must catch up sooner");
-        finding->severity = KAFKA_FINDING_NOTE;
-    }
+    finding->severity = transfers->last_lag <= transfers->first_lag ? KAFKA_FINDING_NOTE : finding->severity;
     return finding;
 }
 

@@ -50,10 +50,13 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
         }
         struct kafka_finding *finding = kafka_finding_add(
             report, KAFKA_FINDING_TRANSACTIONS_ABORTING, &(struct kafka_key){.client = each->client}, &each->evidence,
-            "The last %" PRId64 " transactions of %s (transactional ID %s) were all aborted; %s", each->count,
-            kafka_describe_client(report, each->client), each->latest->history->id,
-            each->abandoned > each->count / 2 ? "the producer did not end them, so it restarts or hangs"
-                                              : "the application's log has the reason");
+            "The last %" PRId64 " transactions of %s were all aborted", each->count, kafka_name_client(each->client));
+        kafka_finding_observe(report, finding, "%s uses the transactional ID %s",
+                              kafka_describe_client(report, each->client), each->latest->history->id);
+        if (each->abandoned > 0) {
+            kafka_finding_observe(report, finding, "The producer did not end %" PRId64 " of them itself",
+                                  each->abandoned);
+        }
         finding->count = each->count;
         finding->severity = each->count >= MIN_HARMFUL_ABORTS || each->abandoned >= MIN_ABORTS ? KAFKA_FINDING_WARNING
                                                                                                : KAFKA_FINDING_NOTE;

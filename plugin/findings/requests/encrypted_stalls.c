@@ -79,22 +79,27 @@ static void report_stalls(struct kafka_finding_report *report, const struct stal
     const struct kafka_endpoint *broker = &kafka_lru_key(stalls)->endpoint;
     bool is_silent = stalls->silent > 1;
     bool is_frozen = is_silent && stalls->silence == KAFKA_SILENT_PROCESS;
+    const char *client = kafka_format_address(report->scope, stalls->client);
+    const char *longest = kafka_describe_duration(report, kafka_period_length(stalls->longest));
     struct kafka_finding *finding = kafka_finding_add(
         report, is_frozen ? KAFKA_FINDING_BROKER_FROZEN : KAFKA_FINDING_REQUEST_STALLED, NULL, &stalls->evidence,
-        "On %" PRId64 " encrypted connection%s that usually respond%s promptly, %s waited %s%s for broker %s",
-        stalls->count, kafka_plural(stalls->count), kafka_plural(stalls->count == 1 ? 2 : 1),
-        kafka_format_address(report->scope, stalls->client), stalls->count > 1 ? "up to " : "",
-        kafka_describe_duration(report, kafka_period_length(stalls->longest)),
-        kafka_format_endpoint(report->scope, broker));
+        is_frozen ? "Broker %s was frozen for up to %s" : "Broker %s took up to %s to respond",
+        kafka_format_endpoint(report->scope, broker), longest);
 
-    kafka_finding_append(report, finding, "%s",
-                         is_silent              ? kafka_describe_silence(stalls->silence)
-                         : stalls->is_abandoned ? "the client then closed the connection"
-                                                : "TLS keys would show whether that was a long poll or a rebalance");
+    kafka_finding_observe(report, finding,
+                          "There were long waits on %s with usually prompt responses, the longest by %s",
+                          kafka_describe_count(report, stalls->count, "encrypted connection"), client);
+    if (is_silent || stalls->is_abandoned) {
+        kafka_finding_observe(report, finding, "%s",
+                              is_silent ? kafka_describe_silence(stalls->silence)
+                                        : "The client then closed the connection");
+    }
+    if (!is_frozen) {
+        finding->advice = is_silent ? KAFKA_ADVICE_REQUEST_STALLED_SILENT : KAFKA_ADVICE_REQUEST_STALLED_ENCRYPTED;
+    }
     finding->severity = is_silent || stalls->is_abandoned ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
-    finding->is_likely = true;
     finding->count = stalls->count;
-    finding->host = kafka_format_address(report->scope, stalls->client);
+    finding->host = client;
     finding->address = kafka_format_address(report->scope, broker);
 }
 

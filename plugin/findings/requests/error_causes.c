@@ -102,28 +102,12 @@ struct kafka_explanation kafka_explain_error(const struct kafka_decoded *respons
     if (error->code == KAFKA_ERROR_NOT_LEADER_OR_FOLLOWER) {
         return explain_wrong_leader(response, partition);
     }
-    if (error->code == KAFKA_ERROR_UNKNOWN_TOPIC_ID || error->code == KAFKA_ERROR_INCONSISTENT_TOPIC_ID) {
-        return (struct kafka_explanation){.kind = KAFKA_EXPLAINED_STALE_TOPIC_ID};
-    }
     /* Any other request has been sent to a coordinator, so its topic exists. */
-    if (error->code == KAFKA_ERROR_COORDINATOR_NOT_AVAILABLE && error->api_key != KAFKA_API_FIND_COORDINATOR) {
-        return (struct kafka_explanation){.kind = KAFKA_EXPLAINED_COORDINATOR_LOG};
-    }
-    if (error->code == KAFKA_ERROR_COORDINATOR_NOT_AVAILABLE && broker_count > 0 && broker_count < INTERNAL_REPLICAS) {
+    if (error->code == KAFKA_ERROR_COORDINATOR_NOT_AVAILABLE && error->api_key == KAFKA_API_FIND_COORDINATOR &&
+        broker_count > 0 && broker_count < INTERNAL_REPLICAS) {
         return (struct kafka_explanation){.kind = KAFKA_EXPLAINED_FEW_BROKERS, .amount = broker_count};
     }
     return (struct kafka_explanation){0};
-}
-
-/* Appends a sentence as a clause. */
-static void append_sentence(const struct kafka_finding_report *report, struct kafka_finding *finding,
-                            const char *sentence)
-{
-    if (sentence != NULL) {
-        bool is_capitalized = !g_ascii_isupper(sentence[1]);
-        kafka_finding_append(report, finding, "%c%.*s", is_capitalized ? g_ascii_tolower(sentence[0]) : sentence[0],
-                             (int)strlen(sentence) - 2, sentence + 1);
-    }
 }
 
 void kafka_explanation_describe(const struct kafka_finding_report *report, const struct kafka_explanation *explanation,
@@ -131,69 +115,53 @@ void kafka_explanation_describe(const struct kafka_finding_report *report, const
 {
     const struct kafka_error *error = kafka_error_find(finding->error);
 
-    finding->settings = error != NULL ? error->settings : NULL;
+    finding->advice = kafka_advice_for_error(finding->error);
     kafka_evidence_add_frame(&finding->evidence, explanation->frame);
     switch (explanation->kind) {
     case KAFKA_EXPLAINED_OFFLINE_BROKER:
-        kafka_finding_append(report, finding,
-                             "its replica on broker %d is offline, and that broker is not in the cluster",
-                             explanation->broker);
+        kafka_finding_explain(report, finding, "Its replica is on broker %d, which is not in the cluster",
+                              explanation->broker);
+        finding->advice = KAFKA_ADVICE_PARTITION_OFFLINE;
         finding->broker = explanation->broker;
         break;
     case KAFKA_EXPLAINED_OFFLINE_DISK:
-        kafka_finding_append(report, finding,
-                             "its replica on broker %d is offline although that broker is running, which indicates a "
-                             "failed or full disk",
-                             explanation->broker);
+        kafka_finding_observe(report, finding, "Its replica on broker %d is offline, although that broker is running",
+                              explanation->broker);
+        finding->advice = KAFKA_ADVICE_PARTITION_OFFLINE_DISK;
         finding->broker = explanation->broker;
-        finding->settings = "log.dirs";
         break;
     case KAFKA_EXPLAINED_STALE_LEADER:
-        kafka_finding_append(report, finding,
-                             "the client keeps using a stale leader, although the cluster names broker %d",
-                             explanation->broker);
-        break;
-    case KAFKA_EXPLAINED_STALE_TOPIC_ID:
-        kafka_finding_append(report, finding,
-                             "the topic was deleted or recreated and the client still uses its old ID, or else this "
-                             "broker's metadata is stale");
-        break;
-    case KAFKA_EXPLAINED_COORDINATOR_LOG:
-        kafka_finding_append(report, finding,
-                             "the coordinator cannot use its internal topic, which may have too few in-sync replicas");
+        kafka_finding_explain(report, finding,
+                              "The client keeps using a stale leader, although the cluster names broker %d",
+                              explanation->broker);
         break;
     case KAFKA_EXPLAINED_FEW_BROKERS:
-        kafka_finding_append(report, finding,
-                             "the cluster has %" PRId64
-                             " running broker%s, and by default it needs %d to create the coordinator's internal topic",
-                             explanation->amount, kafka_plural(explanation->amount), INTERNAL_REPLICAS);
+        kafka_finding_observe(report, finding, "The cluster has %s",
+                              kafka_describe_count(report, explanation->amount, "running broker"));
+        finding->advice = KAFKA_ADVICE_PERSISTENT_ERROR_FEW_BROKERS;
         break;
     case KAFKA_EXPLAINED_TRANSACTION_TIMEOUT:
-        kafka_finding_append(report, finding, "the transaction was %s old and had exceeded its timeout of %s",
-                             kafka_describe_duration(report, explanation->amount),
-                             kafka_describe_duration(report, explanation->limit));
-        finding->settings = "transaction.timeout.ms";
+        kafka_finding_explain(report, finding, "The transaction was %s old and had exceeded its timeout of %s",
+                              kafka_describe_duration(report, explanation->amount),
+                              kafka_describe_duration(report, explanation->limit));
+        finding->advice = KAFKA_ADVICE_PERSISTENT_ERROR_TRANSACTION_TIMEOUT;
         break;
     case KAFKA_EXPLAINED_DUPLICATE_PRODUCER:
-        kafka_finding_append(report, finding, "another producer uses the same transactional ID");
-        finding->settings = "transactional.id";
-        break;
-    case KAFKA_EXPLAINED_FENCED:
-        kafka_finding_append(report, finding,
-                             "either the transaction timed out, or another producer uses the same transactional ID");
+        finding->advice = KAFKA_ADVICE_PERSISTENT_ERROR_DUPLICATE_PRODUCER;
         break;
     case KAFKA_EXPLAINED_CORRUPT_RECORDS:
     case KAFKA_EXPLAINED_INVALID_RECORDS:
-        kafka_finding_append(report, finding, "the records are %s: %s",
-                             explanation->kind == KAFKA_EXPLAINED_CORRUPT_RECORDS ? "corrupt" : "invalid",
-                             explanation->defect);
-        finding->settings = NULL;
+        kafka_finding_explain(report, finding, "The records are %s: %s",
+                              explanation->kind == KAFKA_EXPLAINED_CORRUPT_RECORDS ? "corrupt" : "invalid",
+                              explanation->defect);
+        finding->advice = KAFKA_ADVICE_PERSISTENT_ERROR_DEFECT;
         break;
     default:
-        if (error != NULL) {
-            const char *cause = kafka_error_cause_in(error, api_key);
-            append_sentence(report, finding, error->meaning);
-            append_sentence(report, finding, cause);
+        /* Unless the code has several causes, it states one. */
+        if (error != NULL && kafka_advice[finding->advice].possible_causes[0] == NULL) {
+            const char *detail = kafka_error_cause_in(error, api_key);
+            finding->cause =
+                detail != NULL ? wmem_strdup_printf(report->scope, "%s %s", error->meaning, detail) : error->meaning;
         }
         break;
     }

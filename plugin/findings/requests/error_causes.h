@@ -7,11 +7,9 @@
 
 enum kafka_explanation_kind {
     KAFKA_EXPLAINED_BY_CODE,
-    KAFKA_EXPLAINED_OFFLINE_BROKER, /* `broker` has a replica, and is not in the cluster */
-    KAFKA_EXPLAINED_OFFLINE_DISK,   /* `broker` has an offline replica, but is in the cluster */
-    KAFKA_EXPLAINED_STALE_LEADER,   /* the leader is `broker` */
-    KAFKA_EXPLAINED_STALE_TOPIC_ID,
-    KAFKA_EXPLAINED_COORDINATOR_LOG,     /* the coordinator cannot write */
+    KAFKA_EXPLAINED_OFFLINE_BROKER,      /* `broker` has a replica, and is not in the cluster */
+    KAFKA_EXPLAINED_OFFLINE_DISK,        /* `broker` has an offline replica, but is in the cluster */
+    KAFKA_EXPLAINED_STALE_LEADER,        /* the leader is `broker` */
     KAFKA_EXPLAINED_FEW_BROKERS,         /* the cluster has `amount` brokers */
     KAFKA_EXPLAINED_TRANSACTION_TIMEOUT, /* the transaction's age was `amount` nanoseconds, and `limit` its timeout */
     KAFKA_EXPLAINED_DUPLICATE_PRODUCER,
@@ -47,7 +45,7 @@ struct kafka_explanation kafka_explain_error(const struct kafka_decoded *respons
                                              const struct kafka_partition *partition,
                                              const struct kafka_record_defects *defects, uint32_t broker_count);
 
-/* Appends the explanation, or else the meaning of finding->error in this API, and sets the settings to check. */
+/* Sets the cause and the advice from the explanation, or else from finding->error and the API. */
 void kafka_explanation_describe(const struct kafka_finding_report *report, const struct kafka_explanation *explanation,
                                 int16_t api_key, struct kafka_finding *finding);
 

@@ -2,6 +2,7 @@
 /* not-enough-replicas: writes to a topic fail because its ISR is smaller than min.insync.replicas. */
 #include "findings/detector.h"
 #include "findings/cluster/tally.h"
+#include "wire/schema/errors.h"
 
 /* Brokers also return NOT_ENOUGH_REPLICAS if they cannot verify a transaction while its coordinator moves (KIP-890). */
 #define MIN_TRANSACTIONAL_DURATION (5000 * KAFKA_MILLISECOND)
@@ -70,12 +71,12 @@ static void report_findings(const void *context, struct kafka_finding_report *re
             report, kafka_partition_get(report->history->model->topics, key->topic, tally->partition));
         struct kafka_finding *finding =
             kafka_finding_add(report, KAFKA_FINDING_NOT_ENOUGH_REPLICAS, key, &tally->evidence,
-                              "%" PRId64 " Produce request%s from %s failed because %s%s had too few in-sync replicas",
-                              tally->count, kafka_plural(tally->count), kafka_tally_clients(report, tally),
-                              tally->partition < 0 ? "several partitions of " : "", where);
+                              "Writes to %s failed for lack of in-sync replicas", where);
+        kafka_finding_observe(report, finding, "%s from %s failed with %s",
+                              kafka_describe_count(report, tally->count, "Produce request"),
+                              kafka_tally_clients(report, tally), kafka_error_find(failures->code)->name);
         kafka_tally_describe(report, tally, finding);
         finding->error = failures->code;
-        finding->is_likely = !failures->is_certain;
     }
 }
 

@@ -424,22 +424,6 @@ static const struct activity *find_unaffected_producer(const struct state *state
                : NULL;
 }
 
-static const char *describe_subject(const struct kafka_finding_report *report, const struct series *series)
-{
-    const struct kafka_key *key = kafka_lru_key(series);
-    const char *owner = key->name != NULL ? wmem_strdup_printf(report->scope, "%s %s",
-                                                               key->number ? "transactional ID" : "group", key->name)
-                                          : NULL;
-
-    if (key->topic == NULL) {
-        return owner != NULL ? wmem_strdup_printf(report->scope, " for %s", owner) : "";
-    }
-    const char *where = kafka_describe_partition(
-        report, kafka_partition_get(report->history->model->topics, key->topic, series->tally.partition));
-    return wmem_strdup_printf(report->scope, owner != NULL ? " for %s (%s)" : " for %s%s", where,
-                              owner != NULL ? owner : "");
-}
-
 static struct kafka_finding *report_series(struct kafka_finding_report *report, const struct series *series)
 {
     const struct kafka_tally *tally = &series->tally;
@@ -447,27 +431,39 @@ static struct kafka_finding *report_series(struct kafka_finding_report *report, 
     const struct kafka_error *type = kafka_error_find(series->code);
     const struct kafka_identity *sender = tally->exchange->identity;
     enum kafka_explanation_kind cause = series->explanation.kind;
-    bool is_offline = cause == KAFKA_EXPLAINED_OFFLINE_BROKER || cause == KAFKA_EXPLAINED_OFFLINE_DISK;
+    const char *error = type != NULL ? type->name : wmem_strdup_printf(report->scope, "error %d", series->code);
+    const char *owner = key->name != NULL ? wmem_strdup_printf(report->scope, "%s %s",
+                                                               key->number ? "transactional ID" : "group", key->name)
+                                          : NULL;
+    const char *where = key->topic != NULL
+                            ? kafka_describe_partition(report, kafka_partition_get(report->history->model->topics,
+                                                                                   key->topic, tally->partition))
+                            : NULL;
+    const char *subject = owner != NULL ? owner : where != NULL ? where : kafka_name_client(tally->client);
+    const char *api = series->has_other_errors ? "Transactional" : kafka_api_find(series->api_key)->name;
     struct kafka_finding *finding =
-        kafka_finding_add(report, is_offline ? KAFKA_FINDING_PARTITION_OFFLINE : KAFKA_FINDING_PERSISTENT_ERROR, key,
-                          &tally->evidence, "%" PRId64 " %s%srequest%s from %s%s%s failed with %s%s%s", tally->count,
-                          series->has_other_errors ? "" : kafka_api_find(series->api_key)->name,
-                          series->has_other_errors ? "" : " ", kafka_plural(tally->count),
-                          kafka_tally_clients(report, tally), cause == KAFKA_EXPLAINED_STALE_LEADER ? " to " : "",
-                          cause == KAFKA_EXPLAINED_STALE_LEADER ? kafka_describe_broker(report, tally->broker) : "",
-                          type != NULL ? type->name : wmem_strdup_printf(report->scope, "error %d", series->code),
-                          series->has_other_errors ? " or a similar error" : "", describe_subject(report, series));
+        cause == KAFKA_EXPLAINED_OFFLINE_BROKER || cause == KAFKA_EXPLAINED_OFFLINE_DISK
+            ? kafka_finding_add(report, KAFKA_FINDING_PARTITION_OFFLINE, key, &tally->evidence, "%s%s has no leader",
+                                tally->partition < 0 ? "Part of " : "", subject)
+            : kafka_finding_add(report, KAFKA_FINDING_PERSISTENT_ERROR, key, &tally->evidence,
+                                "%s requests for %s failed with %s", api, subject, error);
 
+    kafka_finding_observe(report, finding, "%s from %s%s%s%s%s got %s%s",
+                          kafka_describe_count(report, tally->count, "request"), kafka_tally_clients(report, tally),
+                          tally->broker != NULL ? " to " : "",
+                          tally->broker != NULL ? kafka_describe_broker(report, tally->broker) : "",
+                          owner != NULL && where != NULL ? " for " : "", owner != NULL && where != NULL ? where : "",
+                          finding->kind == KAFKA_FINDING_PARTITION_OFFLINE ? error : "this error",
+                          series->has_other_errors ? " or a similar one" : "");
     kafka_tally_describe(report, tally, finding);
     finding->error = series->code;
     finding->group = key->number ? NULL : key->name;
     kafka_explanation_describe(report, &series->explanation, series->api_key, finding);
     if (series->code == KAFKA_ERROR_MESSAGE_TOO_LARGE || series->code == KAFKA_ERROR_RECORD_LIST_TOO_LARGE) {
-        kafka_finding_append(report, finding, "the largest request had %" PRId64 " bytes", series->size);
+        kafka_finding_observe(report, finding, "The largest had %" PRId64 " bytes", series->size);
     }
-    if (sender != NULL && sender->user != NULL && type != NULL && series->explanation.defect == NULL &&
-        g_str_has_suffix(type->name, "_AUTHORIZATION_FAILED")) {
-        kafka_finding_append(report, finding, "the user is %s", sender->user);
+    if (sender != NULL && sender->user != NULL && finding->advice == KAFKA_ADVICE_PERSISTENT_ERROR_ACL) {
+        kafka_finding_observe(report, finding, "The user is %s", sender->user);
     }
     kafka_finding_quote(report, finding, series->quote);
     return finding;
@@ -533,27 +529,23 @@ static void report_findings(const void *context, struct kafka_finding_report *re
             struct kafka_finding *finding = report_series(report, series);
             if (producer != NULL) {
                 finding->severity = KAFKA_FINDING_NOTE;
-                kafka_finding_append(report, finding,
-                                     "its other writes succeed, so only its log shows whether it needs this topic");
+                kafka_finding_observe(report, finding, "Its writes to other topics succeed");
             }
         } else if (failure != NULL && find_unaffected_producer(state, series) == NULL) {
             struct kafka_finding *finding = report_series(report, series);
             finding->severity = KAFKA_FINDING_WARNING;
             if (series->tally.has_other_clients || series->tally.partition != failure->partition->index) {
-                kafka_finding_append(
-                    report, finding, "no success followed for %s%s%s", kafka_describe_client(report, failure->client),
+                kafka_finding_observe(
+                    report, finding, "No success followed for %s%s%s", kafka_describe_client(report, failure->client),
                     failure->partition->topic != NULL ? " on " : "",
                     failure->partition->topic != NULL ? kafka_describe_partition(report, failure->partition) : "");
             } else {
-                kafka_finding_append(report, finding, "no success followed");
+                kafka_finding_observe(report, finding, "No success followed");
             }
         } else if (series->episodes >= MIN_EPISODES) {
             struct kafka_finding *finding = report_series(report, series);
             finding->severity = KAFKA_FINDING_NOTE;
-            kafka_finding_append(report, finding,
-                                 "the error came and went %" PRId64
-                                 " times, which is a fault unless maintenance was under way",
-                                 series->episodes);
+            kafka_finding_observe(report, finding, "It came and went %" PRId64 " times", series->episodes);
         }
     }
 }

@@ -393,8 +393,8 @@ static void add_rejected_response(struct kafka_lru *map, const struct kafka_conn
     const struct kafka_close_info close = kafka_tcp_close_info(connection);
 
     if (exchange != NULL && exchange->identity != NULL && exchange->partial_response != NULL &&
-        exchange->is_first_of_version && close.by_client && connection->tcp->client->syn.frame != 0 &&
-        kafka_api_find(exchange->api_key) != NULL) {
+        exchange->is_first_of_version && close.by_client && close.frame > exchange->response_frame &&
+        connection->tcp->client->syn.frame != 0 && kafka_api_find(exchange->api_key) != NULL) {
         add_timeout(map, &(struct request_wait){connection, exchange, .end = {close.frame, close.time}}, 0);
     }
 }
@@ -435,135 +435,124 @@ static void add_unanswered(struct kafka_lru *stalls, struct kafka_lru *timeouts,
 static void report_timeouts(struct kafka_finding_report *report, const struct timeouts *timeouts)
 {
     const struct kafka_exchange *exchange = timeouts->latest;
+    const struct kafka_tally *tally = &timeouts->tally;
     const struct kafka_key subject = {.topic = exchange->topic, .group = exchange->identity->group};
     struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_REQUEST_STALLED, &subject, &timeouts->tally.evidence,
-        "%s gave up on %" PRId64 " %s requests, each %s, and closed the connection",
-        kafka_tally_clients(report, &timeouts->tally), timeouts->tally.count, kafka_api_find(exchange->api_key)->name,
-        timeouts->age > 0
-            ? wmem_strdup_printf(report->scope, "after %s", kafka_describe_duration(report, timeouts->age))
-            : "during the response");
+        report, KAFKA_FINDING_REQUEST_STALLED, &subject, &tally->evidence, "%s gave up on %" PRId64 " %s requests",
+        kafka_name_client(tally->client), tally->count, kafka_api_find(exchange->api_key)->name);
 
+    kafka_finding_observe(report, finding, "Each time, %s closed the connection %s", kafka_tally_clients(report, tally),
+                          timeouts->age > 0 ? wmem_strdup_printf(report->scope, "after %s",
+                                                                 kafka_describe_duration(report, timeouts->age))
+                                            : "during the response");
     if (timeouts->age == 0) {
-        kafka_finding_append(report, finding,
-                             "the response has %" PRIu32 " bytes, which may exceed its size limit or take too long",
-                             exchange->partial_response->length);
-        finding->settings = "receive.message.max.bytes, fetch.max.bytes, request.timeout.ms";
+        kafka_finding_observe(report, finding, "The last response had %" PRIu32 " bytes",
+                              exchange->partial_response->length);
+        finding->advice = KAFKA_ADVICE_REQUEST_STALLED_RESPONSE;
     } else if (find_allowance(exchange) > timeouts->age) {
         /* A short-lived consumer also closes during a long poll, but it receives records first. */
         bool may_have_exited = exchange->api_key == KAFKA_API_FETCH && !exchange->is_first_of_version &&
-                               exchange->identity->client->last_delivery.frame > timeouts->tally.evidence.first.frame;
-        kafka_finding_append(report, finding, "%sits timeout is shorter than the time that it lets the broker wait",
-                             may_have_exited ? "unless it exited, " : "");
+                               exchange->identity->client->last_delivery.frame > tally->evidence.first.frame;
+        kafka_finding_observe(report, finding, "It had allowed the broker to wait longer");
         finding->severity = may_have_exited ? KAFKA_FINDING_NOTE : finding->severity;
-        finding->settings =
-            exchange->api_key == KAFKA_API_FETCH ? "request.timeout.ms, fetch.max.wait.ms" : finding->settings;
+        finding->advice = KAFKA_ADVICE_REQUEST_STALLED_TIMEOUT;
     }
-    kafka_tally_describe(report, &timeouts->tally, finding);
+    kafka_tally_describe(report, tally, finding);
 }
 
-/* Returns text such as "3 Produce requests from billing at 10.0.0.5 for orders". */
-static const char *describe_requests(const struct kafka_finding_report *report, const struct stalls *stalls)
+static enum kafka_advice_id find_advice(const struct stalls *stalls, enum cause cause)
 {
-    const struct kafka_topic *topic = stalls->worst->topic;
-    const char *api = kafka_api_find(stalls->worst->api_key)->name;
-    bool is_uniform = !stalls->has_other_apis && kafka_sole_topic_get(&stalls->topic) == topic;
-    const char *subject =
-        topic != NULL ? wmem_strdup_printf(report->scope, " for %s", kafka_describe_topic(report, topic)) : "";
+    static const enum kafka_advice_id by_cause[] = {
+        [UNKNOWN] = KAFKA_ADVICE_REQUEST_STALLED,         [FROZEN] = KAFKA_ADVICE_BROKER_FROZEN,
+        [SILENT] = KAFKA_ADVICE_REQUEST_STALLED_SILENT,   [REPLICATION] = KAFKA_ADVICE_REQUEST_STALLED_REPLICATION,
+        [FOLLOWER] = KAFKA_ADVICE_FOLLOWER_STALLED,       [CONTROLLER] = KAFKA_ADVICE_REQUEST_STALLED_CONTROLLER,
+        [NETWORK] = KAFKA_ADVICE_REQUEST_STALLED_NETWORK, [LONG_POLL] = KAFKA_ADVICE_REQUEST_STALLED_LONG_POLL,
+    };
 
-    return is_uniform
-               ? wmem_strdup_printf(report->scope, "%" PRId64 " %s request%s from %s%s", stalls->tally.count, api,
-                                    kafka_plural(stalls->tally.count), kafka_tally_clients(report, &stalls->tally),
-                                    subject)
-               : wmem_strdup_printf(report->scope, "%" PRId64 " requests from %s (the slowest: %s%s)",
-                                    stalls->tally.count, kafka_tally_clients(report, &stalls->tally), api, subject);
+    return cause == UNKNOWN && !stalls->has_other_apis && stalls->worst->api_key == KAFKA_API_API_VERSIONS
+               ? KAFKA_ADVICE_REQUEST_STALLED_NEW_CONNECTIONS
+               : by_cause[cause];
 }
 
-static void describe_cause(const struct kafka_finding_report *report, const struct stalls *stalls,
-                           struct kafka_finding *finding)
+static enum kafka_finding_severity find_severity(const struct stalls *stalls, enum cause cause)
 {
-    switch (kafka_lru_key(stalls)->api_key) {
-    case FROZEN:
-        kafka_finding_append(report, finding, "%s", kafka_describe_silence(KAFKA_SILENT_PROCESS));
-        break;
-    case SILENT:
-        kafka_finding_append(report, finding, "%s", kafka_describe_silence(KAFKA_SILENT_HOST));
-        finding->is_likely = true;
-        break;
-    case REPLICATION:
-        kafka_finding_append(report, finding,
-                             "such requests wait for replication, so a follower or the leader is slow; a capture at "
-                             "the leader shows which");
-        finding->settings = "replica.lag.time.max.ms, num.replica.fetchers, request.timeout.ms";
-        break;
-    case CONTROLLER:
-        kafka_finding_append(report, finding,
-                             "such requests need the controller, which may be down, unreachable or overloaded");
-        finding->settings = "controller.quorum.voters, controller.quorum.bootstrap.servers";
-        break;
-    case NETWORK:
-        kafka_finding_append(report, finding, "most of that time was spent in the network");
-        break;
-    case LONG_POLL:
-        kafka_finding_append(
-            report, finding,
-            "the time was spent queued behind long polls on the same connection, which a separate client for "
-            "consuming avoids");
-        finding->settings = "fetch.max.wait.ms, fetch.min.bytes";
-        finding->severity = stalls->has_writes && is_series(stalls) ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
-        break;
-    default:
-        if (!stalls->has_other_apis && stalls->worst->api_key == KAFKA_API_API_VERSIONS) {
-            kafka_finding_append(
-                report, finding,
-                "the broker does not serve new connections, as when it has reached a connection limit");
-            finding->settings = "max.connections, max.connection.creation.rate";
-        }
-        break;
+    if (stalls->doubtful == stalls->tally.count) {
+        return KAFKA_FINDING_NOTE;
     }
+    if (cause == LONG_POLL) {
+        return stalls->has_writes && is_series(stalls) ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
+    }
+    if (stalls->timed_out > 0 || cause == FROZEN) {
+        return KAFKA_FINDING_ERROR;
+    }
+    return stalls->longest >= HARMFUL_DELAY ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
+}
+
+static struct kafka_finding *add_finding(struct kafka_finding_report *report, const struct stalls *stalls)
+{
+    const struct kafka_key *key = kafka_lru_key(stalls);
+    const struct kafka_tally *tally = &stalls->tally;
+    const struct kafka_key subject = {.topic = kafka_sole_topic_get(&stalls->topic)};
+    const char *longest = kafka_describe_duration(report, stalls->longest);
+    const char *broker = kafka_describe_broker(report, stalls->worst_broker);
+    const char *requests = stalls->has_other_apis ? "request"
+                                                  : wmem_strdup_printf(report->scope, "%s request",
+                                                                       kafka_api_find(stalls->worst->api_key)->name);
+
+    requests = kafka_describe_count(report, tally->count, requests);
+    if (key->api_key == FOLLOWER) {
+        return kafka_finding_add(report, KAFKA_FINDING_FOLLOWER_STALLED, &subject, &tally->evidence,
+                                 "%s waited up to %s for the follower on broker %" PRId64, requests, longest,
+                                 key->number);
+    }
+    if (key->api_key == FROZEN) {
+        return kafka_finding_add(report, KAFKA_FINDING_BROKER_FROZEN, &subject, &tally->evidence,
+                                 "%s was frozen and delayed %s by up to %s", kafka_capitalize(report, broker), requests,
+                                 longest);
+    }
+    return kafka_finding_add(report, KAFKA_FINDING_REQUEST_STALLED, &subject, &tally->evidence, "%s to %s %s %s late",
+                             requests, tally->broker != NULL ? broker : "several brokers",
+                             tally->count == 1 ? "was" : "were up to", longest);
 }
 
 static void report_stalls(struct kafka_finding_report *report, const struct stalls *stalls)
 {
     const struct kafka_key *key = kafka_lru_key(stalls);
     const struct kafka_tally *tally = &stalls->tally;
-    const struct kafka_key subject = {.topic = kafka_sole_topic_get(&stalls->topic)};
-    const char *longest = kafka_describe_duration(report, stalls->longest);
-    const char *requests = describe_requests(report, stalls);
-    struct kafka_finding *finding;
+    const struct kafka_topic *topic = stalls->worst->topic;
+    enum cause cause = (enum cause)key->api_key;
+    struct kafka_finding *finding = add_finding(report, stalls);
 
-    if (key->api_key == FOLLOWER) {
-        finding =
-            kafka_finding_add(report, KAFKA_FINDING_FOLLOWER_STALLED, &subject, &tally->evidence,
-                              "%s waited up to %s for the follower on broker %" PRId64 ", which %s", requests, longest,
-                              key->number, stalls->has_follower_stopped ? "had stopped fetching" : "fetched slowly");
-    } else {
-        finding = kafka_finding_add(
-            report, key->api_key == FROZEN ? KAFKA_FINDING_BROKER_FROZEN : KAFKA_FINDING_REQUEST_STALLED, &subject,
-            &tally->evidence, "%s to %s%s %s %s%s late", requests, kafka_describe_broker(report, stalls->worst_broker),
-            tally->broker == NULL ? " and others" : "", tally->count == 1 ? "was" : "were",
-            tally->count == 1 ? "" : "up to ", longest);
-    }
+    kafka_finding_observe(report, finding, "%s was %s%s%s from %s to %s", tally->count == 1 ? "It" : "The slowest",
+                          kafka_api_find(stalls->worst->api_key)->name, topic != NULL ? " for " : "",
+                          topic != NULL ? kafka_describe_topic(report, topic) : "",
+                          kafka_describe_client(report, tally->client),
+                          kafka_describe_broker(report, stalls->worst_broker));
     if (stalls->unanswered > 0) {
-        kafka_finding_append(report, finding, "%s got no %sresponse",
-                             tally->count == 1 ? "it"
-                                               : wmem_strdup_printf(report->scope, "%" PRId64, stalls->unanswered),
-                             stalls->has_partial ? "complete " : "");
+        kafka_finding_observe(report, finding, "%s got no %sresponse",
+                              kafka_describe_count(report, stalls->unanswered, "request"),
+                              stalls->has_partial ? "complete " : "");
+    }
+    if (cause == FROZEN || cause == SILENT) {
+        kafka_finding_observe(report, finding, "%s",
+                              kafka_describe_silence(cause == FROZEN ? KAFKA_SILENT_PROCESS : KAFKA_SILENT_HOST));
+    } else if (cause == FOLLOWER) {
+        kafka_finding_observe(report, finding, "The follower %s",
+                              stalls->has_follower_stopped ? "had stopped fetching" : "fetched slowly");
+    } else if (cause == REPLICATION || cause == CONTROLLER) {
+        kafka_finding_observe(report, finding, "Such requests wait for %s",
+                              cause == REPLICATION ? "replication" : "the controller");
+    }
+    if (stalls->doubtful == tally->count) {
+        kafka_finding_observe(report, finding, "The capture has no later packet from the client either");
     }
     kafka_tally_describe(report, tally, finding);
-    finding->broker = key->api_key == FOLLOWER ? (int32_t)key->number : finding->broker;
-    finding->address = key->api_key != FOLLOWER && tally->broker != NULL
+    finding->broker = cause == FOLLOWER ? (int32_t)key->number : finding->broker;
+    finding->address = cause != FOLLOWER && tally->broker != NULL
                            ? kafka_format_address(report->scope, &tally->broker->endpoint)
                            : NULL;
-    finding->severity = stalls->timed_out > 0 || key->api_key == FROZEN ? KAFKA_FINDING_ERROR
-                        : stalls->longest >= HARMFUL_DELAY              ? KAFKA_FINDING_WARNING
-                                                                        : KAFKA_FINDING_NOTE;
-    describe_cause(report, stalls, finding);
-    if (stalls->doubtful == tally->count) {
-        finding->severity = KAFKA_FINDING_NOTE;
-        kafka_finding_append(report, finding,
-                             "the client sent nothing more either, so the capture may lack the rest of the connection");
-    }
+    finding->severity = find_severity(stalls, cause);
+    finding->advice = find_advice(stalls, cause);
 }
 
 static void report_findings(const void *context, struct kafka_finding_report *report)

@@ -50,16 +50,15 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
             continue;
         }
         const struct kafka_key subject = {.topic = kafka_sole_topic_get(&client->topic)};
-        struct kafka_finding *finding =
-            kafka_finding_add(report, KAFKA_FINDING_THROTTLED, &subject, &tally->evidence,
-                              "A quota throttled %s in %" PRId64 " response%s, for up to %" PRId64 " ms (%s)",
-                              kafka_tally_clients(report, tally), tally->count, kafka_plural(tally->count),
-                              client->max_ms, kafka_api_find(client->api_key)->name);
+        struct kafka_finding *finding = kafka_finding_add(
+            report, KAFKA_FINDING_THROTTLED, &subject, &tally->evidence, "A quota throttled %s for up to %s at a time",
+            kafka_name_client(tally->client), kafka_describe_duration(report, client->max_ms * KAFKA_MILLISECOND));
+        kafka_finding_observe(report, finding, "%s to %s had a throttle time, the longest for %s",
+                              kafka_describe_count(report, tally->count, "response"),
+                              kafka_tally_clients(report, tally), kafka_api_find(client->api_key)->name);
         kafka_tally_describe(report, tally, finding);
-        if (client->max_ms < KAFKA_MIN_STALL / KAFKA_MILLISECOND) {
-            finding->severity = KAFKA_FINDING_NOTE;
-            kafka_finding_append(report, finding, "that is a fault only if the client must be faster");
-        }
+        finding->severity =
+            client->max_ms < KAFKA_MIN_STALL / KAFKA_MILLISECOND ? KAFKA_FINDING_NOTE : finding->severity;
     }
 }
 

@@ -40,13 +40,15 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
         const struct kafka_run run = kafka_streak_longest(&each->streak, &rule);
         const struct kafka_client *client = kafka_lru_key(each)->client;
         if (run.requests > 0) {
-            struct kafka_finding *finding = kafka_finding_add(
-                report, KAFKA_FINDING_BUSY_POLLING,
-                &(struct kafka_key){.client = client, .group = kafka_client_group(client)}, &run.evidence,
-                "%s sent %" PRId64 " Fetch requests %s, of which %" PRId64
-                " returned no records; it asks the broker to wait at most %d ms for %d byte%s",
-                kafka_describe_client(report, client), run.requests, kafka_describe_pace(report, &run), run.wasteful,
-                each->max_wait, each->min_bytes, kafka_plural(each->min_bytes));
+            struct kafka_finding *finding =
+                kafka_finding_add(report, KAFKA_FINDING_BUSY_POLLING,
+                                  &(struct kafka_key){.client = client, .group = kafka_client_group(client)},
+                                  &run.evidence, "%s polls for records without waiting", kafka_name_client(client));
+            kafka_finding_observe(
+                report, finding, "%s sent %" PRId64 " Fetch requests %s, of which %" PRId64 " returned no records",
+                kafka_describe_client(report, client), run.requests, kafka_describe_pace(report, &run), run.wasteful);
+            kafka_finding_explain(report, finding, "It asks the broker to wait at most %d ms for %s", each->max_wait,
+                                  kafka_describe_count(report, each->min_bytes, "byte"));
             finding->count = run.requests;
         }
     }

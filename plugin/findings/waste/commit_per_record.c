@@ -101,14 +101,13 @@ static void add_finding(struct kafka_finding_report *report, const struct consum
                                       .client = consumer->client,
                                       .group = kafka_lru_key(consumer)->group};
     const struct kafka_run run = kafka_streak_longest(&consumer->streak, &rule);
-    struct kafka_finding *finding =
-        kafka_finding_add(report, KAFKA_FINDING_COMMIT_PER_RECORD, &subject, &run.evidence,
-                          "%s committed for group %s %" PRId64 " times %s, %" PRId64 " times for a single record %s",
-                          kafka_describe_client(report, subject.client), subject.group->id, run.requests,
-                          kafka_describe_pace(report, &run), run.wasteful,
-                          consumer->has_lag ? "while more were waiting" : "right after the previous commit");
+    struct kafka_finding *finding = kafka_finding_add(report, KAFKA_FINDING_COMMIT_PER_RECORD, &subject, &run.evidence,
+                                                      "Group %s commits after each record", subject.group->id);
 
-    finding->is_likely = !consumer->has_lag;
+    kafka_finding_observe(
+        report, finding, "%s committed %" PRId64 " times %s, %" PRId64 " times for a single record %s",
+        kafka_describe_client(report, subject.client), run.requests, kafka_describe_pace(report, &run), run.wasteful,
+        consumer->has_lag ? "while more were waiting" : "right after the previous commit");
     finding->count = run.wasteful;
 }
 

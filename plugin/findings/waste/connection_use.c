@@ -64,20 +64,19 @@ static void report_usage(struct kafka_finding_report *report, const struct usage
     const char *behavior = NULL;
 
     if (kind == KAFKA_FINDING_OTHER_PROTOCOL && links->count >= MIN_FOREIGN) {
-        behavior = links->first->client->is_http ? "sent HTTP, which a broker logs as an oversized request"
-                                                 : "sent another protocol, which a broker logs as an invalid request";
+        behavior = links->first->client->is_http ? "sent HTTP to a broker" : "sent another protocol than Kafka";
     } else if (kind == KAFKA_FINDING_CONNECTION_LEAK && usage->max_per_listener >= MIN_LEAKED &&
                duration >= MIN_DURATION) {
-        behavior = "were used briefly and then left open; close clients that are no longer needed, or reuse one";
+        behavior = "were used briefly and left open";
     } else if (kind == KAFKA_FINDING_RECONNECT_STORM && links->count >= MIN_STORM && duration >= MIN_DURATION &&
                duration / links->count <= MAX_MEAN_INTERVAL) {
-        behavior = "ended after a few requests; the client's log shows whether it fails or does not reuse them";
+        behavior = "ended after a few requests";
     }
     if (behavior != NULL) {
         struct kafka_finding *finding =
-            kafka_link_tally_report(report, kind, links, "%" PRId64 " connections in %s from %s to %s %s", links->count,
-                                    kafka_describe_duration(report, duration), kafka_link_tally_clients(report, links),
-                                    kafka_link_tally_servers(report, links), behavior);
+            kafka_link_tally_report(report, kind, links, "%" PRId64 " connections from %s %s", links->count,
+                                    kafka_link_tally_client_name(report, links), behavior);
+        kafka_finding_observe(report, finding, "They were opened within %s", kafka_describe_duration(report, duration));
         finding->address = kafka_format_address(report->scope, usage->busiest);
     }
 }

@@ -115,14 +115,18 @@ static void report_findings(const void *context, struct kafka_finding_report *re
         return;
     }
     const struct kafka_key *key = kafka_lru_key(worst);
-    const char *more =
-        wmem_strdup_printf(report->scope, " (and %d more such assignment%s)", others, kafka_plural(others));
     struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_CROSS_RACK_FETCH, key, &worst->evidence,
-        "%s in rack %s fetched %s from broker %d in rack %s %" PRId64
-        " times, although broker %d in its own rack was in sync%s",
-        kafka_describe_client(report, key->client), worst->first.rack, kafka_describe_partition(report, key->partition),
-        worst->first.broker, worst->first.broker_rack, worst->responses, worst->first.nearby, others > 0 ? more : "");
+        report, KAFKA_FINDING_CROSS_RACK_FETCH, key, &worst->evidence, "%s in rack %s fetches from rack %s",
+        kafka_name_client(key->client), worst->first.rack, worst->first.broker_rack);
+    kafka_finding_observe(report, finding,
+                          "%s fetched %s from broker %d %" PRId64
+                          " times, although broker %d in its own rack was in sync",
+                          kafka_describe_client(report, key->client), kafka_describe_partition(report, key->partition),
+                          worst->first.broker, worst->responses, worst->first.nearby);
+    if (others > 0) {
+        kafka_finding_observe(report, finding, "The same holds for %s",
+                              kafka_describe_count(report, others, "more assignment"));
+    }
     finding->broker = worst->first.broker;
     finding->count = worst->responses;
 }

@@ -19,10 +19,11 @@ static struct kafka_finding *add_finding(struct kafka_finding_report *report, en
     }
     kafka_evidence_add(&evidence, &held->first);
     kafka_evidence_add(&evidence, &held->last);
-    struct kafka_finding *finding =
-        kafka_finding_add(report, kind, &subject, &evidence, "%s %s batches of %s at a median age of %s",
-                          kafka_describe_client(report, subject.client), verb, kafka_describe_topic(report, row->shown),
-                          kafka_describe_duration(report, age * KAFKA_MILLISECOND));
+    struct kafka_finding *finding = kafka_finding_add(
+        report, kind, &subject, &evidence, "%s %s records of %s %s late", kafka_name_client(subject.client), verb,
+        kafka_describe_topic(report, row->shown), kafka_describe_duration(report, age * KAFKA_MILLISECOND));
+    kafka_finding_observe(report, finding, "That is the median age of the batches that %s %s",
+                          kafka_describe_client(report, subject.client), verb);
     finding->severity = KAFKA_FINDING_NOTE;
     finding->count = held->count;
     finding->host = NULL; /* It explains nothing about the other clients there. */
@@ -36,17 +37,17 @@ static void report_findings(const void *state G_GNUC_UNUSED, struct kafka_findin
         struct kafka_finding *finding =
             add_finding(report, KAFKA_FINDING_REQUEST_STALLED, row, activity->filled, "received");
         if (finding != NULL) {
-            kafka_finding_append(report, finding, "it asks the broker to wait up to %s for %d bytes",
-                                 kafka_describe_duration(report, activity->max_wait.highest * KAFKA_MILLISECOND),
-                                 activity->min_bytes.highest);
-            finding->settings = "fetch.min.bytes, fetch.max.wait.ms";
+            kafka_finding_explain(report, finding, "It asks the broker to wait up to %s for %d bytes",
+                                  kafka_describe_duration(report, activity->max_wait.highest * KAFKA_MILLISECOND),
+                                  activity->min_bytes.highest);
+            finding->advice = KAFKA_ADVICE_REQUEST_STALLED_MIN_BYTES;
         }
     }
     KAFKA_FOR_EACH (const struct kafka_topic_row, row, report->measurements->producers) {
         struct kafka_finding *finding =
             add_finding(report, KAFKA_FINDING_LATE_WRITES, row, row->totals.batches, "sent");
         if (finding != NULL) {
-            kafka_finding_append(report, finding, "it collects each batch for that long");
+            finding->advice = KAFKA_ADVICE_LATE_WRITES_LINGER;
         }
     }
 }

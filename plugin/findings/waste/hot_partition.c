@@ -120,7 +120,8 @@ static void on_record(void *state, const struct kafka_decoded *message G_GNUC_UN
     }
 }
 
-static const char *describe_key(const struct kafka_finding_report *report, const struct vote *vote)
+static void explain_key(const struct kafka_finding_report *report, struct kafka_finding *finding,
+                        const struct vote *vote)
 {
     const char *key =
         report->omits_contents ? "same key"
@@ -128,9 +129,8 @@ static const char *describe_key(const struct kafka_finding_report *report, const
             ? wmem_strdup_printf(report->scope, "key \"%.*s\"", (int)vote->length, (const char *)vote->key)
             : "same binary key";
 
-    return wmem_strdup_printf(report->scope,
-                              "; at least %" PRId64 " of %" PRId64 " records sampled from it have the %s",
-                              vote->matches, vote->sampled, key);
+    kafka_finding_explain(report, finding, "At least %" PRId64 " of %" PRId64 " records sampled from it have the %s",
+                          vote->matches, vote->sampled, key);
 }
 
 /* The samples of keys cannot wait in a backlog, so a partition may have one part under each form of its topic. */
@@ -212,18 +212,20 @@ static void report_topic(struct kafka_finding_report *report, const struct topic
 {
     const struct partition *hot = topic->busiest;
     const struct kafka_key *key = kafka_lru_key(hot);
-    const char *share =
-        topic->second != NULL
-            ? wmem_strdup_printf(report->scope, "%" PRId64 " of %" PRId64 " records sent to %u partitions",
-                                 hot->records, topic->records, topic->partitions)
-            : wmem_strdup_printf(report->scope, "All %" PRId64 " records sent to a topic with several partitions",
-                                 hot->records);
-    struct kafka_finding *finding =
-        kafka_finding_add(report, KAFKA_FINDING_HOT_PARTITION, key, &hot->evidence, "%s went to %s%s", share,
-                          kafka_describe_partition(report, key->partition),
-                          has_dominant_key(hot) ? describe_key(report, &hot->vote) : "");
+    struct kafka_finding *finding = kafka_finding_add(
+        report, KAFKA_FINDING_HOT_PARTITION, key, &hot->evidence, "%s receives %s records of its topic",
+        kafka_describe_partition(report, key->partition), topic->second != NULL ? "most" : "all captured");
 
-    finding->is_likely = !has_dominant_key(hot) || hot->turns < MIN_TURNS_WITH_KEY;
+    if (topic->second != NULL) {
+        kafka_finding_observe(report, finding, "It received %" PRId64 " of %" PRId64 " records sent to %u partitions",
+                              hot->records, topic->records, topic->partitions);
+    } else {
+        kafka_finding_observe(report, finding, "It received %" PRId64 " records, and the topic has other partitions",
+                              hot->records);
+    }
+    if (has_dominant_key(hot)) {
+        explain_key(report, finding, &hot->vote);
+    }
     finding->client_id = hot->client_id;
     finding->count = hot->records;
 }

@@ -27,9 +27,12 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
         const struct kafka_run run = kafka_streak_longest(streak, &rule);
         const struct kafka_key *key = kafka_lru_key(streak);
         if (run.requests > 0) {
-            struct kafka_finding *finding = kafka_finding_add(
-                report, KAFKA_FINDING_METADATA_STORM, key, &run.evidence, "%s sent %" PRId64 " Metadata requests %s",
-                kafka_describe_client(report, key->client), run.requests, kafka_describe_pace(report, &run));
+            struct kafka_finding *finding =
+                kafka_finding_add(report, KAFKA_FINDING_METADATA_STORM, key, &run.evidence,
+                                  "%s keeps requesting metadata", kafka_name_client(key->client));
+            kafka_finding_observe(report, finding, "%s sent %" PRId64 " Metadata requests %s",
+                                  kafka_describe_client(report, key->client), run.requests,
+                                  kafka_describe_pace(report, &run));
             finding->count = run.requests;
         }
     }

@@ -82,11 +82,13 @@ static void report_series(struct kafka_finding_report *report, const struct seri
         duration / (series->count - 1) > MAX_MEAN_INTERVAL) {
         return;
     }
-    struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_PRODUCER_PER_MESSAGE, key, &series->evidence,
-        "%" PRId64 " connections in %s from %s each produced one record to %s and closed; reuse one producer",
-        series->count, kafka_describe_duration(report, duration), kafka_describe_client(report, &series->client),
-        kafka_describe_topic(report, key->topic));
+    struct kafka_finding *finding =
+        kafka_finding_add(report, KAFKA_FINDING_PRODUCER_PER_MESSAGE, key, &series->evidence,
+                          "%s opens a new connection for each record", kafka_name_client(&series->client));
+    kafka_finding_observe(report, finding,
+                          "%" PRId64 " connections in %s from %s each produced one record to %s and closed",
+                          series->count, kafka_describe_duration(report, duration),
+                          kafka_describe_client(report, &series->client), kafka_describe_topic(report, key->topic));
     finding->host = key->address;
     finding->client_id = series->client.id;
     finding->count = series->count;

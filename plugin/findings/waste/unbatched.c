@@ -80,13 +80,15 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
         }
         const struct kafka_key subject = {.topic = kafka_sole_topic_get(&each->topic),
                                           .client = kafka_lru_key(each)->client};
-        struct kafka_finding *finding = kafka_finding_add(
-            report, KAFKA_FINDING_UNBATCHED, &subject, &run.evidence,
+        struct kafka_finding *finding =
+            kafka_finding_add(report, KAFKA_FINDING_UNBATCHED, &subject, &run.evidence,
+                              "%s sends one record per request", kafka_name_client(subject.client));
+        kafka_finding_observe(
+            report, finding,
             "%s sent %" PRId64 " Produce requests%s%s %s, %" PRId64 " of them back to back with a single record",
             kafka_describe_client(report, subject.client), run.requests, subject.topic != NULL ? " to " : "",
             subject.topic != NULL ? kafka_describe_topic(report, subject.topic) : "", kafka_describe_pace(report, &run),
             run.wasteful);
-        finding->is_likely = true;
         finding->count = run.requests;
     }
 }

@@ -57,12 +57,13 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
         int64_t unused = each->ended - each->used;
         if (each->has_several_brokers && unused >= MAX(MIN_UNUSED, each->used) &&
             kafka_evidence_duration(&each->evidence) >= MIN_DURATION) {
-            kafka_finding_add(report, KAFKA_FINDING_PRODUCER_PER_MESSAGE, key, &each->evidence,
-                              "%s started and closed %" PRId64 " producers, of which %" PRId64
-                              " wrote nothing; if they had records, those were lost, so reuse one producer and flush "
-                              "it before exiting",
-                              kafka_describe_client(report, key->client), each->ended, unused)
-                ->count = unused;
+            struct kafka_finding *finding = kafka_finding_add(
+                report, KAFKA_FINDING_PRODUCER_PER_MESSAGE, key, &each->evidence,
+                "%" PRId64 " producers of %s ended without writing", unused, kafka_name_client(key->client));
+            kafka_finding_observe(report, finding, "%s started and closed %" PRId64 " producers",
+                                  kafka_describe_client(report, key->client), each->ended);
+            finding->advice = KAFKA_ADVICE_PRODUCER_PER_MESSAGE_UNUSED;
+            finding->count = unused;
         }
     }
 }

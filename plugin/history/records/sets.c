@@ -120,12 +120,6 @@ static void describe_fetch(const struct kafka_decoded *message, struct descripti
     set->is_replication =
         state != NULL ? state->fetch.replica >= 0
                       : (message->connection != NULL && message->connection->is_replication) || lag.exceeds_watermark;
-    if (lag.exceeds_watermark && state != NULL && state->fetch.is_consumer) {
-        /* KRaft observers replicate the metadata log without a replica ID (KIP-595). */
-        const struct kafka_record_topic *internal =
-            kafka_internal_topic_find(message->history->model->topic_ids, &set->ref.topic);
-        set->is_beyond_watermark = internal == NULL || strcmp(internal->name, "__cluster_metadata") != 0;
-    }
     /* Brokers list aborted transactions only for read_committed, so the list suffices without the request. */
     bool reads_committed = state != NULL ? state->fetch.reads_committed : ctx->aborted != NULL;
     if (reads_committed && kafka_remaining(&set->records) > 0) {

@@ -25,7 +25,6 @@ struct kafka_record_set {
     wmem_array_t *unlisted_aborts;   /* struct kafka_aborted_transaction delivered despite read_committed, or NULL */
     bool is_inferred;                /* "delivered" is assumed, because the fetch offset was not captured */
     bool is_replication;             /* fetched by a follower */
-    bool is_beyond_watermark;        /* a consumer received records at or after the high watermark */
     int16_t error;                   /* the partition's error in the response, or 0 */
     int64_t fetch_offset;
     int64_t high_watermark;

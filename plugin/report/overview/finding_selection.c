@@ -158,11 +158,16 @@ static bool matches(const struct kafka_finding_selection *selection, const struc
     return finding->group != NULL && has_frame(wmem_map_lookup(selection->groups, finding->group), first, last);
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): only a finding that is listed has effects */
 bool kafka_finding_is_selected(const struct kafka_finding_selection *selection, const struct kafka_finding *finding)
 {
-    for (uint32_t i = 0; finding->symptoms != NULL && i < wmem_array_get_count(finding->symptoms); i++) {
-        if (matches(selection, kafka_finding_at(finding->symptoms, i))) {
-            return true;
+    wmem_array_t *lists[] = {finding->effects, finding->similar};
+
+    for (size_t i = 0; i < G_N_ELEMENTS(lists); i++) {
+        KAFKA_FOR_EACH (const struct kafka_finding, other, lists[i]) {
+            if (kafka_finding_is_selected(selection, other)) {
+                return true;
+            }
         }
     }
     return matches(selection, finding);

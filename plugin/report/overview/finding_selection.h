@@ -26,7 +26,7 @@ void kafka_finding_selection_resolve(struct kafka_finding_selection *selection, 
 /* Returns whether a frame has been added. */
 bool kafka_frame_is_selected(const struct kafka_finding_selection *selection, uint32_t frame);
 
-/* Returns whether the finding or one of its symptoms is selected. */
+/* Returns whether the finding, an effect or a similar finding is selected. */
 bool kafka_finding_is_selected(const struct kafka_finding_selection *selection, const struct kafka_finding *finding);
 
 #endif

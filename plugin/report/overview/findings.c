@@ -4,7 +4,6 @@
 
 #include "report/tables/tables.h"
 
-#include "containers/hash.h"
 #include "findings/backlog.h"
 #include "findings/findings.h"
 #include "host/printed_fields.h"
@@ -13,22 +12,22 @@
 #include "report/coverage.h"
 #include "report/decode.h"
 #include "report/output/cell.h"
+#include "report/overview/finding_text.h"
 #include "report/overview/findings.h"
 #include "report/overview/measured.h"
-
-#define SUMMARY_WIDTH 1000
-#define LIST_WIDTH    500
-
-/* Text output shows this many findings with the same kind and error code, and names some subjects of the rest. */
-#define MAX_SIMILAR  3
-#define MAX_SUBJECTS 5
 
 enum {
     COLUMN_RANK,
     COLUMN_SEVERITY,
     COLUMN_KIND,
-    COLUMN_CONFIDENCE,
-    COLUMN_SUMMARY,
+    COLUMN_TITLE,
+    COLUMN_OBSERVED,
+    COLUMN_CAUSE,
+    COLUMN_POSSIBLE_CAUSES,
+    COLUMN_REMEDY,
+    COLUMN_EFFECTS,
+    COLUMN_EFFECT_KINDS,
+    COLUMN_SIMILAR,
     COLUMN_TOPIC,
     COLUMN_PARTITION,
     COLUMN_GROUP,
@@ -40,11 +39,10 @@ enum {
     COLUMN_LAST_TIME,
     COLUMN_FRAMES,
     COLUMN_FILTER,
-    COLUMN_SETTINGS,
-    COLUMN_SYMPTOMS,
+    COLUMN_IDENTITY,
     COLUMN_STATUS,
     COLUMN_STATUS_TIME,
-    COLUMN_OMITTED,
+    COLUMN_TEXT,
     COLUMNS,
 };
 
@@ -52,31 +50,35 @@ static const struct kafka_column columns[COLUMNS] = {
     [COLUMN_RANK] = {"rank", KAFKA_CELL_INTEGER, "Position in the list, from 1 for the most severe", KAFKA_SHOW_NEVER},
     [COLUMN_SEVERITY] = {"severity", KAFKA_CELL_STRING, "error, warning or note"},
     [COLUMN_KIND] = {"kind", KAFKA_CELL_STRING, "Stable identifier, such as offset-reset"},
-    [COLUMN_CONFIDENCE] = {"confidence", KAFKA_CELL_STRING, "certain or likely"},
-    [COLUMN_SUMMARY] = {"summary", KAFKA_CELL_STRING, "What the capture shows, in one sentence",
-                        .text_width = SUMMARY_WIDTH},
+    [COLUMN_TITLE] = {"title", KAFKA_CELL_STRING, "The subject and the harm"},
+    [COLUMN_OBSERVED] = {"observed", KAFKA_CELL_STRING, "What the packets show"},
+    [COLUMN_CAUSE] = {"cause", KAFKA_CELL_STRING, "The cause, if the packets show it"},
+    [COLUMN_POSSIBLE_CAUSES] = {"possible_causes", KAFKA_CELL_STRINGS,
+                                "Otherwise, the candidates and how to tell them apart"},
+    [COLUMN_REMEDY] = {"remedy", KAFKA_CELL_STRING, "What to do"},
+    [COLUMN_EFFECTS] = {"effects", KAFKA_CELL_STRINGS, "Titles of the findings that followed from this one"},
+    [COLUMN_EFFECT_KINDS] = {"effect_kinds", KAFKA_CELL_STRINGS, "Their kinds, in the same order", KAFKA_SHOW_NEVER},
+    [COLUMN_SIMILAR] = {"similar", KAFKA_CELL_STRINGS, "Titles of the same fault with other subjects"},
     [COLUMN_TOPIC] = {"topic", KAFKA_CELL_TOPIC, "Topic concerned", KAFKA_SHOW_NEVER},
     [COLUMN_PARTITION] = {"partition", KAFKA_CELL_INTEGER, "Partition concerned", KAFKA_SHOW_NEVER},
     [COLUMN_GROUP] = {"group", KAFKA_CELL_STRING, "Group concerned", KAFKA_SHOW_NEVER},
     [COLUMN_CLIENT_ID] = {"client_id", KAFKA_CELL_STRING, "Client concerned", KAFKA_SHOW_NEVER},
     [COLUMN_BROKER] = {"broker", KAFKA_CELL_INTEGER, "ID of the broker concerned", KAFKA_SHOW_NEVER},
     [COLUMN_OFFSET] = {"offset", KAFKA_CELL_INTEGER, "First offset concerned", KAFKA_SHOW_NEVER},
-    [COLUMN_COUNT] = {"count", KAFKA_CELL_INTEGER, "Main number of the summary, such as the records lost",
-                      KAFKA_SHOW_NEVER},
+    [COLUMN_COUNT] = {"count", KAFKA_CELL_INTEGER, "Main number, such as the records lost", KAFKA_SHOW_NEVER},
     [COLUMN_FIRST_TIME] = {"first_time", KAFKA_CELL_TIME, "Time of the first evidence"},
     [COLUMN_LAST_TIME] = {"last_time", KAFKA_CELL_TIME, "Time of the last evidence"},
     [COLUMN_FRAMES] = {"frames", KAFKA_CELL_INTEGERS, "Up to 8 evidence frames", KAFKA_SHOW_NEVER},
     [COLUMN_FILTER] = {"filter", KAFKA_CELL_STRING, "Display filter for the evidence frames"},
-    [COLUMN_SETTINGS] = {"settings", KAFKA_CELL_STRINGS, "Kafka settings to check"},
-    [COLUMN_SYMPTOMS] = {"symptoms", KAFKA_CELL_STRINGS, "Kind and summary of the findings folded into this one"},
+    [COLUMN_IDENTITY] = {"identity", KAFKA_CELL_STRINGS,
+                         "What the finding is about, such as kind=lag-growing and group=billing", KAFKA_SHOW_NEVER},
     [COLUMN_STATUS] = {"status", KAFKA_CELL_STRING, "new, ended, withdrawn or ongoing", .only_with = "interval="},
     [COLUMN_STATUS_TIME] = {"status_time", KAFKA_CELL_TIME, "Time of the packet at which the status was determined",
                             .only_with = "interval="},
-    [COLUMN_OMITTED] = {"omitted", KAFKA_CELL_STRING, "Number and subjects of similar findings",
-                        KAFKA_SHOW_EXCLUSIVELY},
+    [COLUMN_TEXT] = {"text", KAFKA_CELL_STRING, "The finding as a paragraph or a line", KAFKA_SHOW_EXCLUSIVELY},
 };
 
-enum { OPTION_FAIL, OPTION_INTERVAL, OPTION_CONTENTS };
+enum { OPTION_FAIL, OPTION_INTERVAL, OPTION_FULL, OPTION_MERGE, OPTION_CONTENTS };
 
 static const struct kafka_option options[] = {
     /* The choices are in the order of enum kafka_finding_severity. */
@@ -86,13 +88,11 @@ static const struct kafka_option options[] = {
                      .choices = "error|warning|note"},
     [OPTION_INTERVAL] = {"interval", KAFKA_OPTION_INTEGER, "Print new and ended findings every N seconds", .min = 1,
                          .max = 86400},
+    [OPTION_FULL] = {"full", KAFKA_OPTION_INTEGER, "Findings that text output shows in full", .default_value = "5",
+                     .max = INT32_MAX},
+    [OPTION_MERGE] = {"merge", KAFKA_OPTION_CHOICE, "List the same fault with several subjects as one finding",
+                      .default_value = "yes", .choices = "no|yes"},
     [OPTION_CONTENTS] = KAFKA_CONTENTS_OPTION,
-};
-
-struct row {
-    struct kafka_cell *cells;
-    const char *subject; /* or NULL */
-    int16_t error;
 };
 
 struct findings {
@@ -105,42 +105,14 @@ struct findings {
     uint64_t hidden; /* findings, by the filter */
     uint64_t errors;
     bool is_log;
+    bool has_rows;
+    bool has_details; /* in the latest row */
 };
 
-static void append_cell(struct kafka_writer *writer, const char *prefix, const struct kafka_cell *cell)
-{
-    if (cell->type != KAFKA_CELL_NULL && (cell->type != KAFKA_CELL_STRINGS || cell->length > 0)) {
-        g_string_append(writer->line, prefix);
-        kafka_cell_append_text(writer->line, cell, cell->type == KAFKA_CELL_STRINGS ? LIST_WIDTH : SUMMARY_WIDTH,
-                               false);
-    }
-}
-
+/* The text has been escaped. */
 static void write_paragraph(struct kafka_writer *writer, const struct kafka_cell *row)
 {
-    g_string_append(writer->line, writer->row_count > 0 ? "\n" : "");
-    if (row[COLUMN_STATUS].type != KAFKA_CELL_NULL) {
-        append_cell(writer, "", &row[COLUMN_STATUS_TIME]);
-        append_cell(writer, " ", &row[COLUMN_STATUS]);
-        g_string_append_c(writer->line, ' ');
-    }
-    /* The buttons of the window refer to the rank. */
-    if (kafka_has_gui()) {
-        append_cell(writer, "#", &row[COLUMN_RANK]);
-    }
-    append_cell(writer, kafka_has_gui() ? " " : "", &row[COLUMN_SEVERITY]);
-    append_cell(writer, ": ", &row[COLUMN_KIND]);
-    append_cell(writer, " (", &row[COLUMN_CONFIDENCE]);
-    append_cell(writer, ")\n  ", &row[COLUMN_SUMMARY]);
-    append_cell(writer, "\n  Symptoms: ", &row[COLUMN_SYMPTOMS]);
-    append_cell(writer, "\n  Time:     ", &row[COLUMN_FIRST_TIME]);
-    if (row[COLUMN_FIRST_TIME].type != KAFKA_CELL_NULL &&
-        row[COLUMN_LAST_TIME].integer != row[COLUMN_FIRST_TIME].integer) {
-        append_cell(writer, " to ", &row[COLUMN_LAST_TIME]);
-    }
-    append_cell(writer, "\n  Evidence: ", &row[COLUMN_FILTER]);
-    append_cell(writer, "\n  Check:    ", &row[COLUMN_SETTINGS]);
-    append_cell(writer, "\n\nNot shown: ", &row[COLUMN_OMITTED]);
+    g_string_append_len(writer->line, row[COLUMN_TEXT].data, row[COLUMN_TEXT].length);
     kafka_writer_end_line(writer, "\n");
 }
 
@@ -152,32 +124,69 @@ static struct kafka_cell time_cell(const struct kafka_frame_time *at)
     return kafka_cell_if(at->time.secs != 0 || at->time.nsecs != 0, kafka_cell_time(&at->time));
 }
 
-static struct kafka_cell *make_row(wmem_allocator_t *scope, const struct kafka_finding *finding)
+/* In a live report, only what is new is shown in full. */
+static char *make_text(const struct kafka_report *report, const struct kafka_watched *watched, unsigned rank)
 {
-    const struct kafka_finding_type *type = &kafka_finding_types[finding->kind];
+    struct findings *state = report->state;
+    int64_t full = report->options[OPTION_FULL].number;
+    bool is_full = rank <= full && (!report->is_live || watched->status == KAFKA_WATCH_NEW);
+    GString *text = g_string_new(state->has_rows && (is_full || state->has_details) ? "\n" : "");
+
+    if (report->is_live) {
+        const struct kafka_cell now = kafka_cell_time(&report->now);
+        kafka_cell_append_text(text, &now, 0, false);
+        g_string_append_printf(text, " %s ", kafka_watch_status_name(watched->status));
+    }
+    kafka_finding_append_title(text, watched->finding, rank);
+    if (is_full) {
+        kafka_finding_append_details(text, watched->finding,
+                                     state->is_log ? &(nstime_t)NSTIME_INIT_UNSET : &report->start);
+    }
+    state->has_rows = true;
+    state->has_details = is_full;
+    return g_string_free(text, FALSE);
+}
+
+static struct kafka_cell strings_cell(struct kafka_elements *list, const char *const *strings)
+{
+    for (; *strings != NULL; strings++) {
+        kafka_elements_add(list, NULL, "%s", *strings);
+    }
+    return kafka_cell_strings(list);
+}
+
+static void add_row(struct kafka_report *report, const struct kafka_watched *watched, unsigned rank)
+{
+    const struct findings *state = report->state;
+    const struct kafka_finding *finding = watched->finding;
     const struct kafka_evidence *evidence = &finding->evidence;
-    struct kafka_elements frames = {0};
-    struct kafka_elements settings = {0};
-    struct kafka_elements symptoms = {0};
-    GString *filter = g_string_new("frame.number in {");
-    char **names = g_strsplit(finding->settings != NULL ? finding->settings : "", ", ", -1);
+    const struct kafka_advice advice = kafka_finding_advice(finding);
+    struct kafka_elements lists[COLUMNS] = {{0}};
+    char *filter = kafka_finding_filter(finding);
+    char *text = make_text(report, watched, rank);
 
     for (uint32_t i = 0; i < evidence->count; i++) {
-        kafka_elements_add(&frames, NULL, "%u", evidence->frames[i]);
-        g_string_append_printf(filter, "%u%s", evidence->frames[i], i + 1 < evidence->count ? ", " : "}");
+        kafka_elements_add(&lists[COLUMN_FRAMES], NULL, "%u", evidence->frames[i]);
     }
-    for (char **name = names; *name != NULL; name++) {
-        kafka_elements_add(&settings, NULL, "%s", *name);
+    KAFKA_FOR_EACH (const struct kafka_finding, effect, finding->effects) {
+        kafka_elements_add(&lists[COLUMN_EFFECTS], NULL, "%s", effect->title);
+        kafka_elements_add(&lists[COLUMN_EFFECT_KINDS], NULL, "%s", kafka_finding_types[effect->kind].name);
     }
-    for (uint32_t i = 0; i < kafka_list_count(finding->symptoms); i++) {
-        const struct kafka_finding *symptom = kafka_finding_at(finding->symptoms, i);
-        kafka_elements_add(&symptoms, NULL, "%s: %s", kafka_finding_types[symptom->kind].name, symptom->summary);
+    KAFKA_FOR_EACH (const struct kafka_finding, other, finding->similar) {
+        kafka_elements_add(&lists[COLUMN_SIMILAR], NULL, "%s", other->title);
     }
     const struct kafka_cell row[COLUMNS] = {
+        [COLUMN_RANK] = kafka_cell_if(!report->is_live, kafka_cell_integer(rank)),
         [COLUMN_SEVERITY] = kafka_cell_string(kafka_finding_severity_name(finding->severity)),
-        [COLUMN_KIND] = kafka_cell_string(type->name),
-        [COLUMN_CONFIDENCE] = kafka_cell_string(finding->is_likely ? "likely" : "certain"),
-        [COLUMN_SUMMARY] = kafka_cell_string(finding->summary),
+        [COLUMN_KIND] = kafka_cell_string(kafka_finding_types[finding->kind].name),
+        [COLUMN_TITLE] = kafka_cell_string(finding->title),
+        [COLUMN_OBSERVED] = kafka_cell_string(finding->observed),
+        [COLUMN_CAUSE] = kafka_cell_string(advice.cause),
+        [COLUMN_POSSIBLE_CAUSES] = strings_cell(&lists[COLUMN_POSSIBLE_CAUSES], advice.possible_causes),
+        [COLUMN_REMEDY] = kafka_cell_string(advice.remedy),
+        [COLUMN_EFFECTS] = kafka_cell_strings(&lists[COLUMN_EFFECTS]),
+        [COLUMN_EFFECT_KINDS] = kafka_cell_strings(&lists[COLUMN_EFFECT_KINDS]),
+        [COLUMN_SIMILAR] = kafka_cell_strings(&lists[COLUMN_SIMILAR]),
         [COLUMN_TOPIC] = kafka_cell_topic(kafka_report_topic_of(&finding->topic_ref)),
         [COLUMN_PARTITION] = kafka_cell_nonnegative(finding->partition),
         [COLUMN_GROUP] = kafka_cell_string(finding->group),
@@ -187,43 +196,28 @@ static struct kafka_cell *make_row(wmem_allocator_t *scope, const struct kafka_f
         [COLUMN_COUNT] = kafka_cell_nonnegative(finding->count),
         [COLUMN_FIRST_TIME] = time_cell(&evidence->first),
         [COLUMN_LAST_TIME] = time_cell(&evidence->last),
-        [COLUMN_FRAMES] = kafka_cell_integers(&frames),
-        [COLUMN_FILTER] = kafka_cell_string(evidence->count > 0 ? filter->str : NULL),
-        [COLUMN_SETTINGS] = kafka_cell_strings(&settings),
-        [COLUMN_SYMPTOMS] = kafka_cell_strings(&symptoms),
+        [COLUMN_FRAMES] = kafka_cell_integers(&lists[COLUMN_FRAMES]),
+        [COLUMN_FILTER] = kafka_cell_string(filter),
+        [COLUMN_IDENTITY] = strings_cell(&lists[COLUMN_IDENTITY], kafka_finding_identity(state->scopes[0], finding)),
+        [COLUMN_STATUS] = kafka_cell_string(kafka_watch_status_name(watched->status)),
+        [COLUMN_STATUS_TIME] = kafka_cell_if(report->is_live, kafka_cell_time(&report->now)),
+        [COLUMN_TEXT] = kafka_cell_string(text),
     };
-    struct kafka_cell *copy = kafka_row_copy(scope, row, COLUMNS);
-    kafka_elements_clear(&frames);
-    kafka_elements_clear(&settings);
-    kafka_elements_clear(&symptoms);
-    g_string_free(filter, TRUE);
-    g_strfreev(names);
-    return copy;
+    kafka_report_add_row(report, row);
+    for (size_t i = 0; i < array_length(lists); i++) {
+        kafka_elements_clear(&lists[i]);
+    }
+    g_free(filter);
+    g_free(text);
 }
 
 void kafka_findings_add_filters(const struct kafka_report *findings, GPtrArray *filters, unsigned limit)
 {
     const GArray *watched = kafka_findings_result(findings)->findings;
 
-    for (unsigned i = 0; i < MIN(findings->is_part ? watched->len : findings->rows->len, limit); i++) {
-        const struct kafka_cell *row =
-            findings->is_part ? make_row(findings->scope, g_array_index(watched, struct kafka_watched, i).finding)
-                              : findings->rows->pdata[i];
-        const struct kafka_cell *filter = &row[COLUMN_FILTER];
-        g_ptr_array_add(filters, filter->type != KAFKA_CELL_NULL ? g_strndup(filter->data, filter->length) : NULL);
+    for (unsigned i = 0; i < MIN(watched->len, limit); i++) {
+        g_ptr_array_add(filters, kafka_finding_filter(g_array_index(watched, struct kafka_watched, i).finding));
     }
-}
-
-static const char *find_subject(const struct kafka_finding *finding)
-{
-    const char *names[] = {finding->address, finding->group, finding->topic, finding->client_id};
-
-    for (size_t i = 0; i < array_length(names); i++) {
-        if (names[i] != NULL) {
-            return names[i];
-        }
-    }
-    return NULL;
 }
 
 static void on_message(struct kafka_report *report, const struct kafka_tapped *message)
@@ -275,7 +269,8 @@ static struct kafka_finding_report evaluate(struct kafka_report *report, const s
     state->scopes[0] = scope;
     const struct kafka_finding_report detected =
         kafka_findings_report(history->findings, scope,
-                              (struct kafka_findings_request){report->options[OPTION_CONTENTS].number == 0, !is_last});
+                              (struct kafka_findings_request){report->options[OPTION_CONTENTS].number == 0,
+                                                              report->options[OPTION_MERGE].number == 0, !is_last});
     kafka_finding_selection_resolve(state->selection, scope);
     state->result.selection = is_filtered ? state->selection : NULL;
     state->selected = NULL;
@@ -392,91 +387,13 @@ static void write_footer(struct kafka_report *report)
     }
 }
 
-static void add_rows(struct kafka_report *report, const struct row *rows, unsigned count)
-{
-    for (unsigned i = 0; i < count; i++) {
-        rows[i].cells[COLUMN_RANK] = kafka_cell_if(!report->is_live, kafka_cell_integer(report->rows->len + 1));
-        kafka_report_add_row(report, rows[i].cells);
-    }
-}
-
-static const char *describe_omitted(wmem_allocator_t *scope, const struct row *rows, unsigned count)
-{
-    GHashTable *subjects = g_hash_table_new(kafka_str_hash, g_str_equal);
-    wmem_strbuf_t *text = wmem_strbuf_new(scope, "");
-
-    wmem_strbuf_append_printf(text, "%u similar finding%s", count, count == 1 ? "" : "s");
-    for (const struct row *row = rows; row < rows + count; row++) {
-        if (row->subject != NULL && g_hash_table_add(subjects, (void *)row->subject) &&
-            g_hash_table_size(subjects) <= MAX_SUBJECTS) {
-            wmem_strbuf_append_printf(text, "%s %s", g_hash_table_size(subjects) == 1 ? " for" : ",", row->subject);
-        }
-    }
-    if (g_hash_table_size(subjects) > MAX_SUBJECTS) {
-        wmem_strbuf_append_printf(text, " and %u more", g_hash_table_size(subjects) - MAX_SUBJECTS);
-    }
-    wmem_strbuf_append(text, kafka_has_gui() ? "; see tshark -z kafka,findings,format=csv"
-                                             : "; use format=json or format=csv");
-    g_hash_table_unref(subjects);
-    return wmem_strbuf_get_str(text);
-}
-
-/* By error code, then by descending count. */
-static int compare_rows(const void *one, const void *other)
-{
-    const struct row *a = one;
-    const struct row *b = other;
-    int64_t a_count = a->cells[COLUMN_COUNT].integer;
-    int64_t b_count = b->cells[COLUMN_COUNT].integer;
-
-    return a->error != b->error ? a->error - b->error : (a_count < b_count) - (a_count > b_count);
-}
-
-/* One cause can affect hundreds of partitions or clients, which must not bury a different error. */
-static void add_largest_rows(struct kafka_report *report, GArray *array)
-{
-    g_array_sort(array, compare_rows);
-    for (unsigned start = 0; start < array->len;) {
-        const struct row *rows = &g_array_index(array, struct row, start);
-        unsigned count = 1;
-        while (start + count < array->len && rows[count].error == rows->error) {
-            count++;
-        }
-        if (count > MAX_SIMILAR) {
-            rows[MAX_SIMILAR - 1].cells[COLUMN_OMITTED] =
-                kafka_cell_string(describe_omitted(report->scope, rows + MAX_SIMILAR, count - MAX_SIMILAR));
-        }
-        add_rows(report, rows, MIN(count, MAX_SIMILAR));
-        start += count;
-    }
-}
-
 static void add_findings(struct kafka_report *report)
 {
-    const struct findings *state = report->state;
-    const GArray *findings = state->result.findings;
-    GArray *rows = g_array_new(FALSE, FALSE, sizeof(struct row));
+    const GArray *findings = kafka_findings_result(report)->findings;
 
     for (unsigned i = 0; i < findings->len; i++) {
-        const struct kafka_watched *watched = &g_array_index(findings, struct kafka_watched, i);
-        const struct kafka_finding *finding = watched->finding;
-        const struct kafka_finding *next = i + 1 < findings->len ? watched[1].finding : NULL;
-        const struct row row = {make_row(state->scopes[0], finding), find_subject(finding), finding->error};
-        row.cells[COLUMN_STATUS] = kafka_cell_string(kafka_watch_status_name(watched->status));
-        row.cells[COLUMN_STATUS_TIME] = kafka_cell_if(report->is_live, kafka_cell_time(&report->now));
-        g_array_append_val(rows, row);
-        if (next != NULL && next->severity == finding->severity && next->kind == finding->kind &&
-            watched[1].status == watched->status) {
-            continue;
-        }
-        if (report->writer->format == &paragraph_format && rows->len > MAX_SIMILAR) {
-            add_largest_rows(report, rows);
-        } else {
-            add_rows(report, (const void *)rows->data, rows->len);
-        }
-        g_array_set_size(rows, 0);
+        add_row(report, &g_array_index(findings, struct kafka_watched, i), i + 1);
     }
-    g_array_unref(rows);
 }
 
 static void update(struct kafka_report *report)

@@ -95,10 +95,9 @@ static const struct kafka_column columns[KAFKA_SUMMARY_COLUMNS] = {
                                 .text = KAFKA_SHOW_ALWAYS},
     [KAFKA_SUMMARY_SEVERITY] = {"severity", KAFKA_CELL_STRING, "Severity of a finding", .text = KAFKA_SHOW_ALWAYS},
     [KAFKA_SUMMARY_KIND] = {"kind", KAFKA_CELL_STRING, "Kind of a finding", .text = KAFKA_SHOW_ALWAYS},
-    [KAFKA_SUMMARY_CONFIDENCE] = {"confidence", KAFKA_CELL_STRING, "certain or likely", .text = KAFKA_SHOW_ALWAYS},
-    [KAFKA_SUMMARY_SUMMARY] = {"summary", KAFKA_CELL_STRING,
-                               "What a finding shows; for the capture, that there are no findings",
-                               .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_SUMMARY_TITLE] = {"title", KAFKA_CELL_STRING,
+                             "Title of a finding; for the capture, that there are no findings",
+                             .text = KAFKA_SHOW_ALWAYS},
 };
 
 static const struct kafka_option options[] = {KAFKA_CONTENTS_OPTION};
@@ -424,7 +423,7 @@ static void collect_findings(const struct kafka_report *report, struct subject *
 {
     const struct kafka_findings_result *result = kafka_findings_result(report->parts[PART_FINDINGS]);
 
-    capture->cells[KAFKA_SUMMARY_SUMMARY] = kafka_cell_string(result->absence);
+    capture->cells[KAFKA_SUMMARY_TITLE] = kafka_cell_string(result->absence);
     capture->cells[KAFKA_SUMMARY_GAPS] = kafka_cell_string(result->gaps);
     for (const char *const *line = result->measured; line != NULL && *line != NULL; line++) {
         kafka_elements_add(measured, NULL, "%s", *line);
@@ -444,8 +443,7 @@ static void collect_findings(const struct kafka_report *report, struct subject *
             kafka_cell_if(evidence->last.frame != 0, kafka_cell_time(&evidence->last.time));
         cells[KAFKA_SUMMARY_SEVERITY] = kafka_cell_string(kafka_finding_severity_name(finding->severity));
         cells[KAFKA_SUMMARY_KIND] = kafka_cell_string(kafka_finding_types[finding->kind].name);
-        cells[KAFKA_SUMMARY_CONFIDENCE] = kafka_cell_string(finding->is_likely ? "likely" : "certain");
-        cells[KAFKA_SUMMARY_SUMMARY] = kafka_cell_string(finding->summary);
+        cells[KAFKA_SUMMARY_TITLE] = kafka_cell_string(finding->title);
     }
 }
 

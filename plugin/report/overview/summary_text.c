@@ -6,6 +6,7 @@
 
 #include "host/process.h"
 #include "report/output/cell.h"
+#include "report/overview/finding_text.h"
 #include "report/overview/measured.h"
 
 #define NAME_WIDTH   60
@@ -159,15 +160,6 @@ static void write_table(struct kafka_report *report, struct section section, con
     write_omitted(writer, section, limit, remedy);
 }
 
-static void write_finding(struct kafka_writer *writer, const struct kafka_cell *row)
-{
-    append(writer, "", &row[KAFKA_SUMMARY_SEVERITY], NAME_WIDTH);
-    append(writer, ": ", &row[KAFKA_SUMMARY_KIND], NAME_WIDTH);
-    append(writer, " (", &row[KAFKA_SUMMARY_CONFIDENCE], NAME_WIDTH);
-    append(writer, "): ", &row[KAFKA_SUMMARY_SUMMARY], TEXT_WIDTH);
-    kafka_writer_end_line(writer, "\n");
-}
-
 void kafka_summary_write_text(struct kafka_report *report, const struct kafka_findings_result *result)
 {
     struct kafka_writer *writer = report->writer;
@@ -184,14 +176,12 @@ void kafka_summary_write_text(struct kafka_report *report, const struct kafka_fi
     write_table(report, find_section(report, "group"), group_columns, MAX_ROWS, false, FULL_OUTPUT);
     kafka_writer_end_line(writer, "\n");
     for (unsigned i = 0; i < MIN(findings.count, MAX_FINDINGS); i++) {
-        /* The buttons of the window refer to the rank. */
-        if (kafka_has_gui()) {
-            g_string_append_printf(writer->line, "#%u ", i + 1);
-        }
-        write_finding(writer, findings.rows[i]);
+        kafka_finding_append_title(writer->line, g_array_index(result->findings, struct kafka_watched, i).finding,
+                                   i + 1);
+        kafka_writer_end_line(writer, "\n");
     }
     write_omitted(writer, findings, MAX_FINDINGS, "kafka,findings");
-    write_statement(writer, "", &capture[KAFKA_SUMMARY_SUMMARY]);
+    write_statement(writer, "", &capture[KAFKA_SUMMARY_TITLE]);
     if (result->measured != NULL) {
         kafka_measured_write(writer, result->measured_title, result->measured);
     }

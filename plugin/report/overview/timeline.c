@@ -246,10 +246,9 @@ static void add_finding_row(struct kafka_report *report, const struct kafka_watc
         is_end || watched->is_known ? &finding->evidence.last : &finding->evidence.first;
     const char *severity = kafka_finding_severity_name(finding->severity);
     const char *kind = kafka_finding_types[finding->kind].name;
-    char *text =
-        report->writer->format == &kafka_text_format
-            ? g_strdup_printf("%s %s%s: %s", severity, kind, finding->is_likely ? " (likely)" : "", description)
-            : g_strdup(description);
+    char *text = report->writer->format == &kafka_text_format
+                     ? g_strdup_printf("%s: %s [%s]", severity, description, kind)
+                     : g_strdup(description);
     struct kafka_cell row[COLUMN_COUNT] = {
         [COLUMN_FRAME] = kafka_cell_if(at->frame != 0, kafka_cell_integer(at->frame)),
         [COLUMN_TIME] = kafka_cell_if(at->frame != 0, kafka_cell_time(&at->time)),
@@ -279,7 +278,7 @@ static void add_finding(struct kafka_report *report, const struct kafka_watched 
                                     : "last evidence; it may continue after the capture";
 
     if (is_start) {
-        add_finding_row(report, watched, false, finding->summary);
+        add_finding_row(report, watched, false, finding->title);
     }
     if (watched->status == KAFKA_WATCH_WITHDRAWN) {
         add_finding_row(report, watched, true, "withdrawn, because later packets do not support it");
@@ -309,7 +308,8 @@ static void add_rows(struct kafka_report *report, bool is_last)
     }
     if (history != NULL && history->findings != NULL) {
         wmem_allocator_t *scope = wmem_allocator_new(WMEM_ALLOCATOR_BLOCK);
-        const struct kafka_findings_request request = {report->options[OPTION_CONTENTS].number == 0, !is_last};
+        const struct kafka_findings_request request = {report->options[OPTION_CONTENTS].number == 0,
+                                                       .is_interim = !is_last};
         const struct kafka_finding_report journal = kafka_findings_timeline(history->findings, scope, request);
         add_events(report, scope, journal.events);
         timeline->omitted = journal.omitted_events;

@@ -20,28 +20,23 @@ struct entry {
 struct candidate {
     const struct kafka_finding *finding;
     const struct entry *old; /* NULL unless it has been matched */
-    bool is_symptom;
+    bool is_folded;          /* into another */
 };
 
 /* A growing finding can change its subject, and one with a sliding window its first evidence. */
 enum { BY_START = 1, BY_SUBJECT = 2 };
 
-static const char *or_empty(const char *text)
-{
-    return text != NULL ? text : "";
-}
-
 static char *identify(wmem_allocator_t *scope, const struct kafka_finding *finding, unsigned criteria)
 {
-    uint32_t start = (criteria & BY_START) != 0 ? finding->evidence.first.frame : 0;
+    wmem_strbuf_t *key = wmem_strbuf_new(scope, "");
 
-    if ((criteria & BY_SUBJECT) == 0) {
-        return wmem_strdup_printf(scope, "%d %u", finding->kind, start);
+    wmem_strbuf_append_printf(key, "%d %u", finding->kind,
+                              (criteria & BY_START) != 0 ? finding->evidence.first.frame : 0);
+    for (const char **part = kafka_finding_identity(scope, finding); (criteria & BY_SUBJECT) != 0 && *part != NULL;
+         part++) {
+        wmem_strbuf_append_printf(key, "\n%s", *part);
     }
-    return wmem_strdup_printf(scope, "%d %u %d %s\n%s\n%s\n%s", finding->kind, start, finding->error,
-                              or_empty(finding->address), or_empty(finding->group),
-                              finding->address == NULL ? or_empty(finding->topic) : "",
-                              finding->address == NULL && finding->group == NULL ? or_empty(finding->client_id) : "");
+    return wmem_strbuf_finalize(key);
 }
 
 /* Pairs the remaining entries with the remaining candidates that agree in `criteria`, in order. */
@@ -74,7 +69,8 @@ static enum kafka_watch_status advance(struct entry *entry, const struct kafka_f
     const struct kafka_finding *old = entry->finding;
     bool has_grown = finding->evidence.last.frame > old->evidence.last.frame;
 
-    if (has_grown || strcmp(finding->summary, old->summary) != 0) {
+    if (has_grown || finding->count != old->count ||
+        nstime_cmp(&finding->evidence.last.time, &old->evidence.last.time) > 0) {
         entry->changed = *now;
     }
     if (finding->severity < old->severity || (entry->status == KAFKA_WATCH_ENDED && has_grown)) {
@@ -89,6 +85,13 @@ static enum kafka_watch_status advance(struct entry *entry, const struct kafka_f
     return is_last ? KAFKA_WATCH_ONGOING : KAFKA_WATCH_NONE;
 }
 
+static void add_folded(wmem_array_t **candidates, wmem_allocator_t *scope, wmem_array_t *findings)
+{
+    KAFKA_FOR_EACH (const struct kafka_finding, finding, findings) {
+        kafka_list_add(candidates, scope, &(struct candidate){finding, .is_folded = true}, sizeof(struct candidate));
+    }
+}
+
 static wmem_array_t *list_candidates(wmem_allocator_t *scope, wmem_array_t *findings)
 {
     wmem_array_t *candidates = NULL;
@@ -96,9 +99,10 @@ static wmem_array_t *list_candidates(wmem_allocator_t *scope, wmem_array_t *find
     for (uint32_t i = 0; i < kafka_list_count(findings); i++) {
         const struct kafka_finding *finding = kafka_finding_at(findings, i);
         kafka_list_add(&candidates, scope, &(struct candidate){.finding = finding}, sizeof(struct candidate));
-        for (uint32_t j = 0; j < kafka_list_count(finding->symptoms); j++) {
-            const struct candidate symptom = {kafka_finding_at(finding->symptoms, j), .is_symptom = true};
-            kafka_list_add(&candidates, scope, &symptom, sizeof symptom);
+        add_folded(&candidates, scope, finding->similar);
+        add_folded(&candidates, scope, finding->effects);
+        KAFKA_FOR_EACH (const struct kafka_finding, effect, finding->effects) {
+            add_folded(&candidates, scope, effect->similar);
         }
     }
     return candidates;
@@ -124,8 +128,8 @@ void kafka_watch_step(struct kafka_watch *watch, wmem_allocator_t *scope, wmem_a
         struct kafka_watched change = {candidate->finding, KAFKA_WATCH_NEW, candidate->old != NULL};
         if (change.is_known) {
             change.status = advance(&entry, change.finding, now, is_last);
-        } else if (candidate->is_symptom) {
-            continue; /* a symptom is followed only if it was reported before its cause was known */
+        } else if (candidate->is_folded) {
+            continue; /* it is followed only if it was once reported on its own */
         }
         if (change.status != KAFKA_WATCH_NONE) {
             entry.status = change.status;

@@ -24,9 +24,13 @@
 #define REFRESH_RATIO 10
 
 static int hf_finding = -1;
-static int hf_summary = -1;
+static int hf_title = -1;
+static int hf_observed = -1;
+static int hf_cause = -1;
+static int hf_possible_cause = -1;
+static int hf_remedy = -1;
+static int hf_effect = -1;
 static int hf_frame = -1;
-static int hf_settings = -1;
 static int ett_finding = -1;
 /* One for each kind, followed by one for each severity. */
 static expert_field experts[KAFKA_FINDING_KINDS + KAFKA_FINDING_SEVERITIES];
@@ -43,7 +47,8 @@ static bool is_requested; /* by the preference, the table or a filter, so the In
 
 static bool are_fields_referenced(void)
 {
-    const int fields[] = {hf_finding, hf_summary, hf_frame, hf_settings};
+    const int fields[] = {hf_finding,        hf_title,  hf_observed, hf_cause,
+                          hf_possible_cause, hf_remedy, hf_effect,   hf_frame};
     bool is_referenced = false;
 
     for (size_t i = 0; i < array_length(fields); i++) {
@@ -130,8 +135,9 @@ static void refresh_marks(void)
     clear_marks();
     marks.scope = wmem_allocator_new(WMEM_ALLOCATOR_BLOCK);
     marks.by_frame = wmem_map_new(marks.scope, kafka_direct_hash, g_direct_equal);
-    wmem_array_t *findings =
-        kafka_findings_report(kafka_capture->findings, marks.scope, (struct kafka_findings_request){0}).findings;
+    wmem_array_t *findings = kafka_findings_report(kafka_capture->findings, marks.scope,
+                                                   (struct kafka_findings_request){.keeps_similar = true})
+                                 .findings;
     for (uint32_t i = 0; i < kafka_list_count(findings); i++) {
         mark_frames(kafka_finding_at(findings, i));
     }
@@ -139,23 +145,38 @@ static void refresh_marks(void)
     marks.keep_until = start + (g_get_monotonic_time() - start) * REFRESH_RATIO;
 }
 
+/* Ignores NULL. */
+static void show_text(tvbuff_t *tvb, const packet_info *pinfo, proto_tree *tree, int field, const char *text)
+{
+    if (text != NULL) {
+        proto_item_set_generated(proto_tree_add_string(tree, field, tvb, 0, 0, kafka_printable(pinfo->pool, text)));
+    }
+}
+
 static void show_finding(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, const struct kafka_finding *finding)
 {
     const struct kafka_finding_type *type = &kafka_finding_types[finding->kind];
-    const char *summary = kafka_printable(pinfo->pool, finding->summary);
+    const struct kafka_advice advice = kafka_finding_advice(finding);
     proto_item *item = proto_tree_add_string(tree, hf_finding, tvb, 0, 0, type->name);
     proto_tree *details = proto_item_add_subtree(item, ett_finding);
+
     proto_item_set_generated(item);
-    proto_item_set_generated(proto_tree_add_string(details, hf_summary, tvb, 0, 0, summary));
-    if (finding->settings != NULL) {
-        proto_item_set_generated(proto_tree_add_string(details, hf_settings, tvb, 0, 0, finding->settings));
+    show_text(tvb, pinfo, details, hf_title, finding->title);
+    show_text(tvb, pinfo, details, hf_observed, finding->observed);
+    show_text(tvb, pinfo, details, hf_cause, advice.cause);
+    for (const char *const *cause = advice.possible_causes; *cause != NULL; cause++) {
+        show_text(tvb, pinfo, details, hf_possible_cause, *cause);
+    }
+    show_text(tvb, pinfo, details, hf_remedy, advice.remedy);
+    KAFKA_FOR_EACH (const struct kafka_finding, effect, finding->effects) {
+        show_text(tvb, pinfo, details, hf_effect, effect->title);
     }
     for (uint32_t i = 0; i < finding->evidence.count; i++) {
         proto_item_set_generated(proto_tree_add_uint(details, hf_frame, tvb, 0, 0, finding->evidence.frames[i]));
     }
     size_t expert = finding->severity == type->severity ? finding->kind : KAFKA_FINDING_KINDS + finding->severity;
-    kafka_expert_add_format(pinfo, item, &experts[expert], "%s%s: %s", type->name,
-                            finding->is_likely ? " (likely)" : "", summary);
+    kafka_expert_add_format(pinfo, item, &experts[expert], "%s [%s]", kafka_printable(pinfo->pool, finding->title),
+                            type->name);
 }
 
 void kafka_findings_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
@@ -226,14 +247,21 @@ void kafka_findings_register(int proto)
         {&hf_finding,
          {"Finding", "kafka.finding", FT_STRING, BASE_NONE, NULL, 0,
           "Kind of a finding for which this packet is evidence; needs -2 in tshark", HFILL}},
-        {&hf_summary,
-         {"Summary", "kafka.finding.summary", FT_STRING, BASE_NONE, NULL, 0, "What the capture shows", HFILL}},
+        {&hf_title, {"Title", "kafka.finding.title", FT_STRING, BASE_NONE, NULL, 0, "The subject and the harm", HFILL}},
+        {&hf_observed,
+         {"Observed", "kafka.finding.observed", FT_STRING, BASE_NONE, NULL, 0, "What the packets show", HFILL}},
+        {&hf_cause,
+         {"Cause", "kafka.finding.cause", FT_STRING, BASE_NONE, NULL, 0, "The cause, if the packets show it", HFILL}},
+        {&hf_possible_cause,
+         {"Possible Cause", "kafka.finding.possible_cause", FT_STRING, BASE_NONE, NULL, 0,
+          "A cause that the packets neither show nor rule out", HFILL}},
+        {&hf_remedy, {"Fix", "kafka.finding.remedy", FT_STRING, BASE_NONE, NULL, 0, "What to do", HFILL}},
+        {&hf_effect,
+         {"Effect", "kafka.finding.effect", FT_STRING, BASE_NONE, NULL, 0,
+          "Title of a finding that followed from this one", HFILL}},
         {&hf_frame,
          {"Evidence in Frame", "kafka.finding.frame", FT_FRAMENUM, BASE_NONE, NULL, 0, "A frame that shows the finding",
           HFILL}},
-        {&hf_settings,
-         {"Settings to Check", "kafka.finding.settings", FT_STRING, BASE_NONE, NULL, 0,
-          "Kafka settings that bear on the finding", HFILL}},
     };
     int *subtrees[] = {&ett_finding};
 

@@ -4,24 +4,20 @@
 #include "view/analysis/lag.h"
 
 #include "history/fetch/response.h"
-#include "history/fetch/internal_topics.h"
 #include "model/partitions.h"
 #include "history/group/offsets.h"
 #include "history/exchange_state.h"
 #include "view/generated.h"
-#include "view/item/expert.h"
 #include "view/item/fields.h"
 #include "host/value_items.h"
 #include "view/show.h"
 #include "view/capture.h"
-#include "view/summary/summary.h"
 #include "containers/list.h"
 
 static int hf_fetch_lag = -1;
 static int hf_commit_lag = -1;
 static int hf_watermark_frame = -1;
 static int ett_lag = -1;
-static expert_field ei_beyond_watermark = EI_INIT;
 
 static void show_committed(struct kafka_show *show, proto_tree *tree, proto_item *item, const struct kafka_leaf *leaf,
                            const struct kafka_log_offset *lag)
@@ -77,25 +73,6 @@ void kafka_lag_show_records(const struct kafka_lag_walk *walk, struct kafka_show
     }
 }
 
-void kafka_lag_check_records(const struct kafka_lag_walk *walk, const struct kafka_show *show, proto_item *item,
-                             const struct kafka_topic_ref *topic, const struct kafka_leaf *leaf)
-{
-    if (show->state == NULL || !show->state->fetch.is_consumer || !find_fetch_lag(walk, show, leaf).exceeds_watermark) {
-        return;
-    }
-    /* KRaft observers replicate the metadata log without a replica ID (KIP-595). */
-    const struct kafka_record_topic *internal = kafka_internal_topic_find(kafka_capture->model->topic_ids, topic);
-    if (internal != NULL && strcmp(internal->name, "__cluster_metadata") == 0) {
-        return;
-    }
-    kafka_expert_add_format(show->pinfo, item != NULL ? item : show->item, &ei_beyond_watermark,
-                            "A consumer must receive only offsets below the high watermark, which is %" PRId64,
-                            walk->high_watermark);
-    if (show->summary != NULL) {
-        kafka_summary_add_to_partition(show->summary, "beyond high watermark");
-    }
-}
-
 void kafka_lag_register(int proto)
 {
     const struct kafka_field_row fields[] = {
@@ -112,13 +89,7 @@ void kafka_lag_register(int proto)
           "Frame with the high watermark used to compute the lag", HFILL}},
     };
     static int *etts[] = {&ett_lag};
-    static ei_register_info infos[] = {
-        {&ei_beyond_watermark,
-         {"kafka.beyond_high_watermark", PI_PROTOCOL, PI_WARN, "A consumer received records beyond the high watermark",
-          EXPFILL}},
-    };
 
     kafka_register_rows(fields, array_length(fields));
     proto_register_subtree_array(etts, array_length(etts));
-    expert_register_field_array(expert_register_protocol(proto), infos, array_length(infos));
 }

@@ -28,11 +28,6 @@ void kafka_lag_show_offset(struct kafka_lag_walk *walk, struct kafka_show *show,
 void kafka_lag_show_records(const struct kafka_lag_walk *walk, struct kafka_show *show, proto_tree *tree,
                             const struct kafka_leaf *leaf);
 
-/* Warns if a consumer received records that are not committed yet. Call after the set is summarized. `item` may be
- * NULL. */
-void kafka_lag_check_records(const struct kafka_lag_walk *walk, const struct kafka_show *show, proto_item *item,
-                             const struct kafka_topic_ref *topic, const struct kafka_leaf *leaf);
-
 /* Registers the fields. Call once. */
 void kafka_lag_register(int proto);
 

@@ -23,7 +23,6 @@ struct kafka_error {
     enum kafka_severity severity; /* default severity; see kafka_error_severity() */
     const char *meaning;          /* one-sentence description */
     bool is_retriable;            /* according to Kafka */
-    const char *settings;         /* Kafka settings to check (schema/error-settings.tsv), separated by ", "; or NULL */
 };
 
 /* Overrides the severity of an error for one API. */

@@ -12,20 +12,20 @@ from pathlib import Path
 
 import pytest
 
-from tests.common.tables import table
+from tests.common.tables import table, text_of
 from tests.common.traffic import Traffic
 
 
 @dataclass(frozen=True)
 class Case:
-    confidence: str | None  # None if there must be no finding
+    is_found: bool
     arguments: dict
     columns: dict = field(default_factory=dict)
     text: str = ""
     other_kinds: tuple[str, ...] = ()
 
     def having(self, text: str = "", **columns) -> "Case":
-        """Also expects a text in the summary, and values in other columns."""
+        """Also expects a text in the finding, and values in other columns."""
         return replace(self, text=text, columns=columns)
 
     def beside(self, *kinds: str) -> "Case":
@@ -33,19 +33,17 @@ class Case:
         return replace(self, other_kinds=kinds)
 
     def __str__(self) -> str:
-        return " ".join([self.confidence or "absent", *(f"{name}={value}" for name, value in self.arguments.items())])
+        return " ".join(
+            ["found" if self.is_found else "absent", *(f"{name}={value}" for name, value in self.arguments.items())]
+        )
 
 
-def certain(**arguments) -> Case:
-    return Case("certain", arguments)
-
-
-def likely(**arguments) -> Case:
-    return Case("likely", arguments)
+def found(**arguments) -> Case:
+    return Case(True, arguments)
 
 
 def absent(**arguments) -> Case:
-    return Case(None, arguments)
+    return Case(False, arguments)
 
 
 def expect(kind: str, *cases: Case) -> Callable:
@@ -59,10 +57,10 @@ def expect(kind: str, *cases: Case) -> Callable:
             rows = table(traffic.write(scratch / "case.pcap"), "findings", check_stderr=False)
             assert tuple(row["kind"] for row in rows if row["kind"] != kind) == case.other_kinds
             rows = [row for row in rows if row["kind"] == kind]
-            assert [row["confidence"] for row in rows] == ([case.confidence] if case.confidence else [])
+            assert len(rows) == case.is_found
             for row in rows:
                 assert {column: row[column] for column in case.columns} == case.columns
-                assert case.text in row["summary"]
+                assert case.text in text_of(row)
 
         return test
 

@@ -10,7 +10,7 @@ from tests.common import messages, sasl
 from tests.common.pcap_writer import ACK, CLIENT, FIN, RST, SERVER, SYN
 from tests.common.tables import table
 from tests.common.traffic import Client, Topic, Traffic
-from tests.report.findings.sides import absent, certain, expect, likely
+from tests.report.findings.sides import absent, expect, found
 
 NOT_LEADER, TIMED_OUT, GROUP_DENIED, STORAGE_ERROR, AUTHENTICATION_FAILED, FENCED_EPOCH = 6, 7, 30, 56, 58, 74
 HOST_NAMES = {1: "one.example", 2: "two.example"}
@@ -27,12 +27,12 @@ def refuse(t: Traffic, *pauses: float) -> None:
 
 @expect(
     "broker-down",
-    certain().having(broker=2, count=3),
+    found().having(broker=2, count=3),
     absent(after=(1000,)),
     absent(after=(0, 999)),
     absent(delay=999, after=(1, 1000)),
     absent(leader=1),
-    certain(recovers=True).having("responded again later"),
+    found(recovers=True).having("responded again later"),
 )
 def test_the_leader_refuses(t: Traffic, delay=1000, after=(0, 1000), leader=2, recovers=False):
     """Another broker names it as the leader `delay` after the first failure."""
@@ -47,18 +47,18 @@ def test_the_leader_refuses(t: Traffic, delay=1000, after=(0, 1000), leader=2, r
 
 @expect(
     "broker-down",
-    likely(),
+    found(),
     absent(duration=4999),
-    likely(quiet=4999),
+    found(quiet=4999),
     absent(quiet=5000),
     absent(served=1999),
-    likely(served=1, idle=1999),
+    found(served=1, idle=1999),
     absent(idle=2000),
     absent(name="raft-client-1"),
     # It gave up a partition, as in a controlled shutdown.
     absent(error=NOT_LEADER, served=30000),
     absent(error=FENCED_EPOCH, served=30000),
-    likely(error=NOT_LEADER, served=30001),
+    found(error=NOT_LEADER, served=30001),
 )
 def test_a_broker_stops_abruptly(t: Traffic, served=2000, idle=0, quiet=0, duration=5000, error=0, name="app"):
     """It serves Fetch requests, is idle until its last response, and refuses connections after a quiet time."""
@@ -71,7 +71,7 @@ def test_a_broker_stops_abruptly(t: Traffic, served=2000, idle=0, quiet=0, durat
     refuse(t, quiet, 0, duration)
 
 
-@expect("broker-down", likely(), absent(delay=1000), absent(closer=CLIENT), absent(leader=1), absent(is_stale=True))
+@expect("broker-down", found(), absent(delay=1000), absent(closer=CLIENT), absent(leader=1), absent(is_stale=True))
 def test_the_leader_closes_its_connection(t: Traffic, closer=SERVER, leader=2, delay=999, is_stale=False):
     client = Client(t, broker=2)
     client.heartbeat()
@@ -85,10 +85,10 @@ def test_the_leader_closes_its_connection(t: Traffic, closer=SERVER, leader=2, d
 
 @expect(
     "broker-down",
-    likely(),
+    found(),
     absent(duration=4999),
     absent(brokers=(1, 2)),
-    likely(duration=2000, responded_before=True),
+    found(duration=2000, responded_before=True),
 )
 def test_the_only_broker_refuses(t: Traffic, duration=5000, brokers=(2,), responded_before=False):
     if responded_before:
@@ -99,12 +99,12 @@ def test_the_only_broker_refuses(t: Traffic, duration=5000, brokers=(2,), respon
 
 @expect(
     "broker-down",
-    likely(),
+    found(),
     absent(duration=1999),
-    likely(idle=4999),
+    found(idle=4999),
     absent(idle=5000),
     # Without Metadata afterward, it takes two connections.
-    likely(is_confirmed=False, duration=5000, connections=2),
+    found(is_confirmed=False, duration=5000, connections=2),
     absent(is_confirmed=False, duration=5000).beside("connection-dropped"),
     absent(is_confirmed=False, duration=5000, connections=2, leader=1).beside("connection-dropped"),
 )
@@ -124,17 +124,17 @@ def test_a_broker_vanishes(t: Traffic, idle=0, duration=2000, connections=1, is_
 
 @expect(
     "advertised-unreachable",
-    likely(),
+    found(),
     absent(duration=4999),
     # Metadata lists the broker again, this long after the first failure.
-    likely(duration=2000, listed=2000),
-    likely(listed=19999).having("may be down"),
-    certain(listed=20000),
-    certain(listed=5000, brokers=(2,)),
+    found(duration=2000, listed=2000),
+    found(listed=19999).having("may be down"),
+    found(listed=20000),
+    found(listed=5000, brokers=(2,)),
     absent(sends_data=True),
     # Failures that precede the first Metadata response
-    likely(is_late=True),
-    likely(brokers=HOST_NAMES),
+    found(is_late=True),
+    found(brokers=HOST_NAMES),
     absent(brokers=HOST_NAMES, is_late=True).beside("connection-failing"),
 )
 def test_advertised_unreachable(
@@ -152,7 +152,7 @@ def test_advertised_unreachable(
         client.metadata(brokers)
 
 
-@expect("authentication-failing", certain().having(count=3), absent(failures=2), certain(failures=1, succeeds=False))
+@expect("authentication-failing", found().having(count=3), absent(failures=2), found(failures=1, succeeds=False))
 def test_sasl_failures(t: Traffic, failures=3, succeeds=True):
     for error in [AUTHENTICATION_FAILED] * failures + [0] * succeeds:
         client = Client(t)
@@ -171,10 +171,10 @@ def client_hello() -> bytes:
 
 @expect(
     "authentication-failing",
-    likely().having("TLS_NO_SERVER_HELLO", count=3),
+    found().having("TLS_NO_SERVER_HELLO", count=3),
     absent(failures=2),
     absent(closer=CLIENT),
-    certain(failures=1, has_alert=True).having("TLS_HANDSHAKE_FAILURE"),
+    found(failures=1, has_alert=True).having("TLS_HANDSHAKE_FAILURE"),
     absent(port=443),
 )
 def test_tls_failures(t: Traffic, failures=3, closer=SERVER, has_alert=False, port=9092):
@@ -189,15 +189,15 @@ def test_tls_failures(t: Traffic, failures=3, closer=SERVER, has_alert=False, po
 
 @expect(
     "authentication-failing",
-    likely().having("omits SASL", count=3),
+    found().having("omits SASL", count=3),
     absent(pauses=(0, 500)),
     absent(pauses=(0, 0, 499)),
-    likely(negotiations=2),
+    found(negotiations=2),
     absent(negotiations=3).beside("connection-dropped"),
     absent(negotiations=0),
     absent(is_answered=False),
     # A reset after a long silence may come from a firewall.
-    likely(close=RST),
+    found(close=RST),
     absent(close=RST, idle=300_000).beside("connection-dropped"),
 )
 def test_missing_sasl(t: Traffic, pauses=(0, 0, 500), negotiations=1, is_answered=True, close=FIN, idle=0):
@@ -215,9 +215,9 @@ def test_missing_sasl(t: Traffic, pauses=(0, 0, 500), negotiations=1, is_answere
 
 @expect(
     "cluster-mismatch",
-    certain(),
+    found(),
     absent(age=60001),
-    certain(closer=CLIENT),
+    found(closer=CLIENT),
     absent(closer=SERVER),
     absent(address="10.0.0.2"),
 )
@@ -241,10 +241,10 @@ def fail(t: Traffic, pauses: Sequence[float], *errors: int, **client) -> None:
 
 @expect(
     "not-enough-replicas",
-    likely(),
+    found(),
     absent(pauses=(0, 4999)),
-    certain(pauses=(0,), error=20),
-    certain(pauses=(0,), transactional_id=None),
+    found(pauses=(0,), error=20),
+    found(pauses=(0,), transactional_id=None),
 )
 def test_not_enough_replicas(t: Traffic, pauses=(0, 5000), error=19, transactional_id="tx"):
     fail(t, pauses, error, transactional_id=transactional_id)
@@ -252,23 +252,23 @@ def test_not_enough_replicas(t: Traffic, pauses=(0, 5000), error=19, transaction
 
 @expect(
     "persistent-error",
-    certain().having(count=3, severity="error"),
-    certain(pauses=(0, 5000)).having(severity="warning"),
+    found().having(count=3, severity="error"),
+    found(pauses=(0, 5000)).having(severity="warning"),
     absent(pauses=(0, 0, 4999)),
-    certain(pauses=(0, 0, 60000)),
+    found(pauses=(0, 0, 60000)),
     absent(pauses=(0, 0, 60001)),
-    certain(pauses=(0, 0, 5000, 60001)).having(count=4),
+    found(pauses=(0, 0, 5000, 60001)).having(count=4),
     # An error that is routine for a while
-    certain(error=NOT_LEADER, pauses=(0, 0, 3000, 6000, 6000)).having(severity="error"),
-    certain(error=NOT_LEADER, pauses=(0, 3000, 6000, 6000)).having(severity="warning"),
-    certain(error=NOT_LEADER, pauses=(0, 0, 2999, 6000, 6000)).having(severity="warning"),
-    certain(error=NOT_LEADER, pauses=(0, 0, 3000, 6000, 6001)).having(severity="warning"),
+    found(error=NOT_LEADER, pauses=(0, 0, 3000, 6000, 6000)).having(severity="error"),
+    found(error=NOT_LEADER, pauses=(0, 3000, 6000, 6000)).having(severity="warning"),
+    found(error=NOT_LEADER, pauses=(0, 0, 2999, 6000, 6000)).having(severity="warning"),
+    found(error=NOT_LEADER, pauses=(0, 0, 3000, 6000, 6001)).having(severity="warning"),
 )
 def test_persistent_error(t: Traffic, pauses=(0, 0, 5000), error=STORAGE_ERROR):
     fail(t, pauses, error)
 
 
-@expect("persistent-error", certain(api="Produce"), certain(api="Fetch"), absent(api="Heartbeat"))
+@expect("persistent-error", found(api="Produce"), found(api="Fetch"), absent(api="Heartbeat"))
 def test_one_fatal_error(t: Traffic, api: str):
     client = Client(t)
     if api == "Produce":
@@ -294,7 +294,7 @@ def test_classes_of_errors(scratch: Path) -> None:
     assert set(range(1, 128)) - steady == {11, 19, 20, 27, 46, 55, 84}
 
 
-@expect("follower-stalled", certain(interval=2000), absent(interval=500))
+@expect("follower-stalled", found(interval=2000), absent(interval=500))
 def test_a_slow_follower_is_not_stalled(t: Traffic, interval: int):
     follower, producer = Client(t, "follower", address="10.0.1.2"), Client(t)
     with producer.late_responses():
@@ -307,11 +307,11 @@ def test_a_slow_follower_is_not_stalled(t: Traffic, interval: int):
 
 @expect(
     "follower-stalled",
-    certain().having(broker=2, count=1),
+    found().having(broker=2, count=1),
     absent(delay=1499),
     absent(acks=1),
     # The timeouts are not a persistent-error as well.
-    certain(count=3, delay=3000).having(count=3),
+    found(count=3, delay=3000).having(count=3),
     absent(count=3, delay=3000, acks=1).beside("persistent-error"),
 )
 def test_follower_stalled(t: Traffic, count=1, delay=1500, acks=-1):

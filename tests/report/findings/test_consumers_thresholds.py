@@ -4,34 +4,34 @@
 from tests.common.pcap_writer import ACK, CLIENT, FIN, RST
 from tests.common.records import CONTROL, TRANSACTIONAL, Batch, marker
 from tests.common.traffic import Client, Traffic
-from tests.report.findings.sides import absent, certain, expect, likely
+from tests.report.findings.sides import absent, expect, found
 
 UNKNOWN_MEMBER = 25
 
 
 @expect(
     "lag-growing",
-    certain().having("grew by 100 offsets in 15.0 s", count=100),
+    found().having("grew by 100 offsets in 15.0 s", count=100),
     absent(lags=(0, 33, 66, 99)),
     absent(pauses=(5000, 5000, 4999)),
     # Four samples, at least a second apart
     absent(lags=(0, 50, 100), pauses=(7500, 7500)),
-    certain(pauses=(1000, 1000, 13000)),
+    found(pauses=(1000, 1000, 13000)),
     absent(pauses=(999, 1001, 13000)),
     # Each quarter adds a tenth of the growth.
-    certain(lags=(0, 10, 66, 100)),
+    found(lags=(0, 10, 66, 100)),
     absent(lags=(0, 9, 66, 100)),
     # The growth is a tenth of the throughput.
-    certain(consumed=1009),
+    found(consumed=1009),
     absent(consumed=1010),
     # A recovery by more than a quarter, or by more than half if no new high watermark confirms it
-    certain(final_lag=75),
+    found(final_lag=75),
     absent(final_lag=74),
-    certain(final_lag=50, is_confirmed=False).having("reaching at least 50"),
+    found(final_lag=50, is_confirmed=False).having("reaching at least 50"),
     absent(final_lag=49, is_confirmed=False),
     # A partition is named if it has more than three quarters of the lag.
-    certain(other_lag=32).having(partition=0),
-    certain(other_lag=33).having(partition=None),
+    found(other_lag=32).having(partition=0),
+    found(other_lag=33).having(partition=None),
 )
 def test_lag_growing(
     t: Traffic, lags=(0, 33, 66, 100), pauses=(5000,) * 3, consumed=30, final_lag=None, is_confirmed=True, other_lag=0
@@ -52,7 +52,7 @@ def test_lag_growing(
 
 @expect(
     "lag-growing",
-    certain(cause="writes"),
+    found(cause="writes"),
     absent(cause="rewinds").beside("commit-rewound"),
     absent(cause="new partitions"),
 )
@@ -68,14 +68,14 @@ def test_cause_of_lag(t: Traffic, cause: str):
 
 @expect(
     "open-transaction",
-    certain().having(offset=100, count=1),
+    found().having(offset=100, count=1),
     absent(duration=14999),
     absent(waiting=0),
     absent(advance=1),
     # A block that ends with few offsets waiting must last twice as long.
-    certain(ends=True, waiting=20),
+    found(ends=True, waiting=20),
     absent(ends=True, waiting=19, duration=29999),
-    certain(ends=True, waiting=19, duration=30000),
+    found(ends=True, waiting=19, duration=30000),
 )
 def test_open_transaction(t: Traffic, duration=15000, waiting=1, advance=0, ends=False):
     consumer = Client(t)
@@ -88,18 +88,18 @@ def test_open_transaction(t: Traffic, duration=15000, waiting=1, advance=0, ends
 
 @expect(
     "restart-loop",
-    likely().having("without committing them", count=3, offset=5),
+    found().having("without committing them", count=3, offset=5),
     absent(starts=2),
-    likely(starts=5, moves_on=True).having("before its committed offset moved"),
+    found(starts=5, moves_on=True).having("before its committed offset moved"),
     absent(starts=4, moves_on=True),
-    likely(close=RST),
+    found(close=RST),
     absent(close=None),
-    likely(content="committed"),
+    found(content="committed"),
     absent(content="aborted"),
     absent(content="marker"),
     absent(replica=2),
-    likely(partitions=4).having("offset 5 of orders-3 and received"),
-    likely(partitions=5).having("offset 5 of orders-3 and 1 more"),
+    found(partitions=4).having("offset 5 of orders-3 and received"),
+    found(partitions=5).having("offset 5 of orders-3 and 1 more"),
 )
 def test_restart_loop(t: Traffic, starts=3, moves_on=False, close=FIN, content="plain", partitions=1, replica=-1):
     transaction = {"producer_id": 7, "producer_epoch": 0}
@@ -122,7 +122,7 @@ def test_restart_loop(t: Traffic, starts=3, moves_on=False, close=FIN, content="
         Client(t).commit(6)
 
 
-@expect("restart-loop", likely(is_concurrent=False), absent(is_concurrent=True))
+@expect("restart-loop", found(is_concurrent=False), absent(is_concurrent=True))
 def test_connections_that_were_already_open(t: Traffic, is_concurrent: bool):
     def connect() -> Client:
         consumer = Client(t)
@@ -138,19 +138,19 @@ def test_connections_that_were_already_open(t: Traffic, is_concurrent: bool):
 
 @expect(
     "poll-interval",
-    likely().having(count=2),
+    found().having(count=2),
     absent(leaves=1),
     absent(busy=1999),
     absent(has_records=False, busy=10000),
     absent(error=UNKNOWN_MEMBER),
     absent(by_admin=True, reason="consumer poll timeout has expired."),
-    certain(leaves=1, busy=0, reason="consumer poll timeout has expired."),
+    found(leaves=1, busy=0, reason="consumer poll timeout has expired."),
     absent(reason="the consumer is being closed"),
     # After a commit, only the rebalance timeout shows that the consumer was stuck.
-    likely(commits=2, busy=10000),
+    found(commits=2, busy=10000),
     absent(commits=2, busy=9999),
     absent(commits=3, busy=10000),
-    likely(commits=3, busy=10000, step=0),
+    found(commits=3, busy=10000, step=0),
 )
 def test_leaves(t: Traffic, leaves=2, busy=2000, has_records=True, commits=0, step=2, by_admin=False, **options):
     consumer = Client(t)

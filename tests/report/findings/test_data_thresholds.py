@@ -7,7 +7,7 @@ from tests.common.messages import PRODUCE, compact, int32
 from tests.common.pcap_writer import ACK, CLIENT, FIN, SERVER
 from tests.common.records import TRANSACTIONAL, Batch, Record
 from tests.common.traffic import HEARTBEAT, Client, Topic, Traffic
-from tests.report.findings.sides import absent, certain, expect, likely
+from tests.report.findings.sides import absent, expect, found
 
 OUT_OF_RANGE, TIMED_OUT, NOT_ENOUGH_REPLICAS, AFTER_APPEND = 1, 7, 19, 20
 FRAMED = [b"\0\0\0\0\7\2%d" % i for i in range(5)]
@@ -15,10 +15,10 @@ FRAMED = [b"\0\0\0\0\7\2%d" % i for i in range(5)]
 
 @expect(
     "acked-records-lost",
-    certain().having(offset=4, count=1),
+    found().having(offset=4, count=1),
     absent(offset=5),
-    certain(offset=2),
-    likely(offset=1).having("At least 4 records"),
+    found(offset=2),
+    found(offset=1).having("At least 4 records"),
     absent(offset=0, first=0),
     absent(is_same_connection=True),
     absent(name="other"),
@@ -36,12 +36,12 @@ def test_offsets_assigned_again(t: Traffic, offset=4, first=1, is_same_connectio
 
 @expect(
     "acked-records-lost",
-    certain().having(offset=4, count=1),
+    found().having(offset=4, count=1),
     absent(is_same_batch=True),  # it has passed through a proxy
     absent(is_concurrent=True),
     absent(incarnation=1),
     absent(incarnation=1, cluster="standby"),
-    certain(has_stale_client=True).having(offset=4, count=2),
+    found(has_stale_client=True).having(offset=4, count=2),
 )
 def test_one_offset_assigned_twice(
     t: Traffic, is_same_batch=False, is_concurrent=False, incarnation=0, cluster="cluster", has_stale_client=False
@@ -65,7 +65,7 @@ def test_one_offset_assigned_twice(
 
 @expect(
     "acked-records-lost",
-    certain().having(offset=4, count=1),
+    found().having(offset=4, count=1),
     absent(end=5),
     absent(follower=3),
     absent(is_concurrent=True),
@@ -82,9 +82,9 @@ def test_follower_truncates(t: Traffic, end=4, follower=1, is_concurrent=False):
 
 @expect(
     "acked-records-lost",
-    likely().having(offset=9, count=1),
+    found().having(offset=9, count=1),
     absent(offset=10),
-    likely(offset=1),
+    found(offset=1),
     absent(offset=0),
     absent(epoch=0),
     absent(is_same_connection=True),
@@ -100,7 +100,7 @@ def test_offsets_read_again(t: Traffic, offset=9, epoch=1, is_same_connection=Fa
         old.fetch(10, t.batch(1, 10))
 
 
-@expect("acked-records-lost", certain().having(offset=9, count=1), absent(end=10), absent(end=-1), absent(epoch=2))
+@expect("acked-records-lost", found().having(offset=9, count=1), absent(end=10), absent(end=-1), absent(epoch=2))
 def test_epoch_ends_early(t: Traffic, epoch=3, end=9):
     Client(t).fetch(5, t.batch(5, 5, leader_epoch=3))
     Client(t, broker=2).find_epoch_end(epoch, end)
@@ -108,11 +108,11 @@ def test_epoch_ends_early(t: Traffic, epoch=3, end=9):
 
 @expect(
     "offset-reset",
-    likely(committed=19).having(offset=19, count=31),
+    found(committed=19).having(offset=19, count=31),
     absent(committed=20),
-    certain(rejected=1).having(offset=1, count=49),
+    found(rejected=1).having(offset=1, count=49),
     absent(rejected=0),
-    certain(committed=0, rejected=0),
+    found(committed=0, rejected=0),
     absent(rejected=50),
     absent(rejected=1, replica=2),
     absent(committed=19, was_reading=True),  # another consumer with the same client ID looked up the offset
@@ -130,9 +130,9 @@ def test_offset_reset(t: Traffic, committed=None, rejected=None, replica=-1, was
 
 @expect(
     "retry-duplicates",
-    likely().having(count=1),
+    found().having(count=1),
     absent(pause=499),
-    likely(pause=0, closes=True),
+    found(pause=0, closes=True),
     absent(gap=0),
     absent(name="other"),
     absent(address="10.0.0.2"),
@@ -140,11 +140,11 @@ def test_offset_reset(t: Traffic, committed=None, rejected=None, replica=-1, was
     absent(is_common=True),
     absent(acks=0),
     # Errors after which the record may be in the log
-    likely(pause=0, error=TIMED_OUT),
-    likely(pause=0, error=AFTER_APPEND).beside("not-enough-replicas"),
+    found(pause=0, error=TIMED_OUT),
+    found(pause=0, error=AFTER_APPEND).beside("not-enough-replicas"),
     absent(error=NOT_ENOUGH_REPLICAS).beside("not-enough-replicas"),
-    likely(error=TIMED_OUT, failures=15, gap=20).having("wrote 15 duplicate"),
-    likely(error=TIMED_OUT, failures=16, gap=20).having("wrote at least 15 duplicate"),
+    found(error=TIMED_OUT, failures=15, gap=20).having("wrote 15 duplicate"),
+    found(error=TIMED_OUT, failures=16, gap=20).having("wrote at least 15 duplicate"),
 )
 def test_retry_after_failure(
     t: Traffic, pause=500, closes=False, gap=1, error=0, failures=1, is_idempotent=False, is_common=False, acks=1, **new
@@ -160,7 +160,7 @@ def test_retry_after_failure(
     Client(t, **new).produce(batch, 11 + gap)
 
 
-@expect("retry-duplicates", certain().having(count=1), absent(later=8), absent(pause=499), absent(is_abandoned=False))
+@expect("retry-duplicates", found().having(count=1), absent(later=8), absent(pause=499), absent(is_abandoned=False))
 def test_retry_after_success(t: Traffic, later=7, pause=500, is_abandoned=True):
     """A client that gives up on a connection may not have read the responses to its last requests."""
     old, batch = Client(t), t.batch()
@@ -173,7 +173,7 @@ def test_retry_after_success(t: Traffic, later=7, pause=500, is_abandoned=True):
     Client(t).produce(batch, 11)
 
 
-@expect("retry-duplicates", certain(closes_first=True).having(count=1), absent(closes_first=False))
+@expect("retry-duplicates", found(closes_first=True).having(count=1), absent(closes_first=False))
 def test_retry_after_a_late_response(t: Traffic, closes_first: bool):
     old, batch = Client(t), t.batch()
     with old.late_responses():
@@ -184,7 +184,7 @@ def test_retry_after_a_late_response(t: Traffic, closes_first: bool):
     Client(t).produce(batch, 11)
 
 
-@expect("retry-duplicates", likely(answer="none"), absent(answer="not captured"))
+@expect("retry-duplicates", found(answer="none"), absent(answer="not captured"))
 def test_retry_on_the_same_connection(t: Traffic, answer: str):
     producer, batch = Client(t), t.batch()
     producer.produce(t.batch(), 9)
@@ -198,8 +198,8 @@ def test_retry_on_the_same_connection(t: Traffic, answer: str):
 
 @expect(
     "retry-duplicates",
-    certain().having(count=1),
-    certain(reconnects=False),
+    found().having(count=1),
+    found(reconnects=False),
     absent(is_retransmitted=False),
     absent(reconnects=False, is_retransmitted=False),
 )
@@ -215,8 +215,8 @@ def test_retry_after_a_retransmitted_response(t: Traffic, reconnects=True, is_re
 
 @expect(
     "retry-duplicates",
-    certain().having(offset=11, count=1),
-    likely(age=1),  # an older record with the same content is no copy
+    found().having(offset=11, count=1),
+    found(age=1),  # an older record with the same content is no copy
     absent(offset=11),  # the reader would have seen both copies
 )
 def test_fetched_copy(t: Traffic, offset=10, age=0):
@@ -233,9 +233,9 @@ def batch_of(values: list[bytes]) -> Batch:
 
 @expect(
     "poison-pill",
-    likely(unframed=32).having(offset=0, count=32),
+    found(unframed=32).having(offset=0, count=32),
     absent(unframed=33),
-    likely(total=256).having(offset=0, count=2),
+    found(total=256).having(offset=0, count=2),
     absent(total=257),
 )
 def test_unframed_records_come_first(t: Traffic, unframed=2, total=40):
@@ -244,7 +244,7 @@ def test_unframed_records_come_first(t: Traffic, unframed=2, total=40):
     Client(t).fetch(0, batch_of(values))
 
 
-@expect("poison-pill", likely().having(offset=5, count=1), absent(aborted=[(7, 5)]), absent(fetch_offset=6))
+@expect("poison-pill", found().having(offset=5, count=1), absent(aborted=[(7, 5)]), absent(fetch_offset=6))
 def test_only_delivered_records_are_poison(t: Traffic, aborted=(), fetch_offset=5):
     consumer = Client(t)
     consumer.fetch(0, batch_of(FRAMED))

@@ -12,7 +12,7 @@ from tests.common.records import Batch, Record
 from tests.common.tables import table
 from tests.common.traffic import Client, Traffic
 from tests.common.tshark import Tshark
-from tests.report.findings.sides import absent, certain, expect, likely
+from tests.report.findings.sides import absent, expect, found
 
 INIT_PRODUCER_ID, NOT_LEADER = 22, 6
 TLS_ALERT = bytes.fromhex("1703030013") + bytes(19)
@@ -43,9 +43,9 @@ def fail_to_connect(t: Traffic, how: str = "refused", address: str = "10.0.0.1",
 
 @expect(
     "connection-failing",
-    certain().having("were refused", count=3),
-    certain(how="ignored").having("firewall"),
-    certain(how="closed").having("connection limit"),
+    found().having("were refused", count=3),
+    found(how="ignored").having("firewall"),
+    found(how="closed").having("connection limit"),
     absent(pauses=(0, 2000)),
     absent(pauses=(0, 0, 1999)),
     absent(served=1000),
@@ -61,7 +61,7 @@ def test_new_connections_are_blocked(t: Traffic, how="refused", pauses=(0, 0, 20
     older.heartbeat()
 
 
-@expect("connection-failing", likely().having("without closing TLS"), absent(duration=4999), absent(is_orderly=True))
+@expect("connection-failing", found().having("without closing TLS"), absent(duration=4999), absent(is_orderly=True))
 def test_an_encrypted_broker_stops(t: Traffic, duration=5000, is_orderly=False):
     connection = tls_connection(t)
     if is_orderly:
@@ -75,9 +75,9 @@ def test_an_encrypted_broker_stops(t: Traffic, duration=5000, is_orderly=False):
 
 @expect(
     "connection-failing",
-    likely().having("no controller", severity="error"),
-    likely(address="10.0.0.1").having("stale bootstrap", severity="note"),
-    likely(has_other=True).having(severity="note"),
+    found().having("no controller", severity="error"),
+    found(address="10.0.0.1").having("stale bootstrap", severity="note"),
+    found(has_other=True).having(severity="note"),
     absent(duration=4999),
     absent(port=8080),
 )
@@ -96,15 +96,15 @@ def test_an_address_that_is_not_advertised(t: Traffic, address="10.0.1.1", durat
 
 @expect(
     "advertised-unreachable",
-    likely().having("one.example:9092", severity="warning"),
+    found().having("one.example:9092", severity="warning"),
     absent(wait=9999),
     absent(produces=True),
     absent(host="10.0.1.1"),
     absent(is_producer=False, lookups=4),
-    likely(is_producer=False, lookups=5).having(severity="note"),
+    found(is_producer=False, lookups=5).having(severity="note"),
     # At broker 1, a client of broker 2 looks the same.
     absent(brokers=2),
-    likely(is_midstream=True, lookups=5).having("looked up orders", severity="note", client_id="app"),
+    found(is_midstream=True, lookups=5).having("looked up orders", severity="note", client_id="app"),
     absent(is_midstream=True, lookups=4),
     absent(is_midstream=True, lookups=5, produces=True),
     absent(is_midstream=True, lookups=5, brokers=2),
@@ -133,7 +133,7 @@ def test_never_contacted(
     client.tcp.flags(CLIENT, ACK)
 
 
-@expect("advertised-shared", certain().having(count=10), absent(errors=9), absent(second="10.0.1.2"))
+@expect("advertised-shared", found().having(count=10), absent(errors=9), absent(second="10.0.1.2"))
 def test_one_address_for_several_brokers(t: Traffic, errors=10, second="10.0.1.1"):
     client = Client(t)
     client.metadata({1: "10.0.1.1", 2: second}, [[2]])
@@ -143,14 +143,14 @@ def test_one_address_for_several_brokers(t: Traffic, errors=10, second="10.0.1.1
 
 @expect(
     "connection-dropped",
-    certain().having(count=3, severity="error", client_id="app"),
+    found().having(count=3, severity="error", client_id="app"),
     absent(ages=(100, 500)),
     absent(ages=(0, 0, 499)),
     absent(is_pending=False),
     absent(closer=CLIENT),
-    certain(ages=(9000, 9000, 9280), is_pending=False, close=RST).having("lifetime limit"),
-    certain(ages=(9000, 9000, 9281), is_pending=False, close=RST).having(settings=[]),
-    certain(ages=(9000, 9500, 9900), has_sasl=True).having("expired SASL", settings=["connections.max.reauth.ms"]),
+    found(ages=(9000, 9000, 9280), is_pending=False, close=RST).having("lifetime limit"),
+    found(ages=(9000, 9000, 9281), is_pending=False, close=RST).having(settings=[]),
+    found(ages=(9000, 9500, 9900), has_sasl=True).having("expired SASL", settings=["connections.max.reauth.ms"]),
 )
 def test_recurring_closes(t: Traffic, ages=(0, 0, 500), is_pending=True, closer=SERVER, close=FIN, has_sasl=False):
     for age in ages:
@@ -164,7 +164,7 @@ def test_recurring_closes(t: Traffic, ages=(0, 0, 500), is_pending=True, closer=
         client.tcp.flags(closer, close | ACK)
 
 
-@expect("connection-dropped", certain().having(severity="warning"), absent(retry=2001), absent(close=FIN))
+@expect("connection-dropped", found().having(severity="warning"), absent(retry=2001), absent(close=FIN))
 def test_one_reset(t: Traffic, retry=2000, close=RST):
     """A broker that accepts the retry so soon has not restarted."""
     client = Client(t)
@@ -175,7 +175,7 @@ def test_one_reset(t: Traffic, retry=2000, close=RST):
     Client(t).produce(t.batch(), 0, delay=1)
 
 
-@expect("connection-dropped", likely().having("acks=0"), absent(delay=2001), absent(closer=CLIENT))
+@expect("connection-dropped", found().having("acks=0"), absent(delay=2001), absent(closer=CLIENT))
 def test_a_close_after_acks_zero(t: Traffic, delay=2000, closer=SERVER):
     client = Client(t)
     client.produce(t.batch(), None, acks=0, delay=delay)
@@ -191,8 +191,8 @@ def retransmit(t: Traffic, connection: Connection, payload: bytes, *pauses: floa
 
 @expect(
     "connection-dropped",
-    likely().having("idle connections"),
-    certain(idle=9999).having("without any acknowledgment"),
+    found().having("idle connections"),
+    found(idle=9999).having("without any acknowledgment"),
     absent(duration=2999),
 )
 def test_undelivered_requests(t: Traffic, idle=10000, duration=3000):
@@ -202,7 +202,7 @@ def test_undelivered_requests(t: Traffic, idle=10000, duration=3000):
     retransmit(t, client.tcp, messages.heartbeat_request(999), duration)
 
 
-@expect("connection-dropped", likely().having(count=3), absent(count=2), absent(age=2001))
+@expect("connection-dropped", found().having(count=3), absent(count=2), absent(age=2001))
 def test_encrypted_connections_are_closed(t: Traffic, count=3, age=2000):
     for _ in range(count):
         connection = tls_connection(t)
@@ -211,7 +211,7 @@ def test_encrypted_connections_are_closed(t: Traffic, count=3, age=2000):
         connection.flags(SERVER, FIN | ACK)
 
 
-@expect("unsupported-version", certain().having("supports versions 3 to 11"), absent(last=12))
+@expect("unsupported-version", found().having("supports versions 3 to 11"), absent(last=12))
 def test_a_version_that_is_not_offered(t: Traffic, last=11):
     client = Client(t)
     client.tcp.request(messages.request(18, 0, 1, b"", "app"))
@@ -220,7 +220,7 @@ def test_a_version_that_is_not_offered(t: Traffic, last=11):
     client.tcp.flags(SERVER, FIN | ACK)
 
 
-@expect("mtu-black-hole", likely().having(count=2), absent(size=1199).beside("connection-dropped"))
+@expect("mtu-black-hole", found().having(count=2), absent(size=1199).beside("connection-dropped"))
 def test_large_packets_vanish(t: Traffic, size=1200):
     for _ in range(2):
         client = Client(t)
@@ -230,13 +230,13 @@ def test_large_packets_vanish(t: Traffic, size=1200):
 
 @expect(
     "packet-loss",
-    certain().having(count=10),
+    found().having(count=10),
     absent(losses=9, delay=1000),
     absent(delay=299),
     absent(delay=0, losses=100),
-    certain(clean=263),
+    found(clean=263),
     absent(clean=265),
-    certain(losses=1, delay=3000),
+    found(losses=1, delay=3000),
     absent(losses=1, delay=2999),
 )
 def test_packet_loss(t: Traffic, losses=10, delay=300, clean=0):
@@ -248,8 +248,8 @@ def test_packet_loss(t: Traffic, losses=10, delay=300, clean=0):
 
 @expect(
     "network-delay",
-    certain().having(count=3),
-    certain(brokers=(1, 2)).having("client's host"),
+    found().having(count=3),
+    found(brokers=(1, 2)).having("client's host"),
     absent(count=2),
     absent(delay=999),
     absent(has_acks=False),
@@ -280,8 +280,8 @@ def test_a_late_ack_is_not_processing_time(scratch: Path, delay: int, reason: st
 
 @expect(
     "zero-window",
-    certain().having(severity="warning"),
-    certain(side=CLIENT).having(severity="note"),
+    found().having(severity="warning"),
+    found(side=CLIENT).having(severity="note"),
     absent(duration=2999),
     absent(is_gap=True),
 )
@@ -295,8 +295,8 @@ def test_zero_window(t: Traffic, side=SERVER, duration=3000, is_gap=False):
 
 @expect(
     "slow-transfer",
-    certain().having(severity="warning", count=3),
-    certain(growth=0).having(severity="note"),
+    found().having(severity="warning", count=3),
+    found(growth=0).having(severity="note"),
     absent(transfer=2499),
     absent(count=2, transfer=5000),
     absent(transfer=1000, pause=2001),
@@ -316,7 +316,7 @@ def test_slow_transfer(t: Traffic, count=3, transfer=2500, pause=0, growth=10):
         client.fetch(offset, Batch([Record(0, None, bytes(500))], base_offset=offset), 100 + offset * (1 + growth))
 
 
-@expect("connection-leak", certain().having(count=10), absent(count=9), absent(idle=9999), absent(closes=True))
+@expect("connection-leak", found().having(count=10), absent(count=9), absent(idle=9999), absent(closes=True))
 def test_connection_leak(t: Traffic, count=10, idle=10000, closes=False):
     for _ in range(count):
         t.wait(2000)
@@ -328,14 +328,14 @@ def test_connection_leak(t: Traffic, count=10, idle=10000, closes=False):
     Client(t).heartbeat()
 
 
-@expect("reconnect-storm", certain(), absent(count=19), absent(exchanges=1), absent(interval=1100))
+@expect("reconnect-storm", found(), absent(count=19), absent(exchanges=1), absent(interval=1100))
 def test_reconnect_storm(t: Traffic, count=20, exchanges=2, interval=1000):
     for _ in range(count):
         t.wait(interval)
         tls_connection(t, exchanges).close()
 
 
-@expect("other-protocol", certain().having("sent HTTP"), absent(count=2))
+@expect("other-protocol", found().having("sent HTTP"), absent(count=2))
 def test_other_protocol(t: Traffic, count=3):
     for _ in range(count):
         connection = t.connection().open()

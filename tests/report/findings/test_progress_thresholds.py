@@ -9,7 +9,7 @@ from tests.common.cases import case
 from tests.common.messages import FETCH, compact, compact_array, int8, int16, int32, int64
 from tests.common.tables import table
 from tests.common.traffic import CONSUMER_GROUP_HEARTBEAT, JOIN_GROUP, Client, Topic, Traffic, structs
-from tests.report.findings.sides import absent, certain, expect, likely
+from tests.report.findings.sides import absent, expect, found
 
 SYNC_GROUP, SHARE_FETCH = 14, 78
 NOT_COORDINATOR, UNKNOWN_MEMBER, REBALANCE, INVALID_RECORD_STATE = 16, 25, 27, 121
@@ -53,7 +53,7 @@ def idle(client: Client, duration: float, error: int = 0, position: int | None =
 
 @expect(
     "consumer-stalled",
-    certain().having("3 Fetch responses", severity="error", offset=5),
+    found().having("3 Fetch responses", severity="error", offset=5),
     absent(duration=9998),
     absent(responses=2),
     absent(watermark=5),
@@ -70,7 +70,7 @@ def test_empty_responses(t: Traffic, duration=10000, responses=3, watermark=6, r
 
 @expect(
     "consumer-stalled",
-    certain().having("went back 3 times", severity="warning", offset=5),
+    found().having("went back 3 times", severity="warning", offset=5),
     absent(rewinds=2),
     absent(duration=9998),
     absent(moves_on=True),
@@ -87,13 +87,13 @@ def test_same_records(t: Traffic, rewinds=3, duration=10000, moves_on=False):
 
 @expect(
     "consumer-stalled",
-    certain().having("without committing them", severity="note", group="group"),
+    found().having("without committing them", severity="note", group="group"),
     absent(duration=39992),
     absent(records=1),
-    certain(interval=5000, duration=20000),
+    found(interval=5000, duration=20000),
     absent(interval=5000, duration=19992),
     absent(interval=10000, duration=29992),
-    certain(interval=5000, duration=30000, resumes=True).having("then continued"),
+    found(interval=5000, duration=30000, resumes=True).having("then continued"),
     absent(interval=5000, duration=29992, resumes=True),
 )
 def test_commit_stands_still(t: Traffic, duration=40000, records=2, interval=0, resumes=False):
@@ -110,11 +110,11 @@ def test_commit_stands_still(t: Traffic, duration=40000, records=2, interval=0, 
 
 @expect(
     "consumer-stalled",
-    certain().having("no longer fetches", offset=5, partition=0),
+    found().having("no longer fetches", offset=5, partition=0),
     absent(duration=20496),
-    certain(is_written=False).having("no longer fetches"),
+    found(is_written=False).having("no longer fetches"),
     absent(is_written=False, leaves=True),
-    certain(leaves=True).having("no consumer in the capture took over"),
+    found(leaves=True).having("no consumer in the capture took over"),
     absent(leaves=True, lifetime=29992),
     absent(rebalances=True),
 )
@@ -137,7 +137,7 @@ def test_fetching_ends(t: Traffic, duration=20500, is_written=True, leaves=False
 
 @expect(
     "consumer-stalled",
-    certain().having("high watermark does not advance", severity="warning"),
+    found().having("high watermark does not advance", severity="warning"),
     absent(duration=19992),
     absent(is_written=False),
 )
@@ -152,9 +152,9 @@ def test_writes_do_not_become_readable(t: Traffic, duration=20000, is_written=Tr
 
 @expect(
     "offset-reset",
-    likely().having("new group ID, new", severity="warning", count=4),
-    likely(group="group").having("expired or been deleted"),
-    likely(resumes_at=0).having(severity="note"),
+    found().having("new group ID, new", severity="warning", count=4),
+    found(group="group").having("expired or been deleted"),
+    found(resumes_at=0).having(severity="note"),
     absent(resumes_at=5),
     absent(old_continues=True),
 )
@@ -168,9 +168,7 @@ def test_a_lost_commit(t: Traffic, group="new", resumes_at=9, old_continues=Fals
         old.commit(6)
 
 
-@expect(
-    "lag-growing", certain().having("fell at least 20.0 s behind", severity="note"), absent(steps=9), absent(rate=2)
-)
+@expect("lag-growing", found().having("fell at least 20.0 s behind", severity="note"), absent(steps=9), absent(rate=2))
 def test_a_small_lag_that_is_long(t: Traffic, steps=10, rate=4):
     consumer = Client(t)
     for i in range(steps):
@@ -185,7 +183,7 @@ def test_lag_of_a_consumer_that_drains_one_partition_at_a_time():
     assert (rows[0]["kind"], rows[0]["severity"], rows[0]["group"]) == ("lag-growing", "warning", "analytics")
 
 
-@expect("consumer-stalled", certain().having("not seen to fetch"), absent(duration=19999), absent(step=1))
+@expect("consumer-stalled", found().having("not seen to fetch"), absent(duration=19999), absent(step=1))
 def test_only_commits(t: Traffic, duration=20000, step=0):
     consumer = Client(t)
     consumer.commit(5)
@@ -196,9 +194,9 @@ def test_only_commits(t: Traffic, duration=20000, step=0):
 
 @expect(
     "consumer-stalled",
-    certain().having("but no Fetch request"),
+    found().having("but no Fetch request"),
     absent(duration=29992),
-    certain(broker=1),
+    found(broker=1),
     absent(broker=1, address="10.0.0.2"),
     absent(member="connect-1"),
 )
@@ -207,7 +205,7 @@ def test_only_heartbeats(t: Traffic, duration=30000, broker=2, address="10.0.0.1
     idle(Client(t, member=member), duration)
 
 
-@expect("lag-growing", certain().having("fell behind by 120", group=None), absent(step=33), absent(replica=2))
+@expect("lag-growing", found().having("fell behind by 120", group=None), absent(step=33), absent(replica=2))
 def test_lag_without_commits(t: Traffic, step=40, replica=-1):
     consumer = Client(t)
     for i in range(5):
@@ -217,8 +215,8 @@ def test_lag_without_commits(t: Traffic, step=40, replica=-1):
 
 @expect(
     "records-reread",
-    certain().having(count=20, severity="note"),
-    certain(restarts=2).having(severity="warning"),
+    found().having(count=20, severity="note"),
+    found(restarts=2).having(severity="warning"),
     absent(records=19),
     absent(commits=True),
 )
@@ -231,7 +229,7 @@ def test_restart_without_commits(t: Traffic, records=20, restarts=1, commits=Fal
             consumer.commit(1)
 
 
-@expect("records-reread", certain().having("offset of the last record"), absent(commits=False))
+@expect("records-reread", found().having("offset of the last record"), absent(commits=False))
 def test_a_restart_repeats_the_last_records(t: Traffic, commits=True):
     for run in range(2):
         consumer = Client(t)
@@ -245,7 +243,7 @@ def test_a_restart_repeats_the_last_records(t: Traffic, commits=True):
         consumer.tcp.close()
 
 
-@expect("consumer-stalled", certain().having("no longer fetches"), absent(broker=1))
+@expect("consumer-stalled", found().having("no longer fetches"), absent(broker=1))
 def test_a_partition_is_dropped_at_a_leader_change(t: Traffic, broker=2):
     consumer, other = Client(t), Client(t, broker=broker, topic=Topic("other"))
     consumer.metadata([1, 2], [[1, 2]])
@@ -258,7 +256,7 @@ def test_a_partition_is_dropped_at_a_leader_change(t: Traffic, broker=2):
         t.wait(3000)
 
 
-@expect("offset-reset", likely().having("ignored its committed offset"), absent(keeps_fetching=True))
+@expect("offset-reset", found().having("ignored its committed offset"), absent(keeps_fetching=True))
 def test_a_member_is_ahead_of_its_commit(t: Traffic, keeps_fetching=False):
     consumer = Client(t)
     consumer.fetch(100, t.batch(10, 100), 110)
@@ -272,9 +270,9 @@ def test_a_member_is_ahead_of_its_commit(t: Traffic, keeps_fetching=False):
 
 @expect(
     "commit-rewound",
-    certain().having("from 9 to 4", severity="warning"),
-    certain(by="tool").having(severity="note"),
-    certain(by="lookup").having(severity="note"),
+    found().having("from 9 to 4", severity="warning"),
+    found(by="tool").having(severity="note"),
+    found(by="lookup").having(severity="note"),
     absent(by="seek"),
     absent(by="other cluster"),
 )
@@ -293,8 +291,8 @@ def test_commit_rewound(t: Traffic, by="member"):
 
 @expect(
     "unassigned-partitions",
-    likely().having("1 new partition", count=3, severity="note"),
-    likely(duration=40000).having(severity="warning"),
+    found().having("1 new partition", count=3, severity="note"),
+    found(duration=40000).having(severity="warning"),
     absent(duration=19992),
     absent(head_start=4999),
     absent(offset=1),
@@ -310,8 +308,8 @@ def test_new_partition(t: Traffic, duration=20000, head_start=5000, offset=0):
 
 @expect(
     "unassigned-partitions",
-    certain(assigned=["other"]).having("does not subscribe", severity="warning"),
-    certain(topics=["orders", "typo"]).having("subscribes to typo", severity="note"),
+    found(assigned=["other"]).having("does not subscribe", severity="warning"),
+    found(topics=["orders", "typo"]).having("subscribes to typo", severity="note"),
     absent(topics=["orders", "typo"], roster=["member", "elsewhere"]),
     absent(topics=["orders", "typo"], duration=9992),
     absent(),
@@ -326,16 +324,16 @@ def test_assignments(t: Traffic, duration=10000, roster=("member",), **lists):
 
 @expect(
     "rebalance-storm",
-    certain(cause="crash", rounds=4).having("ended without leaving 3 times", severity="warning"),
+    found(cause="crash", rounds=4).having("ended without leaving 3 times", severity="warning"),
     absent(cause="crash", rounds=3),
-    certain(cause="subscription", rounds=4).having("changed its subscription 3 times"),
-    certain(cause="remote", rounds=4).having("restarted with a new member ID", client_id="other"),
+    found(cause="subscription", rounds=4).having("changed its subscription 3 times"),
+    found(cause="remote", rounds=4).having("restarted with a new member ID", client_id="other"),
     absent(cause="remote", rounds=3),
     absent(cause="deployment", rounds=8),
-    certain(cause="job", rounds=7).having(severity="note"),
+    found(cause="job", rounds=7).having(severity="note"),
     absent(cause="job", rounds=6),
-    certain(rounds=6).having(severity="note"),
-    certain(rounds=6, delay=2000).having(severity="warning"),
+    found(rounds=6).having(severity="note"),
+    found(rounds=6, delay=2000).having(severity="warning"),
     absent(rounds=5),
     absent(rounds=6, pause=3999),
     absent(rounds=6, pause=120001).beside("consumer-stalled"),
@@ -355,15 +353,15 @@ def test_rebalance_storm(t: Traffic, rounds: int, cause="", pause=5000, delay=0)
 
 @expect(
     "rebalance-stalled",
-    certain().having("waited 15.0 s", severity="note"),
+    found().having("waited 15.0 s", severity="note"),
     absent(wait=14999),
     absent(generation=1),
-    certain(generation=None).having("was not seen to receive one"),
-    certain(wait=65001).having(severity="warning"),
-    certain(wait=65000).having(severity="note"),
-    likely(other="dead").having("old at 10.0.0.1 had stopped", severity="warning"),
-    certain(other="left").having(severity="note"),
-    certain(other="busy", generation=None, wait=0).having("old at 10.0.0.1 held up", client_id="old"),
+    found(generation=None).having("was not seen to receive one"),
+    found(wait=65001).having(severity="warning"),
+    found(wait=65000).having(severity="note"),
+    found(other="dead").having("old at 10.0.0.1 had stopped", severity="warning"),
+    found(other="left").having(severity="note"),
+    found(other="busy", generation=None, wait=0).having("old at 10.0.0.1 held up", client_id="old"),
 )
 def test_rebalance_stalled(t: Traffic, wait=15000, generation=2, other=""):
     old = Client(t, "old", member="old")
@@ -379,7 +377,7 @@ def test_rebalance_stalled(t: Traffic, wait=15000, generation=2, other=""):
 
 @expect(
     "rebalance-stalled",
-    certain().having("for 15.0 s without releasing its partitions", client_id="old"),
+    found().having("for 15.0 s without releasing its partitions", client_id="old"),
     absent(duration=14999),
     absent(epochs=(1, 2)),
     absent(epochs=(2, 2)),
@@ -392,7 +390,7 @@ def test_member_that_keeps_its_partitions(t: Traffic, duration=15000, epochs=(1,
         t.wait(duration)
 
 
-@expect("idle-members", certain(), absent(duration=9999))
+@expect("idle-members", found(), absent(duration=9999))
 def test_member_without_a_first_assignment(t: Traffic, duration=10000):
     consumer = Client(t)
     for epoch in (0, 1):
@@ -415,8 +413,8 @@ def test_truncated_assignment_is_not_empty(scratch: Path):
 
 @expect(
     "member-evicted",
-    certain().having("no heartbeat from it for 6.0 s", severity="warning"),
-    certain(silence=5999).having(severity="note"),
+    found().having("no heartbeat from it for 6.0 s", severity="warning"),
+    found(silence=5999).having(severity="note"),
 )
 def test_eviction(t: Traffic, silence=6000):
     consumer = Client(t)
@@ -425,7 +423,7 @@ def test_eviction(t: Traffic, silence=6000):
     consumer.heartbeat(UNKNOWN_MEMBER)
 
 
-@expect("coordinator-moving", certain().having(count=5), absent(moves=4), absent(pause=60001))
+@expect("coordinator-moving", found().having(count=5), absent(moves=4), absent(pause=60001))
 def test_coordinator_moving(t: Traffic, moves=5, pause=1000):
     connections = [Client(t, broker=1), Client(t, broker=2)]
     connections[0].fetch(0, watermark=0)
@@ -438,11 +436,11 @@ def test_coordinator_moving(t: Traffic, moves=5, pause=1000):
 
 @expect(
     "records-reread",
-    certain(deliveries=4).having("delivered 4 times", severity="warning"),
+    found(deliveries=4).having("delivered 4 times", severity="warning"),
     absent(deliveries=3),
-    certain(deliveries=2, records=10),
+    found(deliveries=2, records=10),
     absent(deliveries=2, records=9),
-    certain(error=INVALID_RECORD_STATE).having("lock had expired", severity="warning"),
+    found(error=INVALID_RECORD_STATE).having("lock had expired", severity="warning"),
     absent(held=30001).beside("consumer-stalled"),
     absent(held=30000),
 )
@@ -457,7 +455,7 @@ def test_share_group(t: Traffic, deliveries=1, records=1, error=0, held=0):
     consumer.metadata()
 
 
-@expect("busy-polling", certain(), absent(max_wait=51), certain(max_wait=500, min_bytes=0), absent(pause=26))
+@expect("busy-polling", found(), absent(max_wait=51), found(max_wait=500, min_bytes=0), absent(pause=26))
 def test_busy_polling(t: Traffic, max_wait=50, min_bytes=1, pause=20):
     consumer = Client(t)
     body = int32(-1) + int32(max_wait) + int32(min_bytes) + int32(10**6) + int8(0) + int32(0) + int32(-1)
@@ -467,9 +465,9 @@ def test_busy_polling(t: Traffic, max_wait=50, min_bytes=1, pause=20):
 
 @expect(
     "open-transaction",
-    certain().having(severity="note"),
-    certain(duration=60000).having(severity="error"),
-    certain(written=0).having(severity="error"),
+    found().having(severity="note"),
+    found(duration=60000).having(severity="error"),
+    found(written=0).having(severity="error"),
 )
 def test_transaction_of_an_unknown_producer(t: Traffic, duration=59999, written=1):
     consumer = Client(t)

@@ -11,7 +11,7 @@ from tests.common.pcap_writer import ACK, CLIENT, RST, SERVER, Connection
 from tests.common.records import CONTROL, TIME, TRANSACTIONAL, Batch, Record, marker
 from tests.common.tables import run_table, table
 from tests.common.traffic import CONSUMER_GROUP_HEARTBEAT, OFFSET_COMMIT, Client, Topic, Traffic, structs
-from tests.report.findings.sides import absent, certain, expect, likely
+from tests.report.findings.sides import absent, expect, found
 
 FIND_COORDINATOR, CREATE_TOPICS, INIT_PRODUCER_ID, END_TXN, ALTER_CONFIGS = 10, 19, 22, 26, 33
 UNKNOWN_TOPIC, NO_LEADER, NOT_LEADER, TOO_LARGE, NO_COORDINATOR, INVALID_CONFIG = 3, 5, 6, 10, 15, 40
@@ -38,15 +38,15 @@ def keep_busy(t: Traffic, duration: int, broker: int = 1) -> None:
 
 @expect(
     "request-stalled",
-    certain().having("were up to 1.5 s late", severity="warning", count=10, topic="orders", client_id="app"),
-    certain(delay=1499).having(severity="note"),
-    certain(delay=500, count=21).having(severity="note"),
+    found().having("were up to 1.5 s late", severity="warning", count=10, topic="orders", client_id="app"),
+    found(delay=1499).having(severity="note"),
+    found(delay=500, count=21).having(severity="note"),
     absent(delay=499, count=21),
     absent(count=9),
     absent(delay=999),
     absent(pause=3501),
     absent(throttle=1100).beside("throttled"),
-    certain(acks=-1).having("wait for replication"),
+    found(acks=-1).having("wait for replication"),
 )
 def test_a_series_of_slow_writes(t: Traffic, delay=1500, count=10, pause=0, acks=1, throttle=0):
     producer = Client(t)
@@ -57,10 +57,10 @@ def test_a_series_of_slow_writes(t: Traffic, delay=1500, count=10, pause=0, acks
 
 @expect(
     "request-stalled",
-    certain().having("was 5.0 s late; it got no response", severity="note"),
-    certain(keeps_alive=True).having(severity="warning"),
+    found().having("was 5.0 s late; it got no response", severity="note"),
+    found(keeps_alive=True).having(severity="warning"),
     absent(age=24999),
-    certain(gives_up=True).having(severity="error"),
+    found(gives_up=True).having(severity="error"),
     absent(is_acknowledged=False),
     absent(capture_pauses=True),
 )
@@ -81,10 +81,10 @@ def test_an_unanswered_long_poll(
 
 @expect(
     "broker-frozen",
-    certain().having("although its host answered"),
+    found().having("although its host answered"),
     absent(delay=4999),
     absent(serves=1).beside("request-stalled"),
-    certain(serves=2),
+    found(serves=2),
     absent(acks=-1).beside("request-stalled"),
 )
 def test_a_silent_broker(t: Traffic, delay=5000, serves=None, acks=1):
@@ -106,7 +106,7 @@ def test_a_request_behind_a_response_that_was_not_captured(t: Traffic):
         consumer.tcp.skip(SERVER, 21)
 
 
-@expect("broker-frozen", certain(), absent(is_alive=False).beside("request-stalled"))
+@expect("broker-frozen", found(), absent(is_alive=False).beside("request-stalled"))
 def test_silence_during_a_long_poll_may_be_the_path(t: Traffic, is_alive=True):
     consumer = Client(t)
     poll(consumer, 500, 500)
@@ -119,7 +119,7 @@ def test_silence_during_a_long_poll_may_be_the_path(t: Traffic, is_alive=True):
         t.wait(3000)
 
 
-@expect("request-stalled", certain().having("behind long polls", severity="note"), absent(max_wait=4999))
+@expect("request-stalled", found().having("behind long polls", severity="note"), absent(max_wait=4999))
 def test_a_write_behind_a_long_poll(t: Traffic, max_wait=5000):
     client = Client(t)
     with client.late_responses():
@@ -129,7 +129,7 @@ def test_a_write_behind_a_long_poll(t: Traffic, max_wait=5000):
 
 @expect(
     "request-stalled",
-    certain().having("its timeout is shorter", count=3),
+    found().having("its timeout is shorter", count=3),
     absent(ages=(3000, 3000)),
     absent(ages=(3000, 2000, 3000)),
     absent(ages=(499, 499, 499)),
@@ -144,7 +144,7 @@ def test_a_client_timeout_below_the_maximum_wait(t: Traffic, ages=(3000, 3000, 3
 
 @expect(
     "request-stalled",
-    certain().having("behind long polls", severity="warning"),
+    found().having("behind long polls", severity="warning"),
     absent(max_wait=1499),
     absent(reaction=10),
     absent(count=9),
@@ -157,7 +157,7 @@ def test_writes_that_the_client_holds_back(t: Traffic, max_wait=1500, reaction=1
         client.produce(t.batch(), offset)
 
 
-@expect("request-stalled", certain().having("the response has 5000 bytes"), absent(count=2), absent(has_read=True))
+@expect("request-stalled", found().having("the response has 5000 bytes"), absent(count=2), absent(has_read=True))
 def test_a_client_closes_during_each_response(t: Traffic, count=3, has_read=False):
     for _ in range(count):
         consumer = Client(t)
@@ -172,7 +172,7 @@ def test_a_client_closes_during_each_response(t: Traffic, count=3, has_read=Fals
 
 @expect(
     "request-stalled",
-    certain().having("no complete response", severity="error"),
+    found().having("no complete response", severity="error"),
     absent(delay=4999),
     absent(is_lost=True),
 )
@@ -190,7 +190,7 @@ def test_a_broker_stops_during_a_response(t: Traffic, delay=6000, is_lost=False)
     consumer.tcp.close()
 
 
-@expect("request-stalled", certain().having(severity="warning"), absent(delay=4999))
+@expect("request-stalled", found().having(severity="warning"), absent(delay=4999))
 def test_a_late_response_after_a_write_without_acks(t: Traffic, delay=5000):
     producer = Client(t)
     producer.produce(t.batch(), None, acks=0)
@@ -199,8 +199,8 @@ def test_a_late_response_after_a_write_without_acks(t: Traffic, delay=5000):
 
 @expect(
     "transactions-aborting",
-    certain().having(severity="note", count=3),
-    certain(outcomes="A" * 10).having(severity="warning"),
+    found().having(severity="note", count=3),
+    found(outcomes="A" * 10).having(severity="warning"),
     absent(outcomes="AACAA"),
     absent(pause=4999),
 )
@@ -212,14 +212,14 @@ def test_aborted_transactions(t: Traffic, outcomes="CAAA", pause=5000):
         t.wait(pause)
 
 
-@expect("throttled", certain().having(severity="warning"), certain(throttle=4999).having(severity="note"))
+@expect("throttled", found().having(severity="warning"), found(throttle=4999).having(severity="note"))
 def test_the_severity_of_throttling(t: Traffic, throttle=5000):
     Client(t).produce(t.batch(), 0, throttle=throttle)
 
 
 @expect(
     "producer-per-message",
-    certain().having("10 wrote nothing"),
+    found().having("10 wrote nothing"),
     absent(count=10),
     absent(writes=True),
     absent(closes=False),
@@ -237,7 +237,7 @@ def test_producers_that_write_nothing(t: Traffic, count=11, writes=False, closes
         t.wait(3000)
 
 
-@expect("records-reread", certain().having("own output"), absent(rounds=19), absent(records=4), absent(host="10.0.0.2"))
+@expect("records-reread", found().having("own output"), absent(rounds=19), absent(records=4), absent(host="10.0.0.2"))
 def test_records_in_a_loop(t: Traffic, rounds=20, records=5, host="10.0.0.1"):
     producer, consumer, values = Client(t), Client(t, "reader", address=host), t.batch(records).records
     for offset in range(0, (rounds + 1) * records, records):
@@ -245,7 +245,7 @@ def test_records_in_a_loop(t: Traffic, rounds=20, records=5, host="10.0.0.1"):
         consumer.fetch(offset, Batch(values, base_offset=offset), offset + records)
 
 
-@expect("request-stalled", certain().having("need the controller", topic="new"), absent(delay=34999))
+@expect("request-stalled", found().having("need the controller", topic="new"), absent(delay=34999))
 def test_an_administrative_request_has_its_own_timeout(t: Traffic, delay=35000):
     body = structs(compact("new") + int32(1) + int16(1) + structs() + structs()) + int32(30000) + b"\0"
     Client(t).exchange(CREATE_TOPICS, 5, body, int32(0) + structs(), delay)
@@ -271,22 +271,22 @@ def stall_encrypted(t: Traffic, count: int, delay: int, usual: int) -> None:
             tls_record(connection, SERVER)
 
 
-@expect("request-stalled", likely().having(severity="note"), absent(delay=4999), absent(usual=1000))
+@expect("request-stalled", found().having(severity="note"), absent(delay=4999), absent(usual=1000))
 def test_a_stall_on_one_encrypted_connection(t: Traffic, delay=5000, usual=10):
     stall_encrypted(t, 1, delay, usual)
 
 
-@expect("broker-frozen", likely().having("10.0.1.1:9093", severity="warning"), absent(usual=5000))
+@expect("broker-frozen", found().having("10.0.1.1:9093", severity="warning"), absent(usual=5000))
 def test_a_stall_on_all_encrypted_connections(t: Traffic, usual=10):
     stall_encrypted(t, 2, 5000, usual)
 
 
 @expect(
     "persistent-error",
-    certain().having('the broker\'s message is "No key"', settings=["cleanup.policy"]),
-    certain(error=TOO_LARGE).having("the largest request had"),
+    found().having('the broker\'s message is "No key"', settings=["cleanup.policy"]),
+    found(error=TOO_LARGE).having("the largest request had"),
     absent(error=TOO_LARGE, records=2),
-    certain(error=5000, count=3).having("error 5000"),
+    found(error=5000, count=3).having("error 5000"),
 )
 def test_a_rejected_batch(t: Traffic, error=INVALID_RECORD, records=1, count=1):
     producer = Client(t)
@@ -308,7 +308,7 @@ def test_a_message_that_may_echo_a_secret_is_not_quoted(scratch: Path, snaplen: 
     assert "INVALID_CONFIG" in text and "hunter2" not in text
 
 
-@expect("persistent-error", certain(), absent(succeeds=True))
+@expect("persistent-error", found(), absent(succeeds=True))
 def test_a_routine_error_without_any_success(t: Traffic, succeeds=False):
     producer = Client(t)
     for offset in range(16):
@@ -318,9 +318,7 @@ def test_a_routine_error_without_any_success(t: Traffic, succeeds=False):
         t.wait(1000)
 
 
-@expect(
-    "persistent-error", certain().having(severity="error"), absent(partitions=6), certain(partitions=6, succeeds=False)
-)
+@expect("persistent-error", found().having(severity="error"), absent(partitions=6), found(partitions=6, succeeds=False))
 def test_partitions_that_move_one_after_another(t: Traffic, partitions=1, succeeds=True):
     producer = Client(t)
     for i in range(6):
@@ -332,19 +330,19 @@ def test_partitions_that_move_one_after_another(t: Traffic, partitions=1, succee
 
 @expect(
     "persistent-error",
-    certain().having("no success followed", severity="warning", count=2),
-    certain(api="fetch").having(severity="warning"),
+    found().having("no success followed", severity="warning", count=2),
+    found(api="fetch").having(severity="warning"),
     absent(span=4999),
     absent(span=60001),
     absent(success={}),
     absent(success={}, api="fetch"),
     absent(success={"broker": 2}),
-    certain(success={"topic": Topic("other")}),
-    certain(success={"name": "other"}),
-    certain(success={}, partition=1),
-    certain(leader=1),
+    found(success={"topic": Topic("other")}),
+    found(success={"name": "other"}),
+    found(success={}, partition=1),
+    found(leader=1),
     absent(leader=2),  # which is outside the capture
-    certain(leader=2, success={"broker": 2, "name": "other"}),
+    found(leader=2, success={"broker": 2, "name": "other"}),
 )
 def test_failures_without_a_later_success(t: Traffic, api="produce", span=5000, success=None, partition=0, leader=0):
     def work(client: Client, **options) -> None:
@@ -362,7 +360,7 @@ def test_failures_without_a_later_success(t: Traffic, api="produce", span=5000, 
     client.tcp.flags(CLIENT, ACK)
 
 
-@expect("persistent-error", certain().having(severity="warning"), absent(then="commit"), absent(then="lookup"))
+@expect("persistent-error", found().having(severity="warning"), absent(then="commit"), absent(then="lookup"))
 def test_commits_without_a_later_success(t: Traffic, then=""):
     client = Client(t)
     body = compact("group") + int32(1) + compact("member") + compact(None)
@@ -379,7 +377,7 @@ def test_commits_without_a_later_success(t: Traffic, then=""):
     client.tcp.flags(CLIENT, ACK)
 
 
-@expect("persistent-error", certain().having(severity="warning"), absent(count=4), absent(writes=True))
+@expect("persistent-error", found().having(severity="warning"), absent(count=4), absent(writes=True))
 def test_lookups_without_a_later_success(t: Traffic, count=5, writes=False):
     client = Client(t, topic=Topic("other"))
     for offset in range(count):
@@ -389,7 +387,7 @@ def test_lookups_without_a_later_success(t: Traffic, count=5, writes=False):
         t.wait(2000)
 
 
-@expect("persistent-error", certain(succeeds=False), absent())
+@expect("persistent-error", found(succeeds=False), absent())
 def test_writes_to_a_recreated_topic(t: Traffic, succeeds=True):
     client = Client(t)
     client.metadata([1], [[1]], has_id=True)
@@ -410,9 +408,9 @@ def test_each_new_client_gets_a_routine_error_once(t: Traffic):
 
 @expect(
     "persistent-error",
-    certain().having("was 10.0 s old and had exceeded its timeout of 10.0 s", settings=["transaction.timeout.ms"]),
-    certain(age=9999).having("; another producer uses", settings=["transactional.id"]),
-    certain(timeout=None).having("either the transaction timed out, or"),
+    found().having("was 10.0 s old and had exceeded its timeout of 10.0 s", settings=["transaction.timeout.ms"]),
+    found(age=9999).having("; another producer uses", settings=["transactional.id"]),
+    found(timeout=None).having("either the transaction timed out, or"),
 )
 def test_the_cause_of_fencing(t: Traffic, age=10000, timeout=10000):
     producer = Client(t, transactional_id="tx")
@@ -425,7 +423,7 @@ def test_the_cause_of_fencing(t: Traffic, age=10000, timeout=10000):
         t.wait(age)
 
 
-@expect("persistent-error", certain().having("stale leader"), certain(leader=1).having("is not the partition leader"))
+@expect("persistent-error", found().having("stale leader"), found(leader=1).having("is not the partition leader"))
 def test_a_stale_leader(t: Traffic, leader=2):
     producer = Client(t)
     producer.metadata([1, 2], [[leader]])
@@ -436,8 +434,8 @@ def test_a_stale_leader(t: Traffic, leader=2):
 
 @expect(
     "persistent-error",
-    certain().having("has 2 running brokers"),
-    certain(brokers=(1, 2, 3)).having("no coordinator is available"),
+    found().having("has 2 running brokers"),
+    found(brokers=(1, 2, 3)).having("no coordinator is available"),
 )
 def test_too_few_brokers_for_a_coordinator(t: Traffic, brokers=(1, 2)):
     client = Client(t)
@@ -454,7 +452,7 @@ def describe(client: Client, error: int, partitions: bytes = b"\1", brokers: Seq
     client.exchange(METADATA, 9, bytes(4), int32(0) + nodes + compact("c") + int32(-1) + structs(topic) + int32(0))
 
 
-@expect("persistent-error", certain(), absent(recovers=True))
+@expect("persistent-error", found(), absent(recovers=True))
 def test_two_leader_elections(t: Traffic, recovers=False):
     client = Client(t)
     for _ in range(2):
@@ -477,8 +475,8 @@ def test_each_group_has_its_own_quote(scratch: Path) -> None:
 
 @expect(
     "partition-offline",
-    certain().having("is not in the cluster", broker=3, partition=0),
-    certain(brokers=(1, 3)).having("failed or full disk"),
+    found().having("is not in the cluster", broker=3, partition=0),
+    found(brokers=(1, 3)).having("failed or full disk"),
     absent(offline=()),
     absent(count=2),
 )
@@ -492,9 +490,9 @@ def test_an_offline_partition(t: Traffic, brokers=(1,), offline=(3,), count=3):
 
 @expect(
     "persistent-error",
-    certain(writes=range(0)).having(severity="error"),
-    certain(writes=range(20)).having(severity="error"),
-    certain(writes=range(5, 40)).having("its other writes succeed", severity="note"),
+    found(writes=range(0)).having(severity="error"),
+    found(writes=range(20)).having(severity="error"),
+    found(writes=range(5, 40)).having("its other writes succeed", severity="note"),
     absent(writes=range(40)),
 )
 def test_a_missing_topic_that_a_producer_may_not_need(t: Traffic, writes: range):
@@ -509,9 +507,9 @@ def test_a_missing_topic_that_a_producer_may_not_need(t: Traffic, writes: range)
 
 @expect(
     "aborted-records-delivered",
-    certain().having(severity="error", count=2),
-    certain(stable=None).having("read_uncommitted", severity="note"),
-    certain(fetches=2).having(count=2),
+    found().having(severity="error", count=2),
+    found(stable=None).having("read_uncommitted", severity="note"),
+    found(fetches=2).having(count=2),
     absent(aborted=[(1, 0)]),
     absent(outcome=1),
     absent(replica=2),
@@ -526,11 +524,11 @@ def test_aborted_records(t: Traffic, stable=3, aborted=(), outcome=0, replica=-1
 
 @expect(
     "key-split",
-    certain().having("each producer is consistent", severity="warning", count=3),
+    found().having("each producer is consistent", severity="warning", count=3),
     absent(keys=2),
     absent(routes="a0 b0 a0"),
-    certain(routes="a0 a0 b1 b1").having("each moved once", severity="note"),
-    certain(routes="a0 a1 a0").having("ignores keys", severity="note"),
+    found(routes="a0 a0 b1 b1").having("each moved once", severity="note"),
+    found(routes="a0 a1 a0").having("ignores keys", severity="note"),
 )
 def test_key_split(t: Traffic, routes="a0 b1 a0", keys=3):
     producers = {name: Client(t, name) for name in "ab"}
@@ -541,14 +539,14 @@ def test_key_split(t: Traffic, routes="a0 b1 a0", keys=3):
 
 @expect(
     "implausible-timestamp",
-    certain().having("in seconds", severity="warning"),
-    certain(timestamp=0).having("decades in the past"),
+    found().having("in seconds", severity="warning"),
+    found(timestamp=0).having("decades in the past"),
     absent(timestamp=-1),
-    likely(timestamp=TIME * 1000000).having("nanoseconds"),
-    likely(timestamp=TIME + HOUR).having("1 h ahead"),
+    found(timestamp=TIME * 1000000).having("nanoseconds"),
+    found(timestamp=TIME + HOUR).having("1 h ahead"),
     absent(timestamp=TIME + HOUR - 60000),
     absent(timestamp=TIME - 999 * HOUR),
-    likely(timestamp=TIME - 999 * HOUR, log_start=11).having("deleted some of them"),
+    found(timestamp=TIME - 999 * HOUR, log_start=11).having("deleted some of them"),
     absent(timestamp=TIME - 999 * HOUR, log_start=10),
     absent(timestamp=TIME - HOUR, log_start=11),
 )
@@ -558,7 +556,7 @@ def test_timestamps(t: Traffic, timestamp=TIME // 1000, log_start=0):
         producer.produce(t.batch(base_timestamp=timestamp, max_timestamp=timestamp), offset, log_start=log_start)
 
 
-@expect("late-writes", likely().having(severity="note"), absent(count=24), absent(start=-3000))
+@expect("late-writes", found().having(severity="note"), absent(count=24), absent(start=-3000))
 def test_records_that_queue_in_the_producer(t: Traffic, count=26, start=0):
     producer = Client(t)
     for i in range(count):
@@ -568,10 +566,10 @@ def test_records_that_queue_in_the_producer(t: Traffic, count=26, start=0):
 
 @expect(
     "protocol-violation",
-    certain(fault="watermark").having("at or beyond the high watermark"),
-    certain(fault="header").having("invalid batch header"),
-    certain(fault="malformed").having("was malformed"),
-    certain(fault="order").having("out of order"),
+    found(fault="watermark").having("at or beyond the high watermark"),
+    found(fault="header").having("invalid batch header"),
+    found(fault="malformed").having("was malformed"),
+    found(fault="order").having("out of order"),
     absent(fault=None),
 )
 def test_protocol_violations(t: Traffic, fault: str | None):
@@ -587,7 +585,7 @@ def test_protocol_violations(t: Traffic, fault: str | None):
             client._held.reverse()
 
 
-@expect("poison-pill", likely(), absent(pattern="FFU"), likely(pattern="U"))
+@expect("poison-pill", found(), absent(pattern="FFU"), found(pattern="U"))
 def test_formats_that_are_mixed_on_purpose(t: Traffic, pattern="FFFFFFFFU"):
     producer = Client(t)
     for offset, kind in enumerate("F" * 20 + pattern * 6):

@@ -5,7 +5,7 @@ from tests.common.messages import compact, int16, int32, int64
 from tests.common.pcap_writer import ACK, CLIENT, FIN
 from tests.common.records import Batch, Record
 from tests.common.traffic import Client, Traffic, structs
-from tests.report.findings.sides import absent, certain, expect, likely
+from tests.report.findings.sides import absent, expect, found
 
 NOT_LEADER = 6
 ADD_OFFSETS_TO_TXN, END_TXN, TXN_OFFSET_COMMIT = 25, 26, 28
@@ -13,19 +13,19 @@ ADD_OFFSETS_TO_TXN, END_TXN, TXN_OFFSET_COMMIT = 25, 26, 28
 
 @expect(
     "unbatched",
-    likely().having(count=200),
+    found().having(count=200),
     absent(count=199),
     # The duration, and the idle time of any producer
-    likely(count=401, delay=3, idle=2),
+    found(count=401, delay=3, idle=2),
     absent(count=400, delay=3, idle=2),
     absent(count=401, delay=3, idle=2.001),
     # The idle time of a producer that mostly waits for the broker
-    likely(delay=15, idle=5),
+    found(delay=15, idle=5),
     absent(delay=15, idle=5.001),
-    likely(delay=8, idle=4),
+    found(delay=8, idle=4),
     absent(delay=7.99, idle=4),
     # The rate
-    likely(delay=33.5),
+    found(delay=33.5),
     absent(delay=33.6),
     absent(transactional_id="tx"),
     absent(records=2),
@@ -40,7 +40,7 @@ def test_unbatched(t: Traffic, count=200, delay=12, idle=0, records=1, batches=1
         t.wait(idle)
 
 
-@expect("unbatched", likely(), absent(interval=2.001), absent(partitions=2))
+@expect("unbatched", found(), absent(interval=2.001), absent(partitions=2))
 def test_unbatched_without_responses(t: Traffic, interval=2, partitions=1):
     producer = Client(t)
     for i in range(1001):
@@ -49,23 +49,23 @@ def test_unbatched_without_responses(t: Traffic, interval=2, partitions=1):
 
 @expect(
     "commit-per-record",
-    certain().having(count=99),
+    found().having(count=99),
     absent(count=99),
     absent(lag=2),
     # Without a Fetch, the lag is unknown.
-    likely(lag=None, idle=5),
+    found(lag=None, idle=5),
     absent(lag=None, idle=5.001),
     # The duration and the rate
-    certain(count=101, interval=20),
+    found(count=101, interval=20),
     absent(count=101, interval=19.99),
-    certain(interval=101),
+    found(interval=101),
     absent(interval=102),
     # Each window has 30 commits, of which two thirds must be wasteful.
-    certain(count=120, interval=66.67, double=range(50, 70)),
+    found(count=120, interval=66.67, double=range(50, 70)),
     absent(count=120, interval=66.67, double=range(49, 60)),
     absent(count=120, interval=66.66, double=range(50, 70)),  # 31 commits
     # Another partition
-    likely(lag=None, idle=5, other_step=0),
+    found(lag=None, idle=5, other_step=0),
     absent(lag=None, idle=5, other_step=1),
 )
 def test_commit_per_record(t: Traffic, count=100, interval=50, idle=20, lag=3, double=(), other_step=None):
@@ -93,17 +93,17 @@ def test_transactional_commits(t: Traffic):
 
 @expect(
     "metadata-storm",
-    certain().having(count=100),
+    found().having(count=100),
     absent(count=99),
-    certain(count=101, interval=100),
+    found(count=101, interval=100),
     absent(count=101, interval=99.99),
-    certain(interval=202),
+    found(interval=202),
     absent(interval=203),
-    certain(pauses={40: 1000}),
+    found(pauses={40: 1000}),
     absent(pauses={40: 1001}),
     absent(pauses=dict.fromkeys(range(40, 44), 1000)),  # a whole window is too slow
     # Each request is on a new connection, after this many others.
-    certain(earlier=8),
+    found(earlier=8),
     absent(earlier=7),
 )
 def test_metadata_storm(t: Traffic, count=100, interval=110, pauses=None, earlier=None):
@@ -118,18 +118,18 @@ def test_metadata_storm(t: Traffic, count=100, interval=110, pauses=None, earlie
 
 @expect(
     "producer-per-message",
-    certain().having(count=10),
+    found().having(count=10),
     absent(count=9),
-    certain(count=11, interval=200),
+    found(count=11, interval=200),
     absent(count=11, interval=199.9),
-    certain(interval=2000),
+    found(interval=2000),
     absent(interval=2000.1),
     # The following apply to the last connection.
-    certain(lifetime=5000),
+    found(lifetime=5000),
     absent(lifetime=5000.1),
-    certain(sequence=0),
+    found(sequence=0),
     absent(sequence=1),
-    certain(acks=0, offset=None),
+    found(acks=0, offset=None),
     absent(offset=None),
     absent(records=2),
     absent(requests=2),
@@ -154,7 +154,7 @@ def test_producer_per_message(
     producer.tcp.close()
 
 
-@expect("producer-per-message", certain(gives_up=False), absent(gives_up=True))
+@expect("producer-per-message", found(gives_up=False), absent(gives_up=True))
 def test_closing_before_the_response(t: Traffic, gives_up: bool):
     for i in range(10):
         producer = Client(t)
@@ -167,25 +167,25 @@ def test_closing_before_the_response(t: Traffic, gives_up: bool):
 
 @expect(
     "hot-partition",
-    certain().having(count=500, partition=0),
+    found().having(count=500, partition=0),
     absent(hot=499, cold=50),
     absent(cold=101),
     absent(duration=9999),
     # A dominant key
-    certain(keyed=251),
+    found(keyed=251),
     absent(keyed=250),
     absent(keyed=499, turns=4),
-    likely(turns=4),
-    certain(key_length=64),
+    found(turns=4),
+    found(key_length=64),
     absent(key_length=65),
-    certain(hot=6250).having("5000 of 5000 records sampled"),
-    certain(hot=6249).having("6249 of 6249 records sampled"),
+    found(hot=6250).having("5000 of 5000 records sampled"),
+    found(hot=6249).having("6249 of 6249 records sampled"),
     # No key
-    likely(keyed=0, turns=30),
+    found(keyed=0, turns=30),
     absent(keyed=0, turns=29),
     absent(keyed=0, turns=30, cold_duration=4999),
     # One more batch, which counts only if it is new and valid
-    certain(hot=499, extra="new"),
+    found(hot=499, extra="new"),
     absent(hot=499, cold=50, extra="retry"),
     absent(hot=499, cold=50, extra="corrupt").beside("corrupt-batch"),
 )
@@ -216,7 +216,7 @@ def test_hot_partition(
 
 @expect(
     "cross-rack-fetch",
-    certain().having(count=4, broker=1),
+    found().having(count=4, broker=1),
     absent(brokers=(1, 1, 1)),
     absent(brokers=(1, 1, 3, 3)),
     absent(brokers=(1, 1, 1, 1, 2)),

@@ -12,7 +12,7 @@ from tests.common.messages import FETCH, compact, int16, int32, int64
 from tests.common.tables import run_table, table
 from tests.common.traffic import Client, Topic, Traffic, structs
 from tests.common.tshark import Tshark
-from tests.report.findings.sides import absent, certain, expect
+from tests.report.findings.sides import absent, expect, found
 from tests.report.measured.test_rows import NOT_LEADER, aged
 
 LABELS = ["connections", "requests", "writes", "reads", "groups", "path"]
@@ -130,7 +130,7 @@ def test_most_messages_are_truncated(scratch: Path, large: bool, status: int) ->
 
 @expect(
     "request-stalled",
-    certain().having("wait up to 2.0 s for 5000 bytes", severity="note", client_id="app", topic="orders"),
+    found().having("wait up to 2.0 s for 5000 bytes", severity="note", client_id="app", topic="orders"),
     absent(min_bytes=1),
     absent(min_bytes=30),  # The responses are much larger.
     absent(age=900),
@@ -150,7 +150,7 @@ def test_minimum_bytes(traffic: Traffic, min_bytes: int = 5000, age: int = 1100,
 
 @expect(
     "late-writes",
-    certain().having("median age of 2.0 s", severity="note"),
+    found().having("median age of 2.0 s", severity="note"),
     absent(span=900),  # The newest record has waited too, or the clock is behind.
     absent(age=900, span=900),
     absent(batches=3),
@@ -213,7 +213,7 @@ def test_a_hot_partition_that_changes_owners(scratch: Path, partitions: int) -> 
     assert re.findall(r"\d+ of the \d+ records", row["summary"]) == ["400 of the 400 records"] * (partitions - 1)
 
 
-@expect("persistent-error", certain().having("no success followed"), absent(rebalances=True))
+@expect("persistent-error", found().having("no success followed"), absent(rebalances=True))
 def test_failed_fetches_before_a_rebalance(traffic: Traffic, rebalances: bool = False) -> None:
     client = Client(traffic)
     client.heartbeat()

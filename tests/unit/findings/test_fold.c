@@ -8,7 +8,7 @@
 /* A finding that lasts from second `from` to second `to`. */
 #define FINDING(name, from, to, ...)                                                                                   \
     {                                                                                                                  \
-        .kind = KAFKA_FINDING_##name, .summary = "", .evidence = {.first = {from, {from, 0}}, .last = {to, {to, 0}}},  \
+        .kind = KAFKA_FINDING_##name, .title = "", .evidence = {.first = {from, {from, 0}}, .last = {to, {to, 0}}},    \
         __VA_ARGS__                                                                                                    \
     }
 
@@ -22,7 +22,7 @@ static bool folds(wmem_allocator_t *scope, struct kafka_finding cause, struct ka
     wmem_array_t *folded = kafka_findings_fold(&report);
     bool is_folded = wmem_array_get_count(folded) == 1;
     assert_ptr_equal(kafka_finding_at(folded, 0), &cause);
-    assert_ptr_equal(is_folded ? kafka_finding_at(cause.symptoms, 0) : kafka_finding_at(folded, 1), &symptom);
+    assert_ptr_equal(is_folded ? kafka_finding_at(cause.effects, 0) : kafka_finding_at(folded, 1), &symptom);
     return is_folded;
 }
 
@@ -33,7 +33,7 @@ static void test_symptoms_of_an_outage(void **state)
         FINDING(PERSISTENT_ERROR, 90, 200, .error = 6),
         FINDING(PERSISTENT_ERROR, 130, 200, .error = 6),
         FINDING(FOLLOWER_STALLED, 1, 105, .broker = 0),
-        FINDING(BROKER_DOWN, 99, 120, .broker = 0, .is_likely = true),
+        FINDING(BROKER_DOWN, 99, 120, .broker = 0),
         FINDING(BROKER_DOWN, 99, 120, .broker = -1, .address = "a"),
     };
     const struct kafka_finding unrelated[] = {
