@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Compiles plugin/findings/advice.ini to C in the given directory or, without one, to the tables in docs/findings.md."""
+"""Compiles advice.ini to C in the given directory or, without one, to the tables in docs/findings.md."""
 
 from __future__ import annotations
 

@@ -2,7 +2,6 @@
 #include "history/records/sets.h"
 
 #include "containers/hash.h"
-#include "history/fetch/internal_topics.h"
 #include "history/fetch/response.h"
 #include "containers/list.h"
 #include "history/records/log_transactions.h"

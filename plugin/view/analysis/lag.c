@@ -73,7 +73,7 @@ void kafka_lag_show_records(const struct kafka_lag_walk *walk, struct kafka_show
     }
 }
 
-void kafka_lag_register(int proto)
+void kafka_lag_register(void)
 {
     const struct kafka_field_row fields[] = {
         {&hf_fetch_lag,

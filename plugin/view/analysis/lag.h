@@ -29,6 +29,6 @@ void kafka_lag_show_records(const struct kafka_lag_walk *walk, struct kafka_show
                             const struct kafka_leaf *leaf);
 
 /* Registers the fields. Call once. */
-void kafka_lag_register(int proto);
+void kafka_lag_register(void);
 
 #endif
