@@ -102,7 +102,8 @@ static void track_cluster(const struct kafka_decoded *response)
 
 static struct kafka_leadership *update_partition(const struct kafka_decoded *response, const struct kafka_item *item)
 {
-    const struct kafka_leadership_update update = {item->leader, item->leader_epoch, item->isr, item->isr_count};
+    const struct kafka_leadership_update update = {item->leader, item->leader_epoch, item->isr, item->isr_count,
+                                                   &response->connection->broker.endpoint};
 
     return kafka_partition_update(response->history->model, item->partition, &update, &response->info.at);
 }

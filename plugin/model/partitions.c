@@ -7,6 +7,12 @@
 /* A name with more topic IDs than this identifies none of them. */
 #define MAX_IDS 16
 
+/* How far the metadata of a broker is assumed to trail that of another, or the metadata log. */
+#define MAX_METADATA_LAG (60000 * KAFKA_MILLISECOND)
+
+/* The metadata of one broker never goes back, but its responses on different connections can overtake each other. */
+#define MAX_REORDERING (1000 * KAFKA_MILLISECOND)
+
 struct kafka_partition_log {
     wmem_array_t *watermarks;        /* struct kafka_log_offset in frame order, or NULL */
     struct kafka_log_offset written; /* end of the latest acknowledged write */
@@ -57,6 +63,21 @@ static void set_isr(wmem_allocator_t *scope, struct kafka_leadership *leadership
     leadership->isr_count = update->isr_count;
 }
 
+static bool has_stale_epoch(const struct kafka_leadership *known, const struct kafka_topic *topic,
+                            const struct kafka_leadership_update *update, const nstime_t *now)
+{
+    if (update->epoch < 0 || update->epoch >= known->epoch) {
+        return false;
+    }
+    if (known->epoch_topic == topic && topic->ref.is_id) {
+        return true;
+    }
+    /* If either epoch came with a name, the lower one may also be that of a recreated topic. */
+    bool is_same_broker =
+        known->source != NULL && update->source != NULL && kafka_endpoints_equal(known->source, update->source);
+    return kafka_time_between(&known->confirmed, now) < (is_same_broker ? MAX_REORDERING : MAX_METADATA_LAG);
+}
+
 struct kafka_leadership *kafka_partition_update(const struct kafka_model *model, struct kafka_partition *partition,
                                                 const struct kafka_leadership_update *update,
                                                 const struct kafka_frame_time *now)
@@ -65,6 +86,11 @@ struct kafka_leadership *kafka_partition_update(const struct kafka_model *model,
     struct kafka_event event = {.at = *now, .partition = partition, .previous = &previous};
     bool has_leader = update->leader != KAFKA_LEADER_UNKNOWN;
     bool is_new_leader = has_leader && previous.leader != KAFKA_LEADER_UNKNOWN && update->leader != previous.leader;
+    /* A new leader with a newer epoch shows that the capture lacks a record of the log. */
+    bool is_ahead = is_new_leader && previous.epoch >= 0 && update->epoch > previous.epoch;
+    bool trails_log = update->source != NULL && previous.logged.frame != 0 && !is_ahead &&
+                      kafka_time_between(&previous.logged.time, &now->time) < MAX_METADATA_LAG;
+    bool is_stale = (trails_log && is_new_leader) || has_stale_epoch(&previous, partition->topic, update, &now->time);
 
     if (partition->leadership == NULL) {
         partition->leadership = wmem_new(model->scope, struct kafka_leadership);
@@ -72,11 +98,14 @@ struct kafka_leadership *kafka_partition_update(const struct kafka_model *model,
     struct kafka_leadership *current = partition->leadership;
     *current = previous;
     current->frame = now->frame;
-    current->is_disputed |= is_new_leader && previous.recipient != NULL;
-    /* If either epoch came with a name, the lower one may also be that of a recreated topic. */
-    if (previous.epoch_topic == partition->topic && partition->topic->ref.is_id && update->epoch >= 0 &&
-        update->epoch < previous.epoch) {
+    current->is_disputed |= is_new_leader && (previous.recipient != NULL || is_stale);
+    if (is_stale) {
         return current;
+    }
+    current->source = update->source;
+    current->confirmed = now->time;
+    if (!trails_log) {
+        current->logged = update->source == NULL ? *now : (struct kafka_frame_time){0};
     }
     if (has_leader) {
         current->leader = update->leader;
@@ -85,7 +114,7 @@ struct kafka_leadership *kafka_partition_update(const struct kafka_model *model,
             current->epoch_topic = partition->topic;
         }
     }
-    if (update->isr != NULL) {
+    if (update->isr != NULL && (!trails_log || previous.isr == NULL)) {
         set_isr(model->scope, current, update);
         current->isr_frame = now->frame;
     }

@@ -21,6 +21,10 @@ struct kafka_leadership {
     uint32_t leader_frame;                 /* of the latest change of leader; 0 if none was seen */
     uint32_t isr_frame;                    /* latest frame that listed the ISR; 0 if it is unknown */
     uint32_t frame;                        /* of the latest update; 0 if nothing is known */
+    /* For recognizing stale updates: */
+    const struct kafka_endpoint *source; /* of the latest update that was applied */
+    nstime_t confirmed;                  /* time of that update */
+    struct kafka_frame_time logged;      /* latest record in the metadata log; frame 0 if there was none */
     /* For identifying brokers as the leaders of partitions (history/metadata.c): */
     const struct kafka_client *recipient; /* NULL if addresses suffice */
     nstime_t received;
@@ -33,12 +37,13 @@ struct kafka_leadership_update {
     int32_t epoch;      /* -1 if absent */
     const uint8_t *isr; /* big-endian 32-bit broker IDs; NULL if absent */
     uint32_t isr_count;
+    const struct kafka_endpoint *source; /* the broker that responded, which is kept; NULL for the metadata log */
 };
 
 /*
- * Applies an update and publishes the changes. Under a topic ID, an update with an older leader epoch is stale and
- * ignored. Under a name, it may belong to a recreated topic and is applied. Returns the partition's own state.
- * First pass only.
+ * Applies an update and publishes the changes, unless it is stale: it has an older leader epoch, or contradicts a
+ * recent record in the metadata log. Without a topic ID, an older epoch may also be that of a recreated topic, and is
+ * applied once the newer one is no longer confirmed. Returns the partition's own state. First pass only.
  */
 struct kafka_leadership *kafka_partition_update(const struct kafka_model *model, struct kafka_partition *partition,
                                                 const struct kafka_leadership_update *update,

@@ -62,7 +62,7 @@ static void set_isr_size(const struct kafka_history *history, uint32_t size)
     static const uint8_t replicas[] = {0, 0, 0, 1, 0, 0, 0, 2, 0, 0, 0, 3, 0, 0, 0, 4};
 
     (void)kafka_partition_update(history->model, make_partition(history, "orders", 0),
-                                 &(struct kafka_leadership_update){1, -1, replicas, size},
+                                 &(struct kafka_leadership_update){1, -1, replicas, size, NULL},
                                  &(struct kafka_frame_time){.frame = 1});
 }
 

@@ -163,18 +163,63 @@ static void test_log_end(void **state)
     assert_int_equal(kafka_partition_log_end(rig->by_name).offset, 21);
 }
 
-/* `isr` has a digit for each broker. */
-static void update(const struct rig *rig, struct kafka_partition *partition, int32_t leader, int32_t epoch,
-                   const char *isr, uint32_t frame)
+static const struct kafka_endpoint brokers[] = {{{10, 0, 0, 1}, 4, 9092}, {{10, 0, 0, 2}, 4, 9092}};
+
+/* `isr` has a digit for each broker. Frames are a second apart. */
+static void update_from(const struct kafka_endpoint *source, const struct rig *rig, struct kafka_partition *partition,
+                        int32_t leader, int32_t epoch, const char *isr, uint32_t frame)
 {
     struct builder ids = {.size = 0};
 
     for (const char *id = isr; *id != '\0'; id++) {
         put32(&ids, *id - '0');
     }
-    (void)kafka_partition_update(rig->model, partition,
-                                 &(struct kafka_leadership_update){leader, epoch, ids.data, (uint32_t)strlen(isr)},
-                                 &(struct kafka_frame_time){.frame = frame});
+    (void)kafka_partition_update(
+        rig->model, partition,
+        &(struct kafka_leadership_update){leader, epoch, ids.data, (uint32_t)strlen(isr), source},
+        &(struct kafka_frame_time){.frame = frame, .time.secs = frame});
+}
+
+static void update(const struct rig *rig, struct kafka_partition *partition, int32_t leader, int32_t epoch,
+                   const char *isr, uint32_t frame)
+{
+    update_from(&brokers[0], rig, partition, leader, epoch, isr, frame);
+}
+
+static void test_older_epoch_under_a_name(void **state)
+{
+    const struct rig *rig = make_rig(state);
+
+    update_from(&brokers[0], rig, rig->by_name, 2, 6, "23", 1);
+    update_from(&brokers[1], rig, rig->by_name, 1, 5, "123", 60);
+    assert_int_equal(rig->events[KAFKA_EVENT_LEADER_CHANGED] + rig->events[KAFKA_EVENT_ISR_CHANGED], 0);
+    /* The topic was recreated: the newer epoch is no longer confirmed, or the same broker has gone back. */
+    update_from(&brokers[1], rig, rig->by_name, 1, 1, "123", 61);
+    assert_int_equal(kafka_partition_leadership(rig->by_name)->leader, 1);
+    update_from(&brokers[1], rig, rig->by_name, 3, 0, "123", 62);
+    assert_int_equal(kafka_partition_leadership(rig->by_name)->leader, 3);
+}
+
+static void test_metadata_trails_the_log(void **state)
+{
+    const struct rig *rig = make_rig(state);
+
+    learn_name(rig, 0);
+    update(rig, rig->by_name, 1, 5, "123", 100);
+    update_from(NULL, rig, rig->by_id[0], 2, -1, "23", 101);
+    update(rig, rig->by_name, 1, 5, "123", 102);
+    update(rig, rig->by_name, 2, 6, "23", 103);
+    update_from(NULL, rig, rig->by_id[0], KAFKA_LEADER_UNKNOWN, -1, "123", 104);
+    update(rig, rig->by_name, 2, 6, "23", 163);
+    assert_int_equal(rig->events[KAFKA_EVENT_LEADER_CHANGED], 1);
+    assert_int_equal(rig->events[KAFKA_EVENT_ISR_CHANGED], 2);
+    /* The capture lacks records of the log: the last one is old, or a new leader has a newer epoch. */
+    update(rig, rig->by_name, 2, 6, "23", 164);
+    assert_int_equal(kafka_partition_leadership(rig->by_name)->isr_count, 2);
+    update_from(NULL, rig, rig->by_id[0], KAFKA_LEADER_UNKNOWN, -1, "123", 165);
+    update(rig, rig->by_name, 3, 7, "3", 166);
+    assert_int_equal(kafka_partition_leadership(rig->by_name)->leader, 3);
+    assert_int_equal(kafka_partition_leadership(rig->by_name)->isr_count, 1);
 }
 
 static void test_leadership_events(void **state)
@@ -256,6 +301,8 @@ int main(void)
         CAPTURE_TEST(test_new_leader_may_truncate),
         CAPTURE_TEST(test_log_end),
         CAPTURE_TEST(test_leadership_events),
+        CAPTURE_TEST(test_older_epoch_under_a_name),
+        CAPTURE_TEST(test_metadata_trails_the_log),
         CAPTURE_TEST(test_progress_of_both_forms),
     };
 
