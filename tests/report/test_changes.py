@@ -11,7 +11,8 @@ from tests.common.marks import PASSES
 from tests.common.messages import array, int16, int32, int64, request, response, string
 from tests.common.pcap_reader import frames
 from tests.common.pcap_writer import Capture, Connection
-from tests.common.tables import pick, table, table_with_warnings
+from tests.common.tables import pick, run_table, table, table_with_warnings
+from tests.common.traffic import Client, Topic, Traffic
 
 ADMIN = capture("java-4.4-admin").path
 OFFSET_COMMIT, DELETE_TOPICS, WRITE_TXN_MARKERS = 8, 20, 27
@@ -39,6 +40,32 @@ def test_auto_created_topic_but_no_routine_commits() -> None:
 def test_offset_reset(passes: tuple[str, ...]) -> None:
     (row,) = table(case("reset-skips-records"), "changes", passes)
     assert row["resources"] == ["group stats", "clicks 0: 52 → 20"]
+
+
+def test_checkpoints_are_routine() -> None:
+    """Flink commits without joining the group, and this subtask fetches from a broker that was not captured."""
+    result = run_table(case("flink-checkpoint-commits"), "changes", check_stderr=False)
+    assert result.text == "" and "omitted 10 routine commits" in result.stderr
+
+
+@pytest.mark.parametrize(
+    ("offsets", "varies", "listed"),
+    [
+        ([5, 9], None, [5, 9]),
+        ([5, 9, 9], None, []),
+        ([5, 7, 9, 2, 4], None, [2]),
+        ([9, 7, 5], None, [9, 7, 5]),
+        ([5, 7, 9], "connection", [5, 7, 9]),
+        ([5, 7, 9], "topic", [5, 7, 9]),
+    ],
+)
+def test_resets_are_not_routine(scratch: Path, offsets: list[int], varies: str | None, listed: list[int]) -> None:
+    client = Client(Traffic(), member="")
+    for offset in offsets:
+        client = Client(client.traffic, member="") if varies == "connection" else client
+        client.on(Topic(f"t{offset}" if varies == "topic" else "t")).commit(offset)
+    rows = table(client.traffic.write(scratch / "commits.pcap"), "changes", check_stderr=False)
+    assert [int(row["resources"][1].split()[-1]) for row in rows] == listed
 
 
 @pytest.mark.parametrize(("spec", "first"), [("changes", "succeeded"), ("changes,tcp.dstport == 9092", None)])

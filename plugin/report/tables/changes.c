@@ -5,15 +5,20 @@
 
 #include "history/auto_create.h"
 #include "containers/hash.h"
+#include "findings/lru.h"
 #include "history/doubts.h"
 #include "history/forwarded.h"
 #include "history/group/members.h"
+#include "history/group/offsets.h"
 #include "containers/list.h"
 #include "history/exchange_state.h"
 #include "report/tables/resources.h"
 
 /* Microseconds within which a consumer that has committed is expected to fetch. */
 #define FETCH_WAIT 5000000
+
+/* Commits of a partition on one connection that make a routine. */
+#define MIN_ROUTINE_COMMITS 3
 
 enum {
     COLUMN_FRAME,
@@ -54,16 +59,20 @@ struct change {
     struct kafka_cell *row;
     struct kafka_elements resources;
     const struct kafka_client *committer; /* if this is an OffsetCommit, otherwise NULL */
+    struct kafka_key series;              /* its connection and group */
+    bool is_rewind;                       /* it moved an offset back */
     const struct kafka_pdu *pdu;
     bool is_done; /* it has a row, or needs none */
 };
 
 struct changes {
-    GPtrArray *all;        /* struct change */
-    GHashTable *pending;   /* struct kafka_exchange → struct change */
-    GHashTable *consumers; /* set of the struct kafka_client that fetch */
-    GQueue commits;        /* in a live report: the answered struct change whose client may yet fetch */
-    uint64_t undecided;    /* see is_undecided() */
+    GPtrArray *all;           /* struct change */
+    GHashTable *pending;      /* struct kafka_exchange → struct change */
+    GHashTable *consumers;    /* set of the struct kafka_client that fetch */
+    GQueue commits;           /* in a live report: the answered struct change whose client may yet fetch */
+    struct kafka_lru *series; /* connection, group and partition → unsigned number of commits that did not rewind */
+    uint64_t repeated;        /* commits that were omitted for that reason */
+    uint64_t undecided;       /* see is_undecided() */
 };
 
 /* Returns whether an API always modifies the cluster on behalf of an operator. */
@@ -165,6 +174,7 @@ static struct change *add_change(struct kafka_report *report, const struct kafka
         .row = kafka_row_copy(report->scope, row, COLUMN_COUNT), .resources = resources, .pdu = message->pdu};
     if (kafka_tapped_api_key(message) == KAFKA_API_OFFSET_COMMIT) {
         change->committer = message->decoded->sender->client;
+        change->series = (struct kafka_key){.object = message->connection, .group = message->decoded->sender->group};
     }
     g_ptr_array_add(changes->all, change);
     return change;
@@ -242,13 +252,45 @@ static void hide_names(struct kafka_report *report, const struct change *change)
     }
 }
 
+/* `accepted` is a list of struct kafka_group_offset. */
+static void count_commit(const struct changes *changes, struct change *change, wmem_array_t *accepted)
+{
+    struct kafka_key key = change->series;
+
+    for (uint32_t i = 0; i < kafka_list_count(accepted); i++) {
+        const struct kafka_group_offset *offset = wmem_array_index(accepted, i);
+        key.partition = offset->partition;
+        change->is_rewind |= offset->offset < offset->previous;
+        *(unsigned *)kafka_lru_get(changes->series, &key) += offset->offset >= offset->previous;
+    }
+}
+
+/*
+ * Consumers with manually assigned partitions commit without a member ID, just like an offset reset. They differ in
+ * that they also fetch or, if that is not in the capture, keep committing the same partitions.
+ */
+static bool is_routine(struct changes *changes, const struct change *change)
+{
+    if (change->committer == NULL || g_hash_table_contains(changes->consumers, change->committer)) {
+        return change->committer != NULL;
+    }
+    const struct kafka_exchange_state *state = change->pdu->exchange->state;
+    wmem_array_t *offsets = state != NULL ? state->commits : NULL;
+    struct kafka_key key = change->series;
+    bool is_repeated = offsets != NULL && !change->is_rewind && change->row[COLUMN_ERROR].type == KAFKA_CELL_NULL;
+
+    for (uint32_t i = 0; is_repeated && i < kafka_list_count(offsets); i++) {
+        key.partition = ((const struct kafka_group_offset *)wmem_array_index(offsets, i))->partition;
+        const unsigned *count = kafka_lru_find(changes->series, &key);
+        is_repeated = count != NULL && *count >= MIN_ROUTINE_COMMITS;
+    }
+    changes->repeated += is_repeated;
+    return is_repeated;
+}
+
 static void add_row(struct kafka_report *report, struct change *change)
 {
-    const struct changes *changes = report->state;
-
-    /* Consumers with manually assigned partitions commit without a member ID, just like an offset reset. */
-    if (!change->is_done &&
-        (change->committer == NULL || !g_hash_table_contains(changes->consumers, change->committer))) {
+    if (!change->is_done && !is_routine(report->state, change)) {
         change->row[COLUMN_RESOURCES] =
             kafka_cell_if(change->resources.array != NULL, kafka_cell_strings(&change->resources));
         if (report->hides_names) {
@@ -274,6 +316,9 @@ static void on_response(struct kafka_report *report, const struct kafka_tapped *
     if (change != NULL) {
         set_result(change, message);
         g_hash_table_remove(changes->pending, message->pdu->exchange);
+    }
+    if (change != NULL && change->committer != NULL) {
+        count_commit(changes, change, kafka_tapped_state(message)->offsets);
     }
     if (change != NULL && report->is_live && change->committer != NULL) {
         g_queue_push_tail(&changes->commits, change);
@@ -336,6 +381,11 @@ static void finish(struct kafka_report *report)
     for (unsigned i = 0; i < changes->all->len; i++) {
         add_row(report, changes->all->pdata[i]);
     }
+    if (changes->repeated > 0) {
+        kafka_warn(&report->warnings,
+                   KAFKA_NOTE_PREFIX "omitted %" PRIu64 " routine commit%s by clients outside their groups",
+                   changes->repeated, changes->repeated == 1 ? "" : "s");
+    }
 }
 
 static void clear_change(void *change)
@@ -349,6 +399,7 @@ static void init(struct kafka_report *report)
 
     changes->all = g_ptr_array_new_with_free_func(clear_change);
     changes->pending = g_hash_table_new(kafka_direct_hash, g_direct_equal);
+    changes->series = kafka_lru_new_totals(report->scope, sizeof(unsigned));
     changes->consumers = g_hash_table_new(kafka_direct_hash, g_direct_equal);
 }
 
