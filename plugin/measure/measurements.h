@@ -113,14 +113,16 @@ struct kafka_topic_row {
 
     /* Of a consumer: */
     const struct kafka_group *group;
-    int64_t members;  /* of the group, when the client was last a member */
-    int64_t assigned; /* partitions of the topic, at that time */
-    bool is_member;   /* at the end */
+    bool is_group_unknown; /* `group` is NULL, but it may be any of the client's */
+    int64_t members;       /* of the group, when the client was last a member */
+    int64_t assigned;      /* partitions of the topic, at that time */
+    bool is_member;        /* at the end */
     int64_t redelivered;
     int64_t fetches;
     int64_t empty_fetches;
     int64_t commits;
-    int64_t start_lag; /* this and the next two are sums over the partitions that it was the last to hold */
+    int64_t held;      /* partitions that it was the last to fetch, commit or be assigned */
+    int64_t start_lag; /* this and the next two are sums over those */
     int64_t end_lag;
     int64_t fetch_lag;
     int64_t lag_unknown; /* partitions that are missing from end_lag */

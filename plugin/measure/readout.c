@@ -312,20 +312,24 @@ static void choose_group(const struct builder *builder, struct topic_sum *sum)
 
     if (sum->has_several_groups) {
         row->group = NULL;
+        row->is_group_unknown = true;
     } else if (row->group == NULL && (is_unnamed || !client->has_group_topic)) {
         row->group = kafka_client_group(row->key.client);
+        row->is_group_unknown = row->group == NULL && row->key.client->groups != NULL;
     }
     client->has_stray_commit |= row->activity.commits.count > 0 && row->activity.requests.count == 0;
 }
 
 static void hold_partition(const struct builder *builder, const struct kafka_partition_row *part)
 {
-    struct topic_sum *sum = part->origin == KAFKA_SET_FETCH && !part->is_replication && !part->is_covered
+    bool is_share = part->origin == KAFKA_SET_SHARE_FETCH;
+    struct topic_sum *sum = (part->origin == KAFKA_SET_FETCH || is_share) && !part->is_replication && !part->is_covered
                                 ? find_sum(builder, part->key, CONSUMER)
                                 : NULL;
+    struct holder *holder =
+        sum != NULL ? hold(builder, sum, sum->row.group, part->key.partition, part->reading.frame) : NULL;
 
-    if (sum != NULL) {
-        struct holder *holder = hold(builder, sum, sum->row.group, part->key.partition, part->reading.frame);
+    if (holder != NULL && !is_share) {
         holder->records += kafka_totals_records(&part->totals);
         holder->is_fetched |= !part->is_commit;
         holder->fetch_lag = holder->sum == sum ? part->reading.fetch_lag : holder->fetch_lag;
@@ -345,6 +349,7 @@ static void add_lags(const struct builder *builder, const struct holder *holder)
         holder->sum->known_lags[i] += terms[i] >= 0;
         kafka_add_known(sums[i], MAX(terms[i], 0));
     }
+    row->held++;
     row->lag_unknown += lags.end < 0;
 }
 
@@ -398,6 +403,10 @@ static void complete_consumer(const struct builder *builder, struct topic_sum *s
     }
     if (row->records < 0 || (row->redelivered > 0 && may_be_several)) {
         row->redelivered = -1;
+    }
+    /* The row of the topic's ID may count the same partitions. */
+    if (row->held > 0 && !is_unnamed && row->used == 0 && activity->requests.count == 0 && client->has_unnamed_fetch) {
+        row->held = -1;
     }
     row->fetches = may_fetch_elsewhere || client->lacks_requests ? -1 : activity->requests.count;
     row->empty_fetches = row->fetches < 0 || row->records < 0 ? -1 : activity->responses - activity->filled;

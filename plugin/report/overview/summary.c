@@ -40,9 +40,10 @@ static const struct kafka_column columns[KAFKA_SUMMARY_COLUMNS] = {
                                 .text = KAFKA_SHOW_IF_NOTABLE},
     [KAFKA_SUMMARY_BROKERS] = {"brokers", KAFKA_CELL_INTEGER, "Brokers that the cluster has listed at any time",
                                .text = KAFKA_SHOW_ALWAYS},
-    [KAFKA_SUMMARY_PARTITIONS] = {"partitions", KAFKA_CELL_INTEGER,
-                                  "Partitions of a topic or group that have a row in kafka,topics",
-                                  .text = KAFKA_SHOW_ALWAYS},
+    [KAFKA_SUMMARY_PARTITIONS] =
+        {"partitions", KAFKA_CELL_INTEGER,
+         "Partitions of a topic in kafka,topics; those that a group fetched, committed or was assigned",
+         .text = KAFKA_SHOW_ALWAYS},
     [KAFKA_SUMMARY_MEMBERS] = {"members", KAFKA_CELL_INTEGER, "Members in the capture that are active at its end",
                                .text = KAFKA_SHOW_ALWAYS},
     [KAFKA_SUMMARY_REBALANCES] = {"rebalances", KAFKA_CELL_INTEGER, "Rebalances in kafka,timeline",
@@ -305,6 +306,35 @@ static void add_topic_row(const struct kafka_report *report, enum section sectio
     }
 }
 
+/* Adds a row of kafka,consumers to its group, or makes the sums unknown for each group that it may belong to. */
+static void add_to_group(const struct kafka_report *report, const struct kafka_topic_row *row)
+{
+    static const int sums[] = {KAFKA_SUMMARY_CONSUMED, KAFKA_SUMMARY_CONSUMED_BYTES, KAFKA_SUMMARY_PARTITIONS,
+                               KAFKA_SUMMARY_LAG_UNKNOWN};
+
+    KAFKA_FOR_EACH (const struct kafka_group, each, row->is_group_unknown ? row->key.client->groups : NULL) {
+        for (size_t i = 0; i < array_length(sums); i++) {
+            add(get_group(report, each->id), sums[i], (struct kafka_cell){0});
+        }
+    }
+    if (row->group == NULL) {
+        return;
+    }
+    struct subject *group = get_group(report, row->group->id);
+    if (row->used > 0 || row->activity.lacks_records) {
+        add(group, KAFKA_SUMMARY_CONSUMED, kafka_cell_nonnegative(row->records));
+        add(group, KAFKA_SUMMARY_CONSUMED_BYTES,
+            kafka_cell_if(row->records >= 0, kafka_cell_integer(row->totals.bytes)));
+    }
+    if (row->held != 0) {
+        add(group, KAFKA_SUMMARY_PARTITIONS, kafka_cell_nonnegative(row->held));
+        add(group, KAFKA_SUMMARY_LAG_UNKNOWN, kafka_cell_if(row->held > 0, kafka_cell_integer(row->lag_unknown)));
+    }
+    if (row->end_lag >= 0) {
+        add(group, KAFKA_SUMMARY_END_LAG, kafka_cell_integer(row->end_lag));
+    }
+}
+
 /* A client that has only looked topics up is listed with those that neither produce nor consume. */
 static void collect_clients(const struct kafka_report *report)
 {
@@ -315,6 +345,9 @@ static void collect_clients(const struct kafka_report *report)
         KAFKA_FOR_EACH (const struct kafka_topic_row, row, rows) {
             if (!row->is_idle) {
                 add_topic_row(report, section, row);
+            }
+            if (!row->is_idle && section == CONSUMER) {
+                add_to_group(report, row);
             }
         }
     }
@@ -347,32 +380,6 @@ static void add_records(struct subject *subject, const struct kafka_report *topi
     }
 }
 
-/* The lag of a partition is the same in the rows of all members. */
-static void add_to_groups(const struct kafka_report *report, const struct kafka_cell *row, const void *topic,
-                          int64_t partition)
-{
-    const struct kafka_report *topics = report->parts[PART_TOPICS];
-    const struct kafka_cell groups = kafka_part_cell(topics, row, "group");
-    const struct kafka_cell lag = kafka_part_cell(topics, row, "end_lag");
-
-    for (uint32_t i = 0; i < groups.length; i++) {
-        struct subject *group = get_group(report, intern(kafka_cell_string(groups.elements[i].text)));
-        if (groups.length > 1) { /* it is unknown for which of them the client has fetched */
-            add(group, KAFKA_SUMMARY_CONSUMED, (struct kafka_cell){0});
-            add(group, KAFKA_SUMMARY_CONSUMED_BYTES, (struct kafka_cell){0});
-        } else {
-            add_records(group, topics, row);
-        }
-        bool is_new = is_first(report, group, topic, partition);
-        bool is_new_lag = lag.type != KAFKA_CELL_NULL && is_first(report, group, topic, -2 - partition);
-        add(group, KAFKA_SUMMARY_PARTITIONS, kafka_cell_integer(is_new));
-        add(group, KAFKA_SUMMARY_LAG_UNKNOWN, kafka_cell_integer((int)is_new - (int)is_new_lag));
-        if (is_new_lag) {
-            add(group, KAFKA_SUMMARY_END_LAG, lag);
-        }
-    }
-}
-
 static void collect_records(const struct kafka_report *report, struct subject *capture)
 {
     const struct kafka_report *topics = report->parts[PART_TOPICS];
@@ -387,7 +394,6 @@ static void collect_records(const struct kafka_report *report, struct subject *c
         add(topic, KAFKA_SUMMARY_PARTITIONS, kafka_cell_integer(is_first(report, topic, NULL, partition)));
         add_records(topic, topics, row);
         add_records(capture, topics, row);
-        add_to_groups(report, row, named, partition);
     }
 }
 

@@ -8,6 +8,7 @@ import pytest
 
 from tests.common.cases import case
 from tests.common.marks import PASSES
+from tests.common.messages import FETCH
 from tests.common.tables import pick, run_table, table
 from tests.common.traffic import Client, Topic, Traffic
 
@@ -61,6 +62,38 @@ def test_rates_and_lag(scratch: Path) -> None:
     assert pick(rows[0], "duration", "requests", "request_rate") == (10, 6, 0.6)
     assert section(rows, "topic", "produced", "produce_rate", "consumed", "consume_rate") == [(25, 2.5, 10, 1)]
     assert section(rows, "group", "group", "partitions", "end_lag", "lag_unknown") == [("group", 2, 20, 1)]
+
+
+def test_consumer_outside_the_group_with_the_client_id_of_a_member() -> None:
+    rows = table(case("member-and-groupless-consumer"), "summary", check_stderr=False)
+    assert section(rows, "group", "partitions", "consumed", "end_lag", "lag_unknown") == [(3, 179, 2, 0)]
+
+
+def test_partitions_known_by_id_and_by_name_are_not_counted_twice() -> None:
+    rows = table(case("fetch-by-id-commit-by-name"), "summary", check_stderr=False)
+    (delivered,) = {count for (count,) in section(rows, "topic", "consumed")} - {None}
+    assert section(rows, "group", "partitions", "consumed") == [(3, delivered)]
+
+
+def test_commits_by_name_may_repeat_the_partitions_of_an_id(scratch: Path) -> None:
+    reader = Client(Traffic(), by_id={FETCH})
+    reader.fetch(0, reader.traffic.batch(5))
+    reader.commit(3)
+    rows = table(reader.traffic.write(scratch / "forms.pcap"), "summary", check_stderr=False)
+    assert section(rows, "group", "partitions", "consumed", "lag_unknown") == [(None, 5, None)]
+
+
+@pytest.mark.parametrize(
+    ("name", "expected"),
+    [("drills/share-lock-expires", ("render-farm-eu", 1)), ("incidents/poll-interval-java", ("pdf", 2))],
+)
+def test_partitions_of_a_group_in_a_capture_that_starts_late(name: str, expected: tuple[str, int]) -> None:
+    assert expected in section(table(case(name), "summary", check_stderr=False), "group", "group", "partitions")
+
+
+def test_client_of_two_groups_leaves_their_sums_unknown() -> None:
+    rows = table(case("two-groups-one-client-id"), "summary", check_stderr=False)
+    assert section(rows, "group", "consumed") == [(None,), (None,)]
 
 
 def test_clusters_with_equal_broker_ids(scratch: Path) -> None:
