@@ -19,6 +19,12 @@ struct kafka_timeline_event *kafka_timeline_add(struct kafka_finding_report *rep
     return event;
 }
 
+const char *kafka_timeline_broker(wmem_allocator_t *scope, const struct kafka_timeline_event *event)
+{
+    return event->broker >= 0 || event->address == NULL ? wmem_strdup_printf(scope, "%d", event->broker)
+                                                        : event->address;
+}
+
 static int compare_events(const void *one, const void *other)
 {
     const struct kafka_timeline_event *a = one;
@@ -63,6 +69,11 @@ void kafka_timeline_finish(struct kafka_finding_report *report, bool is_interim)
     for (sorted = g_slist_sort(sorted, compare_events); sorted != NULL; sorted = g_slist_delete_link(sorted, sorted)) {
         struct kafka_timeline_event *event = sorted->data;
         bool is_broker = event->kind == KAFKA_TIMELINE_BROKER_LOST || event->kind == KAFKA_TIMELINE_BROKER_BACK;
+        if (is_broker) {
+            event->identity =
+                wmem_strdup_printf(report->scope, "broker %s", kafka_timeline_broker(report->scope, event));
+            event->state = event->kind == KAFKA_TIMELINE_BROKER_LOST ? "lost" : "back";
+        }
         if (!is_broker || is_transition(report->history->model, states, event)) {
             wmem_array_append(events, (const void *)&event, 1);
         }

@@ -19,19 +19,28 @@ enum kafka_timeline_kind {
     KAFKA_TIMELINE_KINDS,
 };
 
+/* One of the partitions that changed alike in a frame. */
+struct kafka_timeline_partition {
+    const struct kafka_partition *partition;
+    int32_t leader; /* the new one, or -1 */
+};
+
 /* Whatever is unknown or does not apply is NULL or -1. */
 struct kafka_timeline_event {
     enum kafka_timeline_kind kind;
     struct kafka_frame_time at; /* when the capture shows it; for a rebalance or a transaction, its end */
     int64_t duration;           /* nanoseconds */
     int32_t broker;
-    const char *address; /* of the broker, with the port */
-    const struct kafka_partition *partition;
+    const char *address;      /* of the broker, with the port */
+    wmem_array_t *partitions; /* struct kafka_timeline_partition */
     const struct kafka_group *group;
     const struct kafka_client *client;
-    const char *description; /* a phrase that omits the partition; renderers escape it */
-    bool needs_loss;         /* a broker is back only if it was lost */
-    bool is_unfinished;      /* later packets may replace it */
+    const char *description; /* a phrase that does not name the partitions; renderers escape it */
+    /* What it is about, and what became of that, as in docs/tables.md. Those of brokers are set when finishing. */
+    const char *identity;
+    const char *state;
+    bool needs_loss;    /* a broker is back only if it was lost */
+    bool is_unfinished; /* later packets may replace it */
 };
 
 /* Adds an event to report->events, and returns it for the caller to complete. */
@@ -44,6 +53,9 @@ struct kafka_timeline_event *kafka_timeline_add(struct kafka_finding_report *rep
  * broker was lost or is back, only the earlier event remains.
  */
 void kafka_timeline_finish(struct kafka_finding_report *report, bool is_interim);
+
+/* Returns the event's broker as `identity` and `state` name it: by ID, or else by address. */
+const char *kafka_timeline_broker(wmem_allocator_t *scope, const struct kafka_timeline_event *event);
 
 static inline struct kafka_timeline_event *kafka_timeline_at(wmem_array_t *events, uint32_t index)
 {

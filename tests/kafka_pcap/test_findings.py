@@ -16,7 +16,7 @@ from pathlib import Path
 import duckdb
 import pytest
 
-from kafka_pcap import timeline, workers
+from kafka_pcap import workers
 from kafka_pcap.captures import Span, index
 from kafka_pcap.chunks import WINDOW_OVERLAP, Chunk, plan_windows
 from kafka_pcap.cli import main
@@ -25,6 +25,7 @@ from kafka_pcap.timeline import Event, Source, find_copies
 from tests.common.cases import CASES
 from tests.common.messages import (
     METADATA,
+    PRODUCE,
     compact,
     compact_array,
     heartbeat_request,
@@ -38,7 +39,8 @@ from tests.common.messages import (
 from tests.common.pcap_reader import frames
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.tables import run_table, table_with_warnings
-from tests.common.tshark import REPO, scratch_dir
+from tests.common.traffic import Client, Traffic
+from tests.common.tshark import scratch_dir
 
 pytestmark = pytest.mark.usefixtures("installed", "worker_threads")
 
@@ -102,7 +104,8 @@ def test_a_whole_capture_equals_the_plugin(scratch, name) -> None:
         assert len(list(out.glob("chunks/*"))) == runs
         assert rows(out, "FROM findings") == [row | {"file": str(path), "other_evidence": []} for row in expected]
         assert rows(out, "FROM timeline") == [
-            pytest.approx(row | {"file": str(path)}, abs=2e-6) for row in plugin_rows(path, "timeline")
+            row | {"file": str(path), "time": pytest.approx(row["time"], abs=2e-6)}
+            for row in plugin_rows(path, "timeline")
         ]
         (window,) = rows(out, "FROM windows")
         times = [frame.time_ns / 1e9 for frame in frames(path)]
@@ -246,30 +249,36 @@ def test_the_end_of_a_window_is_not_the_end_of_the_capture(scratch) -> None:
     """The second window ends during a rebalance, whose end is in the third."""
     path = drill("healthy-consumer-group-scales", scratch)
     out = ingest(path, *in_windows(path))
-    assert rows(out, f"SELECT frame FROM '{out}/chunks/*/timeline.parquet' WHERE description LIKE '%of the rebalance'")
+    assert rows(out, f"SELECT frame FROM '{out}/chunks/*/timeline.parquet' WHERE state = 'rebalancing'")
     events = rows(out, "FROM timeline")
     assert all(" reached epoch " in row["description"] for row in events if row["event"] == "rebalance")
     assert "last evidence; it may continue after this window" in [row["description"] for row in events]
 
 
-@pytest.mark.parametrize(
-    ("pattern", "literal", "example"),
-    [
-        (timeline.COMPLETED, 'group %s reached %s %" PRId64 ": %s', "group g reached epoch 7: a client left"),
-        (timeline.ABORTED, "was aborted", "transaction of t was aborted"),
-        (timeline.NO_LEADER, "leader changed from %s to %s%s", "leader changed from broker 3 to none"),
-        (timeline.NO_LEADER, "none", "leader changed from broker 3 to none (older epoch)"),
-        (timeline.UNCONFIRMED, "has an abort request without a response", None),
-        (timeline.CAPTURE, "the cause is not in the capture", None),
-        (timeline.CAPTURE, "the capture does not show the end of the rebalance", None),
-        (timeline.CAPTURE, "the capture shows no remaining member", None),
-        (timeline.CAPTURE, "last evidence; it may continue after the capture", None),
-    ],
-)
-def test_the_plugin_still_has_the_phrases_that_are_matched(pattern: str, literal: str, example: str | None) -> None:
-    sources = "findings/cluster/journal.c", "report/overview/timeline.c"
-    assert any(f'"{literal}"' in (REPO / "plugin" / path).read_text(encoding="utf-8") for path in sources)
-    assert re.search(pattern, example or literal)
+def test_hosts_are_compared_by_partition(scratch) -> None:
+    """The second host repeats a part of the first one's event, and then sees other leaders."""
+    paths = []
+    for host, views in enumerate(([[1, 1, 1], [2, 3, 2]], [[1, 1], [2, 3], [3, 2]])):
+        client = Client(Traffic(), address=f"10.0.0.{host + 1}")
+        for leaders in views:
+            client.traffic.wait(1000 + 100 * host)
+            client.metadata([1, 2, 3], [[leader, *{1, 2, 3} - {leader}] for leader in leaders])
+        paths.append(client.traffic.write(scratch / f"host-{'ab'[host]}.pcap"))
+    assert rows(ingest(*paths), "SELECT partitions, leaders FROM timeline") == [
+        {"partitions": ["orders-0", "orders-1", "orders-2"], "leaders": [2, 3, 2]},
+        {"partitions": ["orders-0", "orders-1"], "leaders": [3, 2]},
+    ]
+
+
+def test_listed_partitions_get_the_topic_names_of_all_captures(scratch) -> None:
+    traffic, other = Traffic(), Client(Traffic(), address="10.0.0.2")
+    for broker in 1, 2:
+        Client(traffic, broker=broker, by_id={PRODUCE}).produce(traffic.batch(), traffic.batches)
+    other.metadata([1, 2], has_id=True)
+    path = traffic.write(scratch / "by-id.pcap")
+    query = "SELECT partitions FROM timeline WHERE finding IS NULL"
+    assert rows(ingest(path), query) == [{"partitions": [f"{other.topic.id_text}-0"]}]
+    assert rows(ingest(path, other.traffic.write(scratch / "names.pcap")), query) == [{"partitions": ["orders-0"]}]
 
 
 def test_evidence_leads_to_the_files_of_a_ring(scratch) -> None:

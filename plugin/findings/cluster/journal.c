@@ -2,13 +2,12 @@
 /* Keeps the model's events for the timeline, and describes them with the names that are known by then. */
 #include "findings/detector.h"
 
+#include "findings/cluster/moments.h"
 #include "findings/timeline.h"
 #include "history/group/rebalances.h"
 #include "history/produce/transaction.h"
 #include "model/clusters.h"
 #include "model/partitions.h"
-
-#define MAX_LISTED_REPLICAS 10
 
 /* An idle follower fetches every 500 ms (replica.fetch.wait.max.ms). */
 #define MIN_FOLLOWER_PAUSE (5000 * KAFKA_MILLISECOND)
@@ -257,63 +256,6 @@ static void on_set(void *state, const struct kafka_decoded *message, const struc
     }
 }
 
-static const char *describe_leader(const struct kafka_finding_report *report, int32_t leader)
-{
-    return leader >= 0 ? wmem_strdup_printf(report->scope, "broker %d", leader) : "none";
-}
-
-static void list_leader_change(struct kafka_finding_report *report, const struct entry *entry)
-{
-    bool is_older = entry->after.epoch >= 0 && entry->after.epoch < entry->before.epoch;
-    struct kafka_timeline_event *event =
-        kafka_timeline_add(report, KAFKA_TIMELINE_LEADER_CHANGED, &entry->event.at, "leader changed from %s to %s%s",
-                           describe_leader(report, entry->before.leader), describe_leader(report, entry->after.leader),
-                           is_older ? " (older epoch: stale metadata or a recreated topic)" : "");
-
-    event->partition = entry->event.partition;
-    event->broker = entry->after.leader >= 0 ? entry->after.leader : entry->before.leader;
-}
-
-static const char *describe_isr(const struct kafka_finding_report *report, const struct kafka_leadership *state)
-{
-    wmem_strbuf_t *text = wmem_strbuf_new(report->scope, "[");
-
-    for (uint32_t i = 0; i < MIN(state->isr_count, MAX_LISTED_REPLICAS); i++) {
-        wmem_strbuf_append_printf(text, "%s%d", i > 0 ? ", " : "", state->isr[i]);
-    }
-    wmem_strbuf_append(text, state->isr_count > MAX_LISTED_REPLICAS ? ", ...]" : "]");
-    return wmem_strbuf_get_str(text);
-}
-
-/* Returns the first in-sync replica of `one` that `other` lacks, or NULL. */
-static const int32_t *find_extra_replica(const struct kafka_leadership *one, const struct kafka_leadership *other)
-{
-    for (uint32_t i = 0, j = 0; i < one->isr_count; i++) {
-        while (j < other->isr_count && other->isr[j] < one->isr[i]) {
-            j++;
-        }
-        if (j == other->isr_count || other->isr[j] != one->isr[i]) {
-            return &one->isr[i];
-        }
-    }
-    return NULL;
-}
-
-static void list_isr_change(struct kafka_finding_report *report, const struct entry *entry)
-{
-    const int32_t *removed = find_extra_replica(&entry->before, &entry->after);
-    const int32_t *changed = removed != NULL ? removed : find_extra_replica(&entry->after, &entry->before);
-
-    if (changed == NULL) {
-        return;
-    }
-    struct kafka_timeline_event *event = kafka_timeline_add(
-        report, removed != NULL ? KAFKA_TIMELINE_ISR_SHRUNK : KAFKA_TIMELINE_ISR_EXPANDED, &entry->event.at,
-        "ISR changed from %s to %s", describe_isr(report, &entry->before), describe_isr(report, &entry->after));
-    event->partition = entry->event.partition;
-    event->broker = *changed;
-}
-
 static void list_listing(struct kafka_finding_report *report, const struct kafka_event *change)
 {
     bool is_back = change->kind == KAFKA_EVENT_BROKER_LISTED;
@@ -326,7 +268,7 @@ static void list_listing(struct kafka_finding_report *report, const struct kafka
     event->address = change->listing->address;
 }
 
-static void list_move(struct kafka_finding_report *report, const struct entry *entry)
+static void list_move(struct kafka_finding_report *report, struct kafka_moments *moments, const struct entry *entry)
 {
     const struct kafka_broker_peer *peer = &entry->event.connection->broker;
     int32_t id = kafka_finding_broker_id(report, peer);
@@ -336,17 +278,16 @@ static void list_move(struct kafka_finding_report *report, const struct entry *e
     }
     const char *from = kafka_describe_broker(report, entry->old_broker);
     const char *to = kafka_describe_broker(report, peer);
-    const struct kafka_partition *partition = entry->event.partition;
+    const struct kafka_group *group = entry->event.group;
     struct kafka_timeline_event *event =
-        partition != NULL
-            ? kafka_timeline_add(report, KAFKA_TIMELINE_LEADER_CHANGED, &entry->event.at,
-                                 "leader changed from %s to %s (inferred from the traffic)", from, to)
-            : kafka_timeline_add(report, KAFKA_TIMELINE_COORDINATOR_MOVED, &entry->event.at,
-                                 "coordinator of group %s moved from %s to %s", entry->event.group->id, from, to);
-    event->partition = partition;
-    event->group = entry->event.group;
+        group == NULL ? kafka_moments_add_inferred(moments, &entry->event, from, to, id)
+                      : kafka_timeline_add(report, KAFKA_TIMELINE_COORDINATOR_MOVED, &entry->event.at,
+                                           "coordinator of group %s moved from %s to %s", group->id, from, to);
+    event->group = group;
     event->broker = id;
     event->address = kafka_format_endpoint(report->scope, &peer->endpoint);
+    event->identity = group == NULL ? "leader" : wmem_strdup_printf(report->scope, "coordinator %s", group->id);
+    event->state = kafka_timeline_broker(report->scope, event);
 }
 
 static const char *describe_cause(const struct kafka_finding_report *report, const struct kafka_member_event *cause)
@@ -365,7 +306,7 @@ static void list_rebalance(struct kafka_finding_report *report, const struct ent
 {
     const struct kafka_member_event *cause = entry->event.rebalance.cause;
     const struct kafka_client *client = cause != NULL ? cause->identity->client : NULL;
-    const char *text = cause != NULL ? describe_cause(report, cause) : "the cause is not in the capture";
+    const char *text = cause != NULL ? describe_cause(report, cause) : "the cause was not seen";
 
     if (entry->evicted != NULL && (cause == NULL || (!cause->is_leave && client == entry->evicted->client))) {
         client = entry->evicted->client;
@@ -378,18 +319,25 @@ static void list_rebalance(struct kafka_finding_report *report, const struct ent
     event->group = entry->event.group;
     event->client = client;
     event->duration = entry->event.rebalance.duration;
+    event->identity =
+        wmem_strdup_printf(report->scope, "rebalance %s %" PRId64, event->group->id, entry->event.rebalance.epoch);
+    event->state = "completed";
 }
 
 static struct kafka_timeline_event *list_request(struct kafka_finding_report *report, const struct kafka_group *group,
                                                  const struct kafka_member_event *request, bool has_others)
 {
-    struct kafka_timeline_event *event = kafka_timeline_add(
-        report, has_others ? KAFKA_TIMELINE_REBALANCE : KAFKA_TIMELINE_MEMBER_LEFT, &request->at, "group %s: %s; %s",
-        group->id, describe_cause(report, request),
-        has_others ? "the capture does not show the end of the rebalance" : "the capture shows no remaining member");
+    struct kafka_timeline_event *event =
+        kafka_timeline_add(report, has_others ? KAFKA_TIMELINE_REBALANCE : KAFKA_TIMELINE_MEMBER_LEFT, &request->at,
+                           "group %s: %s; %s", group->id, describe_cause(report, request),
+                           has_others ? "the end of the rebalance was not seen" : "no remaining member was seen");
 
     event->group = group;
     event->client = request->identity->client;
+    event->identity = wmem_strdup_printf(report->scope, "member %s %s %s", group->id,
+                                         event->client->id != NULL ? event->client->id : "-",
+                                         event->client->address != NULL ? event->client->address : "-");
+    event->state = has_others ? "rebalancing" : "left";
     return event;
 }
 
@@ -406,7 +354,9 @@ static void list_abort(struct kafka_finding_report *report, const struct kafka_t
         report, KAFKA_TIMELINE_TRANSACTION_ABORTED, &end, "transaction of %s %s", transaction->history->id,
         is_complete                ? "was aborted"
         : transaction->is_rejected ? "was not aborted, because the request failed"
-                                   : "has an abort request without a response");
+                                   : "has an abort request whose response was not seen");
+    event->identity = wmem_strdup_printf(report->scope, "transaction %s", transaction->history->id);
+    event->state = is_complete ? "aborted" : transaction->is_rejected ? "rejected" : "unanswered";
     event->client = client;
     event->is_unfinished = !is_complete;
     if (!transaction->is_partial && !nstime_is_unset(&transaction->duration)) {
@@ -417,6 +367,7 @@ static void list_abort(struct kafka_finding_report *report, const struct kafka_t
 static void list_events(const void *state, struct kafka_finding_report *report)
 {
     const struct journal *journal = state;
+    struct kafka_moments *moments = kafka_moments_new(report);
 
     for (uint32_t i = 0; i < kafka_list_count(journal->entries); i++) {
         const struct entry *entry = wmem_array_index(journal->entries, i);
@@ -426,11 +377,11 @@ static void list_events(const void *state, struct kafka_finding_report *report)
         if (name != NULL && name->is_shared) {
             report->omitted_events++;
         } else if (entry->old_broker != NULL) {
-            list_move(report, entry);
+            list_move(report, moments, entry);
         } else if (entry->event.kind == KAFKA_EVENT_LEADER_CHANGED) {
-            list_leader_change(report, entry);
+            kafka_moments_add_leader(moments, &entry->event, &entry->before, &entry->after);
         } else if (entry->event.kind == KAFKA_EVENT_ISR_CHANGED) {
-            list_isr_change(report, entry);
+            kafka_moments_add_isr(moments, &entry->event, &entry->before, &entry->after);
         } else if (entry->event.kind == KAFKA_EVENT_REBALANCE_COMPLETED) {
             list_rebalance(report, entry);
         } else if (entry->event.kind == KAFKA_EVENT_MEMBER_LEFT) {
@@ -439,6 +390,7 @@ static void list_events(const void *state, struct kafka_finding_report *report)
             list_listing(report, &entry->event);
         }
     }
+    kafka_moments_finish(moments);
     for (uint32_t i = 0; i < kafka_list_count(journal->resumptions); i++) {
         const struct resumption *each = wmem_array_index(journal->resumptions, i);
         struct kafka_timeline_event *event = kafka_timeline_add(report, KAFKA_TIMELINE_BROKER_BACK, &each->at,

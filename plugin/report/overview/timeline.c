@@ -32,6 +32,11 @@ enum {
     COLUMN_CLIENT_ID,
     COLUMN_DURATION,
     COLUMN_DESCRIPTION,
+    COLUMN_PARTITION_COUNT,
+    COLUMN_PARTITIONS,
+    COLUMN_LEADERS,
+    COLUMN_IDENTITY,
+    COLUMN_STATE,
     COLUMN_COUNT
 };
 
@@ -49,7 +54,8 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
                                "Host and port of that broker, if the event shows them", .text = KAFKA_SHOW_NEVER},
     [COLUMN_GROUP] = {"group", KAFKA_CELL_STRING, "Group concerned", .text = KAFKA_SHOW_NEVER},
     [COLUMN_TOPIC] = {"topic", KAFKA_CELL_TOPIC, "Topic concerned", .text = KAFKA_SHOW_NEVER},
-    [COLUMN_PARTITION] = {"partition", KAFKA_CELL_INTEGER, "Partition concerned", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_PARTITION] = {"partition", KAFKA_CELL_INTEGER, "Partition concerned, if there is only one",
+                          .text = KAFKA_SHOW_NEVER},
     [COLUMN_CLIENT_ID] = {"client_id", KAFKA_CELL_STRING, "Client that caused the event, or that a finding concerns",
                           .text = KAFKA_SHOW_NEVER},
     [COLUMN_DURATION] = {"duration", KAFKA_CELL_SECONDS,
@@ -57,6 +63,15 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
                          .text = KAFKA_SHOW_IF_NOTABLE},
     [COLUMN_DESCRIPTION] = {"description", KAFKA_CELL_STRING, "What happened", .text = KAFKA_SHOW_ALWAYS,
                             .text_width = DESCRIPTION_WIDTH},
+    [COLUMN_PARTITION_COUNT] = {"partition_count", KAFKA_CELL_INTEGER,
+                                "Number of partitions whose leader or ISR changed", .text = KAFKA_SHOW_NEVER},
+    [COLUMN_PARTITIONS] = {"partitions", KAFKA_CELL_STRINGS, "Those partitions, such as orders-0",
+                           .text = KAFKA_SHOW_NEVER},
+    [COLUMN_LEADERS] = {"leaders", KAFKA_CELL_INTEGERS, "New leader of each of them, if it has a known ID",
+                        .text = KAFKA_SHOW_NEVER},
+    [COLUMN_IDENTITY] = {"identity", KAFKA_CELL_STRING, "What the event is about; with `partitions`, in each of them",
+                         .text = KAFKA_SHOW_NEVER},
+    [COLUMN_STATE] = {"state", KAFKA_CELL_STRING, "What became of it", .text = KAFKA_SHOW_NEVER},
 };
 
 static const char *const event_names[KAFKA_TIMELINE_KINDS] = {
@@ -82,7 +97,7 @@ static const struct kafka_table *const parts[] = {
 
 struct timeline {
     GHashTable *added;    /* in a live report: frame and kind → number of such events that have a row */
-    wmem_map_t *unpaired; /* description of a change → number of its direct requests minus that of its forwarded ones */
+    wmem_map_t *unpaired; /* identity of a change → number of its direct requests minus that of its forwarded ones */
     unsigned changes;     /* number of that part's rows that have been added */
     uint64_t hidden;      /* events, by the filter */
     uint64_t omitted;     /* events, by the journal */
@@ -99,10 +114,31 @@ static void add_row(struct kafka_report *report, struct kafka_cell *row)
     kafka_report_add_row(report, row);
 }
 
-/* `description` replaces that of the event. */
-static void add_event(struct kafka_report *report, const struct kafka_timeline_event *event, const char *description)
+/* Fills the two lists, and the cells that refer to them. */
+static void set_partitions(struct kafka_cell *row, wmem_array_t *partitions, struct kafka_elements *names,
+                           struct kafka_elements *leaders)
 {
-    const struct kafka_partition *partition = event->partition;
+    const struct kafka_timeline_partition *all = wmem_array_get_raw(partitions);
+    uint32_t count = kafka_list_count(partitions);
+
+    for (uint32_t i = 0; i < count; i++) {
+        kafka_elements_add(names, kafka_report_topic(all[i].partition->topic), "-%d", all[i].partition->index);
+        kafka_elements_add(leaders, NULL, "%d", all[i].leader);
+    }
+    if (count == 1) {
+        row[COLUMN_TOPIC] = kafka_cell_topic(kafka_report_topic(all->partition->topic));
+        row[COLUMN_PARTITION] = kafka_cell_nonnegative(all->partition->index);
+    }
+    row[COLUMN_PARTITION_COUNT] = kafka_cell_integer(count);
+    row[COLUMN_PARTITIONS] = kafka_cell_strings(names);
+    row[COLUMN_LEADERS] = kafka_cell_if(all->leader >= 0, kafka_cell_integers(leaders));
+}
+
+static void add_event(struct kafka_report *report, const struct kafka_timeline_event *event)
+{
+    struct kafka_elements names = {0};
+    struct kafka_elements leaders = {0};
+    GString *text = g_string_new(NULL);
     struct kafka_cell row[COLUMN_COUNT] = {
         [COLUMN_FRAME] = kafka_cell_integer(event->at.frame),
         [COLUMN_TIME] = kafka_cell_time(&event->at.time),
@@ -110,33 +146,27 @@ static void add_event(struct kafka_report *report, const struct kafka_timeline_e
         [COLUMN_BROKER] = kafka_cell_nonnegative(event->broker),
         [COLUMN_BROKER_ADDRESS] = kafka_cell_string(event->address),
         [COLUMN_GROUP] = kafka_cell_string(event->group != NULL ? event->group->id : NULL),
-        [COLUMN_TOPIC] = kafka_cell_topic(partition != NULL ? kafka_report_topic(partition->topic) : NULL),
-        [COLUMN_PARTITION] = kafka_cell_nonnegative(partition != NULL ? partition->index : -1),
         [COLUMN_CLIENT_ID] = kafka_cell_string(event->client != NULL ? event->client->id : NULL),
         [COLUMN_DURATION] = kafka_cell_if(event->duration >= 0, kafka_cell_nanoseconds(event->duration)),
-        [COLUMN_DESCRIPTION] = kafka_cell_string(description),
+        [COLUMN_DESCRIPTION] = kafka_cell_string(event->description),
+        [COLUMN_IDENTITY] = kafka_cell_string(event->identity),
+        [COLUMN_STATE] = kafka_cell_string(event->state),
     };
 
+    if (event->partitions != NULL) {
+        set_partitions(row, event->partitions, &names, &leaders);
+    }
+    /* Text has no column for the partitions. A single one precedes the description, and several follow it. */
+    if (event->partitions != NULL && report->writer->format == &kafka_text_format) {
+        kafka_cell_append_text(text, &row[COLUMN_PARTITIONS], PARTITIONS_WIDTH, false);
+        gssize position = kafka_list_count(event->partitions) == 1 ? -1 : 0;
+        g_string_insert(g_string_insert(text, position, ": "), position, event->description);
+        row[COLUMN_DESCRIPTION] = kafka_cell_string(text->str);
+    }
     add_row(report, row);
-}
-
-/* The same change of several partitions in one frame. */
-struct bundle {
-    const struct kafka_timeline_event *first;
-    struct kafka_elements partitions;
-};
-
-static void add_bundle(void *data, void *report)
-{
-    struct bundle *bundle = data;
-    const struct kafka_cell partitions = kafka_cell_strings(&bundle->partitions);
-    GString *text = g_string_new(NULL);
-
-    kafka_cell_append_text(text, &partitions, PARTITIONS_WIDTH, false);
-    g_string_append_printf(text, ": %s", bundle->first->description);
-    add_event(report, bundle->first, text->str);
     g_string_free(text, TRUE);
-    kafka_elements_clear(&bundle->partitions);
+    kafka_elements_clear(&names);
+    kafka_elements_clear(&leaders);
 }
 
 /* Returns whether a live report lacks an event. `seen` counts like timeline->added, for the events before it. */
@@ -154,13 +184,10 @@ static GHashTable *new_counts(void)
     return g_hash_table_new_full(kafka_int64_hash, g_int64_equal, g_free, NULL);
 }
 
-/* In text, partitions with the same change share a row. */
-static void add_events(struct kafka_report *report, wmem_allocator_t *scope, wmem_array_t *events)
+static void add_events(struct kafka_report *report, wmem_array_t *events)
 {
     struct timeline *timeline = report->state;
     const struct kafka_finding_selection *selection = kafka_findings_result(report->parts[PART_FINDINGS])->selection;
-    wmem_map_t *by_change = wmem_map_new(scope, kafka_str_hash, g_str_equal);
-    GPtrArray *bundles = g_ptr_array_new();
     GHashTable *seen = new_counts();
 
     for (uint32_t i = 0; i < kafka_list_count(events); i++) {
@@ -170,22 +197,10 @@ static void add_events(struct kafka_report *report, wmem_allocator_t *scope, wme
         }
         if (selection != NULL && !kafka_frame_is_selected(selection, event->at.frame)) {
             timeline->hidden++;
-        } else if (event->partition == NULL || report->writer->format != &kafka_text_format) {
-            add_event(report, event, event->description);
         } else {
-            char *change = wmem_strdup_printf(scope, "%u %s", event->at.frame, event->description);
-            struct bundle *bundle = wmem_map_lookup(by_change, change);
-            if (bundle == NULL) {
-                bundle = wmem_memdup(scope, &(struct bundle){.first = event}, sizeof *bundle);
-                wmem_map_insert(by_change, change, bundle);
-                g_ptr_array_add(bundles, bundle);
-            }
-            kafka_elements_add(&bundle->partitions, kafka_report_topic(event->partition->topic), "-%d",
-                               event->partition->index);
+            add_event(report, event);
         }
     }
-    g_ptr_array_foreach(bundles, add_bundle, report);
-    g_ptr_array_unref(bundles);
     g_hash_table_unref(timeline->added);
     timeline->added = seen;
 }
@@ -216,12 +231,11 @@ static void add_change(struct kafka_report *report, const struct kafka_cell *cha
 
     append_cell(text, "", kafka_part_cell(part, change, "api"));
     append_cell(text, " ", kafka_part_cell(part, change, "resources"));
+    GString *identity = g_string_new(text->str);
+    append_cell(identity, " ", kafka_part_cell(part, change, "client_id"));
+    append_cell(identity, " ", kafka_part_cell(part, change, "address"));
     append_cell(text, "; client ", kafka_part_cell(part, change, "client_id"));
     append_cell(text, " from ", kafka_part_cell(part, change, "address"));
-    if (is_copy(report, text->str, kafka_part_cell(part, change, "forwarded").integer != 0)) {
-        g_string_free(text, TRUE);
-        return;
-    }
     append_cell(text, " as ", kafka_part_cell(part, change, "user"));
     append_cell(text, "; ", kafka_part_cell(part, change, "result"));
     append_cell(text, " with ", kafka_part_cell(part, change, "error"));
@@ -232,8 +246,13 @@ static void add_change(struct kafka_report *report, const struct kafka_cell *cha
         [COLUMN_EVENT] = kafka_cell_string("admin-change"),
         [COLUMN_CLIENT_ID] = kafka_part_cell(part, change, "client_id"),
         [COLUMN_DESCRIPTION] = kafka_cell_string(text->str),
+        [COLUMN_IDENTITY] = kafka_cell_string(identity->str),
+        [COLUMN_STATE] = kafka_part_cell(part, change, "result"),
     };
-    add_row(report, row);
+    if (!is_copy(report, identity->str, kafka_part_cell(part, change, "forwarded").integer != 0)) {
+        add_row(report, row);
+    }
+    g_string_free(identity, TRUE);
     g_string_free(text, TRUE);
 }
 
@@ -311,7 +330,7 @@ static void add_rows(struct kafka_report *report, bool is_last)
         const struct kafka_findings_request request = {report->options[OPTION_CONTENTS].number == 0,
                                                        .is_interim = !is_last};
         const struct kafka_finding_report journal = kafka_findings_timeline(history->findings, scope, request);
-        add_events(report, scope, journal.events);
+        add_events(report, journal.events);
         timeline->omitted = journal.omitted_events;
         wmem_destroy_allocator(scope);
     }
@@ -362,7 +381,7 @@ static void clear(struct kafka_report *report)
 const struct kafka_table kafka_timeline_table = {
     .name = "kafka,timeline",
     .title = "Timeline",
-    .dialog_order = "frame relative_time event duration finding topic partition description",
+    .dialog_order = "frame relative_time event duration finding topic partition description partitions",
     .columns = columns,
     .column_count = array_length(columns),
     .options = options,

@@ -36,16 +36,45 @@ def test_leader_and_isr_changes(scratch: Path, passes: tuple[str, ...]) -> None:
         client.traffic.wait(1000)
     path = client.traffic.write(scratch / "leaders.pcap")
     rows = events(path, "leader", "isr", options=passes)
-    assert [pick(row, "relative_time", "event", "partition", "broker", "description") for row in rows[:5]] == [
-        (1, "leader-changed", 0, 2, "leader changed from broker 1 to broker 2"),
-        (1, "leader-changed", 1, 2, "leader changed from broker 1 to broker 2"),
-        (1, "isr-shrunk", 0, 1, "ISR changed from [1, 2] to [2]"),
-        (1, "isr-shrunk", 1, 1, "ISR changed from [1, 2] to [2]"),
+    assert [pick(row, "relative_time", "event", "partition", "broker", "description") for row in rows[:3]] == [
+        (1, "leader-changed", None, 2, "leader of 2 partitions changed from broker 1 to broker 2"),
+        (1, "isr-shrunk", None, 1, "broker 1 left the ISR of 2 partitions"),
         (2, "leader-changed", 2, 3, "leader changed from broker 3 to none"),
+    ]
+    assert [pick(row, "identity", "state", "partition_count", "partitions", "leaders") for row in rows[:3]] == [
+        ("leader", "2", 2, ["orders-0", "orders-1"], [2, 2]),
+        ("replica 1", "out-of-sync", 2, ["orders-0", "orders-1"], None),
+        ("leader", "none", 1, ["orders-2"], None),
     ]
     assert pick(rows[-1], "event", "topic", "partition", "broker") == ("isr-expanded", "orders", 0, 1)
     text = run_table(path, "timeline", passes, "text").text
-    assert text.count("from broker 1 to broker 2") == text.count("orders-0, orders-1: leader changed") == 1
+    assert text.count("from broker 1 to broker 2") == text.count("to broker 2: orders-0, orders-1\n") == 1
+    assert "orders-0: broker 1 joined the ISR, which now has brokers 1 and 2\n" in text
+
+
+def test_changes_of_one_moment_share_a_row(scratch: Path) -> None:
+    client = Client(Traffic())
+    for replicas in [[3, 1], [3, 2], [1, 2, 3]], [[1], [2], [1, 2, 4]]:
+        client.metadata([1, 2, 3, 4], replicas)
+    rows = events(client.traffic.write(scratch / "moment.pcap"), "leader", "isr")
+    assert [pick(row, "broker", "state", "leaders", "description") for row in rows] == [
+        (None, "several", [1, 2], "leader of 2 partitions changed from broker 3 to brokers 1 and 2"),
+        (3, "out-of-sync", None, "broker 3 left the ISR of 3 partitions"),
+        (4, "in-sync", None, "broker 4 joined the ISR, which now has brokers 1, 2 and 4"),
+    ]
+
+
+def test_metadata_that_trails_the_log_shrinks_no_isr() -> None:
+    """The broker answers a client before it has applied the records that it just fetched from the controller."""
+    shrink, *rows = events(case("metadata-trails-log"), "isr")
+    assert pick(shrink, "event", "broker", "partition_count") == ("isr-shrunk", 3, 484)
+    assert {pick(row, "event", "broker") for row in rows} == {("isr-expanded", 3)}
+
+
+@pytest.mark.parametrize("name", ["incidents/healthy-rolling-restart", "drills/healthy-broker-restart"])
+def test_events_have_an_identity_and_a_state(name: str) -> None:
+    rows = [row for row in table(case(name), "timeline") if row["finding"] is None]
+    assert rows and all(row["identity"] and row["state"] for row in rows)
 
 
 @pytest.mark.parametrize("has_metadata", [False, True])

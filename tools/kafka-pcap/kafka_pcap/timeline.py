@@ -21,65 +21,61 @@ from kafka_pcap.parquet import create_table, read_parquet
 # Events that change a state which lasts until the next one about the same subject.
 TRANSITIONS = ("leader-changed", "isr-shrunk", "isr-expanded", "coordinator-moved", "broker-lost", "broker-back")
 
-# What only the plugin's descriptions show.
-COMPLETED = r"(reached \w+ \d+): .*"  # A rebalance, with the generation or epoch.
-ABORTED = r" was aborted$"  # The coordinator has confirmed it.
-NO_LEADER = r" to none\b"  # The column `broker` then has the old leader.
-# Statements about the capture, which in a window hold only for that window.
-CAPTURE = r"the capture( does not show the end of the rebalance| shows no remaining member|)$"
-UNCONFIRMED = r"without a response$"
+# What a later packet may change, in an event at the end of a window.
+UNFINISHED = ("rebalancing", "left", "rejected", "unanswered")
 
 EVENTS = f"""
+CREATE MACRO with_id(text, address, id) AS coalesce(replace(text, address, id::VARCHAR), text);
+
 CREATE TABLE window_events AS
 SELECT t.* EXCLUDE (relative_time) REPLACE (
         coalesce(t.broker, brokers.id) AS broker,
         coalesce(names.topic, t.topic) AS topic,
         if(NOT names.inferred, NULL, t.topic_id) AS topic_id,
-        if(is_whole, description, description.regexp_replace('{CAPTURE}', 'this window\\1')
-            .regexp_replace('{UNCONFIRMED}', '\\0 in this window')) AS description),
-    t.description AS wording,
+        with_id(identity, t.broker_address, brokers.id) AS identity,
+        with_id(state, t.broker_address, brokers.id) AS state,
+        CASE WHEN is_whole OR event <> 'finding-ended' THEN description
+            WHEN epoch_us(time) + {MAX_GAP} > window_end THEN 'last evidence; it may continue after this window'
+            ELSE 'last evidence' END AS description),
     (source::BIGINT << 32) + position::BIGINT AS event_id
 FROM listed t JOIN sources USING (source) LEFT JOIN names USING (topic_id) LEFT JOIN brokers USING (broker_address)
 -- What is unfinished at the end of a window is left to the next one, if that has its start.
-WHERE (time >= next_start AND CASE event
-    WHEN 'rebalance' THEN NOT regexp_matches(t.description, '{COMPLETED}')
-    WHEN 'member-left' THEN true
-    WHEN 'transaction-aborted' THEN NOT regexp_matches(t.description, '{ABORTED}') END) IS NOT TRUE;
+WHERE (time >= next_start AND state IN {UNFINISHED}) IS NOT TRUE;
 
 -- Of the windows that list events of one type in a frame, use the one that knows the most, and then the latest.
 CREATE VIEW frame_events AS FROM window_events SEMI JOIN (
     SELECT file, frame, event, source FROM window_events WHERE finding IS NULL GROUP BY file, frame, event, source
-    QUALIFY row_number() OVER (
-        PARTITION BY file, frame, event ORDER BY count(*) DESC, count(duration) DESC, source DESC) = 1
+    QUALIFY row_number() OVER (PARTITION BY file, frame, event
+        ORDER BY sum(coalesce(partition_count, 1)) DESC, count(duration) DESC, source DESC) = 1
 ) USING (file, frame, event, source);
 
-CREATE VIEW subject_events AS SELECT * EXCLUDE (wording), CASE
-    WHEN event LIKE 'broker-%' THEN ['broker', coalesce(broker::VARCHAR, broker_address)]
-    WHEN event = 'coordinator-moved' THEN [event, "group"]
-    WHEN event = 'rebalance' THEN [event, "group", regexp_replace(wording, '{COMPLETED}', '\\1')]
-    WHEN partition IS NOT NULL THEN [split_part(event, '-', 1), coalesce(topic, topic_id), partition::VARCHAR]
-    ELSE [event, wording] END AS subject
-FROM frame_events;
+-- Hosts learn of different partitions at a time, so each is compared on its own. A topic ID has 22 characters.
+CREATE TABLE subjects AS
+SELECT t.* EXCLUDE (name), coalesce(names.topic || name[23:], name) AS name FROM (
+    SELECT event_id, source, event, time, duration, identity, coalesce(unnest(leaders)::VARCHAR, state) AS state,
+        unnest(partitions) AS name, generate_subscripts(coalesce(partitions, [NULL]), 1) AS place
+    FROM frame_events
+) t LEFT JOIN names ON name[:23] = names.topic_id || '-';
 """
 
-# The description of a leader change depends on what the window knows, so the new leader is compared instead.
-ORDERED = f"""
-SELECT subject, event_id, source, event, CASE
-    WHEN event LIKE 'isr-%' THEN description
-    WHEN event = 'leader-changed' AND regexp_matches(description, '{NO_LEADER}') THEN NULL
-    ELSE coalesce(broker::VARCHAR, broker_address) END, epoch_us(time), duration
-FROM subject_events WHERE time IS NOT NULL ORDER BY subject, time, event_id
+ORDERED = """
+SELECT [identity, name], event_id, source, event, state, epoch_us(time), duration
+FROM subjects WHERE time IS NOT NULL ORDER BY identity, name, time, event_id
 """
 
 # The rows of findings are rebuilt from the merged findings. The plugin's rows supply the frames.
 QUERY = """
 WITH kept AS (
-    SELECT * EXCLUDE (subject) REPLACE (if(
+    SELECT t.* REPLACE (named.partitions AS partitions, if(
         event = 'broker-back' AND duration IS NOT NULL AND lag(event) OVER same_subject = 'broker-lost'
             AND lag(source) OVER same_subject <> source,
         epoch(time - lag(time) OVER same_subject), duration) AS duration)
-    FROM subject_events ANTI JOIN copied_events USING (event_id)
-    WINDOW same_subject AS (PARTITION BY subject ORDER BY time, event_id)
+    FROM frame_events t LEFT JOIN (
+        SELECT event_id, list(name ORDER BY place) AS partitions FROM subjects WHERE name IS NOT NULL GROUP BY event_id
+    ) named USING (event_id)
+    -- An event is kept whole if it is the first to show the change of any of its partitions.
+    WHERE (SELECT count(*) FROM copied_events c WHERE c.event_id = t.event_id) < coalesce(len(t.partitions), 1)
+    WINDOW same_subject AS (PARTITION BY identity ORDER BY time, event_id)
 ), limits AS (
     SELECT *, 'finding-started' AS event, first_time AS time, NULL AS duration FROM merged_findings
     UNION ALL
@@ -112,7 +108,7 @@ class Event(NamedTuple):
     id: int
     source: Source
     name: str
-    outcome: str | None  # Distinguishes transitions with the same name.
+    state: str | None
     time: int
     duration: float | None
 
@@ -120,7 +116,7 @@ class Event(NamedTuple):
 def _is_copy(event: Event, copies: list[Event]) -> bool:
     """Returns whether an event repeats the latest one about its subject."""
     first = copies[0]
-    if (event.name, event.outcome) != (first.name, first.outcome):
+    if (event.name, event.state) != (first.name, first.state):
         return False
     if any(event.source == copy.source for copy in copies):
         return False
@@ -155,10 +151,13 @@ def create_tables(db: duckdb.DuckDBPyConnection, job: Job, windows: list[Chunk],
     examined = [(ring, window) for ring, each in enumerate(by_ring(windows)) for window in each if job.report(window)]
     sources = [_source(ring, window) for ring, window in examined]
     rows = [{"source": index, "is_whole": window.is_whole} for index, (_, window) in enumerate(examined)]
-    for row, source, following in zip(rows, sources, sources[1:], strict=False):
-        if following.ring == source.ring and math.isfinite(following.start):
+    for row, source, following in itertools.zip_longest(rows, sources, sources[1:]):
+        if math.isfinite(source.end):
+            row["window_end"] = source.end
+        if following and following.ring == source.ring and math.isfinite(following.start):
             row["next_start"] = round(following.start)
-    create_table(db, "sources", {"source": "BIGINT", "is_whole": "BOOLEAN", "next_start": "TIMESTAMPTZ"}, rows, scratch)
+    types = {"source": "BIGINT", "is_whole": "BOOLEAN", "window_end": "DOUBLE", "next_start": "TIMESTAMPTZ"}
+    create_table(db, "sources", types, rows, scratch)
     if examined:
         files = read_parquet(*(job.folder(window) / "timeline.parquet" for _, window in examined))
         db.execute(f"CREATE VIEW listed AS SELECT *, file_index AS source, file_row_number AS position FROM {files}")
