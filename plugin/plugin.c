@@ -83,7 +83,7 @@ static void register_protoinfo(void)
     kafka_topic_ids_register(proto_kafka);
     kafka_sessions_register(proto_kafka);
     kafka_producers_register(proto_kafka);
-    kafka_lag_register(proto_kafka);
+    kafka_lag_register();
     kafka_isolation_register(proto_kafka);
     kafka_ages_register(proto_kafka);
     kafka_times_register(proto_kafka);

@@ -33,11 +33,17 @@ void kafka_evidence_add(struct kafka_evidence *evidence, const struct kafka_fram
 
 void kafka_evidence_merge(struct kafka_evidence *evidence, const struct kafka_evidence *other)
 {
+    /* A period may last beyond its last frame. */
+    const nstime_t end = evidence->last.frame != 0 && nstime_cmp(&evidence->last.time, &other->last.time) > 0
+                             ? evidence->last.time
+                             : other->last.time;
+
     for (uint32_t i = 0; i < other->count; i++) {
         kafka_evidence_add_frame(evidence, other->frames[i]);
     }
     kafka_evidence_add(evidence, &other->first);
     kafka_evidence_add(evidence, &other->last);
+    evidence->last.time = end;
 }
 
 int64_t kafka_evidence_duration(const struct kafka_evidence *evidence)

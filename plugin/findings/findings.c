@@ -276,7 +276,7 @@ static void resolve_topic(const struct kafka_findings *findings, const struct ka
     bool is_withdrawn = kafka_topic_named(used) != kafka_topic_named(topic);
     bool is_inferred = !is_withdrawn && kafka_topic_inferred_frame(used) != 0;
     finding->topic_ref = is_inferred ? used->ref : kafka_topic_named(topic)->ref;
-    if (is_withdrawn || is_inferred) {
+    if (is_withdrawn || is_inferred || finding->is_topic_inferred) {
         kafka_finding_observe(report, finding, "The topic name %s %s", finding->topic,
                               is_withdrawn ? "may be wrong" : "is inferred");
     }

@@ -15,6 +15,7 @@
 
 /* A fault shows only in the next packet that it affects, so its first evidence may follow that of an effect. */
 #define LEAD (2000 * KAFKA_MILLISECOND)
+#define DELAYED_LEAD (15000 * KAFKA_MILLISECOND)
 
 /* Bounds the time: only this many findings of a kind are tried as causes. */
 #define MAX_CAUSES 256
@@ -29,9 +30,11 @@ enum {
     BLOCK = 32,     /* the effect's group waits where the cause blocks consumers */
     TIMEOUT = 64,   /* the effect is REQUEST_TIMED_OUT */
     HOST = 128,     /* of the client */
-    CODE = 256,     /* of the error */
-    MISSING = 512,  /* the cause is UNKNOWN_TOPIC_OR_PARTITION */
-    EARLIER = 1024, /* the cause began well before the effect */
+    MISSING = 256,  /* one of them is UNKNOWN_TOPIC_OR_PARTITION */
+    EARLIER = 512, /* the cause began well before the effect */
+    /* These require nothing: */
+    REVERSED = 1024, /* the cause follows the effect in kinds.h */
+    DELAYED = 2048,  /* the cause shows only after a timeout, so the effect may be its first sign */
 };
 
 _Static_assert(KAFKA_FINDING_KINDS <= 64, "sets of kinds have 64 bits");
@@ -61,7 +64,7 @@ _Static_assert(KAFKA_FINDING_KINDS <= 64, "sets of kinds have 64 bits");
      CLIENT_EFFECTS)
 
 /*
- * The first matching rule wins. Unless it requires EARLIER, a cause must precede its effect in kinds.h. A kind explains
+ * The first matching rule wins. Unless it is REVERSED, a cause must precede its effect in kinds.h. A kind explains
  * itself only if the rule has no other cause. Harm to data is never an effect.
  */
 static const struct rule {
@@ -69,16 +72,11 @@ static const struct rule {
     uint64_t effects;
     unsigned shared;
 } rules[] = {
-    /* A broker has several listeners, and is also a client. */
-    {KIND(BROKER_DOWN), KIND(BROKER_DOWN), BROKER},
-    {KIND(PACKET_LOSS), KIND(PACKET_LOSS), BROKER},
-    {KIND(NETWORK_DELAY), KIND(NETWORK_DELAY), BROKER},
-    {KIND(PERSISTENT_ERROR), KIND(PERSISTENT_ERROR), GROUP | CODE}, /* in another API */
-
+    {KIND(BROKER_DOWN), KIND(BROKER_DOWN), BROKER | DELAYED}, /* at another listener */
     {KIND(BROKER_DOWN),
      KIND(ADVERTISED_UNREACHABLE) | KIND(CONNECTION_FAILING) | KIND(CONNECTION_DROPPED) | KIND(BROKER_FROZEN) |
-         PATH_FAULTS,
-     BROKER},
+         KIND(REQUEST_STALLED) | PATH_FAULTS,
+     BROKER | DELAYED},
     {BROKER_FAULTS, KIND(PERSISTENT_ERROR), OUTAGE},
     {BROKER_FAULTS, OUTAGE_EFFECTS, 0},
 
@@ -88,15 +86,15 @@ static const struct rule {
     {KIND(CLUSTER_MISMATCH), KIND(PERSISTENT_ERROR), CLIENT},
     {KIND(UNSUPPORTED_VERSION), KIND(CONNECTION_FAILING), CLIENT},
     {KIND(CONNECTION_FAILING), KIND(AUTHENTICATION_FAILING) | KIND(CONNECTION_DROPPED) | KIND(CONNECTION_LEAK), BROKER},
-    {KIND(CONNECTION_DROPPED), KIND(CONNECTION_FAILING), BROKER | HOST | EARLIER},
+    {KIND(CONNECTION_DROPPED), KIND(CONNECTION_FAILING), BROKER | HOST | EARLIER | REVERSED},
     {KIND(CONNECTION_FAILING), KIND(METADATA_STORM), HOST},
-    {CONNECTION_FAULTS | REQUEST_FAULTS | KIND(RESTART_LOOP) | KIND(REBALANCE_STORM) | KIND(PRODUCER_PER_MESSAGE),
-     KIND(RECONNECT_STORM), HOST},
+    {CONNECTION_FAULTS | KIND(PRODUCER_PER_MESSAGE), KIND(RECONNECT_STORM), HOST},
+    {REQUEST_FAULTS | KIND(RESTART_LOOP) | KIND(REBALANCE_STORM), KIND(RECONNECT_STORM), CLIENT},
 
     {KIND(PACKET_LOSS), KIND(SLOW_TRANSFER) | KIND(CONNECTION_DROPPED), BROKER},
-    {PATH_FAULTS, KIND(REQUEST_STALLED) | KIND(MEMBER_EVICTED) | CLIENT_EFFECTS, HOST},
-    {KIND(PACKET_LOSS) | KIND(NETWORK_DELAY), KIND(REQUEST_STALLED), BROKER},
-    {KIND(PACKET_LOSS) | KIND(NETWORK_DELAY), KIND(FOLLOWER_STALLED), 0},
+    {PATH_FAULTS, KIND(REQUEST_STALLED) | KIND(MEMBER_EVICTED) | CLIENT_EFFECTS, HOST | DELAYED},
+    {KIND(PACKET_LOSS) | KIND(NETWORK_DELAY), KIND(REQUEST_STALLED), BROKER | DELAYED},
+    {KIND(PACKET_LOSS) | KIND(NETWORK_DELAY), KIND(FOLLOWER_STALLED), DELAYED},
 
     {KIND(FOLLOWER_STALLED), KIND(REQUEST_STALLED), 0},
     {KIND(FOLLOWER_STALLED) | KIND(REQUEST_STALLED), KIND(PERSISTENT_ERROR), TIMEOUT},
@@ -108,9 +106,11 @@ static const struct rule {
     {KIND(OPEN_TRANSACTION), SLOW_READS, TOPIC | GROUP},
     {KIND(OPEN_TRANSACTION), KIND(LAG_GROWING), TOPIC | BLOCK},
     {KIND(COORDINATOR_MOVING), KIND(PERSISTENT_ERROR), GROUP | OUTAGE},
+    {KIND(UNASSIGNED_PARTITIONS), KIND(PERSISTENT_ERROR), CLIENT | MISSING | REVERSED},
     {KIND(PERSISTENT_ERROR), KIND(UNASSIGNED_PARTITIONS), CLIENT | MISSING},
     {GROUP_FAULTS, KIND(MEMBER_EVICTED), GROUP},
-    {KIND(REBALANCE_STORM), KIND(RESTART_LOOP), GROUP | EARLIER},
+    {KIND(REBALANCE_STORM), KIND(RESTART_LOOP), GROUP | EARLIER | REVERSED},
+    {KIND(RESTART_LOOP) | KIND(POLL_INTERVAL), GROUP_EFFECTS, GROUP | DELAYED},
     {GROUP_FAULTS | KIND(MEMBER_EVICTED) | KIND(UNASSIGNED_PARTITIONS) | KIND(PERSISTENT_ERROR) | GROUP_EFFECTS,
      GROUP_EFFECTS, GROUP},
     {KIND(CONSUMER_STALLED), KIND(CONSUMER_STALLED), GROUP},
@@ -166,24 +166,24 @@ static bool explains(const struct kafka_finding *cause, const struct kafka_findi
                                                                     : is_same(cause->address, effect->address);
     bool is_same_client = is_same(cause->client_id, effect->client_id) &&
                           (cause->host == NULL || effect->host == NULL || is_same(cause->host, effect->host));
-    bool is_slowed = cause->kind == KAFKA_FINDING_THROTTLED && effect->kind == KAFKA_FINDING_LAG_GROWING;
+    bool is_slowed = (kind_bit(cause) & (KIND(THROTTLED) | KIND(OPEN_TRANSACTION))) != 0 && effect->kind == KAFKA_FINDING_LAG_GROWING;
     int64_t lead = kafka_time_between(&effect->evidence.first.time, &cause->evidence.first.time);
-    int64_t slack = cause->kind == effect->kind && cause->error == 0                     ? 0
+    int64_t slack = cause->kind == effect->kind                     ? 0
                     : (kind_bit(cause) & BROKER_FAULTS) != 0 && (required & BROKER) == 0 ? RECOVERY
                                                                                          : SLACK;
     unsigned shared = (is_same(cause->topic, effect->topic) && is_same_partition ? TOPIC : 0U) |
                       (is_same(cause->group, effect->group) ? GROUP : 0U) | (is_same_client ? CLIENT : 0U) |
-                      (cause->error == effect->error ? CODE : 0U) | (is_same_broker ? BROKER : 0U) |
+                      REVERSED | DELAYED | (is_same_broker ? BROKER : 0U) |
                       (is_same(cause->host, effect->host) ? HOST : 0U) | (is_blocked(cause, effect) ? BLOCK : 0U) |
                       (is_outage_error(effect->error) ? OUTAGE : 0U) |
-                      (cause->error == KAFKA_ERROR_UNKNOWN_TOPIC_OR_PARTITION ? MISSING : 0U) |
+                      (MAX(cause->error, effect->error) == KAFKA_ERROR_UNKNOWN_TOPIC_OR_PARTITION ? MISSING : 0U) |
                       (effect->error == KAFKA_ERROR_REQUEST_TIMED_OUT ? TIMEOUT : 0U) | (lead < -LEAD ? EARLIER : 0U);
 
-    /* What may be intended does not explain harm, except that a quota certainly slows its client down. */
+    /* What may be intended does not explain harm, except that a quota or a transaction does hold consumers up. */
     if (cause->severity == KAFKA_FINDING_NOTE && !is_slowed && effect->severity != KAFKA_FINDING_NOTE) {
         return false;
     }
-    return (shared & required) == required && lead <= LEAD &&
+    return (shared & required) == required && lead <= ((required & DELAYED) != 0 ? DELAYED_LEAD : LEAD) &&
            kafka_time_between(&cause->evidence.last.time, &effect->evidence.first.time) <= slack;
 }
 
@@ -215,7 +215,7 @@ static const struct node *find_cause(const struct causes *by_kind, const struct 
         uint64_t kinds = (rule->effects & own) == 0 ? 0 : rule->causes == own ? own : rule->causes & ~own;
         for (const struct causes *causes = by_kind; kinds != 0; causes++, kinds >>= 1) {
             for (const struct node *cause = causes->begin; (kinds & 1) != 0 && cause != causes->end; cause++) {
-                if ((cause < effect || (rule->shared & EARLIER) != 0) &&
+                if ((cause < effect || (rule->shared & REVERSED) != 0) &&
                     explains(cause->finding, effect->finding, rule->shared) && find_root(cause) != effect) {
                     return cause;
                 }
@@ -341,6 +341,22 @@ static wmem_array_t *merge_similar(wmem_allocator_t *scope, wmem_array_t *list, 
     return merged;
 }
 
+static void add_effect(wmem_allocator_t *scope, struct kafka_finding *cause, const struct kafka_finding *effect)
+{
+    /* Healthy consumers also lag during a long transaction. */
+    if (cause->kind != KAFKA_FINDING_OPEN_TRANSACTION) {
+        cause->severity = MIN(cause->severity, effect->severity);
+    }
+    if (effect->evidence.first.frame < cause->evidence.first.frame) {
+        kafka_evidence_add(&cause->evidence, &effect->evidence.first);
+    }
+    if (effect->kind == KAFKA_FINDING_BROKER_DOWN) {
+        kafka_evidence_merge(&cause->evidence, &effect->evidence);
+    } else {
+        add(scope, &cause->effects, effect);
+    }
+}
+
 /* Moves the effects to their causes, and returns the remaining findings. */
 static wmem_array_t *assign_effects(const struct kafka_finding_report *report)
 {
@@ -361,8 +377,11 @@ static wmem_array_t *assign_effects(const struct kafka_finding_report *report)
     }
     for (const struct node *node = nodes; node < nodes + count; node++) {
         struct kafka_finding *root = find_root(node)->finding;
-        root->severity = MIN(root->severity, node->finding->severity);
-        add(report->scope, node->cause != NULL ? &root->effects : &roots, node->finding);
+        if (node->cause != NULL) {
+            add_effect(report->scope, root, node->finding);
+        } else {
+            add(report->scope, &roots, root);
+        }
     }
     return roots;
 }

@@ -26,6 +26,7 @@ struct kafka_finding *kafka_finding_add(struct kafka_finding_report *report, enu
         .host = key.client != NULL ? key.client->address : NULL,
         .offset = -1,
         .count = -1,
+        .delay = -1,
         .evidence = *evidence,
         .subject = key,
     };
@@ -65,7 +66,7 @@ void kafka_finding_explain(const struct kafka_finding_report *report, struct kaf
 void kafka_finding_quote(const struct kafka_finding_report *report, struct kafka_finding *finding, const char *message)
 {
     if (message != NULL && !report->omits_contents) {
-        kafka_finding_observe(report, finding, "The broker's message is \"%s\"", message);
+        kafka_finding_observe(report, finding, "The broker's message is \"%.*s\"", (int)strlen(message) - g_str_has_suffix(message, "."), message);
     }
 }
 
@@ -132,6 +133,11 @@ const char *kafka_capitalize(const struct kafka_finding_report *report, const ch
 const char *kafka_describe_count(const struct kafka_finding_report *report, int64_t count, const char *noun)
 {
     return wmem_strdup_printf(report->scope, "%" PRId64 " %s%s", count, noun, kafka_plural(count));
+}
+
+const char *kafka_describe_times(const struct kafka_finding_report *report, int64_t count)
+{
+    return count == 1 ? "once" : kafka_describe_count(report, count, "time");
 }
 
 const char *kafka_describe_topic(const struct kafka_finding_report *report, const struct kafka_topic *topic)

@@ -153,14 +153,6 @@ static const char *describe_failures(const struct kafka_finding_report *report, 
                               kafka_plural(count));
 }
 
-static const char *describe_end(const struct outage *outage)
-{
-    if (outage->silence->end.frame != 0) {
-        return "It responded later";
-    }
-    return outage->listener == &unknown_listener ? "It never responded" : "It did not respond again";
-}
-
 /* A Metadata response covers only the topics that were requested, so the broker may lead more. */
 static void observe_led(const struct kafka_finding_report *report, struct kafka_finding *finding,
                         const struct kafka_advertised *broker, const char *verb)
@@ -219,9 +211,11 @@ static void report_down(const struct scan *scan, const struct outage *outage)
         report, KAFKA_FINDING_BROKER_DOWN, &(struct kafka_key){.partition = leader->first_led[0]}, &evidence,
         "Broker %s was unreachable for at least %s", id >= 0 ? wmem_strdup_printf(report->scope, "%d", id) : endpoint,
         kafka_describe_duration(report, duration));
-    kafka_finding_observe(report, finding, "%s had %s", endpoint, describe_failures(report, outage));
+    kafka_finding_observe(report, finding, "The capture has %s to %s", describe_failures(report, outage), endpoint);
     observe_led(report, finding, leader, is_leader ? "was still the leader of" : "had been the leader of");
-    kafka_finding_observe(report, finding, "%s", describe_end(outage));
+    if (silence->end.frame != 0) {
+        kafka_finding_observe(report, finding, "It responded later");
+    }
     finding->broker = id;
     finding->count = outage->attempts;
     kafka_finding_add_icmp(report, finding, outage->icmp);

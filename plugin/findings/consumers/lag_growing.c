@@ -167,9 +167,7 @@ static void add_finding(struct kafka_finding_report *report, const struct group 
         group->partitions > 1 ? several : "", kafka_describe_partition(report, worst->partition),
         end->growth - end->assumed - start->growth, kafka_describe_duration(report, kafka_evidence_duration(&evidence)),
         end->consumed - start->consumed);
-    if (lag.is_inferred && kafka_topic_inferred_frame(worst->partition->topic) == 0) {
-        kafka_finding_observe(report, finding, "The lag is inferred");
-    }
+    finding->is_topic_inferred = lag.is_inferred;
     if (group->worst.lag > group->lag - group->lag / 4) {
         finding->partition = worst->partition->index;
         finding->offset = worst->offset;

@@ -185,12 +185,12 @@ static void describe(const struct kafka_finding_report *report, struct kafka_fin
 
     if (group->stated > 0) {
         kafka_finding_observe(report, finding, "%s gave the poll timeout as the reason %s", clients,
-                              kafka_describe_count(report, group->stated, "time"));
+                              kafka_describe_times(report, group->stated));
     }
     if (group->unexplained + group->pending > 0) {
         kafka_finding_observe(report, finding, "%s left after a stall %s, and rejoined %s without restarting", clients,
-                              kafka_describe_count(report, group->unexplained + group->pending, "time"),
-                              kafka_describe_count(report, group->unexplained, "time"));
+                              kafka_describe_times(report, group->unexplained + group->pending),
+                              kafka_describe_times(report, group->unexplained));
     }
     /* Only a client that states the reason is known to send its poll interval as the rebalance timeout. */
     if (group->stated > 0 && group->join != NULL && group->join->rebalance_timeout > 0) {
@@ -212,9 +212,9 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
             continue;
         }
         struct kafka_finding *finding = kafka_finding_add(
-            report, KAFKA_FINDING_POLL_INTERVAL, &subject, &group->evidence, "Members of group %s left %s %s",
-            subject.group->id, kafka_describe_count(report, count + group->pending, "time"),
-            group->stated > 0 ? "because they polled too late" : "after a stall");
+            report, KAFKA_FINDING_POLL_INTERVAL, &subject, &group->evidence, "Group %s lost a member %s %s",
+            subject.group->id, kafka_describe_times(report, count + group->pending),
+            group->stated > 0 ? "because it polled too late" : "after a stall");
         describe(report, finding, group);
         finding->advice = group->stated > 0 ? finding->advice : KAFKA_ADVICE_POLL_INTERVAL_UNSTATED;
         finding->count = count + group->pending;

@@ -397,7 +397,7 @@ static void add_finding(struct kafka_finding_report *report, const struct stall 
     struct kafka_finding *finding = kafka_finding_add(
         report, KAFKA_FINDING_CONSUMER_STALLED, &subject, &evidence, "%s %s %s for %s",
         kafka_describe_consumer(report, &subject),
-        offset < 0 ? "did not commit"
+        offset < 0 ? "did not advance its commit on"
                    : wmem_strdup_printf(report->scope, "%s offset %" PRId64 " of",
                                         stall->symptom <= UNCOMMITTED ? "did not commit past" : "stayed at", offset),
         kafka_describe_partition(report, reader->partition), kafka_describe_duration(report, stall->period.duration));

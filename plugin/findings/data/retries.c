@@ -47,15 +47,15 @@ static bool may_have_missed(const struct kafka_attempt *attempt, bool has_waited
     if (close.frame != 0 && close.frame < exchange->response_frame) {
         return true;
     }
-    if (client == NULL || !has_waited) {
+    /* A client that has sent many requests since has received the response. */
+    if (client == NULL || !has_waited || connection->request_count - exchange->number >= KAFKA_IN_FLIGHT_SLOTS) {
         return false;
     }
     /* A client that gives up on a connection also discards the responses that it has not read yet. */
     bool was_abandoned = close.frame != 0 && (connection->last_answered < connection->request_count ||
                                               connection->response_frame > close.frame ||
                                               client->last_retransmission.frame > exchange->request_frame);
-    return (was_abandoned && connection->request_count - exchange->number < KAFKA_IN_FLIGHT_SLOTS) ||
-           kafka_tcp_peer(client)->last_retransmission.frame >= exchange->response_frame ||
+    return was_abandoned || kafka_tcp_peer(client)->last_retransmission.frame >= exchange->response_frame ||
            client->last.frame < exchange->response_frame;
 }
 

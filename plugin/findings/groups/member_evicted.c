@@ -51,7 +51,7 @@ static void add_finding(struct kafka_finding_report *report, const struct group 
     struct kafka_finding *finding = kafka_finding_add(
         report, KAFKA_FINDING_MEMBER_EVICTED, &(struct kafka_key){.client = member->client, .group = member->group},
         &group->evidence, "Group %s evicted a running member %s", member->group->id,
-        kafka_describe_count(report, group->evictions, "time"));
+        kafka_describe_times(report, group->evictions));
     kafka_finding_observe(report, finding, "%s received %s", kafka_describe_client(report, member->client),
                           group->error == KAFKA_ERROR_UNKNOWN_MEMBER_ID ? "UNKNOWN_MEMBER_ID" : "FENCED_MEMBER_EPOCH");
 

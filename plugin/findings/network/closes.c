@@ -368,11 +368,10 @@ static void describe_cause(const struct kafka_lru *listeners, struct kafka_findi
         finding->advice = KAFKA_ADVICE_CONNECTION_DROPPED_IDLE;
         break;
     case UNDELIVERED:
-        if (series->links.icmp != NULL) {
-            kafka_finding_explain(report, finding, "The sender of that ICMP error does not pass the packets on");
+        if (series->links.icmp != NULL && series->links.icmp->kind == KAFKA_ICMP_REJECTED) {
             finding->advice = KAFKA_ADVICE_CONNECTION_DROPPED_BLOCKED;
         } else {
-            kafka_finding_observe(report, finding, "TCP retransmitted requests without any acknowledgment");
+            kafka_finding_observe(report, finding, "TCP did not acknowledge the requests");
             finding->advice = KAFKA_ADVICE_CONNECTION_DROPPED_UNRESPONSIVE;
         }
         break;

@@ -207,15 +207,6 @@ void kafka_link_tally_add(struct kafka_link_tally *tally, const struct kafka_lin
                            &(struct kafka_link_tally){.first = link, .sender = link->sender, .icmp = icmp, .count = 1});
 }
 
-static const char *describe_clients(const struct kafka_finding_report *report, const struct kafka_link_tally *tally)
-{
-    const struct kafka_client host = {.address = kafka_format_address(report->scope, &tally->first->client->sender)};
-
-    return wmem_strdup_printf(report->scope, "%s%s",
-                              kafka_describe_client(report, tally->sender != NULL ? tally->sender : &host),
-                              tally->has_other_clients ? " and other clients" : "");
-}
-
 const char *kafka_link_tally_client_name(const struct kafka_finding_report *report,
                                          const struct kafka_link_tally *tally)
 {
@@ -246,14 +237,17 @@ const char *kafka_link_tally_server_name(const struct kafka_finding_report *repo
                    : kafka_format_endpoint(report->scope, &tally->first->server->sender);
 }
 
-static const char *describe_servers(const struct kafka_finding_report *report, const struct kafka_link_tally *tally)
+static void observe_ends(const struct kafka_finding_report *report, struct kafka_finding *finding,
+                         const struct kafka_link_tally *tally)
 {
-    int32_t id = find_broker_id(report, tally->first);
-    const char *endpoint = kafka_format_endpoint(report->scope, &tally->first->server->sender);
+    const struct kafka_link *link = tally->first;
 
-    return wmem_strdup_printf(
-        report->scope, "%s%s%s", id >= 0 ? wmem_strdup_printf(report->scope, "broker %d at ", id) : "",
-        endpoint != NULL ? endpoint : "a broker", tally->has_other_servers ? " and other brokers" : "");
+    kafka_finding_observe(report, finding, "%s from %s to %s",
+                          tally->has_other_clients || tally->has_other_servers ? "One path is" : "The path is",
+                          link->sender != NULL || (tally->sender != NULL && !tally->has_other_hosts)
+                              ? kafka_describe_client(report, tally->sender)
+                              : kafka_format_address(report->scope, &link->client->sender),
+                          kafka_format_endpoint(report->scope, &link->server->sender));
 }
 
 struct kafka_finding *kafka_link_tally_report(struct kafka_finding_report *report, enum kafka_finding_kind kind,
@@ -267,8 +261,7 @@ struct kafka_finding *kafka_link_tally_report(struct kafka_finding_report *repor
     struct kafka_finding *finding = kafka_finding_add(report, kind, &subject, &tally->evidence, "%s",
                                                       wmem_strdup_vprintf(report->scope, format, arguments));
     va_end(arguments);
-    kafka_finding_observe(report, finding, "From %s to %s", describe_clients(report, tally),
-                          describe_servers(report, tally));
+    observe_ends(report, finding, tally);
     kafka_finding_add_icmp(report, finding, tally->icmp);
     finding->count = tally->count;
     finding->broker = tally->has_other_servers ? -1 : find_broker_id(report, tally->first);

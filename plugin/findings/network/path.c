@@ -149,7 +149,7 @@ static void report_path(struct kafka_finding_report *report, struct path *path, 
                                           "Packet loss between %s and %s delayed data by up to %s", clients, servers,
                                           longest);
         kafka_finding_observe(report, finding, "Data waited for a TCP retransmission %s in %" PRId64 " segments",
-                              kafka_describe_count(report, delays->count, "time"), path->segments);
+                              kafka_describe_times(report, delays->count), path->segments);
     } else if (problem == LATE_ACK) {
         finding = kafka_link_tally_report(report, KAFKA_FINDING_NETWORK_DELAY, links,
                                           "TCP between %s and %s took up to %s to acknowledge data", clients, servers,

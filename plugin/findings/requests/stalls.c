@@ -28,7 +28,8 @@
 enum cause { UNKNOWN, FROZEN, SILENT, REPLICATION, FOLLOWER, CONTROLLER, NETWORK, LONG_POLL };
 
 /* The late requests with one cause at one broker. Instead of the broker, FOLLOWER has the follower and LONG_POLL the
- * client, and REPLICATION is one for all. The key holds the cause as `api_key`. */
+ * client, and REPLICATION is one for all. The key holds the cause as `api_key`, and has a nonzero `error` for the
+ * delays before the first long stall. */
 struct stalls {
     struct kafka_tally tally;
     struct kafka_sole_topic topic;
@@ -147,6 +148,14 @@ static struct stalls *add_wait(struct kafka_lru *map, const struct kafka_key *ke
 
     if (!is_reportable(stalls, key->api_key) &&
         ABS(kafka_time_between(&stalls->tally.evidence.last.time, &wait->end.time)) > SERIES_PAUSE) {
+        *stalls = (struct stalls){0};
+    }
+    /* The first long stall is another incident than the shorter delays that preceded it. */
+    if (wait->delay >= KAFKA_MIN_STALL && stalls->longest < KAFKA_MIN_STALL && stalls->tally.count > 0 &&
+        kafka_time_between(&stalls->tally.evidence.first.time, &exchange->request_time) > SERIES_PAUSE) {
+        struct kafka_key earlier = *key;
+        earlier.error = 1;
+        *(struct stalls *)kafka_lru_get(map, &earlier) = *stalls;
         *stalls = (struct stalls){0};
     }
     kafka_evidence_add(&stalls->tally.evidence,
@@ -530,7 +539,7 @@ static void report_stalls(struct kafka_finding_report *report, const struct stal
                           kafka_describe_broker(report, stalls->worst_broker));
     if (stalls->unanswered > 0) {
         kafka_finding_observe(report, finding, "%s got no %sresponse",
-                              kafka_describe_count(report, stalls->unanswered, "request"),
+                              tally->count == 1 ? "It" : kafka_describe_count(report, stalls->unanswered, "request"),
                               stalls->has_partial ? "complete " : "");
     }
     if (cause == FROZEN || cause == SILENT) {
@@ -551,6 +560,7 @@ static void report_stalls(struct kafka_finding_report *report, const struct stal
     finding->address = cause != FOLLOWER && tally->broker != NULL
                            ? kafka_format_address(report->scope, &tally->broker->endpoint)
                            : NULL;
+    finding->delay = cause != LONG_POLL ? stalls->longest : -1;
     finding->severity = find_severity(stalls, cause);
     finding->advice = find_advice(stalls, cause);
 }

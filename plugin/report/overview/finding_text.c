@@ -19,6 +19,15 @@ static long last_line_width(const GString *out)
     return g_utf8_strlen(line != NULL ? line + 1 : out->str, -1);
 }
 
+/* Returns the columns that a unit of time needs on the line of its number, or 0 for another word or NULL. */
+static long unit_width(const char *word)
+{
+    size_t length = word != NULL ? strcspn(word, ".,)") : 0;
+
+    return (length == 1 && word[0] == 's') || (length == 2 && g_str_has_prefix(word, "ms")) ? 1 + (long)strlen(word)
+                                                                                            : 0;
+}
+
 /* Continues the last line, and indents the following ones. A word is never split. Frees `text`. */
 static void append_wrapped(GString *out, int indent, char *text)
 {
@@ -30,7 +39,7 @@ static void append_wrapped(GString *out, int indent, char *text)
     char **words = g_strsplit(escaped->str, " ", -1);
     for (char **word = words; *word != NULL; word++) {
         long length = g_utf8_strlen(*word, -1);
-        if (word > words && width + 1 + length > LINE_WIDTH) {
+        if (word > words && width + 1 + length + unit_width(word[1]) > LINE_WIDTH) {
             g_string_append_printf(out, "\n%*s", indent, "");
             width = indent;
         } else if (word > words) {

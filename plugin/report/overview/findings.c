@@ -124,6 +124,18 @@ static struct kafka_cell time_cell(const struct kafka_frame_time *at)
     return kafka_cell_if(at->time.secs != 0 || at->time.nsecs != 0, kafka_cell_time(&at->time));
 }
 
+/* Returns an unset time for a log file. Without a readable message, the first TCP packet stands in. */
+static nstime_t find_start(const struct kafka_report *report)
+{
+    const struct findings *state = report->state;
+
+    if (state->is_log) {
+        return (nstime_t)NSTIME_INIT_UNSET;
+    }
+    return nstime_is_unset(&report->start) && report->period == NULL ? kafka_report_history()->tcp->first_time
+                                                                     : report->start;
+}
+
 /* In a live report, only what is new is shown in full. */
 static char *make_text(const struct kafka_report *report, const struct kafka_watched *watched, unsigned rank)
 {
@@ -139,8 +151,8 @@ static char *make_text(const struct kafka_report *report, const struct kafka_wat
     }
     kafka_finding_append_title(text, watched->finding, rank);
     if (is_full) {
-        kafka_finding_append_details(text, watched->finding,
-                                     state->is_log ? &(nstime_t)NSTIME_INIT_UNSET : &report->start);
+        const nstime_t start = find_start(report);
+        kafka_finding_append_details(text, watched->finding, &start);
     }
     state->has_rows = true;
     state->has_details = is_full;
