@@ -58,7 +58,7 @@ struct kafka_finding {
     struct kafka_evidence evidence;
     struct kafka_key subject;
     struct kafka_topic_ref topic_ref; /* `topic` as a name or ID; set by kafka_findings_report() */
-    bool is_topic_inferred; /* the finding relies on an inferred name, even if its client did not use that */
+    bool is_topic_inferred;           /* the finding relies on an inferred name, even if its client did not use that */
     /* Set by fold.h. Arrays of struct kafka_finding *, or NULL: */
     wmem_array_t *effects;
     wmem_array_t *similar; /* the same fault with another subject */

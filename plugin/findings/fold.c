@@ -10,12 +10,12 @@
 /* An effect may begin this long after the last evidence of its cause. Similar findings may be as far apart. */
 #define SLACK (10000 * KAFKA_MILLISECOND)
 
-/* After a broker's outage, groups need a session timeout (45 s by default) to settle. */
+/* After an outage or a slow poll, a group needs up to a session timeout (45 s by default) to settle. */
 #define RECOVERY (60000 * KAFKA_MILLISECOND)
 
 /* A fault shows only in the next packet that it affects, so its first evidence may follow that of an effect. */
-#define LEAD (2000 * KAFKA_MILLISECOND)
-#define DELAYED_LEAD (15000 * KAFKA_MILLISECOND)
+#define LEAD         (2000 * KAFKA_MILLISECOND)
+#define DELAYED_LEAD (30000 * KAFKA_MILLISECOND)
 
 /* Bounds the time: only this many findings of a kind are tried as causes. */
 #define MAX_CAUSES 256
@@ -26,11 +26,11 @@ enum {
     GROUP = 2,
     CLIENT = 4,
     BROKER = 8,
-    OUTAGE = 16,    /* the effect is an error that a missing broker provokes */
-    BLOCK = 32,     /* the effect's group waits where the cause blocks consumers */
-    TIMEOUT = 64,   /* the effect is REQUEST_TIMED_OUT */
-    HOST = 128,     /* of the client */
-    MISSING = 256,  /* one of them is UNKNOWN_TOPIC_OR_PARTITION */
+    OUTAGE = 16,   /* the effect is an error that a missing broker provokes */
+    BLOCK = 32,    /* the effect's group waits where the cause blocks consumers */
+    TIMEOUT = 64,  /* the effect is REQUEST_TIMED_OUT */
+    HOST = 128,    /* of the client */
+    MISSING = 256, /* one of them is UNKNOWN_TOPIC_OR_PARTITION */
     EARLIER = 512, /* the cause began well before the effect */
     /* These require nothing: */
     REVERSED = 1024, /* the cause follows the effect in kinds.h */
@@ -166,16 +166,15 @@ static bool explains(const struct kafka_finding *cause, const struct kafka_findi
                                                                     : is_same(cause->address, effect->address);
     bool is_same_client = is_same(cause->client_id, effect->client_id) &&
                           (cause->host == NULL || effect->host == NULL || is_same(cause->host, effect->host));
-    bool is_slowed = (kind_bit(cause) & (KIND(THROTTLED) | KIND(OPEN_TRANSACTION))) != 0 && effect->kind == KAFKA_FINDING_LAG_GROWING;
+    bool is_slowed = (kind_bit(cause) & (KIND(THROTTLED) | KIND(OPEN_TRANSACTION))) != 0 &&
+                     effect->kind == KAFKA_FINDING_LAG_GROWING;
     int64_t lead = kafka_time_between(&effect->evidence.first.time, &cause->evidence.first.time);
-    int64_t slack = cause->kind == effect->kind                     ? 0
-                    : (kind_bit(cause) & BROKER_FAULTS) != 0 && (required & BROKER) == 0 ? RECOVERY
-                                                                                         : SLACK;
+    bool recovers_slowly = (kind_bit(cause) & (BROKER_FAULTS | KIND(POLL_INTERVAL))) != 0 && (required & BROKER) == 0;
+    int64_t slack = cause->kind == effect->kind ? 0 : recovers_slowly ? RECOVERY : SLACK;
     unsigned shared = (is_same(cause->topic, effect->topic) && is_same_partition ? TOPIC : 0U) |
-                      (is_same(cause->group, effect->group) ? GROUP : 0U) | (is_same_client ? CLIENT : 0U) |
-                      REVERSED | DELAYED | (is_same_broker ? BROKER : 0U) |
-                      (is_same(cause->host, effect->host) ? HOST : 0U) | (is_blocked(cause, effect) ? BLOCK : 0U) |
-                      (is_outage_error(effect->error) ? OUTAGE : 0U) |
+                      (is_same(cause->group, effect->group) ? GROUP : 0U) | (is_same_client ? CLIENT : 0U) | REVERSED |
+                      DELAYED | (is_same_broker ? BROKER : 0U) | (is_same(cause->host, effect->host) ? HOST : 0U) |
+                      (is_blocked(cause, effect) ? BLOCK : 0U) | (is_outage_error(effect->error) ? OUTAGE : 0U) |
                       (MAX(cause->error, effect->error) == KAFKA_ERROR_UNKNOWN_TOPIC_OR_PARTITION ? MISSING : 0U) |
                       (effect->error == KAFKA_ERROR_REQUEST_TIMED_OUT ? TIMEOUT : 0U) | (lead < -LEAD ? EARLIER : 0U);
 

@@ -66,7 +66,8 @@ void kafka_finding_explain(const struct kafka_finding_report *report, struct kaf
 void kafka_finding_quote(const struct kafka_finding_report *report, struct kafka_finding *finding, const char *message)
 {
     if (message != NULL && !report->omits_contents) {
-        kafka_finding_observe(report, finding, "The broker's message is \"%.*s\"", (int)strlen(message) - g_str_has_suffix(message, "."), message);
+        kafka_finding_observe(report, finding, "The broker's message is \"%.*s\"",
+                              (int)strlen(message) - g_str_has_suffix(message, "."), message);
     }
 }
 

@@ -14,6 +14,8 @@
 /* The default of transaction.timeout.ms. A shorter transaction that commits is routine. */
 #define USUAL_TIMEOUT (60000 * KAFKA_MILLISECOND)
 
+#define SILENCE_FACTOR 4
+
 /* The blocks of all connections at one last stable offset. */
 struct stall {
     const struct kafka_block *block; /* the one that was confirmed last */
@@ -111,6 +113,16 @@ static bool is_routine(const struct kafka_lru *writes, const struct partition *p
            kafka_evidence_duration(&partition->longest.evidence) < (timeout > 0 ? timeout : USUAL_TIMEOUT);
 }
 
+/* A producer with long transactions and little input is silent too, so it must have been much faster before. */
+static bool has_stopped(const struct kafka_transaction *transaction, int64_t silence)
+{
+    const struct kafka_transaction *previous = transaction->history->ended;
+
+    return silence >= MIN_DURATION && previous != NULL && previous != transaction && !previous->is_partial &&
+           !nstime_is_unset(&previous->duration) &&
+           kafka_time_between(&(nstime_t){0}, &previous->duration) < silence / SILENCE_FACTOR;
+}
+
 /* A long transaction is a fault only if its producer stopped, or it exceeded its own timeout. */
 static void explain(const struct kafka_finding_report *report, struct kafka_finding *finding,
                     const struct kafka_lru *writes, const struct partition *partition)
@@ -127,6 +139,10 @@ static void explain(const struct kafka_finding_report *report, struct kafka_find
     if (closed.by_client && kafka_time_between(&closed.time, &partition->longest.block->last.time) >= MIN_DURATION) {
         kafka_finding_explain(report, finding, "The producer disconnected without ending the transaction");
         kafka_evidence_add_frame(&finding->evidence, closed.frame);
+    } else if (activity != NULL &&
+               has_stopped(owner, kafka_time_between(&activity->last.time, &partition->longest.block->last.time))) {
+        kafka_finding_explain(report, finding,
+                              "The producer stopped in this transaction, after it had ended the previous one promptly");
     } else if (timeout > 0 && kafka_evidence_duration(&partition->longest.evidence) > timeout) {
         kafka_finding_explain(report, finding, "The producer did not end the transaction within its timeout of %s",
                               kafka_describe_duration(report, timeout));

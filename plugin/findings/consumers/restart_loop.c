@@ -198,13 +198,15 @@ static void add_finding(struct kafka_finding_report *report, const struct suspec
     if (suspects->count > MAX_LISTED) {
         wmem_strbuf_append_printf(suspects->text, " and %u more", suspects->count - MAX_LISTED);
     }
-    struct kafka_finding *finding = kafka_finding_add(report, KAFKA_FINDING_RESTART_LOOP, &subject, &loop->evidence,
-                                                      "Group %s started %u times at %s", subject.group->id, loop->attempts, suspects->count == 1 ? wmem_strbuf_get_str(suspects->text) : "the same offsets");
+    struct kafka_finding *finding =
+        kafka_finding_add(report, KAFKA_FINDING_RESTART_LOOP, &subject, &loop->evidence,
+                          "Group %s started %u times at %s", subject.group->id, loop->attempts,
+                          suspects->count == 1 ? wmem_strbuf_get_str(suspects->text) : "the same offsets");
     if (suspects->count > 1) {
         kafka_finding_observe(report, finding, "It resumed at %s", wmem_strbuf_get_str(suspects->text));
     }
-    kafka_finding_observe(report, finding,
-                          "It received the same records each time, %s. The last attempt was by %s",loop->has_ended ? "until its committed offset moved" : "without committing them",
+    kafka_finding_observe(report, finding, "It received the same records each time, %s. The last attempt was by %s",
+                          loop->has_ended ? "until its committed offset moved" : "without committing them",
                           kafka_describe_client(report, loop->client));
     finding->count = loop->attempts;
     if (suspects->count == 1) {

@@ -241,7 +241,9 @@ static void describe_cause(const struct kafka_finding_report *report, struct kaf
             finding->advice = KAFKA_ADVICE_OFFSET_RESET_NEW_GROUP;
         }
     } else if (reset->deleted > 0 && reset->deleted < reset->total) {
-        kafka_finding_explain(report, finding, "The records at its position were deleted, and it did not resume at the oldest remaining one");
+        kafka_finding_explain(
+            report, finding,
+            "The records at its position were deleted, and it did not resume at the oldest remaining one");
     } else if (reset->deleted == 0 && reset->was_rejected) {
         kafka_finding_observe(report, finding, "It had received OFFSET_OUT_OF_RANGE");
         finding->advice = KAFKA_ADVICE_OFFSET_RESET_OUT_OF_RANGE;

@@ -159,7 +159,7 @@ static void report_findings(const void *context, struct kafka_finding_report *re
             kafka_finding_observe(report, finding, "%s",
                                   key->number == DISPUTED ? "Each producer is consistent" : "The keys keep moving");
         }
-        finding->advice = key->number == DISPUTED ? finding->advice : KAFKA_ADVICE_KEY_SPLIT_MOVED;
+        finding->advice = key->number != SCATTERED && !is_one_client ? finding->advice : KAFKA_ADVICE_KEY_SPLIT_MOVED;
         finding->count = each->count;
         finding->severity = key->number == DISPUTED ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
     }

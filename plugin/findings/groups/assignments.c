@@ -2,6 +2,7 @@
 /* Compares the latest assignments of a group with its subscriptions: topics without an owner, and idle members. */
 #include "findings/detector.h"
 #include "history/group/groups.h"
+#include "model/partitions.h"
 
 /* Longer than the rounds of a cooperative rebalance take. */
 #define MIN_DURATION (10000 * KAFKA_MILLISECOND)
@@ -148,7 +149,8 @@ static void report_unassigned(struct kafka_finding_report *report, const struct 
                           kafka_describe_client(report, subject.client));
     if (group->stray == NULL) {
         finding->severity = KAFKA_FINDING_NOTE;
-        finding->advice = KAFKA_ADVICE_UNASSIGNED_PARTITIONS_TOPIC;
+        bool exists = kafka_partition_leadership(kafka_partition_get(report->history->model->topics, subject.topic, 0))->leader >= 0;
+        finding->advice = exists ? KAFKA_ADVICE_UNASSIGNED_PARTITIONS_EXISTING : KAFKA_ADVICE_UNASSIGNED_PARTITIONS_TOPIC;
     } else if (group->starved != NULL) {
         kafka_finding_observe(report, finding, "No member was assigned %s",
                               kafka_describe_topic(report, group->starved_topic));

@@ -102,6 +102,9 @@ struct kafka_explanation kafka_explain_error(const struct kafka_decoded *respons
     if (error->code == KAFKA_ERROR_NOT_LEADER_OR_FOLLOWER) {
         return explain_wrong_leader(response, partition);
     }
+    if (error->code == KAFKA_ERROR_UNKNOWN_MEMBER_ID && error->api_key == KAFKA_API_OFFSET_COMMIT && response->sender->group != NULL && response->sender->member == NULL) {
+        return (struct kafka_explanation){.kind = KAFKA_EXPLAINED_NON_MEMBER};
+    }
     /* Any other request has been sent to a coordinator, so its topic exists. */
     if (error->code == KAFKA_ERROR_COORDINATOR_NOT_AVAILABLE && error->api_key == KAFKA_API_FIND_COORDINATOR &&
         broker_count > 0 && broker_count < INTERNAL_REPLICAS) {
@@ -145,6 +148,9 @@ void kafka_explanation_describe(const struct kafka_finding_report *report, const
                               kafka_describe_duration(report, explanation->amount),
                               kafka_describe_duration(report, explanation->limit));
         finding->advice = KAFKA_ADVICE_PERSISTENT_ERROR_TRANSACTION_TIMEOUT;
+        break;
+    case KAFKA_EXPLAINED_NON_MEMBER:
+        finding->advice = KAFKA_ADVICE_PERSISTENT_ERROR_NON_MEMBER;
         break;
     case KAFKA_EXPLAINED_DUPLICATE_PRODUCER:
         finding->advice = KAFKA_ADVICE_PERSISTENT_ERROR_DUPLICATE_PRODUCER;

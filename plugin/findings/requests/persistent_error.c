@@ -440,10 +440,13 @@ static struct kafka_finding *report_series(struct kafka_finding_report *report, 
                                                                                    key->topic, tally->partition))
                             : NULL;
     const char *subject = owner != NULL ? owner : where != NULL ? where : kafka_name_client(tally->client);
-    const char *api = series->has_other_errors ? "Requests" : wmem_strdup_printf(report->scope, "%s requests", kafka_api_find(series->api_key)->name);
+    const char *api = series->has_other_errors
+                          ? "Requests"
+                          : wmem_strdup_printf(report->scope, "%s requests", kafka_api_find(series->api_key)->name);
     struct kafka_finding *finding =
         cause == KAFKA_EXPLAINED_OFFLINE_BROKER || cause == KAFKA_EXPLAINED_OFFLINE_DISK
-            ? kafka_finding_add(report, KAFKA_FINDING_PARTITION_OFFLINE, key, &tally->evidence, tally->partition < 0 ? "Several partitions of %s have no leader" : "%s has no leader",
+            ? kafka_finding_add(report, KAFKA_FINDING_PARTITION_OFFLINE, key, &tally->evidence,
+                                tally->partition < 0 ? "Several partitions of %s have no leader" : "%s has no leader",
                                 subject)
             : kafka_finding_add(report, KAFKA_FINDING_PERSISTENT_ERROR, key, &tally->evidence,
                                 "%s for %s failed with %s", api, subject, error);

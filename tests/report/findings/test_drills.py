@@ -3,7 +3,7 @@
 Real clients on real clusters: everyday incidents, and healthy traffic that resembles them.
 
 What happened is known from the logs of the applications and brokers. An incident must give a finding of the listed kind
-that names the subject and, in its summary or symptoms, the cause.
+that names the subject and, in its text or effects, the cause.
 """
 
 import csv
@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from tests.common.cases import CASES, case
-from tests.common.tables import measured, table
+from tests.common.tables import measured, table, text_of
 from tests.common.tshark import Tshark
 from tests.report.findings.slices import slices
 
@@ -48,9 +48,9 @@ def alarms(rows: list[dict]) -> set[str]:
 @pytest.mark.parametrize("name", INCIDENTS)
 def test_incident(name: str) -> None:
     truth, rows = INCIDENTS[name], findings(case(f"drills/{name}"))
-    matches = [row for row in rows if row["kind"] == truth["kind"] and truth["subject"] in row["summary"]]
+    matches = [row for row in rows if row["kind"] == truth["kind"] and truth["subject"] in text_of(row)]
     assert matches, rows
-    assert truth["cause"] == "-" or truth["cause"] in " ".join([matches[0]["summary"], *matches[0]["symptoms"]])
+    assert truth["cause"] == "-" or truth["cause"] in " ".join([text_of(matches[0]), *matches[0]["effects"]])
     assert alarms(rows) - {truth["kind"]} == OTHER_KINDS.get(name, set())
 
 
@@ -75,13 +75,13 @@ def test_the_ack_of_a_fin_does_not_blame_the_network_for_a_frozen_broker() -> No
 
 def test_an_alert_does_not_make_a_listener_plaintext() -> None:
     (row,) = findings(case("drills/plaintext-at-tls-listener"))
-    assert "does not use TLS" not in row["summary"]
+    assert "does not use TLS" not in text_of(row)
 
 
 @pytest.mark.parametrize("name, is_found", [("not-copartitioned", True), ("internal-topics-missing", False)])
 def test_the_first_heartbeats_of_a_streams_group(name: str, is_found: bool) -> None:
     rows = table(case(f"drills/streams-{name}"), "findings", ["-c", "66"], check_stderr=False)
-    assert ("could not be assigned any tasks because" in str(rows)) == is_found
+    assert ("got no tasks" in str(rows)) == is_found
     assert len(rows) == is_found
 
 
