@@ -149,8 +149,11 @@ static void report_unassigned(struct kafka_finding_report *report, const struct 
                           kafka_describe_client(report, subject.client));
     if (group->stray == NULL) {
         finding->severity = KAFKA_FINDING_NOTE;
-        bool exists = kafka_partition_leadership(kafka_partition_get(report->history->model->topics, subject.topic, 0))->leader >= 0;
-        finding->advice = exists ? KAFKA_ADVICE_UNASSIGNED_PARTITIONS_EXISTING : KAFKA_ADVICE_UNASSIGNED_PARTITIONS_TOPIC;
+        bool exists =
+            kafka_partition_leadership(kafka_partition_get(report->history->model->topics, subject.topic, 0))->leader >=
+            0;
+        finding->advice =
+            exists ? KAFKA_ADVICE_UNASSIGNED_PARTITIONS_EXISTING : KAFKA_ADVICE_UNASSIGNED_PARTITIONS_TOPIC;
     } else if (group->starved != NULL) {
         kafka_finding_observe(report, finding, "No member was assigned %s",
                               kafka_describe_topic(report, group->starved_topic));

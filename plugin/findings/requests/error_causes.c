@@ -102,7 +102,8 @@ struct kafka_explanation kafka_explain_error(const struct kafka_decoded *respons
     if (error->code == KAFKA_ERROR_NOT_LEADER_OR_FOLLOWER) {
         return explain_wrong_leader(response, partition);
     }
-    if (error->code == KAFKA_ERROR_UNKNOWN_MEMBER_ID && error->api_key == KAFKA_API_OFFSET_COMMIT && response->sender->group != NULL && response->sender->member == NULL) {
+    if (error->code == KAFKA_ERROR_UNKNOWN_MEMBER_ID && error->api_key == KAFKA_API_OFFSET_COMMIT &&
+        response->sender->group != NULL && response->sender->member == NULL) {
         return (struct kafka_explanation){.kind = KAFKA_EXPLAINED_NON_MEMBER};
     }
     /* Any other request has been sent to a coordinator, so its topic exists. */

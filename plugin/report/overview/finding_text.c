@@ -106,8 +106,8 @@ static char *describe_period(const struct kafka_evidence *evidence, const nstime
     }
     g_string_append(text, " UTC");
     if (!nstime_is_unset(start) && nstime_cmp(start, &evidence->first.time) <= 0) {
-        g_string_append_printf(text, " (%" PRId64 " s into the capture)",
-                               kafka_time_between(start, &evidence->first.time) / (1000 * KAFKA_MILLISECOND));
+        g_string_append_printf(text, " (%.0f s into the capture)",
+                               (double)kafka_time_between(start, &evidence->first.time) / 1e9);
     }
     bool is_known = first != NULL;
     g_free(first);

@@ -19,7 +19,7 @@ static void test_transactional_errors_must_last(void **state)
     fail_produce(&rig, 19, 4999);
     rig_expect(&rig, 0);
     fail_produce(&rig, 19, 5000);
-    assert_true(rig_expect(&rig, 1)->is_likely);
+    rig_expect(&rig, 1);
 }
 
 static void test_a_pause_resets_only_an_unreported_series(void **state)

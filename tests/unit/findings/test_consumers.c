@@ -84,7 +84,7 @@ static void test_one_stated_poll_timeout_suffices(void **state)
     leave(&rig, 0, "consumer poll timeout has expired.", false);
     const struct kafka_finding *finding = rig_expect(&rig, 1);
     assert_string_equal(finding->topic, "orders");
-    assert_false(finding->is_likely);
+    assert_int_equal(finding->advice, KAFKA_ADVICE_POLL_INTERVAL);
 }
 
 static void test_a_consumer_that_keeps_committing_is_not_stuck(void **state)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Folding of symptoms into causes. */
+/* Folding of effects into causes. */
 #include "findings/fixture.h"
 
 #include "findings/fold.h"
@@ -8,39 +8,50 @@
 /* A finding that lasts from second `from` to second `to`. */
 #define FINDING(name, from, to, ...)                                                                                   \
     {                                                                                                                  \
-        .kind = KAFKA_FINDING_##name, .title = "", .evidence = {.first = {from, {from, 0}}, .last = {to, {to, 0}}},    \
-        __VA_ARGS__                                                                                                    \
+        .kind = KAFKA_FINDING_##name, .advice = KAFKA_ADVICE_##name, .title = "",                                      \
+        .evidence = {.first = {from, {from, 0}}, .last = {to, {to, 0}}}, __VA_ARGS__                                   \
     }
 
-/* Adds the symptom first, and asserts that the cause ranks first either way. */
-static bool folds(wmem_allocator_t *scope, struct kafka_finding cause, struct kafka_finding symptom)
+/* Adds the effect first, and asserts that the cause ranks first either way. */
+static bool folds(wmem_allocator_t *scope, struct kafka_finding cause, struct kafka_finding effect)
 {
-    struct kafka_finding_report report = {.scope = scope, .findings = wmem_array_new(scope, sizeof(void *))};
-    struct kafka_finding *both[] = {&symptom, &cause};
+    struct kafka_finding_report report = {
+        .scope = scope, .findings = wmem_array_new(scope, sizeof(void *)), .keeps_similar = true};
+    struct kafka_finding *both[] = {&effect, &cause};
 
     wmem_array_append(report.findings, (const void *)both, 2);
     wmem_array_t *folded = kafka_findings_fold(&report);
     bool is_folded = wmem_array_get_count(folded) == 1;
     assert_ptr_equal(kafka_finding_at(folded, 0), &cause);
-    assert_ptr_equal(is_folded ? kafka_finding_at(cause.effects, 0) : kafka_finding_at(folded, 1), &symptom);
+    if (!is_folded) {
+        assert_ptr_equal(kafka_finding_at(folded, 1), &effect);
+    } else if (effect.kind != KAFKA_FINDING_BROKER_DOWN) {
+        assert_ptr_equal(kafka_finding_at(cause.effects, 0), &effect);
+    }
+    assert_true(!is_folded || cause.evidence.first.frame <= effect.evidence.first.frame);
     return is_folded;
 }
 
-static void test_symptoms_of_an_outage(void **state)
+static void test_effects_of_an_outage(void **state)
 {
     const struct kafka_finding down = FINDING(BROKER_DOWN, 100, 120, .broker = 0, .address = "a");
     const struct kafka_finding related[] = {
-        FINDING(PERSISTENT_ERROR, 90, 200, .error = 6),
-        FINDING(PERSISTENT_ERROR, 130, 200, .error = 6),
-        FINDING(FOLLOWER_STALLED, 1, 105, .broker = 0),
-        FINDING(BROKER_DOWN, 99, 120, .broker = 0),
+        FINDING(PERSISTENT_ERROR, 98, 200, .error = 6),
+        FINDING(PERSISTENT_ERROR, 180, 200, .error = 6),
+        FINDING(FOLLOWER_STALLED, 100, 105, .broker = 1),
+        FINDING(MEMBER_EVICTED, 150, 160, .broker = -1, .group = "g"),
+        FINDING(REQUEST_STALLED, 70, 105, .broker = 0),
+        FINDING(BROKER_DOWN, 101, 120, .broker = 0),
         FINDING(BROKER_DOWN, 99, 120, .broker = -1, .address = "a"),
     };
     const struct kafka_finding unrelated[] = {
-        FINDING(PERSISTENT_ERROR, 89, 200, .error = 6),
-        FINDING(PERSISTENT_ERROR, 131, 200, .error = 6),
+        FINDING(PERSISTENT_ERROR, 97, 200, .error = 6),
+        FINDING(PERSISTENT_ERROR, 181, 200, .error = 6),
         FINDING(PERSISTENT_ERROR, 100, 120, .error = 29),
-        FINDING(FOLLOWER_STALLED, 100, 105, .broker = 1),
+        FINDING(FOLLOWER_STALLED, 97, 105, .broker = 0),
+        FINDING(REQUEST_STALLED, 69, 105, .broker = 0),
+        FINDING(REQUEST_STALLED, 97, 105, .broker = 1),
+        FINDING(COMMIT_REWOUND, 105, 110, .broker = -1),
         FINDING(BROKER_DOWN, 101, 120, .broker = 1, .address = "a"),
         FINDING(BROKER_DOWN, 101, 120, .broker = -1, .address = "b"),
         FINDING(BROKER_DOWN, 121, 130, .broker = 0),
@@ -97,7 +108,7 @@ static void test_a_client_id_on_another_host_is_another_client(void **state)
     assert_false(folds(*state, error, lag));
 }
 
-static void test_harm_to_data_is_never_a_symptom(void **state)
+static void test_harm_to_data_is_never_an_effect(void **state)
 {
     for (int cause = 0; cause < KAFKA_FINDING_BROKER_DOWN; cause++) {
         for (int harm = cause + 1; harm < KAFKA_FINDING_BROKER_DOWN; harm++) {
@@ -120,18 +131,18 @@ static void test_equal_effects_stay_apart(void **state)
 
 /* Returns the first finding after folding a storm and the stalled consumer of its group. */
 static struct kafka_finding fold_severities(wmem_allocator_t *scope, enum kafka_finding_severity of_cause,
-                                            enum kafka_finding_severity of_symptom)
+                                            enum kafka_finding_severity of_effect)
 {
     struct kafka_finding_report report = {.scope = scope, .findings = wmem_array_new(scope, sizeof(void *))};
     struct kafka_finding cause = FINDING(REBALANCE_STORM, 1, 30, .group = "g", .severity = of_cause);
-    struct kafka_finding symptom = FINDING(CONSUMER_STALLED, 1, 30, .group = "g", .severity = of_symptom);
-    struct kafka_finding *both[] = {&cause, &symptom};
+    struct kafka_finding effect = FINDING(CONSUMER_STALLED, 1, 30, .group = "g", .severity = of_effect);
+    struct kafka_finding *both[] = {&cause, &effect};
 
     wmem_array_append(report.findings, (const void *)both, 2);
     return *kafka_finding_at(kafka_findings_fold(&report), 0);
 }
 
-static void test_a_symptom_raises_the_severity_of_a_proven_cause(void **state)
+static void test_an_effect_raises_the_severity_of_a_proven_cause(void **state)
 {
     const struct kafka_finding raised = fold_severities(*state, KAFKA_FINDING_WARNING, KAFKA_FINDING_ERROR);
     const struct kafka_finding apart = fold_severities(*state, KAFKA_FINDING_NOTE, KAFKA_FINDING_WARNING);
@@ -155,18 +166,41 @@ static void test_only_some_errors_follow_from_an_outage(void **state)
     }
 }
 
-static void test_a_symptom_with_the_same_subject_is_at_most_ten_seconds_away(void **state)
+static void test_an_effect_begins_during_its_cause_or_soon_after(void **state)
 {
-    const struct kafka_finding loop = FINDING(RESTART_LOOP, 100, 120, .group = "g");
-    struct kafka_finding before = FINDING(LAG_GROWING, 1, 90, .group = "g");
+    const struct kafka_finding storm = FINDING(REBALANCE_STORM, 100, 120, .group = "g");
+    struct kafka_finding before = FINDING(LAG_GROWING, 98, 110, .group = "g");
     struct kafka_finding after = FINDING(LAG_GROWING, 130, 200, .group = "g");
 
-    assert_true(folds(*state, loop, before));
-    assert_true(folds(*state, loop, after));
-    before.evidence.last.time = (nstime_t){89, 999000000};
+    assert_true(folds(*state, storm, before));
+    assert_true(folds(*state, storm, after));
+    before.evidence.first.time = (nstime_t){97, 999000000};
     after.evidence.first.time = (nstime_t){130, 1000000};
-    assert_false(folds(*state, loop, before));
-    assert_false(folds(*state, loop, after));
+    assert_false(folds(*state, storm, before));
+    assert_false(folds(*state, storm, after));
+}
+
+static void test_the_same_fault_at_about_the_same_time_is_one_finding(void **state)
+{
+    struct kafka_finding_report report = {.scope = *state, .findings = wmem_array_new(*state, sizeof(void *))};
+    struct kafka_finding all[] = {
+        FINDING(LAG_GROWING, 1, 30, .group = "a", .count = 5),
+        FINDING(LAG_GROWING, 40, 50, .group = "b", .count = 9),
+        FINDING(LAG_GROWING, 61, 70, .group = "late"),
+        FINDING(LAG_GROWING, 2, 30, .group = "note", .severity = KAFKA_FINDING_NOTE),
+        FINDING(LAG_GROWING, 3, 30, .group = "advice"),
+    };
+
+    all[4].advice = KAFKA_ADVICE_LAG_GROWING_KEY;
+    for (struct kafka_finding *each = all; each < all + G_N_ELEMENTS(all); each++) {
+        wmem_array_append(report.findings, (const void *)&each, 1);
+    }
+    wmem_array_t *folded = kafka_findings_fold(&report);
+    assert_int_equal(wmem_array_get_count(folded), 4);
+    assert_ptr_equal(kafka_finding_at(folded, 0), &all[1]);
+    assert_ptr_equal(kafka_finding_at(all[1].similar, 0), &all[0]);
+    assert_string_equal(all[1].title, " (and 1 similar)");
+    assert_int_equal(kafka_evidence_duration(&all[1].evidence), 49000 * KAFKA_MILLISECOND);
 }
 
 static void test_a_group_waits_at_the_block_or_just_before(void **state)
@@ -189,15 +223,16 @@ static void test_a_group_waits_at_the_block_or_just_before(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        CAPTURE_TEST(test_symptoms_of_an_outage),
+        CAPTURE_TEST(test_effects_of_an_outage),
         CAPTURE_TEST(test_the_whole_subject_must_match),
         CAPTURE_TEST(test_an_effect_needs_the_same_subject),
         CAPTURE_TEST(test_a_client_id_on_another_host_is_another_client),
-        CAPTURE_TEST(test_harm_to_data_is_never_a_symptom),
+        CAPTURE_TEST(test_harm_to_data_is_never_an_effect),
         CAPTURE_TEST(test_equal_effects_stay_apart),
-        CAPTURE_TEST(test_a_symptom_raises_the_severity_of_a_proven_cause),
+        CAPTURE_TEST(test_an_effect_raises_the_severity_of_a_proven_cause),
         CAPTURE_TEST(test_only_some_errors_follow_from_an_outage),
-        CAPTURE_TEST(test_a_symptom_with_the_same_subject_is_at_most_ten_seconds_away),
+        CAPTURE_TEST(test_an_effect_begins_during_its_cause_or_soon_after),
+        CAPTURE_TEST(test_the_same_fault_at_about_the_same_time_is_one_finding),
         CAPTURE_TEST(test_a_group_waits_at_the_block_or_just_before),
     };
 

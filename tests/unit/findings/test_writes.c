@@ -20,7 +20,7 @@ static void test_offsets_that_another_leader_assigns_again_are_lost(void **state
     assert_string_equal(finding->topic, "orders");
     assert_int_equal(finding->offset, 12);
     assert_int_equal(finding->count, 3);
-    assert_false(finding->is_likely);
+    assert_true(g_str_has_prefix(finding->title, "3 acknowledged records"));
 }
 
 static void test_a_proxy_or_a_recreated_topic_loses_nothing(void **state)
