@@ -16,7 +16,8 @@ SQL_TABLES = ["messages", "partitions", "batches", "topic_ids", "records", "find
 SQL_ADDITIONS = {
     "findings": """\
 | `file` | string | Path of the capture with `frames`; of a ring, the file with most of the evidence |
-| `other_evidence` | list of structs | `file`, `filter` and `summary` from other files, windows and hosts |
+| `window_length` | seconds | Length of the window that the texts and `count` describe; null for a whole capture |
+| `other_evidence` | list of structs | `file`, `filter`, `title`, `observed`, `similar` and `effects` of other copies |
 """
 }
 SQL_WINDOW_KEY = """\

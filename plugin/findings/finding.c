@@ -70,13 +70,14 @@ static const char *format_number(wmem_allocator_t *scope, int32_t number, int32_
 /* Returns the values of `part_names`, each of which may be NULL. */
 static const char **list_parts(wmem_allocator_t *scope, const struct kafka_finding *finding)
 {
+    const struct kafka_topic *topic = kafka_topic_named(kafka_key_topic(&finding->subject));
     const char *parts[G_N_ELEMENTS(part_names)] = {kafka_finding_types[finding->kind].name,
                                                    format_number(scope, finding->error, 0),
                                                    format_number(scope, finding->broker, -1),
                                                    finding->address,
                                                    finding->host,
                                                    finding->group,
-                                                   finding->topic,
+                                                   topic != NULL ? topic->text : finding->topic,
                                                    format_number(scope, finding->partition, -1),
                                                    finding->client_id};
 

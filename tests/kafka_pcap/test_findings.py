@@ -20,7 +20,7 @@ from kafka_pcap import workers
 from kafka_pcap.captures import Span, index
 from kafka_pcap.chunks import WINDOW_OVERLAP, Chunk, plan_windows
 from kafka_pcap.cli import main
-from kafka_pcap.findings import Finding, combine, group_copies, subject_facts
+from kafka_pcap.findings import Finding, combine, group_copies, read_subjects
 from kafka_pcap.timeline import Event, Source, find_copies
 from tests.common.cases import CASES
 from tests.common.messages import (
@@ -102,7 +102,8 @@ def test_a_whole_capture_equals_the_plugin(scratch, name) -> None:
     for options, runs in ([], 1), (in_windows(path)[:2], 3):
         out = ingest(path, *options)
         assert len(list(out.glob("chunks/*"))) == runs
-        assert rows(out, "FROM findings") == [row | {"file": str(path), "other_evidence": []} for row in expected]
+        added = {"file": str(path), "window_length": None, "other_evidence": []}
+        assert rows(out, "FROM findings") == [row | added for row in expected]
         assert rows(out, "FROM timeline") == [
             row | {"file": str(path), "time": pytest.approx(row["time"], abs=2e-6)}
             for row in plugin_rows(path, "timeline")
@@ -113,6 +114,19 @@ def test_a_whole_capture_equals_the_plugin(scratch, name) -> None:
         assert [window["start_time"], window["end_time"]] == pytest.approx([min(times), max(times)], abs=2e-6)
         assert_measured_like_the_plugin(out, window, path)
     assert bool(expected) != name.startswith("healthy")
+
+
+def test_the_named_query_has_the_parts_of_the_text_output(scratch) -> None:
+    path = drill("broker-killed-below-min-isr", scratch)
+    found, text = (
+        rows(ingest(path), "findings"),
+        run_table(path, "findings,contents=no,full=99", output_format="text").text,
+    )
+    labels = re.findall(r"^(?:  (?=[A-Z])|(?=\w+: ))(\w+)", text, re.M)
+    assert "Effects" in labels
+    assert [part for (_, part), _ in itertools.groupby((row["rank"], row["part"]) for row in found)] == labels
+    for row in found:
+        assert row["part"] == "When" or row["text"].removesuffix(f" in {path.name}") in " ".join(text.split())
 
 
 def test_each_window_is_measured_like_the_plugin(scratch, capsys) -> None:
@@ -147,11 +161,9 @@ def test_the_results_of_an_earlier_version_are_not_reused(scratch, capsys, monke
         patch.setattr("kafka_pcap.ingest.FORMAT", 2)
         out = ingest(path)
     expected = rows(out, "findings")
-    for name in "producers", "consumers":
-        (out / "tables" / f"{name}.parquet").unlink()
-    duckdb.sql("SELECT 'a' AS passed, 'b' AS not_checked").write_parquet(str(out / "tables" / "windows.parquet"))
+    duckdb.sql("SELECT 'a' AS summary").write_parquet(str(out / "tables" / "findings.parquet"))
     capsys.readouterr()
-    assert rows(out, "findings") == expected
+    assert rows(out, "FROM findings") == [{"summary": "a"}]
     assert "from an earlier version" in capsys.readouterr().err
     assert main(["report", str(out), "-o", str(scratch / "report.html")]) == 1
     assert "outdated; run kafka-pcap ingest again" in capsys.readouterr().err
@@ -164,8 +176,8 @@ def test_the_results_of_an_earlier_version_are_not_reused(scratch, capsys, monke
 def test_record_contents_need_the_option(scratch) -> None:
     path = drill("timestamps-rejected", scratch)
     (complete,) = table_with_warnings(path, "findings")[0]
-    assert [row["summary"] for row in rows(ingest(path, "--records"), "FROM findings")] == [complete["summary"]]
-    assert [row["summary"] for row in rows(ingest(path), "FROM findings")] != [complete["summary"]]
+    assert [row["observed"] for row in rows(ingest(path, "--records"), "FROM findings")] == [complete["observed"]]
+    assert [row["observed"] for row in rows(ingest(path), "FROM findings")] != [complete["observed"]]
 
 
 def test_findings_that_span_windows_are_listed_once(scratch, capsys) -> None:
@@ -176,8 +188,10 @@ def test_findings_that_span_windows_are_listed_once(scratch, capsys) -> None:
     found, whole = rows(out, "FROM findings ORDER BY client_id"), plugin_rows(path, "findings")
     for row, expected in zip(found, sorted(whole, key=lambda row: row["client_id"]), strict=True):
         assert all(row[name] == expected[name] for name in ("kind", "topic", "group", "first_time", "last_time"))
-        assert row["count"] < expected["count"] and row["summary"].startswith(f"{row['count']} ")
-        assert row["summary"].endswith("not the whole capture") and len(row["other_evidence"]) == 2
+        assert row["count"] < expected["count"] and re.search(
+            rf"\b{row['count']}\b", "{title} {observed}".format(**row)
+        )
+        assert row["window_length"] < row["last_time"] - row["first_time"] and len(row["other_evidence"]) == 2
     events = rows(out, "SELECT time, event FROM timeline WHERE finding IS NOT NULL")
     assert sorted((row["event"], row["time"]) for row in events) == sorted(
         [("finding-started", row["first_time"]) for row in found]
@@ -318,7 +332,9 @@ def test_windows_get_the_topic_names_of_all_captures(scratch) -> None:
     other = capture.write(scratch / "other.pcap")
     query = "SELECT DISTINCT topic, topic_id FROM consumers WHERE topic IS DISTINCT FROM 'price-rules'"
     out = ingest(path, other, *in_windows(path)[:2])
-    assert "jobs-0" in rows(out, "FROM findings")[0]["summary"]
+    (named,) = rows(out, "FROM findings")
+    assert "topic=jobs" in named["identity"] and "jobs-0" in named["title"] + named["observed"]
+    assert f"topic={unnamed['topic_id']}" in unnamed["identity"]
     assert rows(ingest(path), query) == [{"topic": None, "topic_id": unnamed["topic_id"]}]
     assert rows(out, query) == rows(ingest(path, other), query) == [{"topic": "jobs", "topic_id": None}]
 
@@ -369,29 +385,35 @@ def test_windows_fit_in_the_memory_of_the_workers(count: int) -> None:
     assert workers.window_count(count, chunk, chunk) == count
 
 
-def finding(summary: str = "", start: int = 0, end: int = 10, **columns) -> Finding:
-    row = dict.fromkeys(("topic", "topic_id", "partition", "group", "client_id", "broker", "count", "symptoms"))
-    row |= {"kind": "k", "severity": "warning", "confidence": "certain", "summary": summary, "frames": [1]}
+def finding(*subjects: str, start: int = 0, end: int = 10, kind: str = "k", **columns) -> Finding:
+    """Spaces separate the parts of a subject, which is also its title."""
+    title, *similar = subjects or [""]
+    parts = [[f"kind={kind}", *subject.split()] for subject in (title, *similar)]
+    row = dict.fromkeys(("observed", "cause", "count")) | {"effects": [], "effect_kinds": [], "frames": [1]}
+    row |= {"kind": kind, "severity": "warning", "title": title, "similar": similar}
+    row |= {"subjects": list(map("\t".join, parts)), "identity": [p for p in parts[0] if all(p in s for s in parts)]}
     row |= {"first_time": start * 10**6, "last_time": end * 10**6} | columns
     window = Chunk((), (Span(Path("a"), (0, 0), times=(0, 100)),), True, True)
-    return Finding(window, row, subject_facts(row, {"10.0.0.1:9092": 1}))
+    return Finding(window, row, read_subjects(row, {"topic=ID": "topic=t"}))
 
 
 @pytest.mark.parametrize(
     ("one", "other", "are_copies"),
     [
-        (finding("3 failed", topic="t"), finding("5 failed", 12, 20, topic="t", group="g"), True),
-        (finding("broker 1", broker=1), finding("broker 10.0.0.1:9092"), True),
-        (finding(), finding("", 16, 20), False),
+        (finding("topic=t"), finding("topic=t group=g", start=12, end=20), True),
+        (finding("broker=1 address=10.0.0.1"), finding("address=10.0.0.1"), True),
+        (finding("topic=t"), finding("topic=ID"), True),
+        (finding("group=a", "group=b"), finding("group=c", "group=b topic=t"), True),
+        (finding("group=a", "group=b"), finding("group=c"), False),
+        (finding(), finding(start=16, end=20), False),
         (finding(), finding(kind="other"), False),
-        (finding(topic="t"), finding(group="g"), False),
-        (finding(topic_id="A"), finding(topic_id="B"), False),
-        (finding(partition=0), finding(partition=1), False),
-        (finding("failed with INVALID_RECORD"), finding("failed with MESSAGE_TOO_LARGE"), False),
-        (finding("from 10.0.0.7"), finding("from 10.0.0.8"), False),
-        (finding("to [fd00::1]:9092"), finding("to [fd00::2]:9092"), False),
-        (finding("from ::1"), finding("from ::2"), False),
-        (finding("to port 9093"), finding("to port 9094"), False),
+        (finding("topic=t"), finding("group=g"), False),
+        (finding("topic=A"), finding("topic=B"), False),
+        (finding("partition=0"), finding("partition=1"), False),
+        (finding("topic=t partition=0"), finding("topic=t"), False),
+        (finding("error=87"), finding("error=10"), False),
+        (finding("host=10.0.0.7"), finding("host=10.0.0.8"), False),
+        (finding("address=fd00::1"), finding("address=fd00::2"), False),
     ],
 )
 def test_only_copies_are_merged(one: Finding, other: Finding, are_copies: bool) -> None:
@@ -415,17 +437,26 @@ def test_copies_of_events(name: str, observations: list[tuple[int, int]], copies
 
 
 def test_a_vague_finding_does_not_join_distinct_ones() -> None:
-    vague, one, other = finding(), finding(topic="a"), finding(topic="b")
+    vague, one, other = finding(), finding("topic=a"), finding("topic=b")
     assert group_copies([[vague], [one], [other]]) == [[vague, one], [other]]
     assert group_copies([[one], [vague, one]]) == [[one, one], [vague]]
 
 
-def test_the_most_severe_copy_gets_the_period_and_symptoms_of_all() -> None:
-    mild = finding("mild", 0, 10, count=9, symptoms=["lag of t-0 grew by 5", "lag of t-1 grew by 5"])
-    severe = finding("severe", 8, 30, count=2, severity="error", symptoms=["lag of t-0 grew by 70"])
+def test_the_most_severe_copy_gets_the_period_and_effects_of_all() -> None:
+    mild = finding(title="mild", count=9, effects=["lag of 5", "stall"], effect_kinds=["lag", "stall"])
+    severe = finding(
+        title="severe", start=8, end=30, count=2, severity="error", effects=["lag of 70"], effect_kinds=["lag"]
+    )
     row = combine([mild, severe])
-    assert (row["summary"], row["count"], row["first_time"], row["last_time"]) == ("severe", 2, 0, 30 * 10**6)
-    assert row["symptoms"] == ["lag of t-0 grew by 70", "lag of t-1 grew by 5"]
-    assert [each["summary"] for each in row["other_evidence"]] == ["mild"]
-    row = combine([finding("", 5, 5), finding("", 6, 6)])
+    assert (row["title"], row["count"], row["first_time"], row["last_time"]) == ("severe", 2, 0, 30 * 10**6)
+    assert (row["effects"], row["effect_kinds"]) == (["lag of 70", "stall"], ["lag", "stall"])
+    assert [(each["title"], each["effects"]) for each in row["other_evidence"]] == [("mild", ["lag of 5", "stall"])]
+    row = combine([finding(start=5, end=5), finding(start=6, end=6)])
     assert row["first_time"] == row["last_time"]
+
+
+def test_a_merged_finding_has_the_subjects_of_all_copies() -> None:
+    first, second, third = "topic=a partition=0", "topic=a partition=1", "topic=b partition=0"
+    row = combine([finding(second), finding(first, second, count=9), finding(second, third)])
+    assert (row["title"], row["similar"], row["identity"]) == (first, [second, third], ["kind=k"])
+    assert len(row["subjects"]) == 3

@@ -40,6 +40,7 @@ enum {
     COLUMN_FRAMES,
     COLUMN_FILTER,
     COLUMN_IDENTITY,
+    COLUMN_SUBJECTS,
     COLUMN_STATUS,
     COLUMN_STATUS_TIME,
     COLUMN_TEXT,
@@ -72,6 +73,9 @@ static const struct kafka_column columns[COLUMNS] = {
     [COLUMN_FILTER] = {"filter", KAFKA_CELL_STRING, "Display filter for the evidence frames"},
     [COLUMN_IDENTITY] = {"identity", KAFKA_CELL_STRINGS,
                          "What the finding is about, such as kind=lag-growing and group=billing", KAFKA_SHOW_NEVER},
+    [COLUMN_SUBJECTS] = {"subjects", KAFKA_CELL_STRINGS,
+                         "The whole identity of this and of each similar finding, with tabs between its parts",
+                         KAFKA_SHOW_NEVER},
     [COLUMN_STATUS] = {"status", KAFKA_CELL_STRING, "new, ended, withdrawn or ongoing", .only_with = "interval="},
     [COLUMN_STATUS_TIME] = {"status_time", KAFKA_CELL_TIME, "Time of the packet at which the status was determined",
                             .only_with = "interval="},
@@ -167,6 +171,15 @@ static struct kafka_cell strings_cell(struct kafka_elements *list, const char *c
     return kafka_cell_strings(list);
 }
 
+static void add_subject(struct kafka_elements *list, wmem_allocator_t *scope, struct kafka_finding finding)
+{
+    finding.similar = NULL;
+    char *text = g_strjoinv("\t", (char **)kafka_finding_identity(scope, &finding));
+
+    kafka_elements_add(list, NULL, "%s", text);
+    g_free(text);
+}
+
 static void add_row(struct kafka_report *report, const struct kafka_watched *watched, unsigned rank)
 {
     const struct findings *state = report->state;
@@ -184,7 +197,9 @@ static void add_row(struct kafka_report *report, const struct kafka_watched *wat
         kafka_elements_add(&lists[COLUMN_EFFECTS], NULL, "%s", effect->title);
         kafka_elements_add(&lists[COLUMN_EFFECT_KINDS], NULL, "%s", kafka_finding_types[effect->kind].name);
     }
+    add_subject(&lists[COLUMN_SUBJECTS], state->scopes[0], *finding);
     KAFKA_FOR_EACH (const struct kafka_finding, other, finding->similar) {
+        add_subject(&lists[COLUMN_SUBJECTS], state->scopes[0], *other);
         kafka_elements_add(&lists[COLUMN_SIMILAR], NULL, "%s", other->title);
     }
     const struct kafka_cell row[COLUMNS] = {
@@ -211,6 +226,7 @@ static void add_row(struct kafka_report *report, const struct kafka_watched *wat
         [COLUMN_FRAMES] = kafka_cell_integers(&lists[COLUMN_FRAMES]),
         [COLUMN_FILTER] = kafka_cell_string(filter),
         [COLUMN_IDENTITY] = strings_cell(&lists[COLUMN_IDENTITY], kafka_finding_identity(state->scopes[0], finding)),
+        [COLUMN_SUBJECTS] = kafka_cell_strings(&lists[COLUMN_SUBJECTS]),
         [COLUMN_STATUS] = kafka_cell_string(kafka_watch_status_name(watched->status)),
         [COLUMN_STATUS_TIME] = kafka_cell_if(report->is_live, kafka_cell_time(&report->now)),
         [COLUMN_TEXT] = kafka_cell_string(text),

@@ -1,15 +1,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Merges the findings of all windows and hosts into one list.
 
-Two findings are copies if they have the same kind, their periods touch, and all that one of them knows about its
-subject is also true of the other. Findings from the same window are never copies: the plugin has kept them apart.
+Two findings are copies if their periods touch and they share a subject: all that one of them knows about it is also
+true of the other. Findings from the same window are never copies: the plugin has kept them apart.
 """
 
-import re
-from collections import Counter, defaultdict
+from collections import defaultdict
 from dataclasses import dataclass
+from itertools import compress
 from pathlib import Path
-from typing import Any
 
 import duckdb
 
@@ -20,13 +19,11 @@ from kafka_pcap.parquet import Row, create_table, read_parquet
 
 SEVERITIES = ["error", "warning", "note"]
 MAX_GAP = 5_000_000  # Microseconds between the periods of copies, which allows for the clocks of different hosts.
-SUBJECT = ("topic", "partition", "group", "client_id", "broker")
-# The parts of a subject that only the summary has: error names, IPv4 and IPv6 addresses, and ports.
-IDENTIFIER = re.compile(
-    r"\b[A-Z]+(?:_[A-Z]+)+\b|\b\d+(?:\.\d+){3}(?::\d+)?|(?<=[ (])\[?[\da-f]*(?::[\da-f]*){2,7}(?:\]:\d+)?|\bport \d+"
-)
-AMOUNT = re.compile(r"(?<=[ (])\d+(\.\d+)?(?![\w.])")
-EVIDENCE = "STRUCT(file VARCHAR, filter VARCHAR, summary VARCHAR)[]"
+COPIED_COLUMNS = ("title", "observed", "similar", "effects")  # What `other_evidence` keeps of each copy.
+EVIDENCE = """STRUCT(file VARCHAR, filter VARCHAR, title VARCHAR, observed VARCHAR, "similar" VARCHAR[],
+    effects VARCHAR[])[]"""
+
+Subject = frozenset[str]  # The parts of an identity, such as "group=billing".
 
 QUERIES = {
     "findings": "FROM merged_findings ORDER BY rank",
@@ -40,7 +37,7 @@ class Finding:
 
     window: Chunk
     row: Row  # Its frames are numbered as in the window.
-    facts: set[tuple[str, Any]]
+    subjects: list[Subject]  # Its own, and then those of the similar findings.
 
     @property
     def evidence(self) -> list[tuple[str, list[int]]]:
@@ -51,41 +48,39 @@ class Finding:
         return sorted(files.items(), key=lambda item: -len(item[1])) or [(printable(str(self.window.files[0])), [])]
 
     @property
-    def summary(self) -> str:
-        if self.window.is_whole:
-            return self.row["summary"]
-        start, end = self.window.period
-        return f"{self.row['summary']}; this describes a window of {end - start:.1f} s, not the whole capture"
-
-    @property
     def duration(self) -> int:
         return (self.row["last_time"] or 0) - (self.row["first_time"] or 0)
 
     @property
-    def weight(self) -> tuple[int, bool, int, int]:
+    def weight(self) -> tuple[int, ...]:
         """Of several copies, the one with the highest weight is shown."""
-        row = self.row
-        return -SEVERITIES.index(row["severity"]), row["confidence"] == "certain", row["count"] or 0, self.duration
+        severity, cause, count = self.row["severity"], self.row["cause"], self.row["count"]
+        return -SEVERITIES.index(severity), len(self.subjects), cause is not None, count or 0, self.duration
 
 
-def subject_facts(row: Row, brokers: dict[str, int]) -> set[tuple[str, Any]]:
-    """Returns what is known about the subject. `brokers` has the ID for each address and port."""
-    facts = {(name, row[name]) for name in SUBJECT if row[name] is not None}
-    if row["topic"] is None and row["topic_id"] is not None:
-        facts.add(("topic", row["topic_id"]))
-    for text in IDENTIFIER.findall(row["summary"]):
-        facts.add(("broker", brokers[text]) if text in brokers else ("text", text))
-    return facts
+def read_subjects(row: Row, topic_names: dict[str, str]) -> list[Subject]:
+    """`topic_names` maps "topic=ID" to "topic=NAME"."""
+    return [Subject(topic_names.get(part, part) for part in text.split("\t")) for text in row["subjects"]]
+
+
+def _is_same(one: Subject, other: Subject) -> bool:
+    """A finding about a whole topic is not one about a partition."""
+    return (one <= other or other <= one) and not any(part.startswith("partition=") for part in one ^ other)
 
 
 def _distance(finding: Finding, copies: list[Finding]) -> int | None:
-    """Returns the number of facts in which a finding differs from the closest copy, or None if it is not a copy."""
+    """Returns the number of parts in which a finding differs from the closest copy, or None if it is not a copy."""
     first, last = finding.row["first_time"] - MAX_GAP, finding.row["last_time"] + MAX_GAP
-    if not all(finding.facts <= copy.facts or finding.facts >= copy.facts for copy in copies):
-        return None
     if not any(copy.row["first_time"] <= last and first <= copy.row["last_time"] for copy in copies):
         return None
-    return min(len(finding.facts ^ copy.facts) for copy in copies)
+    distances = [_subject_distance(finding, copy) for copy in copies]
+    return None if None in distances else min(distances)
+
+
+def _subject_distance(one: Finding, other: Finding) -> int | None:
+    if not set(one.subjects).isdisjoint(other.subjects):
+        return 0
+    return min((len(a ^ b) for a in one.subjects for b in other.subjects if _is_same(a, b)), default=None)
 
 
 def _is_timed(finding: Finding) -> bool:
@@ -95,35 +90,23 @@ def _is_timed(finding: Finding) -> bool:
 
 def group_copies(windows: list[list[Finding]]) -> list[list[Finding]]:
     """Given the findings of each window in order of time, returns the copies of each distinct finding."""
-    frequency = Counter(fact for findings in windows for finding in findings for fact in finding.facts)
-
-    def keys(finding: Finding) -> tuple[tuple, list[tuple]]:
-        """Returns the key for the rarest fact, and the keys for all facts. None is a fact of every finding."""
-        scope, facts = (finding.row["kind"], finding.row["partition"]), sorted(finding.facts, key=frequency.get)
-        every = [(scope, fact) for fact in (*facts, None)]
-        return every[0], every
-
-    # Of two copies, one has the other's rarest fact. This avoids comparing all pairs of thousands of findings.
-    groups, by_rarest, by_any = [], defaultdict(set), defaultdict(set)
+    groups, by_kind = [], defaultdict(list)
     for findings in windows:
-        timed = {index: keys(finding) for index, finding in enumerate(findings) if _is_timed(finding)}
         matches = sorted(
             (distance, index, group)
-            for index, (rarest, every) in timed.items()
-            for group in by_any[rarest].union(*(by_rarest[key] for key in every))
-            if (distance := _distance(findings[index], groups[group])) is not None
+            for index, finding in enumerate(findings)
+            if _is_timed(finding)
+            for group in by_kind[finding.row["kind"]]
+            if (distance := _distance(finding, groups[group])) is not None
         )
         pending, extended = dict(enumerate(findings)), set()
         for _, index, group in matches:
             if index in pending and group not in extended:
                 groups[group].append(pending.pop(index))
                 extended.add(group)
-        for index, finding in pending.items():
-            if index in timed:
-                rarest, every = timed[index]
-                by_rarest[rarest].add(len(groups))
-                for key in every:
-                    by_any[key].add(len(groups))
+        for finding in pending.values():
+            if _is_timed(finding):
+                by_kind[finding.row["kind"]].append(len(groups))
             groups.append([finding])
     return groups
 
@@ -132,20 +115,38 @@ def _filter(frames: list[int]) -> str | None:
     return f"frame.number in {{{', '.join(map(str, frames))}}}" if frames else None
 
 
+def _add_similar(row: Row, copy: Finding, known: set[Subject]) -> None:
+    titles = copy.row["title"], *copy.row["similar"]
+    for subject, text, title in zip(copy.subjects, copy.row["subjects"], titles, strict=True):
+        if subject not in known and not any(_is_same(subject, other) for other in known):
+            known.add(subject)
+            row["similar"], row["subjects"] = [*row["similar"], title], [*row["subjects"], text]
+            row["identity"] = [part for part in row["identity"] if part in subject]
+
+
 def combine(copies: list[Finding]) -> Row:
-    """Returns the weightiest copy with the period and symptoms of all. Counts may overlap, so they are not added."""
+    """Returns the weightiest copy with the period, subjects and kinds of effects of all.
+
+    Counts may overlap, so they are not added.
+    """
     best, *others = copies = sorted(copies, key=lambda copy: copy.weight, reverse=True)
     (file, frames), *_ = best.evidence
-    evidence = dict.fromkeys((path, _filter(found), copy.summary) for copy in copies for path, found in copy.evidence)
-    row = best.row | {"summary": best.summary, "file": file, "frames": frames or None, "filter": _filter(frames)}
-    row["other_evidence"] = [dict(zip(("file", "filter", "summary"), item, strict=True)) for item in evidence][1:]
+    row = best.row | {"file": file, "frames": frames or None, "filter": _filter(frames)}
+    row["window_length"] = None if best.window.is_whole else best.window.period[1] - best.window.period[0]
+    row["other_evidence"] = [
+        {"file": path, "filter": _filter(found)} | {name: copy.row[name] for name in COPIED_COLUMNS}
+        for copy in copies
+        for path, found in copy.evidence
+    ][1:]
     if others and any(copy.duration for copy in copies):  # An instant must not become a period between two clocks.
         row["first_time"] = min(copy.row["first_time"] for copy in copies)
         row["last_time"] = max(copy.row["last_time"] for copy in copies)
+    subjects = set(best.subjects)
     for copy in others:
-        known = {AMOUNT.sub("", text) for text in row["symptoms"] or []}
-        if new := [text for text in copy.row["symptoms"] or [] if AMOUNT.sub("", text) not in known]:
-            row["symptoms"] = (row["symptoms"] or []) + new
+        _add_similar(row, copy, subjects)
+        is_new = [kind not in row["effect_kinds"] for kind in copy.row["effect_kinds"]]
+        for name in "effects", "effect_kinds":
+            row[name] = [*row[name], *compress(copy.row[name], is_new)]
     return row
 
 
@@ -170,16 +171,14 @@ def _window_row(job: Job, window: Chunk) -> Row:
 
 
 def create_tables(db: duckdb.DuckDBPyConnection, job: Job, windows: list[Chunk], scratch: Path) -> None:
-    """Creates what QUERIES read, given all windows, including failed ones. Needs merge.py's `names` and `brokers`."""
-    brokers = dict(db.execute("SELECT broker_address, id FROM brokers").fetchall())
+    """Creates what QUERIES read, given all windows, including failed ones. Needs merge.py's `names`."""
+    names = dict(db.execute("SELECT 'topic=' || topic_id, 'topic=' || topic FROM names").fetchall())
     examined = sorted(filter(job.report, windows), key=lambda window: window.period[0] or 0)
-    found = [
-        [Finding(window, row, subject_facts(row, brokers)) for row in _read(db, job, window)] for window in examined
-    ]
+    found = [[Finding(window, row, read_subjects(row, names)) for row in _read(db, job, window)] for window in examined]
     rows = sorted(map(combine, group_copies(found)), key=lambda row: (SEVERITIES.index(row["severity"]), row["rank"]))
     for rank, row in enumerate(rows, 1):
         row["rank"] = rank
-    types = job.sql_types("findings") | {"file": "VARCHAR", "other_evidence": EVIDENCE}
+    types = job.sql_types("findings") | {"file": "VARCHAR", "window_length": "DOUBLE", "other_evidence": EVIDENCE}
     create_table(db, "merged_findings", types, rows, scratch)
 
     types = {"file": "VARCHAR", "start_time": "TIMESTAMPTZ", "end_time": "TIMESTAMPTZ", "whole": "BOOLEAN"}

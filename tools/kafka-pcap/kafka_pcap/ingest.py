@@ -26,7 +26,7 @@ from kafka_pcap.merge import ERROR, NOTE, UNFINISHED, certain_topic_names, check
 from kafka_pcap.rings import describe
 from kafka_pcap.summary import summarize
 
-FORMAT = 3  # Increment this to invalidate the chunks of earlier versions.
+FORMAT = 4  # Increment this to invalidate the chunks of earlier versions.
 MARKER = ".kafka-pcap"
 
 

@@ -162,7 +162,10 @@ def check_path(folder: Path) -> Path:
 
 def is_outdated(tables: Path) -> bool:
     """Returns whether an earlier version wrote this folder of tables."""
-    return not all((tables / f"{name}.parquet").is_file() for name in measurements.QUERIES)
+    try:
+        return "subjects" not in duckdb.sql(f"FROM {read_parquet(tables / 'findings.parquet')}").columns
+    except duckdb.Error:
+        return True
 
 
 def certain_topic_names(job: Job, chunks: list[Chunk]) -> tuple[tuple[str, str], ...]:

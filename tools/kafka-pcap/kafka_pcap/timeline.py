@@ -84,12 +84,12 @@ WITH kept AS (
 ), marks AS (
     SELECT t.file, t.frame, t.event_id, f.time, f.event, f.severity, f.kind AS finding, f.broker, f."group", f.topic,
         f.topic_id, f.partition, f.client_id, f.duration, f.rank,
-        CASE WHEN f.duration IS NULL THEN f.summary WHEN t.event = f.event THEN t.description ELSE 'last evidence' END
+        CASE WHEN f.duration IS NULL THEN f.title WHEN t.event = f.event THEN t.description ELSE 'last evidence' END
             AS description
     FROM limits f JOIN window_events t ON t.finding = f.kind AND t.time IS NOT DISTINCT FROM f.time
-        AND t.partition IS NOT DISTINCT FROM f.partition
     QUALIFY row_number() OVER (PARTITION BY f.rank, f.event ORDER BY t.event <> f.event, t.source DESC,
-        (t.topic, t."group", t.client_id) IS DISTINCT FROM (f.topic, f."group", f.client_id), t.event_id) = 1
+        (t.topic, t.partition, t."group", t.client_id) IS DISTINCT FROM (f.topic, f.partition, f."group", f.client_id),
+        t.event_id) = 1
 )
 SELECT * EXCLUDE (source, position, event_id, rank) FROM (FROM kept UNION ALL BY NAME FROM marks)
 ORDER BY time, frame, event_id, rank

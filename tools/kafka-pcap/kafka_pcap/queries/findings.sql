@@ -1,6 +1,19 @@
 -- SPDX-License-Identifier: GPL-2.0-or-later
 -- What is wrong, most severe first
-SELECT severity, kind, date_trunc('second', first_time) AS since, round(epoch(last_time - first_time), 1) AS duration,
-    parse_filename(file) AS file, frames[1] AS frame, if(confidence = 'likely', '(likely) ', '') || summary AS summary
-FROM findings
-ORDER BY rank
+SELECT rank, part, text FROM (
+    SELECT rank, unnest(parts, recursive := true), generate_subscripts(parts, 1) AS place
+    FROM (SELECT rank, flatten([
+        [{part: severity, text: title || ' [' || kind || ']'}, {part: 'Observed', text: observed},
+            {part: 'Cause', text: cause}],
+        [{part: 'Possibly', text: each} FOR each IN possible_causes],
+        [{part: 'Fix', text: remedy}],
+        [{part: 'Similar', text: each} FOR each IN "similar"],
+        [{part: 'Effects', text: each} FOR each IN effects],
+        [{part: 'When', text: strftime(first_time, '%Y-%m-%d %H:%M:%S UTC') || concat(
+            ' for ' || nullif(round(epoch(last_time - first_time), 1), 0) || ' s',
+            '; the numbers are from a window of ' || round(window_length, 1) || ' s')},
+            {part: 'Frames', text: filter || ' in ' || parse_filename(file)}]
+    ]) AS parts FROM findings)
+)
+WHERE text IS NOT NULL
+ORDER BY rank, place
