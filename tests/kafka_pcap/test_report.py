@@ -26,7 +26,7 @@ from tests.common.fetch import fetch_request, fetch_response
 from tests.common.messages import array, int16, int32, int64, produce_response, request, response, string
 from tests.common.pcap_writer import ACK, CLIENT, FIN, RST, SERVER, Capture, Connection
 from tests.common.records import Batch, Record
-from tests.common.tables import table
+from tests.common.tables import run_table, table
 from tests.common.tshark import REPO, scratch_dir
 from tests.kafka_pcap.browser import Report, chromium
 from tests.project.docs import example_capture
@@ -129,8 +129,8 @@ def test_findings_are_those_of_the_plugin(report) -> None:
     assert shown.page.locator(".finding").count() == len(findings) > 0
     for finding in findings:
         card = shown.text(f"#finding-{finding['rank']}.{finding['severity']}")
-        for part in finding["summary"], finding["filter"], *finding["settings"], utc(finding["first_time"]), path.name:
-            assert part in card
+        parts = *(finding[name] for name in ("title", "observed", "cause", "remedy")), utc(finding["first_time"])
+        assert re.search(".*".join(map(re.escape, (*parts, finding["filter"], path.name))), card, re.S)
     assert str(path.parent) not in shown.source
     assert shown.text(".verdict.error h2") == f"Findings: {len(findings)} error"
     assert shown.text("#measured h3") == "Measured"
@@ -142,6 +142,23 @@ def test_findings_are_those_of_the_plugin(report) -> None:
         assert chart.evaluate("chart => chart.layout.shapes[0].x0").startswith(utc(findings[0]["first_time"]))
         assert utc(findings[0]["first_time"])[11:16] in chart.locator(".xaxislayer-above").text_content()
         assert chart.bounding_box()["y"] + chart.bounding_box()["height"] < 900
+
+
+@pytest.mark.parametrize("name", ["drills/broker-killed-below-min-isr", "incidents/advertised-unreachable"])
+def test_findings_have_the_parts_of_the_text_output(report, name: str) -> None:
+    shown, text = report(case(name)), run_table(case(name), "findings,contents=no,full=99", output_format="text").text
+    assert shown.page.locator(".finding dt").all_text_contents() == re.findall(r"^  ([A-Z]\w+)", text, re.M)
+    for finding in table(case(name), "findings,contents=no"):
+        for part in *finding["possible_causes"], *finding["similar"], *finding["effects"]:
+            assert part in shown.text("#findings")
+
+
+def test_different_changes_do_not_share_a_row(report) -> None:
+    """One client rewinds the offsets a second after another has committed them."""
+    path = case("misleading/rewinds")
+    changes = [row for row in table(path, "timeline", check_stderr=False) if row["event"] == "admin-change"]
+    assert len({row["client_id"] for row in changes}) == 2
+    assert [row[3] for row in report(path).rows("events")] == [row["description"] for row in changes]
 
 
 def test_numbers_equal_the_tables(report, ingested) -> None:
@@ -297,8 +314,8 @@ def test_a_merged_finding_has_the_numbers_of_each_host(report, scratch) -> None:
     subprocess.run(["editcap", LOST_RECORDS, late, "1-150"], check=True)
     (whole,), (part,) = (table(path, "findings", check_stderr=False) for path in (LOST_RECORDS, late))
     shown = report(LOST_RECORDS, late)
-    assert shown.text(".finding > .summary") == whole["summary"] != part["summary"]
-    assert part["summary"] in shown.text(".finding details")
+    assert shown.text(".finding > .title") == whole["title"] != part["title"]
+    assert all(part[name] in shown.text(".finding details") for name in ("title", "observed"))
 
 
 def test_windows_are_stated(report) -> None:
@@ -308,13 +325,15 @@ def test_windows_are_stated(report) -> None:
 
 
 def test_evidence_is_shown_once(report, scratch) -> None:
-    """Two windows cite the same frames, and have different summaries because their lengths differ."""
+    """Two windows cite the same frames."""
     folder = scratch / "tables"
     assert main(["ingest", str(LOST_RECORDS), "--window-size=540K", "-o", str(folder)]) == 0
     ((first, others),) = query(folder, "SELECT filter, [e.filter FOR e IN other_evidence] FROM findings")
     distinct = list(dict.fromkeys([first, *others]))
     assert len(distinct) <= len(others)
-    assert report(folder).page.locator(".finding .filter").all_text_contents() == distinct
+    shown = report(folder)
+    assert shown.page.locator(".finding .filter").all_text_contents() == distinct
+    assert "from a window of" in shown.text(".finding")
 
 
 def test_no_contents_or_credentials(report, scratch) -> None:

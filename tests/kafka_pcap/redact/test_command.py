@@ -111,7 +111,7 @@ def test_a_corrupt_batch_stays_corrupt() -> None:
 
 def test_lost_findings_are_reported_and_the_copy_says_why() -> None:
     output, messages = redact(REPO / "captures/payloads/shop.pcap.gz")
-    assert "only in the original: error: poison-pill: 1 record of orders-0" in messages
+    assert re.search(r"only in the original: error: .*orders-0.* \[poison-pill\]\n.* Observed ", messages)
     assert "addresses, host names and certificates" in messages
     part = output.with_name("part.pcapng")
     subprocess.run(["editcap", output, part, "1"], check=True)

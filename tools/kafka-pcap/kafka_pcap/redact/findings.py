@@ -14,16 +14,26 @@ from kafka_pcap import plugin
 from kafka_pcap.console import Error, log
 
 COUNTS = {"requests": "requests", "produced": "produced records", "consumed": "consumed records"}  # Of kafka,summary.
+PARTS = {
+    "observed": "Observed",
+    "cause": "Cause",
+    "possible_causes": "Possibly",
+    "remedy": "Fix",
+    "similar": "Similar",
+    "effects": "Effects",
+}
 
 
 class Results(NamedTuple):
-    findings: Counter[str]
+    findings: Counter[tuple[str, ...]]  # The lines of each.
     totals: dict  # The summary's row for the whole capture.
 
 
 def _describe(row: dict) -> Iterator[str]:
-    yield f"{row['severity']}: {row['kind']}: {row['summary']}"
-    yield from (f"symptom: {text}" for text in row["symptoms"] or ())
+    yield f"{row['severity']}: {row['title']} [{row['kind']}]"
+    for name, label in PARTS.items():
+        texts = row[name] if isinstance(row[name], list) else [row[name]]
+        yield from (f"  {label:10}{text}" for text in texts if text)
 
 
 @contextmanager
@@ -41,7 +51,7 @@ def examine(command: list[str], capture: Path) -> Iterator[Callable[[], Results]
             if status != 0 and b"cut short" not in (stderr := errors.read()):
                 raise Error(" ".join(plugin.diagnostics(stderr)[-2:]) or f"tshark ended with status {status}")
             rows = [json.loads(line) for line in output]
-            findings = Counter(text for row in rows if "section" not in row for text in _describe(row))
+            findings = Counter(tuple(_describe(row)) for row in rows if "section" not in row)
             return Results(findings, next((row for row in rows if row.get("section") == "capture"), {}))
 
         with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=errors) as tshark:
@@ -60,7 +70,7 @@ def compare(before: Results, after: Results) -> None:
         log("the findings are the same as the original's" if original else "neither file has any findings")
         return
     log("warning: the findings differ from the original's")
-    for text in (original - redacted).elements():
-        log(f"  only in the original: {text}")
-    for text in (redacted - original).elements():
-        log(f"  only in the copy: {text}")
+    for name, findings in ("original", original - redacted), ("copy", redacted - original):
+        for title, *parts in findings.elements():
+            for line in f"only in the {name}: {title}", *parts:
+                log(f"  {line}")

@@ -119,6 +119,7 @@ class Tables:
         """Returns the most severe findings, with a few of each kind. Within a severity, the kinds take turns.
 
         `evidence` has the distinct pairs of file and filter. Overlapping windows often cite the same frames.
+        `variants` has the texts that only other windows or captures have.
         """
         rows = self._rows(f"""
             SELECT * REPLACE (epoch(first_time) AS first_time, epoch(last_time) AS last_time),
@@ -128,6 +129,9 @@ class Tables:
         for row in rows:
             sources = row, *row["other_evidence"]
             row["evidence"] = list(dict.fromkeys((each["file"], each["filter"]) for each in sources if each["filter"]))
+            own, *others = ([each["title"], each["observed"], *each["similar"], *each["effects"]] for each in sources)
+            shown = {*own, None}
+            row["variants"] = list(dict.fromkeys(text for texts in others for text in texts if text not in shown))
         return rows
 
     def finding_counts(self) -> dict[tuple[str, str], int]:
@@ -153,6 +157,7 @@ class Tables:
     def events(self) -> tuple[list[Row], int]:
         """Returns the first event of each type, lane and interval, in time order, and the number of all events.
 
+        An administrative change stands only for its repetitions.
         `count` is the number of events that a row stands for, and `longest` their maximum duration. If there are too
         many rows, those of the most frequent types are omitted.
         """
@@ -166,7 +171,8 @@ class Tables:
                 WHERE time IS NOT NULL
             ), merged AS (
                 SELECT * REPLACE (epoch(time) AS time), count(*) OVER cell AS count, max(duration) OVER cell AS longest
-                FROM placed WINDOW cell AS (PARTITION BY kind, place, event, bucket)
+                FROM placed WINDOW cell AS (
+                    PARTITION BY kind, place, event, bucket, if(event = 'admin-change', [identity, state], NULL))
                 QUALIFY row_number() OVER (cell ORDER BY placed.time, file, frame, topic, partition, description) = 1
             )
             FROM (FROM merged ORDER BY row_number() OVER (PARTITION BY event ORDER BY time, kind, place), event

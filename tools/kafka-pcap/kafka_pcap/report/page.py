@@ -48,7 +48,6 @@ def _environment(files: list[str]) -> jinja2.Environment:
         lstrip_blocks=True,
     )
     environment.filters["relative"] = partial(_common_folder(files).sub, "")
-    environment.filters["kind"] = lambda symptom: symptom.partition(":")[0]
     for function in text.clip, text.sentence, text.number, text.counted, text.size, text.duration, text.timestamp:
         environment.filters[function.__name__] = function
     environment.policies["json.dumps_kwargs"] = {"separators": (",", ":")}
