@@ -53,7 +53,7 @@ static void report_rewind(struct kafka_finding_report *report, const struct kafk
         kafka_finding_add(report, KAFKA_FINDING_COMMIT_REWOUND, &subject, &evidence,
                           "The committed offsets of group %s went backwards %s", subject.group->id,
                           kafka_describe_times(report, consumer->rewind_count));
-    kafka_finding_observe(report, finding, "In %s, it went from %" PRId64 " to %" PRId64 ". %s %s",
+    kafka_finding_observe(report, finding, "The offset of %s went from %" PRId64 " to %" PRId64 ". %s %s",
                           kafka_describe_partition(report, rewind->partition), rewind->from.offset, rewind->to.offset,
                           kafka_describe_client(report, rewind->client), origins[rewind->origin].action);
     finding->severity = rewind->origin == KAFKA_REWIND_MEMBER ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
