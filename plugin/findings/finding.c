@@ -84,20 +84,20 @@ static const char **list_parts(wmem_allocator_t *scope, const struct kafka_findi
     return (const char **)wmem_memdup(scope, (const void *)parts, sizeof parts);
 }
 
-const char **kafka_finding_identity(wmem_allocator_t *scope, const struct kafka_finding *finding)
+const char **kafka_finding_identity(wmem_allocator_t *scope, const struct kafka_finding *finding, wmem_array_t *others)
 {
     const char **parts = list_parts(scope, finding);
     const char **identity = wmem_alloc0_array(scope, const char *, G_N_ELEMENTS(part_names) + 1);
 
-    KAFKA_FOR_EACH (const struct kafka_finding, other, finding->similar) {
-        const char **others = list_parts(scope, other);
+    KAFKA_FOR_EACH (const struct kafka_finding, other, others) {
+        const char **theirs = list_parts(scope, other);
         for (size_t i = 0; i < G_N_ELEMENTS(part_names); i++) {
-            parts[i] = g_strcmp0(parts[i], others[i]) == 0 ? parts[i] : NULL;
+            parts[i] = g_strcmp0(parts[i], theirs[i]) == 0 ? parts[i] : NULL;
         }
     }
     for (size_t i = 0, count = 0; i < G_N_ELEMENTS(part_names); i++) {
         if (parts[i] != NULL) {
-            identity[count++] = wmem_strdup_printf(scope, "%s=%s", part_names[i], parts[i]);
+            identity[count++] = g_strdelimit(wmem_strdup_printf(scope, "%s=%s", part_names[i], parts[i]), "\t", ' ');
         }
     }
     return identity;

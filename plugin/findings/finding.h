@@ -59,6 +59,7 @@ struct kafka_finding {
     struct kafka_key subject;
     struct kafka_topic_ref topic_ref; /* `topic` as a name or ID; set by kafka_findings_report() */
     bool is_topic_inferred;           /* the finding relies on an inferred name, even if its client did not use that */
+    bool is_ongoing;                  /* it lasts, although there is no new evidence */
     /* Set by fold.h. Arrays of struct kafka_finding *, or NULL: */
     wmem_array_t *effects;
     wmem_array_t *similar; /* the same fault with another subject */
@@ -69,9 +70,9 @@ struct kafka_advice kafka_finding_advice(const struct kafka_finding *finding);
 
 /*
  * Returns what a finding is about, such as {"kind=lag-growing", "group=billing", NULL}, allocated in `scope`. It has
- * only the parts that the similar findings share.
+ * only the parts that it shares with `others`, an array of struct kafka_finding * or NULL. No part contains a tab.
  */
-const char **kafka_finding_identity(wmem_allocator_t *scope, const struct kafka_finding *finding);
+const char **kafka_finding_identity(wmem_allocator_t *scope, const struct kafka_finding *finding, wmem_array_t *others);
 
 /* Returns an element of an array of struct kafka_finding *. */
 static inline struct kafka_finding *kafka_finding_at(wmem_array_t *findings, uint32_t index)

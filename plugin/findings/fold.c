@@ -40,6 +40,7 @@ enum {
 _Static_assert(KAFKA_FINDING_KINDS <= 64, "sets of kinds have 64 bits");
 #define KIND(name) (UINT64_C(1) << KAFKA_FINDING_##name)
 
+#define COUNTED_HARM  (KIND(ACKED_RECORDS_LOST) | KIND(OFFSET_RESET) | KIND(RETRY_DUPLICATES))
 #define BROKER_FAULTS (KIND(BROKER_DOWN) | KIND(BROKER_FROZEN))
 #define PATH_FAULTS                                                                                                    \
     (KIND(MTU_BLACK_HOLE) | KIND(PACKET_LOSS) | KIND(NETWORK_DELAY) | KIND(ZERO_WINDOW) | KIND(SLOW_TRANSFER))
@@ -77,6 +78,7 @@ static const struct rule {
      KIND(ADVERTISED_UNREACHABLE) | KIND(CONNECTION_FAILING) | KIND(CONNECTION_DROPPED) | KIND(BROKER_FROZEN) |
          KIND(REQUEST_STALLED) | PATH_FAULTS,
      BROKER | DELAYED},
+    {BROKER_FAULTS, KIND(PARTITION_OFFLINE), BROKER},
     {BROKER_FAULTS, KIND(PERSISTENT_ERROR), OUTAGE},
     {BROKER_FAULTS, OUTAGE_EFFECTS, 0},
 
@@ -178,6 +180,10 @@ static bool explains(const struct kafka_finding *cause, const struct kafka_findi
                       (MAX(cause->error, effect->error) == KAFKA_ERROR_UNKNOWN_TOPIC_OR_PARTITION ? MISSING : 0U) |
                       (effect->error == KAFKA_ERROR_REQUEST_TIMED_OUT ? TIMEOUT : 0U) | (lead < -LEAD ? EARLIER : 0U);
 
+    /* Timing alone does not override a cause that the packets show, and writes with acks=0 may be lost. */
+    if ((required == 0 && effect->cause != NULL) || effect->advice == KAFKA_ADVICE_CONNECTION_DROPPED_ACKS_ZERO) {
+        return false;
+    }
     /* What may be intended does not explain harm, except that a quota or a transaction does hold consumers up. */
     if (cause->severity == KAFKA_FINDING_NOTE && !is_slowed && effect->severity != KAFKA_FINDING_NOTE) {
         return false;
@@ -272,8 +278,11 @@ static int compare_faults(const struct kafka_finding *a, const struct kafka_find
     int order = are_effects ? (int)a->kind - (int)b->kind : (int)a->advice - (int)b->advice;
 
     order = order != 0 ? order : a->error - b->error;
-    return order != 0 || are_effects ? order
-                                     : (a->severity == KAFKA_FINDING_NOTE) - (b->severity == KAFKA_FINDING_NOTE);
+    if (order != 0 || are_effects) {
+        return order;
+    }
+    order = (a->severity == KAFKA_FINDING_NOTE) - (b->severity == KAFKA_FINDING_NOTE);
+    return order != 0 ? order : g_strcmp0(a->cause, b->cause);
 }
 
 static int compare_roots(const void *one, const void *other)
@@ -304,16 +313,21 @@ static struct kafka_finding *merge(wmem_allocator_t *scope, struct kafka_finding
 {
     qsort((void *)findings, count, sizeof(struct kafka_finding *), compare_weights);
     struct kafka_finding *first = findings[0];
+    int64_t total = first->count;
     for (uint32_t i = 1; i < count; i++) {
         KAFKA_FOR_EACH (const struct kafka_finding, effect, findings[i]->effects) {
             add(scope, &first->effects, effect);
         }
         findings[i]->effects = NULL;
+        total = kafka_add64(total, findings[i]->count);
+        first->is_ongoing |= findings[i]->is_ongoing;
         add(scope, &first->similar, findings[i]);
         kafka_evidence_merge(&first->evidence, &findings[i]->evidence);
     }
     if (count > 1) {
-        first->title = wmem_strdup_printf(scope, "%s (and %u similar)", first->title, count - 1);
+        first->title = wmem_strdup_printf(
+            scope, "%s (and %u similar%s)", first->title, count - 1,
+            (kind_bit(first) & COUNTED_HARM) != 0 ? wmem_strdup_printf(scope, ", %" PRId64 " in total", total) : "");
     }
     return first;
 }

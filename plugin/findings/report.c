@@ -138,7 +138,7 @@ const char *kafka_describe_count(const struct kafka_finding_report *report, int6
 
 const char *kafka_describe_times(const struct kafka_finding_report *report, int64_t count)
 {
-    return count == 1 ? "once" : kafka_describe_count(report, count, "time");
+    return count == 1 ? "once" : count == 2 ? "twice" : kafka_describe_count(report, count, "time");
 }
 
 const char *kafka_describe_topic(const struct kafka_finding_report *report, const struct kafka_topic *topic)

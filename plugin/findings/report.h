@@ -66,7 +66,7 @@ const char *kafka_capitalize(const struct kafka_finding_report *report, const ch
 /* Returns "1 record" or "2 records" for the noun "record". */
 const char *kafka_describe_count(const struct kafka_finding_report *report, int64_t count, const char *noun);
 
-/* Returns "once" or "2 times". */
+/* Returns "once", "twice" or "3 times". */
 const char *kafka_describe_times(const struct kafka_finding_report *report, int64_t count);
 
 /* Returns the name now known for a topic, or else "topic ID X", or "an unknown topic" for NULL. */

@@ -127,15 +127,16 @@ static struct kafka_finding *add_finding(struct kafka_finding_report *report, co
     kafka_evidence_add(&evidence, has_stopped ? &departure->stopped : onset);
     if (has_stopped && departure->was_frozen) {
         finding = kafka_finding_add(
-            report, KAFKA_FINDING_BROKER_FROZEN, NULL, &evidence, "Broker %d was frozen for %s and left the cluster",
-            id, kafka_describe_duration(report, kafka_time_between(&departure->stopped.time, &departure->back.time)));
+            report, KAFKA_FINDING_BROKER_FROZEN, NULL, &evidence,
+            "Broker %d was frozen for %s and dropped out of the cluster", id,
+            kafka_describe_duration(report, kafka_time_between(&departure->stopped.time, &departure->back.time)));
         kafka_finding_observe(report, finding,
                               "It stopped replicating, and later continued on the same connection without packet loss");
     } else {
         finding = kafka_finding_add(report, KAFKA_FINDING_BROKER_DOWN, NULL, &evidence,
-                                    "Broker %d left the cluster after requests had stalled", id);
+                                    "Broker %d dropped out of the cluster", id);
         kafka_finding_observe(report, finding, "%s",
-                              has_stopped ? "It stopped replicating" : "Requests began to wait for seconds");
+                              has_stopped ? "It stopped replicating" : "Requests stalled for 5 s or more");
         finding->advice = KAFKA_ADVICE_BROKER_DOWN_FENCED;
     }
     finding->broker = id;
@@ -173,6 +174,7 @@ static void report_departure(struct kafka_finding_report *report, const struct d
     }
     kafka_evidence_add(&outage->evidence, &departure->at);
     kafka_evidence_add(&outage->evidence, &departure->back);
+    outage->is_ongoing = departure->back.frame == 0;
 }
 
 static void report_findings(const void *context, struct kafka_finding_report *report)

@@ -155,7 +155,7 @@ static const char *describe_failures(const struct kafka_finding_report *report, 
 
 /* A Metadata response covers only the topics that were requested, so the broker may lead more. */
 static void observe_led(const struct kafka_finding_report *report, struct kafka_finding *finding,
-                        const struct kafka_advertised *broker, const char *verb)
+                        const struct kafka_advertised *broker, const char *subject)
 {
     uint32_t named = MIN(broker->led, G_N_ELEMENTS(broker->first_led));
     wmem_strbuf_t *text = wmem_strbuf_new(report->scope, "");
@@ -168,7 +168,7 @@ static void observe_led(const struct kafka_finding_report *report, struct kafka_
         wmem_strbuf_append_printf(text, " and %u more", broker->led - named);
     }
     if (named > 0) {
-        kafka_finding_observe(report, finding, "It %s at least %s", verb, wmem_strbuf_get_str(text));
+        kafka_finding_observe(report, finding, "%s include %s", subject, wmem_strbuf_get_str(text));
     }
 }
 
@@ -212,7 +212,8 @@ static void report_down(const struct scan *scan, const struct outage *outage)
         "Broker %s was unreachable for at least %s", id >= 0 ? wmem_strdup_printf(report->scope, "%d", id) : endpoint,
         kafka_describe_duration(report, duration));
     kafka_finding_observe(report, finding, "The capture has %s to %s", describe_failures(report, outage), endpoint);
-    observe_led(report, finding, leader, is_leader ? "was still the leader of" : "had been the leader of");
+    observe_led(report, finding, leader,
+                is_leader ? "The partitions that it still led" : "The partitions that it had led");
     if (silence->end.frame != 0) {
         kafka_finding_observe(report, finding, "It responded later");
     }
@@ -252,7 +253,7 @@ static void report_unreachable(struct kafka_finding_report *report, const struct
     kafka_finding_observe(report, finding, "The broker is advertised to %s %s",
                           kafka_describe_client(report, listener->recipient),
                           is_named ? "by a host name with that port" : "at that address");
-    observe_led(report, finding, leader, "leads");
+    observe_led(report, finding, leader, "Its partitions");
     kafka_finding_observe(report, finding, "The address never responded: %s in %s", describe_failures(report, outage),
                           kafka_describe_duration(report, kafka_evidence_duration(&evidence)));
     finding->count = outage->attempts;

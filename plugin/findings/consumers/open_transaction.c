@@ -113,40 +113,52 @@ static bool is_routine(const struct kafka_lru *writes, const struct partition *p
            kafka_evidence_duration(&partition->longest.evidence) < (timeout > 0 ? timeout : USUAL_TIMEOUT);
 }
 
-/* A producer with long transactions and little input is silent too, so it must have been much faster before. */
-static bool has_stopped(const struct kafka_transaction *transaction, int64_t silence)
+/* Returns the nanoseconds that the producer's previous transaction took, or INT64_MAX if that is unknown. */
+static int64_t find_previous_duration(const struct kafka_transaction *transaction)
 {
     const struct kafka_transaction *previous = transaction->history->ended;
 
-    return silence >= MIN_DURATION && previous != NULL && previous != transaction && !previous->is_partial &&
-           !nstime_is_unset(&previous->duration) &&
-           kafka_time_between(&(nstime_t){0}, &previous->duration) < silence / SILENCE_FACTOR;
+    return previous != NULL && previous->first_frame < transaction->first_frame && !previous->is_partial &&
+                   !nstime_is_unset(&previous->duration)
+               ? kafka_time_between(&(nstime_t){0}, &previous->duration)
+               : INT64_MAX;
 }
 
-/* A long transaction is a fault only if its producer stopped, or it exceeded its own timeout. */
-static void explain(const struct kafka_finding_report *report, struct kafka_finding *finding,
-                    const struct kafka_lru *writes, const struct partition *partition)
+/* Returns whether the producer stopped, or the transaction exceeded its timeout, and describes that. */
+static bool describe_fault(const struct kafka_finding_report *report, struct kafka_finding *finding,
+                           const struct kafka_lru *writes, const struct partition *partition)
 {
     const struct kafka_transaction *owner = partition->owner;
 
     if (owner == NULL || kafka_transaction_commits(owner)) {
-        return;
+        return false;
     }
     const struct activity *activity = kafka_lru_find(writes, &(struct kafka_key){.object = owner});
-    const struct kafka_close_info closed =
-        activity != NULL ? kafka_tcp_close_info(activity->connection) : (struct kafka_close_info){0};
     int64_t timeout = owner->history->timeout_ms * KAFKA_MILLISECOND;
-    if (closed.by_client && kafka_time_between(&closed.time, &partition->longest.block->last.time) >= MIN_DURATION) {
-        kafka_finding_explain(report, finding, "The producer disconnected without ending the transaction");
-        kafka_evidence_add_frame(&finding->evidence, closed.frame);
-    } else if (activity != NULL &&
-               has_stopped(owner, kafka_time_between(&activity->last.time, &partition->longest.block->last.time))) {
-        kafka_finding_explain(report, finding,
-                              "The producer stopped in this transaction, after it had ended the previous one promptly");
-    } else if (timeout > 0 && kafka_evidence_duration(&partition->longest.evidence) > timeout) {
+    int64_t silence =
+        activity != NULL ? kafka_time_between(&activity->last.time, &partition->longest.block->last.time) : 0;
+    if (activity != NULL && silence >= MIN_DURATION) {
+        const struct kafka_close_info closed = kafka_tcp_close_info(activity->connection);
+        if (closed.by_client) {
+            kafka_finding_explain(report, finding, "The producer disconnected without ending the transaction");
+            kafka_evidence_add_frame(&finding->evidence, closed.frame);
+            return true;
+        }
+        /* A producer with long transactions and little input is silent too. */
+        if (find_previous_duration(owner) < silence / SILENCE_FACTOR) {
+            kafka_finding_observe(report, finding,
+                                  "Its producer wrote nothing for %s, and its previous transaction took %s",
+                                  kafka_describe_duration(report, silence),
+                                  kafka_describe_duration(report, find_previous_duration(owner)));
+            return true;
+        }
+    }
+    if (timeout > 0 && kafka_evidence_duration(&partition->longest.evidence) > timeout) {
         kafka_finding_explain(report, finding, "The producer did not end the transaction within its timeout of %s",
                               kafka_describe_duration(report, timeout));
+        return true;
     }
+    return false;
 }
 
 static void add_finding(struct kafka_finding_report *report, const struct kafka_lru *writes,
@@ -176,9 +188,11 @@ static void add_finding(struct kafka_finding_report *report, const struct kafka_
                           partition->owner != NULL && kafka_transaction_commits(partition->owner) ? "was then committed"
                           : block->end_frame != 0                                                 ? "then ended"
                                                   : "was not seen to end");
-    explain(report, finding, writes, partition);
-    finding->advice = finding->cause != NULL ? KAFKA_ADVICE_OPEN_TRANSACTION_ABANDONED : finding->advice;
-    finding->severity = finding->cause != NULL ? finding->severity : KAFKA_FINDING_NOTE;
+    if (describe_fault(report, finding, writes, partition)) {
+        finding->advice = KAFKA_ADVICE_OPEN_TRANSACTION_ABANDONED;
+    } else {
+        finding->severity = KAFKA_FINDING_NOTE;
+    }
     finding->offset = offset_of(stall);
     finding->count = waiting;
     kafka_evidence_add_frame(&finding->evidence, partition->owner != NULL ? partition->owner->first_frame : 0);

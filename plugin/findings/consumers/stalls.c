@@ -418,7 +418,7 @@ static void add_finding(struct kafka_finding_report *report, const struct stall 
                               kafka_codec_name(reader->new_codec));
     }
     if (stall->others > 0) {
-        kafka_finding_observe(report, finding, "The same holds for %s",
+        kafka_finding_observe(report, finding, "It also stalled on %s",
                               kafka_describe_count(report, stall->others, "other partition"));
     }
 }

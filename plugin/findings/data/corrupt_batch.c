@@ -105,6 +105,7 @@ static void report_log_defect(struct kafka_finding_report *report, const struct 
 
     kafka_finding_observe(report, finding, "It has %s in %s", (const char *)key->object,
                           kafka_describe_count(report, corruption->count, "frame"));
+    finding->advice = KAFKA_ADVICE_CORRUPT_BATCH_FILE;
     finding->count = corruption->count;
 }
 
@@ -130,7 +131,9 @@ static void report_corruption(const void *context, struct kafka_finding_report *
             report, finding, "In the %sbatch from %s%s, %s", corruption->count == 1 ? "" : "first ", source,
             corruption->offset >= 0 ? wmem_strdup_printf(report->scope, " at offset %" PRId64, corruption->offset) : "",
             corruption->reason);
-        finding->advice = key->client != NULL ? KAFKA_ADVICE_CORRUPT_BATCH_PRODUCED : finding->advice;
+        finding->advice = key->client != NULL          ? KAFKA_ADVICE_CORRUPT_BATCH_PRODUCED
+                          : corruption->broker == NULL ? KAFKA_ADVICE_CORRUPT_BATCH_FILE
+                                                       : finding->advice;
         finding->offset = corruption->offset;
         finding->count = corruption->count;
         finding->broker = kafka_finding_broker_id(report, corruption->broker);

@@ -322,7 +322,9 @@ static void report_losses(const void *context, struct kafka_finding_report *repo
                               kafka_capitalize(report, kafka_describe_broker(report, &loss->successor->broker)),
                               loss->is_divergence ? "told it to truncate its log to" : "continued as the leader at",
                               loss->truncation);
-        finding->advice = lost->awaits_followers ? KAFKA_ADVICE_ACKED_RECORDS_LOST_REPLICATED : finding->advice;
+        finding->advice = lost->awaits_followers || is_same_broker(loss->successor, lost->connection)
+                              ? KAFKA_ADVICE_ACKED_RECORDS_LOST_REPLICATED
+                              : finding->advice;
         finding->offset = lost->first;
         finding->count = loss->count;
         finding->client_id = loss->has_several_clients ? NULL : lost->client->id;

@@ -287,7 +287,7 @@ static void report_resets(const void *context, struct kafka_finding_report *repo
                               reset->from, reset->to);
         finding->offset = reset->from;
         finding->count = reset->total;
-        finding->error = KAFKA_ERROR_OFFSET_OUT_OF_RANGE;
+        finding->error = reset->was_rejected || reset->deleted > 0 ? KAFKA_ERROR_OFFSET_OUT_OF_RANGE : 0;
         describe_cause(report, finding, reset);
     }
 }

@@ -140,8 +140,8 @@ static void report_unassigned(struct kafka_finding_report *report, const struct 
     const struct kafka_evidence evidence = evidence_of(assignment);
     struct kafka_finding *finding =
         kafka_finding_add(report, KAFKA_FINDING_UNASSIGNED_PARTITIONS, &subject, &evidence,
-                          group->stray != NULL ? "Group %s gave %s to a member that does not read it"
-                                               : "Group %s assigned %s to no member",
+                          group->stray != NULL ? "Group %s assigned topic %s to the wrong member"
+                                               : "Group %s assigned topic %s to no member",
                           subject.group->id, kafka_describe_topic(report, subject.topic));
 
     kafka_finding_observe(report, finding,

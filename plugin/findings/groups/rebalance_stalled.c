@@ -228,7 +228,7 @@ static void report_wait(struct kafka_finding_report *report, const struct group 
         finding->advice = KAFKA_ADVICE_REBALANCE_STALLED_MEMBER;
     } else if (search.dead != NULL) {
         kafka_evidence_add_frame(&finding->evidence, search.dead->answered.frame);
-        kafka_finding_observe(report, finding, "%s had an earlier member ID, which did not leave the group",
+        kafka_finding_observe(report, finding, "An earlier member ID, of %s, neither left nor rejoined",
                               kafka_describe_client(report, search.dead->client));
         finding->advice = KAFKA_ADVICE_REBALANCE_STALLED_SESSION;
     }

@@ -18,10 +18,8 @@
 enum trigger { CRASH, RESTART, JOB, RETURN, SUBSCRIPTION, TRIGGERS };
 
 static const char *const trigger_texts[TRIGGERS] = {
-    [CRASH] = "replaced a member that had ended without leaving",
-    [RESTART] = "dropped out and joined again",
-    [JOB] = "dropped out and joined again",
-    [RETURN] = "joined with a new member ID",
+    [CRASH] = "replaced a member that had vanished", [RESTART] = "dropped out and joined again",
+    [JOB] = "dropped out and joined again",          [RETURN] = "joined with a new member ID",
     [SUBSCRIPTION] = "changed its subscription",
 };
 

@@ -228,7 +228,7 @@ static void report_total(struct kafka_finding_report *report, const struct route
         finding->severity = KAFKA_FINDING_WARNING;
     }
     if (finding->advice == KAFKA_ADVICE_CONNECTION_FAILING_LIMIT) {
-        kafka_finding_observe(report, finding, "The host had at least %" PRId64 " open", total->open);
+        kafka_finding_observe(report, finding, "The host had at least %" PRId64 " open connections", total->open);
     }
 }
 

@@ -386,7 +386,8 @@ static const char *describe_drops(const struct kafka_finding_report *report, con
     switch (series->first.cause) {
     case NOT_OFFERED:
     case REMOVED:
-        return wmem_strdup_printf(report->scope, "closed at %s", describe_request(report, series->first.request));
+        return wmem_strdup_printf(report->scope, "closed after a %s request",
+                                  describe_request(report, series->first.request));
     case MISSING_SASL:
         return "closed without authentication";
     case OVERSIZED:

@@ -237,9 +237,9 @@ static void report_black_holes(struct kafka_finding_report *report, struct kafka
             struct kafka_finding *finding = kafka_link_tally_report(
                 report, KAFKA_FINDING_MTU_BLACK_HOLE, &hole->links, "Full-size packets between %s and %s do not arrive",
                 kafka_link_tally_client_name(report, &hole->links), kafka_link_tally_server_name(report, &hole->links));
-            kafka_finding_observe(report, finding, "%s got stuck at one%s",
+            kafka_finding_observe(report, finding, "%s stalled at a full-size packet%s",
                                   kafka_describe_count(report, hole->links.count, "connection"),
-                                  icmp == NULL ? ", while smaller packets arrived" : "");
+                                  icmp == NULL ? ", while smaller ones arrived" : "");
             if (icmp != NULL) {
                 kafka_finding_explain(report, finding,
                                       "The packets exceed the MTU of a link, and the sender does not adapt");

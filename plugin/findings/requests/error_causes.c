@@ -165,7 +165,9 @@ void kafka_explanation_describe(const struct kafka_finding_report *report, const
         break;
     default:
         /* Unless the code has several causes, it states one. */
-        if (error != NULL && kafka_advice[finding->advice].possible_causes[0] == NULL) {
+        if (error == NULL) {
+            kafka_finding_explain(report, finding, "The broker returned an error code that this plugin does not know");
+        } else if (kafka_advice[finding->advice].possible_causes[0] == NULL) {
             const char *detail = kafka_error_cause_in(error, api_key);
             finding->cause =
                 detail != NULL ? wmem_strdup_printf(report->scope, "%s %s", error->meaning, detail) : error->meaning;

@@ -14,7 +14,7 @@ enum kafka_explanation_kind {
     KAFKA_EXPLAINED_TRANSACTION_TIMEOUT, /* the transaction's age was `amount` nanoseconds, and `limit` its timeout */
     KAFKA_EXPLAINED_NON_MEMBER,          /* a commit has no member ID */
     KAFKA_EXPLAINED_DUPLICATE_PRODUCER,
-    KAFKA_EXPLAINED_FENCED,          /* either of the previous two */
+    KAFKA_EXPLAINED_FENCED,          /* a timeout or a duplicate producer */
     KAFKA_EXPLAINED_CORRUPT_RECORDS, /* the request's records have `defect` */
     KAFKA_EXPLAINED_INVALID_RECORDS, /* the request's records break the rule in `defect` */
 };

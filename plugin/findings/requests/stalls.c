@@ -549,7 +549,7 @@ static void report_stalls(struct kafka_finding_report *report, const struct stal
         kafka_finding_observe(report, finding, "The follower %s",
                               stalls->has_follower_stopped ? "had stopped fetching" : "fetched slowly");
     } else if (cause == REPLICATION || cause == CONTROLLER) {
-        kafka_finding_observe(report, finding, "Such requests wait for %s",
+        kafka_finding_observe(report, finding, "These requests, or those ahead of them, wait for %s",
                               cause == REPLICATION ? "replication" : "the controller");
     }
     if (stalls->doubtful == tally->count) {

@@ -7,10 +7,11 @@
 #include "host/process.h"
 #include "report/output/cell.h"
 
-#define LINE_WIDTH  100
-#define INDENT      12   /* of the text after a label */
-#define MAX_LENGTH  1000 /* of one text, in bytes; names from the capture can be much longer */
-#define MAX_SIMILAR 4
+#define LINE_WIDTH   100
+#define INDENT       12 /* of the text after a label */
+#define TITLE_INDENT 4
+#define MAX_LENGTH   1000 /* of one text, in bytes; names from the capture can be much longer */
+#define MAX_SIMILAR  4
 
 static long last_line_width(const GString *out)
 {
@@ -76,7 +77,7 @@ void kafka_finding_append_title(GString *out, const struct kafka_finding *findin
     if (kafka_has_gui()) {
         g_string_append_printf(out, "#%u ", rank);
     }
-    append_wrapped(out, 4,
+    append_wrapped(out, TITLE_INDENT,
                    g_strdup_printf("%s: %s [%s]", kafka_finding_severity_name(finding->severity), finding->title,
                                    kafka_finding_types[finding->kind].name));
 }

@@ -171,10 +171,9 @@ static struct kafka_cell strings_cell(struct kafka_elements *list, const char *c
     return kafka_cell_strings(list);
 }
 
-static void add_subject(struct kafka_elements *list, wmem_allocator_t *scope, struct kafka_finding finding)
+static void add_subject(struct kafka_elements *list, wmem_allocator_t *scope, const struct kafka_finding *finding)
 {
-    finding.similar = NULL;
-    char *text = g_strjoinv("\t", (char **)kafka_finding_identity(scope, &finding));
+    char *text = g_strjoinv("\t", (char **)kafka_finding_identity(scope, finding, NULL));
 
     kafka_elements_add(list, NULL, "%s", text);
     g_free(text);
@@ -197,9 +196,9 @@ static void add_row(struct kafka_report *report, const struct kafka_watched *wat
         kafka_elements_add(&lists[COLUMN_EFFECTS], NULL, "%s", effect->title);
         kafka_elements_add(&lists[COLUMN_EFFECT_KINDS], NULL, "%s", kafka_finding_types[effect->kind].name);
     }
-    add_subject(&lists[COLUMN_SUBJECTS], state->scopes[0], *finding);
+    add_subject(&lists[COLUMN_SUBJECTS], state->scopes[0], finding);
     KAFKA_FOR_EACH (const struct kafka_finding, other, finding->similar) {
-        add_subject(&lists[COLUMN_SUBJECTS], state->scopes[0], *other);
+        add_subject(&lists[COLUMN_SUBJECTS], state->scopes[0], other);
         kafka_elements_add(&lists[COLUMN_SIMILAR], NULL, "%s", other->title);
     }
     const struct kafka_cell row[COLUMNS] = {
@@ -225,7 +224,8 @@ static void add_row(struct kafka_report *report, const struct kafka_watched *wat
         [COLUMN_LAST_TIME] = time_cell(&evidence->last),
         [COLUMN_FRAMES] = kafka_cell_integers(&lists[COLUMN_FRAMES]),
         [COLUMN_FILTER] = kafka_cell_string(filter),
-        [COLUMN_IDENTITY] = strings_cell(&lists[COLUMN_IDENTITY], kafka_finding_identity(state->scopes[0], finding)),
+        [COLUMN_IDENTITY] =
+            strings_cell(&lists[COLUMN_IDENTITY], kafka_finding_identity(state->scopes[0], finding, finding->similar)),
         [COLUMN_SUBJECTS] = kafka_cell_strings(&lists[COLUMN_SUBJECTS]),
         [COLUMN_STATUS] = kafka_cell_string(kafka_watch_status_name(watched->status)),
         [COLUMN_STATUS_TIME] = kafka_cell_if(report->is_live, kafka_cell_time(&report->now)),

@@ -32,8 +32,8 @@ static char *identify(wmem_allocator_t *scope, const struct kafka_finding *findi
 
     wmem_strbuf_append_printf(key, "%d %u", finding->kind,
                               (criteria & BY_START) != 0 ? finding->evidence.first.frame : 0);
-    for (const char **part = kafka_finding_identity(scope, finding); (criteria & BY_SUBJECT) != 0 && *part != NULL;
-         part++) {
+    for (const char **part = kafka_finding_identity(scope, finding, NULL);
+         (criteria & BY_SUBJECT) != 0 && *part != NULL; part++) {
         wmem_strbuf_append_printf(key, "\n%s", *part);
     }
     return wmem_strbuf_finalize(key);
@@ -69,7 +69,7 @@ static enum kafka_watch_status advance(struct entry *entry, const struct kafka_f
     const struct kafka_finding *old = entry->finding;
     bool has_grown = finding->evidence.last.frame > old->evidence.last.frame;
 
-    if (has_grown || finding->count != old->count ||
+    if (has_grown || finding->is_ongoing || finding->count != old->count ||
         nstime_cmp(&finding->evidence.last.time, &old->evidence.last.time) > 0) {
         entry->changed = *now;
     }
@@ -131,7 +131,7 @@ void kafka_watch_step(struct kafka_watch *watch, wmem_allocator_t *scope, wmem_a
         } else if (candidate->is_folded) {
             continue; /* it is followed only if it was once reported on its own */
         }
-        if (change.status != KAFKA_WATCH_NONE) {
+        if (change.status != KAFKA_WATCH_NONE && (!candidate->is_folded || change.status == KAFKA_WATCH_ENDED)) {
             entry.status = change.status;
             g_array_append_val(changes, change);
         }

@@ -32,9 +32,9 @@ def play(path: Path, stall: int = 8000, follower: str | None = None, leaves: boo
 @pytest.mark.parametrize(
     ("follower", "kind", "title"),
     [
-        (None, "broker-down", "Broker 3 left the cluster after requests had stalled"),
-        ("restarts", "broker-down", "Broker 3 left the cluster after requests had stalled"),
-        ("continues", "broker-frozen", "Broker 3 was frozen for 20.0 s and left the cluster"),
+        (None, "broker-down", "Broker 3 dropped out of the cluster"),
+        ("restarts", "broker-down", "Broker 3 dropped out of the cluster"),
+        ("continues", "broker-frozen", "Broker 3 was frozen for 20.0 s and dropped out of the cluster"),
     ],
 )
 def test_the_broker_is_named(scratch: Path, follower: str | None, kind: str, title: str) -> None:
