@@ -28,13 +28,19 @@ enum { BY_START = 1, BY_SUBJECT = 2 };
 
 static char *identify(wmem_allocator_t *scope, const struct kafka_finding *finding, unsigned criteria)
 {
+    struct kafka_finding subject = *finding;
     wmem_strbuf_t *key = wmem_strbuf_new(scope, "");
 
+    /* A finding about a group names only its worst partition and member. */
+    if (finding->group != NULL) {
+        subject.partition = subject.broker = -1;
+        subject.client_id = subject.host = NULL;
+    }
     wmem_strbuf_append_printf(key, "%d %u", finding->kind,
                               (criteria & BY_START) != 0 ? finding->evidence.first.frame : 0);
-    for (const char **part = kafka_finding_identity(scope, finding, NULL);
+    for (const char **part = kafka_finding_identity(scope, &subject, NULL);
          (criteria & BY_SUBJECT) != 0 && *part != NULL; part++) {
-        wmem_strbuf_append_printf(key, "\n%s", *part);
+        wmem_strbuf_append_printf(key, "\t%s", *part);
     }
     return wmem_strbuf_finalize(key);
 }
