@@ -519,6 +519,11 @@ static struct kafka_finding *add_finding(struct kafka_finding_report *report, co
                                  "%s was frozen and delayed %s by up to %s", kafka_capitalize(report, broker), requests,
                                  longest);
     }
+    /* As an effect, a finding has only its title to explain why several brokers are affected. */
+    if (key->api_key == REPLICATION && tally->broker == NULL) {
+        return kafka_finding_add(report, KAFKA_FINDING_REQUEST_STALLED, &subject, &tally->evidence,
+                                 "%s that wait for replication were up to %s late", requests, longest);
+    }
     return kafka_finding_add(report, KAFKA_FINDING_REQUEST_STALLED, &subject, &tally->evidence, "%s to %s %s %s late",
                              requests, tally->broker != NULL ? broker : "several brokers",
                              tally->count == 1 ? "was" : "were up to", longest);
