@@ -55,4 +55,5 @@ def to_hex(record: dict, name: str) -> str | None:
 
 def text_of(finding: dict) -> str:
     """Returns the title, observation and causes of a row of kafka,findings."""
-    return " ".join([f"{finding['title']}.", finding["observed"], finding["cause"] or "", *finding["possible_causes"]])
+    parts = f"{finding['title']}.", finding["observed"], finding["cause"], *finding["possible_causes"]
+    return " ".join(filter(None, parts))

@@ -117,7 +117,7 @@ def option_runs() -> Iterator[Run]:
     yield Run("options/json", shop, [schemas, "-Ykafka", "-Tjson", "-Jkafka"], b"kafka.schema_id")
     yield Run("options/custom-field", shop, [schemas, amount, "-Tfields", "-ekafka.field.amount"], b".")
     yield Run("options/finding-filter", lost, ["-2", "-Ykafka.finding"], b"Kafka")
-    yield Run("options/finding-field", lost, ["-2", "-Tfields", "-ekafka.finding.summary"], b"records")
+    yield Run("options/finding-field", lost, ["-2", "-Tfields", "-ekafka.finding.title"], b"records")
     yield Run("options/poison-pill-filter", case("poison-pills"), ["-2", "-Y", POISON_PILLS], b"Kafka")
     yield Run("options/poison-pill-tree", case("poison-pills"), ["-2", "-Okafka"], b"no schema ID, unlike")
     yield Run("options/statistics", lost, ["-q", "-zkafka,srt", "-zkafka,tree"], b"Produce")

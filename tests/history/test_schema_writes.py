@@ -12,11 +12,11 @@ UNCONFIRMED = "the write of the schema to _schemas was not acknowledged"
 
 
 def results(producer, options=()):
-    """Returns how a valid order is decoded, and the summaries and confidence of the poison pills."""
+    """Returns how a valid order is decoded, and the observations and remedies of the poison pills."""
     path = write(producer.repeat(1, "orders", batch([framed(1, b"\2a")])))
     row = table(path, "records,decode=yes,topic=orders", options, check_stderr=False)[-1]
     findings = table(path, "findings", options, check_stderr=False)
-    pills = [pick(pill, "confidence", "summary") for pill in findings if pill["kind"] == "poison-pill"]
+    pills = [pick(pill, "observed", "remedy") for pill in findings if pill["kind"] == "poison-pill"]
     return row.get("payload") if row["value_format"] else row["decode_error"], row["decode_note"], pills
 
 
@@ -65,9 +65,9 @@ def referenced(text):
 def test_an_unacknowledged_write_is_a_guess(build):
     right, wrong = build(ORDER), build(ORDER.replace("string", "boolean"))
     assert results(right) == ({"id": "a"}, f"value: {UNCONFIRMED}", [])
-    ((confidence, summary),) = results(wrong)[2]
-    assert confidence == "likely"
-    assert summary.endswith(UNCONFIRMED)
+    ((observed, remedy),) = results(wrong)[2]
+    assert observed.lower().endswith(f"{UNCONFIRMED}.")
+    assert "kafka.schema_path" in remedy
 
 
 @pytest.mark.parametrize(("errors", "is_known"), [([29], False), ([0], True), ([29, 0], True)])

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Responses out of order and records beyond the high watermark, and the valid traffic that resembles them."""
+"""Responses out of order, and valid traffic that looks like a violation."""
 
 from pathlib import Path
 
@@ -53,27 +53,27 @@ def test_response_in_order(tshark: Tshark, scratch: Path, steps: str) -> None:
 
 
 @pytest.mark.parametrize(
-    ("replica", "topic", "watermark", "is_violation"),
+    ("replica", "topic", "watermark"),
     [
-        (-1, "a", 4, True),
-        (-1, "a", 5, False),
-        (2, "a", 4, False),
-        (-2, "a", 4, False),  # the replica ID of debugging tools
-        (None, "a", 4, False),  # no request
-        (-1, "__cluster_metadata", 4, False),
+        (-1, "a", 4),
+        (-1, "a", 5),
+        (2, "a", 4),
+        (-2, "a", 4),  # the replica ID of debugging tools
+        (None, "a", 4),  # no request
+        (-1, "__cluster_metadata", 4),
     ],
 )
-def test_high_watermark(
-    tshark: Tshark, scratch: Path, replica: int | None, topic: str, watermark: int, is_violation: bool
-) -> None:
+def test_high_watermark(tshark: Tshark, scratch: Path, replica: int | None, topic: str, watermark: int) -> None:
+    """A stock broker can return records at or beyond the high watermark. The lag is then unknown."""
     pcap = Capture()
     connection = Connection(pcap).open()
     if replica is not None:
         connection.request(framed(fetch_request(1, 0, -1, [(topic, [0])])[4:].replace(int32(-1), int32(replica), 1)))
     connection.response(fetch_response(1, 0, [(topic, [(0, watermark, sample_batch(0, 5))])]))
     path = pcap.write(scratch / "made.pcap")
-    row = tshark.fields(path, ["_ws.col.Info", "kafka.beyond_high_watermark", "kafka.fetch_lag"])[-1]
-    assert bool(row["kafka.beyond_high_watermark"]) == ("beyond high" in row["_ws.col.Info"][0]) == is_violation
+    row = tshark.fields(path, ["_ws.col.Info", "_ws.expert.message", "kafka.fetch_lag"])[-1]
+    assert "watermark" not in " ".join(row["_ws.col.Info"] + row["_ws.expert.message"])
+    assert table(path, "findings", check_stderr=False) == []
     assert row["kafka.fetch_lag"] == (["0"] if watermark == 5 else [])
     for name in ("partitions", "topics,followers=yes") if replica is not None else ():
         assert table(path, name)[0]["fetch_lag"] == (0 if watermark == 5 else None)

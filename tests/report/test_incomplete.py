@@ -124,7 +124,7 @@ def test_real_oversized_requests(tshark: Tshark) -> None:
     path = case("setups/oversized-request")
     (row,) = rows_of(path, "findings")
     assert pick(row, "kind", "client_id", "count") == ("connection-dropped", "sku-loader", 6)
-    assert "socket.request.max.bytes" in row["settings"]
+    assert "socket.request.max.bytes" in row["remedy"]
     starts = [57, 78, 101, 124, 160, 200]
     assert [row["frame"] for row in rows_of(path, "unanswered")] == starts
     assert [row["frame"] for row in rows_of(path, "messages") if row["status"] == "unanswered"] == starts
@@ -153,7 +153,7 @@ def closes_during(start: bytes, answered: bytes = b"") -> Capture:
 def test_broker_closes_during_large_requests(scratch: Path, start: bytes) -> None:
     (row,) = rows_of(closes_during(start).write(scratch / "closes.pcap"), "findings")
     assert pick(row, "kind", "count") == ("connection-dropped", 5)
-    assert "socket.request.max.bytes" in row["settings"]
+    assert "socket.request.max.bytes" in row["remedy"]
 
 
 def test_single_close_during_a_large_request_is_a_note(scratch: Path) -> None:
@@ -177,7 +177,7 @@ def test_size_is_not_blamed(scratch: Path, start: bytes, answered: bytes) -> Non
     connection.request(start, 60000)
     connection.flags(SERVER, FIN | ACK)
     (row,) = rows_of(capture.write(scratch / "closes.pcap"), "findings")
-    assert "socket.request.max.bytes" not in row["settings"]
+    assert "socket.request.max.bytes" not in row["remedy"]
 
 
 @pytest.mark.parametrize("options", [(), OUT_OF_ORDER], ids=["not reassembled", "reassembled"])
@@ -185,7 +185,7 @@ def test_time_to_send_is_the_paths(options: tuple[str, ...]) -> None:
     path = case("setups/saturated-uplink")
     (row,) = rows_of(path, "findings", options)
     assert pick(row, "kind", "client_id") == ("slow-transfer", "session-router")
-    assert "took 21.3 s to send 2 requests" in row["summary"]
+    assert "took 21.3 s to send 2 requests" in row["title"]
     durations = {row["frame"]: row["duration"] for row in rows_of(path, "slow", options)}
     assert durations[2296] == pytest.approx(0.746, abs=0.001)
     assert max(durations.values()) < 1.5

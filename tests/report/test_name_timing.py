@@ -19,7 +19,7 @@ import pytest
 from tests.common.messages import FETCH, compact, int16, int32, int64
 from tests.common.pcap_writer import ACK, CLIENT, RST, SERVER, SYN
 from tests.common.records import CONTROL, TRANSACTIONAL, Batch, Record, marker
-from tests.common.tables import TABLES, parse_rows, pick, run_table, table, z_option
+from tests.common.tables import TABLES, parse_rows, pick, run_table, table, text_of, z_option
 from tests.common.traffic import ID_VERSIONS, Client, Topic, Traffic, structs
 from tests.common.tshark import Tshark, scratch_dir
 
@@ -547,7 +547,7 @@ def test_findings(name: str, style: str, timing: str) -> None:
 def test_the_same_name_in_another_cluster_changes_no_finding(style: str) -> None:
     for name in INCIDENTS:
         early, shared = (findings(name, style, timing, 1) for timing in ("early", "two clusters"))
-        assert [row["summary"] for row in shared] == [row["summary"] for row in early]
+        assert [text_of(row) for row in shared] == [text_of(row) for row in early]
 
 
 @pytest.mark.parametrize("style", STYLES)
@@ -640,9 +640,9 @@ def test_the_lag_of_a_deleted_topic_is_reported_separately(scratch: Path) -> Non
             traffic.wait(1000)
             consumer.fetch(i, traffic.batch(1, i), (rate + 1) * i + 100)
             consumer.commit(i + 1)
-    rows = table(traffic.write(scratch / "deleted.pcap"), "findings")
+    rows = table(traffic.write(scratch / "deleted.pcap"), "findings,merge=no")
     assert sorted(pick(row, "kind", "count") for row in rows) == [("lag-growing", 5999), ("lag-growing", 11899)]
-    assert all("on orders-0 grew" in row["summary"] for row in rows)
+    assert all("On orders-0, it grew" in row["observed"] for row in rows)
 
 
 @pytest.mark.parametrize(("fetches", "is_too_late"), [(16382, False), (16383, True)])

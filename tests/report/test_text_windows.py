@@ -39,7 +39,8 @@ def test_findings_lead_to_their_frames(name: str) -> None:
     rows = table(path, "findings", ["-2"], check_stderr=False)
     assert len(rows) > 1
     assert buttons == {f"Show #{row['rank']}": row["filter"] for row in rows} | {"Show All": "kafka.finding"}
-    assert re.findall(r"^#(\d+) \w+: (\S+)", text, re.MULTILINE) == [(str(row["rank"]), row["kind"]) for row in rows]
+    titles = re.findall(r"^#(\d+) \w+: [^[]*\[(\S+)\]$", text, re.MULTILINE)
+    assert titles == [(str(row["rank"]), row["kind"]) for row in rows]
     printed = run_table(path, name, ["-2"], "text", check_stderr=False)
     assert printed.text in re.sub(r"^#\d+ ", "", text, flags=re.MULTILINE)
     notes = re.findall("note: (.*)", printed.stderr)

@@ -40,7 +40,7 @@ def check_reported(tshark: Tshark, path: Path, subject: str, expected: list[str]
             assert f"bad {subject} in {len(frames)} frame" in warning and f"(first in frame {frames[0]})" in warning
     findings = table_with_warnings(path, "findings")[0]
     assert [(row["kind"], row["frames"]) for row in findings] == [("corrupt-batch", frames)] * bool(frames)
-    assert all(subject in row["summary"] for row in findings)
+    assert all(subject in row["observed"] for row in findings)
 
 
 OFFSETS = {
@@ -112,7 +112,7 @@ def test_bad_index_in_preallocated_space(scratch: Path) -> None:
     path.write_bytes(log(100, 102) + bytes(4096))
     path.with_suffix(".index").write_bytes(index((6, 1)))
     (finding,) = table_with_warnings(path, "findings")[0]
-    assert finding["frames"] == [3] and finding["summary"].endswith("has a bad index in 1 frame")
+    assert finding["frames"] == [3] and finding["observed"] == "It has a bad index in 1 frame."
 
 
 def test_hole_is_a_finding(scratch: Path) -> None:

@@ -22,11 +22,16 @@ class Case:
     arguments: dict
     columns: dict = field(default_factory=dict)
     text: str = ""
+    remedy: str = ""
     other_kinds: tuple[str, ...] = ()
 
     def having(self, text: str = "", **columns) -> "Case":
         """Also expects a text in the finding, and values in other columns."""
         return replace(self, text=text, columns=columns)
+
+    def advising(self, remedy: str) -> "Case":
+        """Also expects a text in the remedy."""
+        return replace(self, remedy=remedy)
 
     def beside(self, *kinds: str) -> "Case":
         """Also expects findings of other kinds."""
@@ -54,13 +59,14 @@ def expect(kind: str, *cases: Case) -> Callable:
         def test(scratch: Path, case: Case) -> None:
             traffic = Traffic()
             play(traffic, **case.arguments)
-            rows = table(traffic.write(scratch / "case.pcap"), "findings", check_stderr=False)
+            rows = table(traffic.write(scratch / "case.pcap"), "findings,merge=no", check_stderr=False)
             assert tuple(row["kind"] for row in rows if row["kind"] != kind) == case.other_kinds
             rows = [row for row in rows if row["kind"] == kind]
             assert len(rows) == case.is_found
             for row in rows:
                 assert {column: row[column] for column in case.columns} == case.columns
                 assert case.text in text_of(row)
+                assert case.remedy in row["remedy"]
 
         return test
 

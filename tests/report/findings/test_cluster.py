@@ -10,14 +10,15 @@ from tests.common.cases import case
 from tests.common.manifest import capture
 from tests.common.messages import array, int16, int32, request, response, string
 from tests.common.pcap_writer import ACK, CLIENT, FIN, RST, SERVER, SYN, Capture, Connection
-from tests.common.tables import pick, run_table, table
+from tests.common.tables import pick, run_table, table, text_of
 from tests.common.tshark import Tshark, scratch_dir
 
 FIRST, SECOND = "10.0.1.1", "10.0.1.2"
+RUNNING = "The broker is running, but the client cannot reach its advertised address."
 
 
-def findings(path: Path) -> list[dict]:
-    return table(path, "findings", check_stderr=False)
+def findings(path: Path, spec: str = "findings") -> list[dict]:
+    return table(path, spec, check_stderr=False)
 
 
 class Cluster:
@@ -70,10 +71,10 @@ def test_a_broker_is_down_only_while_it_leads(cluster, is_refused, attempts, lea
     cluster.metadata(cluster.connection(SECOND).open())
     cluster.fail_to_connect(attempts, is_refused)
     cluster.metadata(cluster.first, leader=leader)
-    expected = [("broker-down", 1, "certain")] * is_down
-    assert cluster.found("broker", "confidence") == expected
+    expected = [("broker-down", 1, attempts)] * is_down
+    assert cluster.found("broker", "count") == expected
     cluster.metadata(cluster.connection(SECOND).open())
-    assert cluster.found("broker", "confidence") == expected
+    assert cluster.found("broker", "count") == expected
 
 
 @pytest.mark.parametrize("leader", [0, 1])
@@ -98,22 +99,22 @@ def test_a_broker_vanishes_without_a_reset(cluster, idle, kind):
         second.segment(CLIENT, offset, messages.heartbeat_request(99))
         cluster.wait(pause)
     cluster.metadata(cluster.first)
-    assert cluster.found("broker", "confidence") == [(kind, 1, "likely")]
+    assert cluster.found("broker", "cause") == [(kind, 1, None)]
 
 
 @pytest.mark.parametrize(
     ("hosts", "expected"),
     [
-        ((FIRST, SECOND), [("advertised-unreachable", 1, "certain")]),
-        (("one.example", "two.example"), [("advertised-unreachable", None, "likely")]),
-        ((FIRST, "10.0.1.3"), [("connection-failing", None, "likely")]),
+        ((FIRST, SECOND), [("advertised-unreachable", 1, RUNNING)]),
+        (("one.example", "two.example"), [("advertised-unreachable", None, None)]),
+        ((FIRST, "10.0.1.3"), [("connection-failing", None, None)]),
     ],
 )
 def test_only_advertised_addresses_count_as_unreachable(cluster, hosts, expected):
     cluster.metadata(cluster.first, hosts)
     cluster.fail_to_connect(21)
     cluster.metadata(cluster.first, hosts)
-    assert cluster.found("broker", "confidence") == expected
+    assert cluster.found("broker", "cause") == expected
 
 
 @pytest.mark.parametrize(("hosts", "is_mismatch"), [((FIRST, SECOND), True), ((FIRST,), False)])
@@ -153,10 +154,10 @@ def test_error_thresholds(cluster, error, count, pause, kind):
 def test_the_capture_starts_during_an_outage(cluster, attempts, is_down):
     cluster.pcap.frames.clear()  # the connection to broker 0
     cluster.fail_to_connect(attempts)
-    expected = [("broker-down", "likely", attempts)] * is_down
-    assert cluster.found("confidence", "count") == expected
+    expected = [("broker-down", None, attempts)] * is_down
+    assert cluster.found("cause", "count") == expected
     cluster.metadata(cluster.connection(SECOND).open(), (SECOND,), leader=0)
-    assert cluster.found("confidence", "count") == expected
+    assert cluster.found("cause", "count") == expected
 
 
 def test_a_stale_bootstrap_address_is_no_outage(cluster):
@@ -178,7 +179,7 @@ def test_a_client_omits_sasl(cluster, count, pause, closer, is_found):
         connection.request(messages.metadata_request(2, ["topic"]))
         connection.flags(closer, FIN | ACK)
         cluster.wait(pause)
-    assert cluster.found("confidence", "count") == [("authentication-failing", "likely", count)] * is_found
+    assert cluster.found("cause", "count") == [("authentication-failing", None, count)] * is_found
     cluster.first.request(messages.api_versions_request(1))
     cluster.first.response(messages.api_versions_response(1))
     cluster.metadata(cluster.first, (FIRST,), leader=0)
@@ -189,9 +190,9 @@ def test_an_unreachable_broker_may_have_just_died(cluster):
     cluster.metadata(cluster.first)
     cluster.fail_to_connect(18)
     cluster.metadata(cluster.first)
-    ((kind, confidence, summary),) = cluster.found("confidence", "summary")
-    assert (kind, confidence) == ("advertised-unreachable", "likely")
-    assert "may be down" in summary
+    ((kind, cause, possible_causes),) = cluster.found("cause", "possible_causes")
+    assert (kind, cause) == ("advertised-unreachable", None)
+    assert possible_causes[1].startswith("The broker is down")
     cluster.metadata(cluster.first, (FIRST,), leader=0)
     assert cluster.found() == [("broker-down",)]
 
@@ -204,21 +205,22 @@ def test_two_listeners_and_many_partitions_are_one_outage(cluster):
         cluster.fail_to_connect(1, address=address)
         cluster.metadata(cluster.first, (FIRST, address), partitions=50)
     cluster.metadata(cluster.connection(SECOND).open())
-    ((_, topic, summary, (symptom,)),) = cluster.found("topic", "summary", "symptoms")
-    assert topic == "topic" and summary.endswith("topic-0, topic-1, topic-2 and 47 more")
-    assert symptom.startswith("broker-down: Broker 1 at 10.0.2.2")
+    ((*row, observed),) = cluster.found("broker", "topic", "effects", "similar", "observed")
+    assert row == ["broker-down", 1, "topic", [], []]
+    assert "topic-0, topic-1, topic-2 and 47 more." in observed
 
 
 def test_many_topics_do_not_bury_another_error(cluster):
     for number in [*range(300), 250]:
         cluster.produce(29, topic=f"t{number}")
     cluster.produce(76)
-    assert [rank for _, rank in cluster.found("rank")] == list(range(1, 302))
+    assert [(rank, len(similar)) for _, rank, similar in cluster.found("rank", "similar")] == [(1, 299), (2, 0)]
+    assert [row["rank"] for row in findings(cluster.path, "findings,merge=no")] == list(range(1, 302))
     text = run_table(cluster.path, "findings", [], "text").text
     lines = text.partition("\nMeasured in ")[0].splitlines()
     assert len(text.splitlines()) < len(lines) + 12
-    assert len(lines) < 30 and " for t250-0;" in lines[1] and "UNSUPPORTED_COMPRESSION_TYPE" in text
-    assert "Not shown: 297 similar findings for t2, t3, t4, t5, t6 and 292 more;" in text
+    assert len(lines) < 30 and " for t250-0 " in lines[0] and "UNSUPPORTED_COMPRESSION_TYPE" in text
+    assert "(and 299 similar)" in text and "- 296 more; merge=no lists them all" in text
 
 
 def test_a_filter_selects_beyond_the_listed_frames(cluster):
@@ -228,7 +230,8 @@ def test_a_filter_selects_beyond_the_listed_frames(cluster):
         frames.append(len(cluster.pcap.frames))
     path = cluster.pcap.write(cluster.path)
     for index, topics in [(18, ["a"]), (19, ["b"]), (24, [])]:
-        rows = table(path, f"findings,frame.number == {frames[index]}", check_stderr=False)
+        assert len(findings(path, f"findings,frame.number == {frames[index]}")) == len(topics)
+        rows = findings(path, f"findings,merge=no,frame.number == {frames[index]}")
         assert [row["topic"] for row in rows] == topics
         assert not any(frames[index] in row["frames"] for row in rows)
 
@@ -243,7 +246,7 @@ def test_throttling_must_add_up_to_half_a_second(cluster):
 @pytest.mark.parametrize(
     ("name", "kind", "text"),
     [
-        ("two-cluster-ids", "cluster-mismatch", "198.51.100.8:9092 belongs to cluster"),
+        ("two-cluster-ids", "cluster-mismatch", "198.51.100.8:9092. It belongs to cluster"),
         ("incidents/broker-killed", "broker-down", "orders-1"),
         ("tls-unknown-ca", "authentication-failing", "TLS_UNKNOWN_CA"),
     ],
@@ -251,13 +254,13 @@ def test_throttling_must_add_up_to_half_a_second(cluster):
 def test_cases(name, kind, text):
     (row,) = findings(case(name))
     assert row["kind"] == kind
-    assert text in row["summary"]
+    assert text in text_of(row)
 
 
 def test_the_first_scram_round_trip_is_no_success():
-    rows = findings(capture("java-4.4-sasl-failure").path)
+    rows = findings(capture("java-4.4-sasl-failure").path, "findings,merge=no")
     assert {row["kind"] for row in rows} == {"authentication-failing"}
-    assert not any("accepted" in row["summary"] for row in rows)
+    assert not any("accepted" in text_of(row) for row in rows)
 
 
 @pytest.mark.parametrize(

@@ -32,7 +32,7 @@ def refuse(t: Traffic, *pauses: float) -> None:
     absent(after=(0, 999)),
     absent(delay=999, after=(1, 1000)),
     absent(leader=1),
-    found(recovers=True).having("responded again later"),
+    found(recovers=True).having("It responded later"),
 )
 def test_the_leader_refuses(t: Traffic, delay=1000, after=(0, 1000), leader=2, recovers=False):
     """Another broker names it as the leader `delay` after the first failure."""
@@ -124,17 +124,17 @@ def test_a_broker_vanishes(t: Traffic, idle=0, duration=2000, connections=1, is_
 
 @expect(
     "advertised-unreachable",
-    found(),
+    found().having(cause=None),
     absent(duration=4999),
     # Metadata lists the broker again, this long after the first failure.
-    found(duration=2000, listed=2000),
-    found(listed=19999).having("may be down"),
-    found(listed=20000),
-    found(listed=5000, brokers=(2,)),
+    found(duration=2000, listed=2000).having(cause=None),
+    found(listed=19999).having("The broker is down", cause=None),
+    found(listed=20000).having("The broker is running, but", possible_causes=[]),
+    found(listed=5000, brokers=(2,)).having("The broker is running, but"),
     absent(sends_data=True),
     # Failures that precede the first Metadata response
-    found(is_late=True),
-    found(brokers=HOST_NAMES),
+    found(is_late=True).having(cause=None),
+    found(brokers=HOST_NAMES).having(cause=None),
     absent(brokers=HOST_NAMES, is_late=True).beside("connection-failing"),
 )
 def test_advertised_unreachable(

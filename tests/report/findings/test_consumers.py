@@ -9,34 +9,34 @@ from tests.common.cases import case
 from tests.common.messages import FETCH, array, int8, int16, int32, int64, request, response, string
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import Batch, Record
-from tests.common.tables import pick, table
+from tests.common.tables import pick, table, text_of
 from tests.common.tshark import Tshark, scratch_dir
 
 OFFSET_COMMIT, OFFSET_FETCH, JOIN_GROUP, HEARTBEAT, LEAVE_GROUP = 8, 9, 11, 12, 13
 
 EXPECTED = [
-    ("poll-interval-java", "poll-interval", "pdf", "certain", "left 8 times"),
+    ("poll-interval-java", "poll-interval", "pdf", True, "lost a member 8 times"),
+    ("open-transaction-unknown-owner", "open-transaction", "settlement", False, "at offset 139"),
+    ("lag-growing", "lag-growing", "search", False, "grew to 3797."),
+    ("restart-loop", "restart-loop", "labels", False, "at offset 36 of shipments-1. It received"),
     (
-        "open-transaction-unknown-owner",
+        "open-transaction",
         "open-transaction",
         "settlement",
-        "certain",
-        "an unknown producer at offset 139",
+        True,
+        "139, with 253 offsets after it. The transaction of pay-b-tx",
     ),
-    ("lag-growing", "lag-growing", "search", "likely", "reaching 3797,"),
-    ("restart-loop", "restart-loop", "labels", "likely", "at offset 36 of shipments-1 and received"),
-    ("open-transaction", "open-transaction", "settlement", "certain", "pay-b-tx at offset 139"),
-    ("poll-interval-kip-848", "poll-interval", "encoding", "likely", "rejoined 4 times"),
+    ("poll-interval-kip-848", "poll-interval", "encoding", False, "rejoined 4 times"),
 ]
 
 
 @pytest.mark.parametrize("expected", EXPECTED)
 def test_incident(expected: tuple) -> None:
-    incident, kind, group, confidence, text = expected
-    rows = table(case(f"incidents/{incident}"), "findings", check_stderr=False)
+    incident, kind, group, has_cause, text = expected
+    rows = table(case(f"incidents/{incident}"), "findings,merge=no", check_stderr=False)
     (row,) = (row for row in rows if pick(row, "kind", "group") == (kind, group))
-    assert row["confidence"] == confidence
-    assert text in row["summary"]
+    assert (row["cause"] is not None) == has_cause
+    assert text in text_of(row)
 
 
 def findings(path: Path) -> list[dict]:
@@ -114,7 +114,7 @@ def test_one_host(incident: str, client: str, kind: str) -> None:
 @pytest.mark.parametrize(
     ("leaves", "seconds", "watermark", "expected"),
     [
-        pytest.param(3, 5, 9, "left after a stall 3 times and rejoined 2 times without restarting", id="stalls"),
+        pytest.param(3, 5, 9, "left after a stall 3 times, and rejoined 2 times without restarting", id="stalls"),
         pytest.param(2, 5, 9, None, id="one stall and a shutdown"),
         pytest.param(4, 1, 9, None, id="quick unsubscribe"),
         pytest.param(4, 20, 0, None, id="idle unsubscribe"),
@@ -127,7 +127,7 @@ def test_leaves(leaves: int, seconds: int, watermark: int, expected: str | None)
         consumer.fetch(0, watermark)
         wait(capture, seconds)
         consumer.leave()
-    assert examine(capture, "summary") == ([(f"In group group, app at 10.0.0.1 {expected}",)] if expected else [])
+    assert examine(capture, "group", "observed") == ([("group", f"app at 10.0.0.1 {expected}.")] if expected else [])
 
 
 @pytest.mark.parametrize(
@@ -141,8 +141,8 @@ def test_restarts(offsets: list[int], is_loop: bool) -> None:
         consumer.fetch(offset, 9)
         consumer.connection.close()
         wait(capture, 3)
-    endings = [summary.split("; ")[-1] for (summary,) in examine(capture, "summary")]
-    assert endings == (["the last attempt was by app at 10.0.0.1"] if is_loop else [])
+    endings = [observed.split(". ")[-1] for (observed,) in examine(capture, "observed")]
+    assert endings == (["The last attempt was by app at 10.0.0.1."] if is_loop else [])
 
 
 @pytest.mark.parametrize(("drained", "expected"), [(200, [("lag-growing", 400)]), (400, []), (600, [])])
@@ -166,4 +166,7 @@ def test_only_blocked_groups_fold_into_an_open_transaction() -> None:
         before_marker.commit(499)
         slow.commit(10 * i)
         wait(capture, 10)
-    assert examine(capture, "kind", "group") == [("open-transaction", None), ("lag-growing", "slow")]
+    assert examine(capture, "kind", "group", "similar", "effects") == [
+        ("lag-growing", "slow", [], []),
+        ("open-transaction", None, [], ["The lag of group before-marker grew to 701 (and 1 similar)"]),
+    ]

@@ -27,7 +27,7 @@ UNKNOWN_MEMBER = 25
     # A recovery by more than a quarter, or by more than half if no new high watermark confirms it
     found(final_lag=75),
     absent(final_lag=74),
-    found(final_lag=50, is_confirmed=False).having("reaching at least 50"),
+    found(final_lag=50, is_confirmed=False).having("grew to at least 50"),
     absent(final_lag=49, is_confirmed=False),
     # A partition is named if it has more than three quarters of the lag.
     found(other_lag=32).having(partition=0),
@@ -90,7 +90,7 @@ def test_open_transaction(t: Traffic, duration=15000, waiting=1, advance=0, ends
     "restart-loop",
     found().having("without committing them", count=3, offset=5),
     absent(starts=2),
-    found(starts=5, moves_on=True).having("before its committed offset moved"),
+    found(starts=5, moves_on=True).having("until its committed offset moved"),
     absent(starts=4, moves_on=True),
     found(close=RST),
     absent(close=None),
@@ -98,7 +98,7 @@ def test_open_transaction(t: Traffic, duration=15000, waiting=1, advance=0, ends
     absent(content="aborted"),
     absent(content="marker"),
     absent(replica=2),
-    found(partitions=4).having("offset 5 of orders-3 and received"),
+    found(partitions=4).having("offset 5 of orders-3. It received"),
     found(partitions=5).having("offset 5 of orders-3 and 1 more"),
 )
 def test_restart_loop(t: Traffic, starts=3, moves_on=False, close=FIN, content="plain", partitions=1, replica=-1):
@@ -138,19 +138,19 @@ def test_connections_that_were_already_open(t: Traffic, is_concurrent: bool):
 
 @expect(
     "poll-interval",
-    found().having(count=2),
+    found().having(count=2, cause=None),
     absent(leaves=1),
     absent(busy=1999),
     absent(has_records=False, busy=10000),
     absent(error=UNKNOWN_MEMBER),
     absent(by_admin=True, reason="consumer poll timeout has expired."),
-    found(leaves=1, busy=0, reason="consumer poll timeout has expired."),
+    found(leaves=1, busy=0, reason="consumer poll timeout has expired.").having("polled too late", possible_causes=[]),
     absent(reason="the consumer is being closed"),
     # After a commit, only the rebalance timeout shows that the consumer was stuck.
-    found(commits=2, busy=10000),
+    found(commits=2, busy=10000).having(cause=None),
     absent(commits=2, busy=9999),
     absent(commits=3, busy=10000),
-    found(commits=3, busy=10000, step=0),
+    found(commits=3, busy=10000, step=0).having(cause=None),
 )
 def test_leaves(t: Traffic, leaves=2, busy=2000, has_records=True, commits=0, step=2, by_admin=False, **options):
     consumer = Client(t)

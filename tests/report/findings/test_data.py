@@ -22,7 +22,7 @@ from tests.common.messages import (
 )
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import GZIP, TIME, Batch, Record
-from tests.common.tables import pick, run_table, table
+from tests.common.tables import pick, run_table, table, text_of
 from tests.common.tshark import Tshark, scratch_dir
 
 LOST, RESET, DUPLICATES = "acked-records-lost", "offset-reset", "retry-duplicates"
@@ -33,8 +33,9 @@ FRAMED = [b"\0\0\0\0\7\2" + bytes([i]) for i in range(3)]
 
 
 def findings(path: Path) -> list[tuple]:
-    rows = table(path, "findings", check_stderr=False)
-    return [pick(row, "kind", "offset", "count", "confidence") for row in rows if row["kind"] in KINDS]
+    """Returns the kind, offset and count of each finding, and whether it states the cause."""
+    rows = table(path, "findings,merge=no", check_stderr=False)
+    return [(*pick(row, "kind", "offset", "count"), bool(row["cause"])) for row in rows if row["kind"] in KINDS]
 
 
 def connect(capture: Capture, broker: int, client: str = "10.0.0.1") -> Connection:
@@ -58,10 +59,10 @@ def examine(capture: Capture) -> list[tuple]:
 @pytest.mark.parametrize(
     ("name", "expected"),
     [
-        ("log-truncated", [(LOST, 5, 5, "certain")]),
-        ("reset-skips-records", [(RESET, 5, 45, "certain")]),
-        ("retry-without-producer-id", [(DUPLICATES, 5, 3, "certain")]),
-        ("poison-pills", [("poison-pill", 3, 3, "certain")]),
+        ("log-truncated", [(LOST, 5, 5, False)]),
+        ("reset-skips-records", [(RESET, 5, 45, True)]),
+        ("retry-without-producer-id", [(DUPLICATES, 5, 3, True)]),
+        ("poison-pills", [("poison-pill", 3, 3, False)]),
         ("refused-twice-then-written", []),
         ("streams-mirror-dead-letters", []),
     ],
@@ -73,12 +74,12 @@ def test_cases(name: str, expected: list[tuple]) -> None:
 @pytest.mark.parametrize(
     ("incident", "frames", "expected"),
     [
-        ("acked-records-lost", "ip.addr == 10.20.0.31", [(LOST, 113, 309, "certain")]),
+        ("acked-records-lost", "ip.addr == 10.20.0.31", [(LOST, 113, 309, True)]),
         ("acked-records-lost", "frame.number < 5000", []),
-        ("offset-reset", "frame.number > 7000", [(RESET, 240, 903, "certain")]),
+        ("offset-reset", "frame.number > 7000", [(RESET, 240, 903, True)]),
         ("offset-reset", "frame.number > 7700", []),
-        ("duplicates-after-lost-responses", "frame.number > 6000", [(DUPLICATES, 67, 13, "certain")]),
-        ("duplicates-after-frozen-follower", "ip.addr == 10.20.0.31", [(DUPLICATES, 93, 19, "likely")]),
+        ("duplicates-after-lost-responses", "frame.number > 6000", [(DUPLICATES, 67, 13, True)]),
+        ("duplicates-after-frozen-follower", "ip.addr == 10.20.0.31", [(DUPLICATES, 93, 19, False)]),
     ],
 )
 def test_parts_of_incidents(incident: str, frames: str, expected: list[tuple]) -> None:
@@ -91,7 +92,7 @@ def test_parts_of_incidents(incident: str, frames: str, expected: list[tuple]) -
 @pytest.mark.parametrize(
     ("offset", "client", "expected"),
     [
-        pytest.param(2, "10.0.0.1", [(LOST, 2, 3, "certain")], id="truncated"),
+        pytest.param(2, "10.0.0.1", [(LOST, 2, 3, True)], id="truncated"),
         pytest.param(5, "10.0.0.1", [], id="clean leader change"),
         pytest.param(0, "10.0.0.1", [], id="topic created again"),
         pytest.param(2, "10.0.0.7", [], id="mirror"),
@@ -126,8 +127,8 @@ def test_idempotent_retry_at_new_leader() -> None:
 @pytest.mark.parametrize(
     ("first", "error", "second", "expected"),
     [
-        pytest.param(-1, TIMED_OUT, 3, [(DUPLICATES, 3, 2, "likely")], id="timed out"),
-        pytest.param(None, 0, 3, [(DUPLICATES, 3, 2, "likely")], id="unanswered"),
+        pytest.param(-1, TIMED_OUT, 3, [(DUPLICATES, 3, 2, False)], id="timed out"),
+        pytest.param(None, 0, 3, [(DUPLICATES, 3, 2, False)], id="unanswered"),
         pytest.param(None, 0, 1, [], id="never stored"),
         pytest.param(-1, NOT_LEADER, 3, [], id="refused"),
         pytest.param(1, 0, 3, [], id="sent twice on purpose"),
@@ -151,7 +152,7 @@ def test_corrupt_batch_counts_once() -> None:
     connection = connect(capture, 1)
     for crc in 1, 1, 2:
         produce(connection, "a", -1, error=2, crc=crc)
-    assert examine(capture) == [("corrupt-batch", None, 2, "certain")]
+    assert examine(capture) == [("corrupt-batch", None, 2, False)]
 
 
 def fetch(connection: Connection, batch: Batch | None, replica: int = -1, diverging_end: int | None = None) -> None:
@@ -181,12 +182,12 @@ def batch_of(values: list[bytes], **fields) -> Batch:
 
 
 def only_finding(capture: Capture) -> dict:
-    rows = table(capture.write(scratch_dir() / "data.pcap"), "findings", check_stderr=False)
+    rows = table(capture.write(scratch_dir() / "data.pcap"), "findings,merge=no", check_stderr=False)
     (row,) = [row for row in rows if row["kind"] in KINDS]
     return row
 
 
-@pytest.mark.parametrize(("follower", "end", "expected"), [(1, 2, [(LOST, 2, 3, "certain")]), (1, 5, []), (3, 2, [])])
+@pytest.mark.parametrize(("follower", "end", "expected"), [(1, 2, [(LOST, 2, 3, True)]), (1, 5, []), (3, 2, [])])
 def test_diverging_epoch(follower: int, end: int, expected: list[tuple]) -> None:
     capture = Capture()
     old = connect(capture, 1)
@@ -207,7 +208,7 @@ def test_loss_after_many_acknowledgments(first_lost: int) -> None:
         acks.append(len(capture.frames))
     produce(connect(capture, 2), "b", first_lost)
     row = only_finding(capture)
-    assert pick(row, "offset", "count", "confidence") == (first_lost, 4200 - first_lost, "certain")
+    assert pick(row, "offset", "count") == (first_lost, 4200 - first_lost) and row["cause"]
     assert row["frames"][-2:] == [acks[-1], len(capture.frames)]
     assert first_lost == 10 or row["frames"][0] == acks[first_lost]
 
@@ -220,14 +221,14 @@ def test_topic_named_during_the_incident() -> None:
     name_topic(new)
     fetch(old, Batch(base_offset=7, crc=1))
     fetch(new, Batch(base_offset=5, leader_epoch=1))
-    assert examine(capture) == [(LOST, 5, 2, "likely"), ("corrupt-batch", 7, 1, "certain")]
+    assert examine(capture) == [(LOST, 5, 2, False), ("corrupt-batch", 7, 1, False)]
 
 
 def test_unnamed_topic() -> None:
     capture = Capture()
     fetch(connect(capture, 1), Batch(crc=1))
     row = only_finding(capture)
-    assert row["topic"] is None and f"partition 0 of topic ID {row['topic_id']} from" in row["summary"]
+    assert row["topic"] is None and f"partition 0 of topic ID {row['topic_id']} is" in row["title"]
 
 
 def test_inferred_name_is_marked_until_confirmed() -> None:
@@ -237,17 +238,16 @@ def test_inferred_name_is_marked_until_confirmed() -> None:
     fetch(reader, batch_of([b"a", b"b"]))
     fetch(reader, Batch(base_offset=2, crc=1))
     row = only_finding(capture)
-    assert row["topic"] == "topic" and row["topic_id"] and row["summary"].endswith("; the topic name is inferred")
+    assert row["topic"] == "topic" and row["topic_id"]
+    assert row["observed"].endswith(" The topic name topic is inferred.")
     name_topic(reader)
-    assert "inferred" not in only_finding(capture)["summary"]
+    assert "inferred" not in text_of(only_finding(capture))
 
 
-def test_reset_summary() -> None:
+def test_reset_text() -> None:
     (row,) = table(case("staged/offset-reset"), "findings", check_stderr=False)
-    assert row["summary"].endswith(
-        "in group metering skipped 287 offsets (already deleted) in meters-0 "
-        "when its position was reset from 130 to 417"
-    )
+    assert row["title"] == "Group metering skipped 287 offsets in meters-0"
+    assert row["observed"].endswith("was reset from 130 to 417. These offsets were already deleted.")
 
 
 def test_records_are_read_after_many_plain_ones() -> None:
@@ -256,7 +256,7 @@ def test_records_are_read_after_many_plain_ones() -> None:
     fetch(reader, batch_of([b"ping"] * 300))
     fetch(reader, Batch(base_offset=300, attributes=GZIP, payload=b"not gzip"))
     fetch(reader, batch_of([*FRAMED, b"text"], base_offset=301))
-    assert examine(capture) == [("corrupt-batch", 300, 1, "certain"), ("poison-pill", 304, 1, "likely")]
+    assert examine(capture) == [("corrupt-batch", 300, 1, False), ("poison-pill", 304, 1, False)]
 
 
 def test_poison_pill_before_the_first_framed_record() -> None:
@@ -265,17 +265,17 @@ def test_poison_pill_before_the_first_framed_record() -> None:
     fetch(reader, batch_of([b"text"], base_offset=40))
     assert examine(capture) == []
     fetch(reader, batch_of(FRAMED, base_offset=41))
-    assert examine(capture) == [("poison-pill", 40, 1, "likely")]
+    assert examine(capture) == [("poison-pill", 40, 1, False)]
 
 
-@pytest.mark.parametrize(("first", "confidence"), [(b"\2a", "certain"), (b"\x7f", "likely")])
-def test_a_schema_file_that_nothing_fits_may_be_wrong(scratch: Path, first: bytes, confidence: str) -> None:
+@pytest.mark.parametrize(("first", "is_doubted"), [(b"\2a", False), (b"\x7f", True)])
+def test_a_schema_file_that_nothing_fits_may_be_wrong(scratch: Path, first: bytes, is_doubted: bool) -> None:
     (scratch / "7.avsc").write_text('"string"')
     capture = Capture()
     fetch(connect(capture, 1), batch_of([b"\0\0\0\0\7" + body for body in (first, b"\x10short")]))
     (row,) = table(capture.write(scratch / "data.pcap"), "findings", ["-o", f"kafka.schema_path:{scratch}"])
-    assert pick(row, "kind", "confidence") == ("poison-pill", confidence)
-    assert ("7.avsc" in row["summary"]) == (confidence == "likely")
+    assert row["kind"] == "poison-pill"
+    assert ("7.avsc" in row["observed"]) == ("kafka.schema_path" in row["remedy"]) == is_doubted
 
 
 def test_another_topic_does_not_confirm_a_rule(scratch: Path) -> None:
@@ -284,7 +284,7 @@ def test_another_topic_does_not_confirm_a_rule(scratch: Path) -> None:
         connection.request(produce_request(number, bytes(batch_of([value])), topic=topic))
     rule = ["-o", 'uat:kafka_payload_rules:"*","value","json","",""']
     (row,) = table(connection.capture.write(scratch / "rule.pcap"), "findings", rule, check_stderr=False)
-    assert pick(row, "topic", "confidence") == ("bad", "likely")
+    assert row["topic"] == "bad" and "wrong schema or payload rule" in row["possible_causes"][0]
 
 
 def test_an_isolated_error_is_counted() -> None:
@@ -305,7 +305,8 @@ def test_log_file() -> None:
     path.write_bytes(healthy)
     assert run_table(path, "findings", (), "text").text.startswith("No findings (examined: 1 log file chunk")
     path.write_bytes(healthy + bytes(batch_of([b"text"], base_offset=3)) + bytes(Batch(base_offset=4, crc=1)))
-    assert findings(path) == [("corrupt-batch", 4, 1, "certain"), ("poison-pill", 3, 1, "likely")]
+    assert findings(path) == [("corrupt-batch", 4, 1, False), ("poison-pill", 3, 1, False)]
+    assert "network" not in text_of(table(path, "findings", check_stderr=False)[0])
 
 
 def test_evictions_are_reported() -> None:

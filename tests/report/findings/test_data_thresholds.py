@@ -17,8 +17,8 @@ FRAMED = [b"\0\0\0\0\7\2%d" % i for i in range(5)]
     "acked-records-lost",
     found().having(offset=4, count=1),
     absent(offset=5),
-    found(offset=2),
-    found(offset=1).having("At least 4 records"),
+    found(offset=2).having(title="3 acknowledged records of orders-0 were lost"),
+    found(offset=1).having("At least 4 acknowledged records"),
     absent(offset=0, first=0),
     absent(is_same_connection=True),
     absent(name="other"),
@@ -215,8 +215,8 @@ def test_retry_after_a_retransmitted_response(t: Traffic, reconnects=True, is_re
 
 @expect(
     "retry-duplicates",
-    found().having(offset=11, count=1),
-    found(age=1),  # an older record with the same content is no copy
+    found().having(offset=11, count=1, cause="The producer retried without idempotence."),
+    found(age=1).having(cause=None),  # an older record with the same content is no copy
     absent(offset=11),  # the reader would have seen both copies
 )
 def test_fetched_copy(t: Traffic, offset=10, age=0):

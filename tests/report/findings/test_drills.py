@@ -28,12 +28,19 @@ INCIDENTS, HEALTHY = read("incidents.tsv"), read("healthy.tsv")
 # Errors and warnings of other kinds that are also true.
 OTHER_KINDS = {
     "broker-frozen": {"acked-records-lost"},
-    "broker-killed-below-min-isr": {"retry-duplicates", "not-enough-replicas"},
+    "broker-killed-below-min-isr": {"retry-duplicates"},
     "broker-vanishes": {"acked-records-lost"},
     "disk-full": {"request-stalled"},
     "no-controller-at-broker": {"request-stalled"},
     "offsets-topic-below-min-isr": {"request-stalled", "member-evicted"},
     "retry-on-same-connection": {"packet-loss"},
+}
+
+# Kinds that must be among the effects.
+EFFECTS = {
+    "broker-killed-below-min-isr": {"not-enough-replicas"},
+    "member-crash-loop-at-member": {"restart-loop"},
+    "streams-internal-topics-missing": {"persistent-error"},
 }
 
 
@@ -52,6 +59,7 @@ def test_incident(name: str) -> None:
     assert matches, rows
     assert truth["cause"] == "-" or truth["cause"] in " ".join([text_of(matches[0]), *matches[0]["effects"]])
     assert alarms(rows) - {truth["kind"]} == OTHER_KINDS.get(name, set())
+    assert set(matches[0]["effect_kinds"]) >= EFFECTS.get(name, set())
 
 
 @pytest.mark.parametrize("name", HEALTHY)

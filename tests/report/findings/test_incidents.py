@@ -15,7 +15,7 @@ EXACT_COUNTS = {"acked-records-lost", "offset-reset", "retry-duplicates"}
 @pytest.mark.parametrize("incident", sorted({row["file"] for row in TRUTH}))
 def test_incident(incident: str) -> None:
     expected = [row for row in TRUTH if row["file"] == incident and row["kind"] != "none"]
-    found = table(case(f"incidents/{incident}"), "findings", check_stderr=False)
+    found = table(case(f"incidents/{incident}"), "findings,merge=no", check_stderr=False)
     assert [row["kind"] for row in found] == [row["kind"] for row in expected]
     for truth in expected:
         (row,) = (row for row in found if row["kind"] == truth["kind"] and truth["group"] in ("-", row["group"]))

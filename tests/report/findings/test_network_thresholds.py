@@ -76,7 +76,7 @@ def test_an_encrypted_broker_stops(t: Traffic, duration=5000, is_orderly=False):
 @expect(
     "connection-failing",
     found().having("no controller", severity="error"),
-    found(address="10.0.0.1").having("stale bootstrap", severity="note"),
+    found(address="10.0.0.1").having("outdated address", severity="note"),
     found(has_other=True).having(severity="note"),
     absent(duration=4999),
     absent(port=8080),
@@ -149,8 +149,8 @@ def test_one_address_for_several_brokers(t: Traffic, errors=10, second="10.0.1.1
     absent(is_pending=False),
     absent(closer=CLIENT),
     found(ages=(9000, 9000, 9280), is_pending=False, close=RST).having("lifetime limit"),
-    found(ages=(9000, 9000, 9281), is_pending=False, close=RST).having(settings=[]),
-    found(ages=(9000, 9500, 9900), has_sasl=True).having("expired SASL", settings=["connections.max.reauth.ms"]),
+    found(ages=(9000, 9000, 9281), is_pending=False, close=RST).having("A proxy or firewall closes them"),
+    found(ages=(9000, 9500, 9900), has_sasl=True).having("expired SASL").advising("authenticates again"),
 )
 def test_recurring_closes(t: Traffic, ages=(0, 0, 500), is_pending=True, closer=SERVER, close=FIN, has_sasl=False):
     for age in ages:
@@ -192,7 +192,7 @@ def retransmit(t: Traffic, connection: Connection, payload: bytes, *pauses: floa
 @expect(
     "connection-dropped",
     found().having("idle connections"),
-    found(idle=9999).having("without any acknowledgment"),
+    found(idle=9999).having("TCP did not acknowledge the requests"),
     absent(duration=2999),
 )
 def test_undelivered_requests(t: Traffic, idle=10000, duration=3000):

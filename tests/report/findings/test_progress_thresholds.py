@@ -93,7 +93,7 @@ def test_same_records(t: Traffic, rewinds=3, duration=10000, moves_on=False):
     found(interval=5000, duration=20000),
     absent(interval=5000, duration=19992),
     absent(interval=10000, duration=29992),
-    found(interval=5000, duration=30000, resumes=True).having("then continued"),
+    found(interval=5000, duration=30000, resumes=True).having("committed only after that time"),
     absent(interval=5000, duration=29992, resumes=True),
 )
 def test_commit_stands_still(t: Traffic, duration=40000, records=2, interval=0, resumes=False):
@@ -153,7 +153,7 @@ def test_writes_do_not_become_readable(t: Traffic, duration=20000, is_written=Tr
 @expect(
     "offset-reset",
     found().having("new group ID, new", severity="warning", count=4),
-    found(group="group").having("expired or been deleted"),
+    found(group="group").having("The offset expired"),
     found(resumes_at=0).having(severity="note"),
     absent(resumes_at=5),
     absent(old_continues=True),
@@ -256,7 +256,7 @@ def test_a_partition_is_dropped_at_a_leader_change(t: Traffic, broker=2):
         t.wait(3000)
 
 
-@expect("offset-reset", found().having("ignored its committed offset"), absent(keeps_fetching=True))
+@expect("offset-reset", found().having("did not start at its committed offset"), absent(keeps_fetching=True))
 def test_a_member_is_ahead_of_its_commit(t: Traffic, keeps_fetching=False):
     consumer = Client(t)
     consumer.fetch(100, t.batch(10, 100), 110)
@@ -309,7 +309,7 @@ def test_new_partition(t: Traffic, duration=20000, head_start=5000, offset=0):
 @expect(
     "unassigned-partitions",
     found(assigned=["other"]).having("does not subscribe", severity="warning"),
-    found(topics=["orders", "typo"]).having("subscribes to typo", severity="note"),
+    found(topics=["orders", "typo"]).having("assigned typo to no member", severity="note"),
     absent(topics=["orders", "typo"], roster=["member", "elsewhere"]),
     absent(topics=["orders", "typo"], duration=9992),
     absent(),
@@ -327,7 +327,7 @@ def test_assignments(t: Traffic, duration=10000, roster=("member",), **lists):
     found(cause="crash", rounds=4).having("ended without leaving 3 times", severity="warning"),
     absent(cause="crash", rounds=3),
     found(cause="subscription", rounds=4).having("changed its subscription 3 times"),
-    found(cause="remote", rounds=4).having("restarted with a new member ID", client_id="other"),
+    found(cause="remote", rounds=4).having("joined with a new member ID 3 times", client_id="other"),
     absent(cause="remote", rounds=3),
     absent(cause="deployment", rounds=8),
     found(cause="job", rounds=7).having(severity="note"),
@@ -353,15 +353,17 @@ def test_rebalance_storm(t: Traffic, rounds: int, cause="", pause=5000, delay=0)
 
 @expect(
     "rebalance-stalled",
-    found().having("waited 15.0 s", severity="note"),
+    found().having("took 15.0 s. app at 10.0.0.1 waited", severity="note"),
     absent(wait=14999),
     absent(generation=1),
     found(generation=None).having("was not seen to receive one"),
     found(wait=65001).having(severity="warning"),
     found(wait=65000).having(severity="note"),
-    found(other="dead").having("old at 10.0.0.1 had stopped", severity="warning"),
+    found(other="dead").having("old at 10.0.0.1 had an earlier member", severity="warning"),
     found(other="left").having(severity="note"),
-    found(other="busy", generation=None, wait=0).having("old at 10.0.0.1 held up", client_id="old"),
+    found(other="busy", generation=None, wait=0).having(
+        client_id="old", cause="old at 10.0.0.1 sent heartbeats for 15.0 s without rejoining."
+    ),
 )
 def test_rebalance_stalled(t: Traffic, wait=15000, generation=2, other=""):
     old = Client(t, "old", member="old")
@@ -465,9 +467,10 @@ def test_busy_polling(t: Traffic, max_wait=50, min_bytes=1, pause=20):
 
 @expect(
     "open-transaction",
-    found().having(severity="note"),
-    found(duration=60000).having(severity="error"),
-    found(written=0).having(severity="error"),
+    # Nothing shows that the producer has stopped, or what its timeout is.
+    found().having(severity="note", cause=None),
+    found(duration=60000).having(severity="note", cause=None),
+    found(written=0).having(severity="note", cause=None),
 )
 def test_transaction_of_an_unknown_producer(t: Traffic, duration=59999, written=1):
     consumer = Client(t)

@@ -12,7 +12,7 @@ def findings(name: str) -> list[dict]:
 def test_all_writes_fail() -> None:
     (row,) = findings("all-writes-fail")
     assert (row["kind"], row["severity"], row["count"]) == ("persistent-error", "warning", 140)
-    assert row["summary"].endswith("no success followed")
+    assert row["observed"].endswith("No success followed.")
 
 
 def test_advertised_names_that_do_not_resolve() -> None:
@@ -23,4 +23,4 @@ def test_advertised_names_that_do_not_resolve() -> None:
 def test_a_member_that_does_not_release_its_partitions() -> None:
     (row,) = findings("unrevoked")
     assert (row["kind"], row["client_id"]) == ("rebalance-stalled", "kyc-check-a")
-    assert "without releasing its partitions" in row["summary"]
+    assert "without releasing its partitions" in row["cause"]

@@ -57,7 +57,9 @@ def test_a_series_of_slow_writes(t: Traffic, delay=1500, count=10, pause=0, acks
 
 @expect(
     "request-stalled",
-    found().having("was 5.0 s late; it got no response", severity="note"),
+    found().having(
+        "was 5.0 s late. It was Fetch from app at 10.0.0.1 to broker 10.0.1.1:9092. It got no response", severity="note"
+    ),
     found(keeps_alive=True).having(severity="warning"),
     absent(age=24999),
     found(gives_up=True).having(severity="error"),
@@ -81,7 +83,7 @@ def test_an_unanswered_long_poll(
 
 @expect(
     "broker-frozen",
-    found().having("although its host answered"),
+    found().having("although its host acknowledged packets"),
     absent(delay=4999),
     absent(serves=1).beside("request-stalled"),
     found(serves=2),
@@ -129,7 +131,7 @@ def test_a_write_behind_a_long_poll(t: Traffic, max_wait=5000):
 
 @expect(
     "request-stalled",
-    found().having("its timeout is shorter", count=3),
+    found().having("Its timeout is shorter", count=3),
     absent(ages=(3000, 3000)),
     absent(ages=(3000, 2000, 3000)),
     absent(ages=(499, 499, 499)),
@@ -157,7 +159,7 @@ def test_writes_that_the_client_holds_back(t: Traffic, max_wait=1500, reaction=1
         client.produce(t.batch(), offset)
 
 
-@expect("request-stalled", found().having("the response has 5000 bytes"), absent(count=2), absent(has_read=True))
+@expect("request-stalled", found().having("response had 5000 bytes"), absent(count=2), absent(has_read=True))
 def test_a_client_closes_during_each_response(t: Traffic, count=3, has_read=False):
     for _ in range(count):
         consumer = Client(t)
@@ -219,7 +221,7 @@ def test_the_severity_of_throttling(t: Traffic, throttle=5000):
 
 @expect(
     "producer-per-message",
-    found().having("10 wrote nothing"),
+    found().having("10 producers of app ended without writing"),
     absent(count=10),
     absent(writes=True),
     absent(closes=False),
@@ -245,7 +247,7 @@ def test_records_in_a_loop(t: Traffic, rounds=20, records=5, host="10.0.0.1"):
         consumer.fetch(offset, Batch(values, base_offset=offset), offset + records)
 
 
-@expect("request-stalled", found().having("need the controller", topic="new"), absent(delay=34999))
+@expect("request-stalled", found().having("wait for the controller", topic="new"), absent(delay=34999))
 def test_an_administrative_request_has_its_own_timeout(t: Traffic, delay=35000):
     body = structs(compact("new") + int32(1) + int16(1) + structs() + structs()) + int32(30000) + b"\0"
     Client(t).exchange(CREATE_TOPICS, 5, body, int32(0) + structs(), delay)
@@ -283,8 +285,8 @@ def test_a_stall_on_all_encrypted_connections(t: Traffic, usual=10):
 
 @expect(
     "persistent-error",
-    found().having('the broker\'s message is "No key"', settings=["cleanup.policy"]),
-    found(error=TOO_LARGE).having("the largest request had"),
+    found().having('The broker\'s message is "No key"').advising("A compacted topic needs a key"),
+    found(error=TOO_LARGE).having("The largest had 114 bytes"),
     absent(error=TOO_LARGE, records=2),
     found(error=5000, count=3).having("error 5000"),
 )
@@ -330,7 +332,7 @@ def test_partitions_that_move_one_after_another(t: Traffic, partitions=1, succee
 
 @expect(
     "persistent-error",
-    found().having("no success followed", severity="warning", count=2),
+    found().having("No success followed", severity="warning", count=2),
     found(api="fetch").having(severity="warning"),
     absent(span=4999),
     absent(span=60001),
@@ -408,9 +410,9 @@ def test_each_new_client_gets_a_routine_error_once(t: Traffic):
 
 @expect(
     "persistent-error",
-    found().having("was 10.0 s old and had exceeded its timeout of 10.0 s", settings=["transaction.timeout.ms"]),
-    found(age=9999).having("; another producer uses", settings=["transactional.id"]),
-    found(timeout=None).having("either the transaction timed out, or"),
+    found().having("was 10.0 s old and had exceeded its timeout of 10.0 s").advising("raise transaction.timeout.ms"),
+    found(age=9999).having(cause="Another producer uses the same transactional ID.").advising("own transactional.id"),
+    found(timeout=None).having("The transaction timed out. The coordinator logs that. Another producer", cause=None),
 )
 def test_the_cause_of_fencing(t: Traffic, age=10000, timeout=10000):
     producer = Client(t, transactional_id="tx")
@@ -423,7 +425,11 @@ def test_the_cause_of_fencing(t: Traffic, age=10000, timeout=10000):
         t.wait(age)
 
 
-@expect("persistent-error", found().having("stale leader"), found(leader=1).having("is not the partition leader"))
+@expect(
+    "persistent-error",
+    found().having("stale leader"),
+    found(leader=1).having("an address leads to the wrong broker", cause=None),
+)
 def test_a_stale_leader(t: Traffic, leader=2):
     producer = Client(t)
     producer.metadata([1, 2], [[leader]])
@@ -435,7 +441,7 @@ def test_a_stale_leader(t: Traffic, leader=2):
 @expect(
     "persistent-error",
     found().having("has 2 running brokers"),
-    found(brokers=(1, 2, 3)).having("no coordinator is available"),
+    found(brokers=(1, 2, 3)).having("too few in-sync replicas"),
 )
 def test_too_few_brokers_for_a_coordinator(t: Traffic, brokers=(1, 2)):
     client = Client(t)
@@ -469,8 +475,8 @@ def test_each_group_has_its_own_quote(scratch: Path) -> None:
         body = compact(group) + compact("member") + bytes(6) + int32(10000) + bytes(4)
         answer = int32(0) + int16(42) + compact(f"about {group}") + bytes(9) + b"\xff"
         Client(traffic).exchange(CONSUMER_GROUP_HEARTBEAT, 1, body, answer)
-    rows = table(traffic.write(scratch / "quotes.pcap"), "findings", check_stderr=False)
-    assert [row["summary"][-9:] for row in rows] == ['"about a"', '"about b"']
+    rows = table(traffic.write(scratch / "quotes.pcap"), "findings,merge=no", check_stderr=False)
+    assert [row["observed"][-10:] for row in rows] == ['"about a".', '"about b".']
 
 
 @expect(
@@ -492,7 +498,7 @@ def test_an_offline_partition(t: Traffic, brokers=(1,), offline=(3,), count=3):
     "persistent-error",
     found(writes=range(0)).having(severity="error"),
     found(writes=range(20)).having(severity="error"),
-    found(writes=range(5, 40)).having("its other writes succeed", severity="note"),
+    found(writes=range(5, 40)).having("Its writes to other topics succeed", severity="note"),
     absent(writes=range(40)),
 )
 def test_a_missing_topic_that_a_producer_may_not_need(t: Traffic, writes: range):
@@ -524,11 +530,11 @@ def test_aborted_records(t: Traffic, stable=3, aborted=(), outcome=0, replica=-1
 
 @expect(
     "key-split",
-    found().having("each producer is consistent", severity="warning", count=3),
+    found().having("Each producer is consistent", severity="warning", count=3),
     absent(keys=2),
     absent(routes="a0 b0 a0"),
-    found(routes="a0 a0 b1 b1").having("each moved once", severity="note"),
-    found(routes="a0 a1 a0").having("ignores keys", severity="note"),
+    found(routes="a0 a0 b1 b1").having(severity="note", observed="a at 10.0.0.1 and b at 10.0.0.1 sent them."),
+    found(routes="a0 a1 a0").having("The keys keep moving. Its partitioner ignores keys", severity="note"),
 )
 def test_key_split(t: Traffic, routes="a0 b1 a0", keys=3):
     producers = {name: Client(t, name) for name in "ab"}
@@ -540,7 +546,7 @@ def test_key_split(t: Traffic, routes="a0 b1 a0", keys=3):
 @expect(
     "implausible-timestamp",
     found().having("in seconds", severity="warning"),
-    found(timestamp=0).having("decades in the past"),
+    found(timestamp=0).having("far in the past"),
     absent(timestamp=-1),
     found(timestamp=TIME * 1000000).having("nanoseconds"),
     found(timestamp=TIME + HOUR).having("1 h ahead"),
@@ -566,10 +572,10 @@ def test_records_that_queue_in_the_producer(t: Traffic, count=26, start=0):
 
 @expect(
     "protocol-violation",
-    found(fault="watermark").having("at or beyond the high watermark"),
     found(fault="header").having("invalid batch header"),
     found(fault="malformed").having("was malformed"),
     found(fault="order").having("out of order"),
+    absent(fault="watermark"),  # A stock broker can return records at the high watermark.
     absent(fault=None),
 )
 def test_protocol_violations(t: Traffic, fault: str | None):

@@ -16,7 +16,7 @@ HEALTHY = [name for name, row in TRUTH.items() if row["kind"] == "none"]
 # Where a finding's subject differs from the applications' logs. As in truth.tsv, "-" is not checked.
 DIFFERENCES = {
     "lag-growing": {"topic": "s1x9uWs1SBC4p6bIExCH0g"},  # the name is not in the capture
-    "open-transaction": {"client_id": "clearer"},  # the blocked consumer; the summary names the producer
+    "open-transaction": {"client_id": "clearer"},  # the blocked consumer; the text names the producer
     "commit-per-record": {"partition": "-"},  # reported for the group
     "broker-down": {"broker": "2", "topic": "-", "partition": "-", "client_id": "-"},
 }

@@ -90,15 +90,15 @@ SKEWED = ([0] * 6 + [1]) * 32
 @pytest.mark.parametrize(
     ("targets", "key", "leaders", "expected"),
     [
-        pytest.param([0] * 120, b"k", [1, 1], [(600, "likely")], id="constant key"),
+        pytest.param([0] * 120, b"k", [1, 1], [(600, "all captured records")], id="constant key"),
         pytest.param([0] * 120, b"k", [1], [], id="single partition"),
         pytest.param([0] * 120, b"k", [1, 2], [], id="other leader not captured"),
         pytest.param([0] * 120, None, [1, 1], [], id="sticky on one partition"),
         pytest.param(([0] * 20 + [1]) * 8, None, [1, 1], [], id="sticky with few turns"),
         pytest.param([0, 1] * 32 + [0] * 200, None, [1, 2], [], id="leader moved away"),
         pytest.param([0, 1] * 120, b"k", [1, 1], [], id="balanced"),
-        pytest.param(SKEWED, b"k", [1, 1], [(960, "certain")], id="dominant key"),
-        pytest.param(SKEWED, None, [1, 1], [(960, "likely")], id="no key"),
+        pytest.param(SKEWED, b"k", [1, 1], [(960, "most records")], id="dominant key"),
+        pytest.param(SKEWED, None, [1, 1], [(960, "most records")], id="no key"),
     ],
 )
 def test_hot_partition(scratch: Path, targets: list[int], key: bytes | None, leaders: list[int], expected) -> None:
@@ -114,10 +114,11 @@ def test_hot_partition(scratch: Path, targets: list[int], key: bytes | None, lea
         connection.request(m.request(m.PRODUCE, 13, n, body, tags=b"\0"))
         pcap.time_ns += 100_000_000
     rows = table(pcap.write(scratch / "hot.pcap"), "findings")
-    assert [pick(row, "count", "confidence") for row in rows] == expected
+    titles = [(count, f"topic-0 receives {share} of its topic") for count, share in expected]
+    assert [pick(row, "count", "title") for row in rows] == titles
     for row in rows:
-        sample = f'; at least {row["count"]} of {row["count"]} records sampled from it have the key "k"'
-        assert row["summary"].endswith("went to topic-0" + (sample if key else ""))
+        sample = f'At least {row["count"]} of {row["count"]} records sampled from it have the key "k".'
+        assert row["cause"] == (sample if key else None)
 
 
 @pytest.mark.parametrize(
@@ -143,7 +144,7 @@ def test_producer_per_message(scratch: Path, records: int, pause_ms: int, closes
             connection.flags(side, flag | ACK)
         pcap.time_ns += pause_ms * 1_000_000
     rows = table(pcap.write(scratch / "short.pcap"), "findings")
-    assert [row["count"] for row in rows if row["summary"].endswith("reuse one producer")] == counts
+    assert [row["count"] for row in rows if row["remedy"] == "Create one producer, and reuse it."] == counts
 
 
 @pytest.mark.parametrize(

@@ -49,11 +49,11 @@ def test_unbatched_without_responses(t: Traffic, interval=2, partitions=1):
 
 @expect(
     "commit-per-record",
-    found().having(count=99),
+    found().having("while more were waiting", count=99),
     absent(count=99),
     absent(lag=2),
     # Without a Fetch, the lag is unknown.
-    found(lag=None, idle=5),
+    found(lag=None, idle=5).having("right after the previous commit"),
     absent(lag=None, idle=5.001),
     # The duration and the rate
     found(count=101, interval=20),
@@ -65,7 +65,7 @@ def test_unbatched_without_responses(t: Traffic, interval=2, partitions=1):
     absent(count=120, interval=66.67, double=range(49, 60)),
     absent(count=120, interval=66.66, double=range(50, 70)),  # 31 commits
     # Another partition
-    found(lag=None, idle=5, other_step=0),
+    found(lag=None, idle=5, other_step=0).having("right after the previous commit"),
     absent(lag=None, idle=5, other_step=1),
 )
 def test_commit_per_record(t: Traffic, count=100, interval=50, idle=20, lag=3, double=(), other_step=None):
@@ -175,13 +175,13 @@ def test_closing_before_the_response(t: Traffic, gives_up: bool):
     found(keyed=251),
     absent(keyed=250),
     absent(keyed=499, turns=4),
-    found(turns=4),
+    found(turns=4).having("500 of 500 records sampled"),
     found(key_length=64),
     absent(key_length=65),
     found(hot=6250).having("5000 of 5000 records sampled"),
     found(hot=6249).having("6249 of 6249 records sampled"),
     # No key
-    found(keyed=0, turns=30),
+    found(keyed=0, turns=30).having(cause=None),
     absent(keyed=0, turns=29),
     absent(keyed=0, turns=30, cold_duration=4999),
     # One more batch, which counts only if it is new and valid

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.common import tables
 from tests.common.cases import case
 from tests.common.messages import FETCH, compact, int16, int32, int64
 from tests.common.tables import run_table, table
@@ -52,15 +53,15 @@ def test_recorded_harm_is_visible(name: str, label: str, text: str) -> None:
 @pytest.mark.parametrize(
     ("name", "kind", "text"),
     [
-        ("min-bytes", "request-stalled", "it asks the broker to wait up to 9.0 s for 10000 bytes"),
+        ("min-bytes", "request-stalled", "It asks the broker to wait up to 9.0 s for 10000 bytes"),
         ("hot-key", "consumer-stalled", "867 of the 883 records fetched are in partition 0"),
         ("range-assignor", "lag-growing", "assay-reader-1 at 10.88.4.115 has 4 partitions, and no other member"),
-        ("leaked-reader", "consumer-stalled", "only 1 of its 3 members committed"),
+        ("leaked-reader", "consumer-stalled", "Only 1 of its 3 members committed"),
     ],
 )
 def test_findings_give_the_explanation(name: str, kind: str, text: str) -> None:
     (row,) = table(case(f"measured/{name}"), "findings")
-    assert row["kind"] == kind and text in row["summary"]
+    assert row["kind"] == kind and text in tables.text_of(row)
 
 
 @pytest.mark.parametrize("name", ["scale-up", "leaked-reader", "three-libraries"])
@@ -150,7 +151,7 @@ def test_minimum_bytes(traffic: Traffic, min_bytes: int = 5000, age: int = 1100,
 
 @expect(
     "late-writes",
-    found().having("median age of 2.0 s", severity="note"),
+    found().having("2.0 s late. That is the median age", severity="note"),
     absent(span=900),  # The newest record has waited too, or the clock is behind.
     absent(age=900, span=900),
     absent(batches=3),
@@ -173,7 +174,7 @@ def test_lag_with_a_commit_for_each_record(scratch: Path, step: int, is_explaine
         traffic.wait(1000)
     (row,) = table(traffic.write(scratch / "lag.pcap"), "findings")
     assert row["kind"] == "lag-growing"
-    assert row["summary"].endswith("; 39 of its 40 commits were for a single record") == is_explained
+    assert ("39 of its 40 commits were for a single record" in tables.text_of(row)) == is_explained
 
 
 def test_a_gap_does_not_hide_a_stalled_consumer(scratch: Path) -> None:
@@ -210,10 +211,10 @@ def test_a_hot_partition_that_changes_owners(scratch: Path, partitions: int) -> 
         client.commit(10 * (second + 1))
         traffic.wait(1000)
     (row,) = table(traffic.write(scratch / "lag.pcap"), "findings")
-    assert re.findall(r"\d+ of the \d+ records", row["summary"]) == ["400 of the 400 records"] * (partitions - 1)
+    assert re.findall(r"\d+ of the \d+ records", tables.text_of(row)) == ["400 of the 400 records"] * (partitions - 1)
 
 
-@expect("persistent-error", found().having("no success followed"), absent(rebalances=True))
+@expect("persistent-error", found().having("No success followed"), absent(rebalances=True))
 def test_failed_fetches_before_a_rebalance(traffic: Traffic, rebalances: bool = False) -> None:
     client = Client(traffic)
     client.heartbeat()

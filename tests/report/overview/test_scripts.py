@@ -13,7 +13,7 @@ import pytest
 from tests.common.cases import case
 from tests.common.manifest import capture
 from tests.common.messages import PRODUCE
-from tests.common.tables import TABLES, pick, run_table, table, z_option
+from tests.common.tables import TABLES, pick, run_table, table, text_of, z_option
 from tests.common.traffic import Client, Traffic
 from tests.common.tshark import Tshark
 
@@ -76,7 +76,7 @@ def test_interval_reports_new_and_ended_findings(scratch: Path) -> None:
         (40, "new", "persistent-error"),
         (46, "ongoing", "persistent-error"),
     ]
-    assert rows[-1]["summary"] == table(path, "findings")[0]["summary"]
+    assert text_of(rows[-1]) == text_of(table(path, "findings")[0])
     assert "status" not in table(path, "findings")[0]
 
 
@@ -87,8 +87,8 @@ def test_interval_ends_with_the_findings_of_the_whole_capture(name: str) -> None
     final = table(case(name), "findings", check_stderr=False)
     last = {row["kind"]: row["status"] for row in table(case(name), "findings,interval=1", check_stderr=False)}
     kinds = {row["kind"] for row in final}
-    symptoms = {symptom.partition(":")[0] for row in final for symptom in row["symptoms"]}
-    assert {kind for kind, status in last.items() if status != "withdrawn"} - (symptoms - kinds) == kinds != set()
+    effects = {kind for row in final for kind in row["effect_kinds"]}
+    assert {kind for kind, status in last.items() if status != "withdrawn"} - (effects - kinds) == kinds != set()
 
 
 @pytest.mark.parametrize("name", ["tls-client-certificate-expired", "poll-timeout", "mtu-black-hole"])
@@ -104,7 +104,7 @@ def test_transaction_that_commits_after_all_is_withdrawn() -> None:
     text = tshark.read(
         case("drills/healthy-long-transactions"), ["-q", "-z", "kafka,findings,interval=2"], check_stderr=False
     ).text
-    assert set(re.findall(r"^\S+Z (.*) note: open-transaction", text, re.M)) == {"new", "withdrawn"}
+    assert set(re.findall(r"^\S+Z (.*) note: .*\s+\[open-transaction\]", text, re.M)) == {"new", "withdrawn"}
 
 
 def test_interval_waits_for_a_name_that_links_two_producers(scratch: Path) -> None:

@@ -46,7 +46,7 @@ def test_totals_equal_those_of_the_tables(name: str, passes: tuple[str, ...]) ->
     for group, lag in section(summary, "group", "group", "end_lag"):
         lags = {pick(row, "topic", "topic_id", "partition", "end_lag") for row in topics if row["group"] == [group]}
         assert (lag or 0) == sum(row[-1] or 0 for row in lags)
-    assert section(summary, "finding", "kind", "summary") == [pick(row, "kind", "summary") for row in findings]
+    assert section(summary, "finding", "kind", "title") == [pick(row, "kind", "title") for row in findings]
 
 
 def test_rates_and_lag(scratch: Path) -> None:

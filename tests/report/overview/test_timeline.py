@@ -181,10 +181,12 @@ def test_orderly_restart() -> None:
 def test_killed_broker_is_lost_once_when_tcp_fails() -> None:
     path = case("incidents/broker-killed")
     (finding,) = table(path, "findings", check_stderr=False)
-    lost, start, end = events(path, "broker", "finding")
-    assert pick(lost, "event", "broker", "time") == ("broker-lost", 2, finding["first_time"])
+    start, lost, end = events(path, "broker", "finding")
+    assert pick(lost, "event", "broker", "frame") == ("broker-lost", 2, 3172) and lost["frame"] in finding["frames"]
+    # The finding starts with the first request that the outage delayed.
+    assert 0 < lost["time"] - start["time"] < 0.1
     assert pick(start, "time", "finding", "severity", "description") == pick(
-        finding, "first_time", "kind", "severity", "summary"
+        finding, "first_time", "kind", "severity", "title"
     )
     assert pick(end, "event", "time") == ("finding-ended", finding["last_time"])
 
@@ -200,6 +202,8 @@ def test_rebalances_agree_with_the_groups_table() -> None:
 def test_only_member_leaves_with_its_reason() -> None:
     texts = [row["description"] for row in events(case("drills/poll-timeout"), "rebalance", "member-left")]
     assert ['left ("consumer poll timeout has expired.")' in text for text in texts] == [True, False, True, False]
+    masked = run_table(case("drills/poll-timeout"), "timeline,contents=no", check_stderr=False).text
+    assert "member-left" in masked and "consumer poll timeout" not in masked
 
 
 def test_aborts_and_changes_agree_with_their_tables() -> None:
@@ -237,8 +241,11 @@ def test_findings_turned_off_is_stated() -> None:
         assert "findings are turned off" in result.stderr and "No findings" not in result.text
 
 
-@pytest.mark.parametrize("name", ["findings", "timeline", "summary"])
-def test_contents_can_be_withheld(scratch: Path, name: str) -> None:
+@pytest.mark.parametrize(
+    ("name", "shown"), [("findings", {"secret-key", "secret-value"}), ("timeline", set()), ("summary", set())]
+)
+def test_contents_can_be_withheld(scratch: Path, name: str, shown: set[str]) -> None:
+    """The timeline and the summary have only the titles of the findings, which quote nothing."""
     client = Client(Traffic())
     for number in range(2000):
         client.produce(client.traffic.batch(5, key=b"secret-key"), number * 5)
@@ -250,5 +257,7 @@ def test_contents_can_be_withheld(scratch: Path, name: str) -> None:
     client.produce(client.traffic.batch(), error=87, message="secret-value is invalid")
     path = client.traffic.write(scratch / "contents.pcap")
     full, masked = (run_table(path, name + option).text for option in ("", ",contents=no"))
-    assert "secret-key" in full and "secret-value" in full
     assert "secret" not in masked and masked.count("\n") == full.count("\n")
+    full_text, masked_text = (run_table(path, name + option, (), "text").text for option in ("", ",contents=no"))
+    assert {secret for secret in ("secret-key", "secret-value") if secret in full + full_text} == shown
+    assert "secret" not in masked_text

@@ -26,24 +26,24 @@ def is_icmp(data: bytes) -> bool:
 
 
 @pytest.mark.parametrize(
-    ("name", "kind", "confidence", "text"),
+    ("name", "kind", "has_cause", "text"),
     [
-        ("icmp-prohibited", "connection-failing", "certain", "10.1.0.1 sent ICMP administratively prohibited"),
-        ("icmp6-prohibited", "connection-failing", "certain", "fd01::1 sent ICMP administratively prohibited"),
-        ("icmp-unreachable", "broker-down", "likely", "10.1.0.1 sent ICMP host unreachable"),
+        ("icmp-prohibited", "connection-failing", True, "10.1.0.1 sent ICMP administratively prohibited"),
+        ("icmp6-prohibited", "connection-failing", True, "fd01::1 sent ICMP administratively prohibited"),
+        ("icmp-unreachable", "broker-down", False, "10.1.0.1 sent ICMP host unreachable"),
         (
             "icmp-fragmentation-ignored",
             "mtu-black-hole",
-            "certain",
+            True,
             "10.1.0.1 sent ICMP fragmentation needed (MTU 1280)",
         ),
     ],
 )
-def test_real_error(tshark: Tshark, name: str, kind: str, confidence: str, text: str) -> None:
+def test_real_error(tshark: Tshark, name: str, kind: str, has_cause: bool, text: str) -> None:
     path = CAPTURES / f"{name}.pcap.gz"
     (row,) = (row for row in findings(path) if row["kind"] != "retry-duplicates")
-    assert pick(row, "kind", "confidence") == (kind, confidence)
-    assert text in row["summary"]
+    assert (row["kind"], bool(row["cause"])) == (kind, has_cause)
+    assert text in row["observed"]
     assert tshark.fields(path, ["frame.number"], ["-2", "-Y", f'(icmp || icmpv6) && kafka.finding == "{kind}"'])
 
 
@@ -58,9 +58,9 @@ def test_client_that_adapts_to_the_mtu(tshark: Tshark, name: str) -> None:
 def test_firewall_is_not_a_broker_outage() -> None:
     path = case("setups/firewall-reject")
     (row,) = findings(path)
-    assert pick(row, "kind", "count") == ("connection-failing", 64)
-    assert "10.88.4.52 sent ICMP administratively prohibited" in row["summary"]
-    assert "no answer" not in row["summary"]
+    assert pick(row, "kind", "count", "effect_kinds") == ("connection-dropped", 5, ["connection-failing"])
+    assert "10.88.4.52 sent ICMP administratively prohibited" in row["observed"]
+    assert row["cause"] == "A packet filter rejects the packets."
     assert "broker-lost" not in {event["event"] for event in table(path, "timeline", check_stderr=False)}
     reasons = [row["reason"] for row in table(path, "unanswered", check_stderr=False) if row["broker"] == 2]
     assert reasons == ["10.88.4.52 sent ICMP administratively prohibited"] * 4
@@ -86,7 +86,8 @@ def test_clients_own_firewall_blocks_established_connections(scratch: Path) -> N
     ]
     (row,) = findings(Capture(frames=packets[:first] + later).write(scratch / "local.pcap"))
     assert row["kind"] == "connection-dropped"
-    assert "were blocked; 10.88.4.52 sent ICMP administratively prohibited" in row["summary"]
+    assert row["title"].endswith("were blocked")
+    assert "10.88.4.52 sent ICMP administratively prohibited" in row["observed"]
 
 
 def test_single_rejection(scratch: Path) -> None:
@@ -101,7 +102,7 @@ def test_shortest_quote(scratch: Path) -> None:
 
     packets = [(time, shorten(data)) for time, data in read_packets(CAPTURES / "icmp-prohibited.pcap.gz")]
     (row,) = findings(Capture(frames=packets).write(scratch / "short.pcap"))
-    assert "sent ICMP administratively prohibited" in row["summary"]
+    assert "sent ICMP administratively prohibited" in row["observed"]
 
 
 @pytest.mark.parametrize("offset", [ICMP, QUOTE + 24], ids=["other type", "other sequence number"])

@@ -45,7 +45,7 @@ PROBLEM_SEVERITIES = {"6291456", "8388608"}
 KEYS_AND_VALUES = ("kafka.message_key", "kafka.message_value")
 RECORD_TYPE = "kafka.record_type"
 ERROR_CODES = ("kafka.error.", "kafka.sasl_failed")
-RANDOM_RECORDS = ("kafka.beyond_high_watermark", "kafka.invalid_batch")
+RANDOM_RECORDS = ("kafka.invalid_batch",)
 # Auxiliary items that accompany a field.
 NULL_MARK = "kafka.null"
 UUID_TEXT = "kafka.uuid"

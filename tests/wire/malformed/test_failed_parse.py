@@ -69,9 +69,9 @@ def test_no_errors_lag_or_records(tshark: Tshark, scratch: Path) -> None:
     assert experts == [[], [TRAILING], [], [TRAILING]]
     assert rows[1]["kafka.high_watermark"] == ["9"]
     assert tshark.columns(path)[4][2] == "Fetch v7 Response, unreadable body"
-    for name in ("topics", "errors", "records", "findings"):
+    for name in ("topics", "errors", "records", "findings,merge=no"):
         found, warnings = table_with_warnings(path, name)
-        assert [row["kind"] for row in found] == ["protocol-violation"] * 2 * (name == "findings")
+        assert [row["kind"] for row in found] == ["protocol-violation"] * 2 * name.startswith("findings")
         assert any("2 malformed" in line for line in warnings), name
 
 

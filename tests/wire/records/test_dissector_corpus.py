@@ -30,8 +30,8 @@ PAYLOADS = ("kafka.message_key", "kafka.message_value", "kafka.header_value")
 
 # The only expert infos that the output of Kafka's builders may trigger.
 EXPECTED_EXPERTS = {"kafka.partial_batch", "kafka.batch_compacted", "kafka.decompression.note", "kafka.removed_version"}
-# Timestamps, offsets and broker addresses in the records are unrelated to the capture that carries them.
-EXPECTED_EXPERTS |= {"kafka.record_age.negative", "kafka.loopback_host", "kafka.beyond_high_watermark"}
+# Timestamps and broker addresses in the records are unrelated to the capture that carries them.
+EXPECTED_EXPERTS |= {"kafka.record_age.negative", "kafka.loopback_host"}
 # The capture repeats each producer's batches for every codec and API, which triggers sequence analysis.
 EXPECTED_EXPERTS |= {
     "kafka.producer.duplicate",

@@ -16,7 +16,7 @@ from tests.common.messages import array, int16, int32, int64, response, string
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.record_capture import RecordCapture
 from tests.common.records import Batch
-from tests.common.tables import table_with_warnings
+from tests.common.tables import table_with_warnings, text_of
 from tests.common.tshark import Expert, Tshark, experts, scratch_dir
 from tests.wire.rejections.cases import CASES, Case, topic
 from tests.wire.rejections.record import ANSWERS
@@ -135,7 +135,7 @@ def test_filter_without_a_visible_tree(tshark: Tshark, capture: Path, marks: dic
 
 def test_table_and_findings_name_the_defect(capture: Path, marks: dict[str, list[Expert]]) -> None:
     batches = table_with_warnings(capture, "batches")[0]
-    findings = table_with_warnings(capture, "findings")[0]
+    findings = table_with_warnings(capture, "findings,merge=no")[0]
     for name in REJECTED:
         if ERRORS[name] is None:
             continue
@@ -146,8 +146,8 @@ def test_table_and_findings_name_the_defect(capture: Path, marks: dict[str, list
         found = [row for row in findings if row["topic"] == subject]
         assert found, name
         for finding in found:
-            assert any(defect in finding["summary"] for defect in defects), name
-            assert "cleanup.policy" not in (finding["settings"] or []), name
+            assert any(defect in text_of(finding) for defect in defects), name
+            assert "compacted topic" not in finding["remedy"], name
 
 
 @PASSES
@@ -159,11 +159,11 @@ def test_only_a_matching_error_is_explained(scratch: Path, passes: tuple[str, ..
         (invalid, TOPIC_AUTHORIZATION_FAILED),
         (Case("", Batch()), INVALID_RECORD),
     ]
-    rows = table_with_warnings(write(scratch / "errors.pcap", exchanges), "findings", passes)[0]
-    found = {row["topic"]: row["summary"].partition("; ")[2] for row in rows if row["kind"] == "persistent-error"}
-    assert found[topic(0)] == "the records are invalid: the base offset must be 0"
-    assert found[topic(1)] == "the records are corrupt: the record count does not match the records"
-    assert "the records are" not in found[topic(2)] + found[topic(3)]
+    rows = table_with_warnings(write(scratch / "errors.pcap", exchanges), "findings,merge=no", passes)[0]
+    found = {row["topic"]: row["cause"] for row in rows if row["kind"] == "persistent-error"}
+    assert found[topic(0)] == "The records are invalid: the base offset must be 0."
+    assert found[topic(1)] == "The records are corrupt: the record count does not match the records."
+    assert "The records are" not in found[topic(2)] + found[topic(3)]
 
 
 def test_fetched_and_stored_records_have_no_such_rules(tshark: Tshark, scratch: Path) -> None:
