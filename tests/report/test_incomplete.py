@@ -166,18 +166,23 @@ def test_single_close_during_a_large_request_is_a_note(scratch: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    ("start", "answered"),
-    [(LARGE[:5000], LARGE), (produce(2000)[:1000], b""), (produce(100, acks=0) + produce(20000, acks=0)[:5000], b"")],
+    ("start", "answered", "kinds"),
+    [
+        (LARGE[:5000], LARGE, ["connection-dropped"]),
+        (produce(2000)[:1000], b"", ["connection-failing"]),
+        (produce(100, acks=0) + produce(20000, acks=0)[:5000], b"", ["connection-failing", "connection-dropped"]),
+    ],
     ids=["accepted before", "small", "after another with acks=0"],
 )
-def test_size_is_not_blamed(scratch: Path, start: bytes, answered: bytes) -> None:
+def test_size_is_not_blamed(scratch: Path, start: bytes, answered: bytes, kinds: list[str]) -> None:
     capture = closes_during(start, answered)
     capture.time_ns += 10 * SECOND
     connection = Connection(capture, 51000).open()
     connection.request(start, 60000)
     connection.flags(SERVER, FIN | ACK)
-    (row,) = rows_of(capture.write(scratch / "closes.pcap"), "findings")
-    assert "socket.request.max.bytes" not in row["remedy"]
+    rows = rows_of(capture.write(scratch / "closes.pcap"), "findings")
+    assert [row["kind"] for row in rows] == kinds
+    assert not any("socket.request.max.bytes" in row["remedy"] for row in rows)
 
 
 @pytest.mark.parametrize("options", [(), OUT_OF_ORDER], ids=["not reassembled", "reassembled"])

@@ -23,8 +23,8 @@ EXPECTED = [
         "open-transaction",
         "open-transaction",
         "settlement",
-        True,
-        "139, with 253 offsets after it. The transaction of pay-b-tx",
+        False,
+        "139, with 253 offsets after it. The transaction of pay-b-tx was not seen to end. Its producer wrote nothing",
     ),
     ("poll-interval-kip-848", "poll-interval", "encoding", False, "rejoined 4 times"),
 ]
@@ -114,7 +114,7 @@ def test_one_host(incident: str, client: str, kind: str) -> None:
 @pytest.mark.parametrize(
     ("leaves", "seconds", "watermark", "expected"),
     [
-        pytest.param(3, 5, 9, "left after a stall 3 times, and rejoined 2 times without restarting", id="stalls"),
+        pytest.param(3, 5, 9, "left after a stall 3 times, and rejoined twice without restarting", id="stalls"),
         pytest.param(2, 5, 9, None, id="one stall and a shutdown"),
         pytest.param(4, 1, 9, None, id="quick unsubscribe"),
         pytest.param(4, 20, 0, None, id="idle unsubscribe"),

@@ -309,7 +309,7 @@ def test_new_partition(t: Traffic, duration=20000, head_start=5000, offset=0):
 @expect(
     "unassigned-partitions",
     found(assigned=["other"]).having("does not subscribe", severity="warning"),
-    found(topics=["orders", "typo"]).having("assigned typo to no member", severity="note"),
+    found(topics=["orders", "typo"]).having("assigned topic typo to no member", severity="note"),
     absent(topics=["orders", "typo"], roster=["member", "elsewhere"]),
     absent(topics=["orders", "typo"], duration=9992),
     absent(),
@@ -324,7 +324,7 @@ def test_assignments(t: Traffic, duration=10000, roster=("member",), **lists):
 
 @expect(
     "rebalance-storm",
-    found(cause="crash", rounds=4).having("ended without leaving 3 times", severity="warning"),
+    found(cause="crash", rounds=4).having("had vanished 3 times", severity="warning"),
     absent(cause="crash", rounds=3),
     found(cause="subscription", rounds=4).having("changed its subscription 3 times"),
     found(cause="remote", rounds=4).having("joined with a new member ID 3 times", client_id="other"),
@@ -359,7 +359,7 @@ def test_rebalance_storm(t: Traffic, rounds: int, cause="", pause=5000, delay=0)
     found(generation=None).having("was not seen to receive one"),
     found(wait=65001).having(severity="warning"),
     found(wait=65000).having(severity="note"),
-    found(other="dead").having("old at 10.0.0.1 had an earlier member", severity="warning"),
+    found(other="dead").having("of old at 10.0.0.1, neither left nor rejoined", severity="warning"),
     found(other="left").having(severity="note"),
     found(other="busy", generation=None, wait=0).having(
         client_id="old", cause="old at 10.0.0.1 sent heartbeats for 15.0 s without rejoining."
