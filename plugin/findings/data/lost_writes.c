@@ -320,7 +320,8 @@ static void report_losses(const void *context, struct kafka_finding_report *repo
                               lost->first, lost->end - 1, lost->awaits_followers ? "all" : "1");
         kafka_finding_observe(report, finding, "%s then %s offset %" PRId64,
                               kafka_capitalize(report, kafka_describe_broker(report, &loss->successor->broker)),
-                              loss->is_divergence ? "told it to truncate its log to" : "continued as the leader at",
+                              loss->is_divergence ? "became the leader, and the old one had to truncate to"
+                                                  : "continued as the leader at",
                               loss->truncation);
         finding->advice = lost->awaits_followers || is_same_broker(loss->successor, lost->connection)
                               ? KAFKA_ADVICE_ACKED_RECORDS_LOST_REPLICATED
