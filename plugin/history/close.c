@@ -11,6 +11,11 @@ struct kafka_close_info kafka_tcp_close_info(const struct kafka_connection *conn
     return connection->tcp != NULL ? kafka_tcp_find_close(connection->tcp) : (struct kafka_close_info){0};
 }
 
+bool kafka_has_drops_since(const struct kafka_exchange *exchange, const struct kafka_connection *connection)
+{
+    return connection->tcp != NULL && connection->tcp->dropped_frame > exchange->request_frame;
+}
+
 bool kafka_is_interrupted(const struct kafka_exchange *exchange, const struct kafka_connection *connection)
 {
     return kafka_unfinished_request(connection) == exchange && kafka_tcp_close_info(connection).frame != 0;

@@ -57,4 +57,10 @@ struct kafka_delivery {
 struct kafka_delivery kafka_unanswered_delivery(const struct kafka_exchange *exchange,
                                                 const struct kafka_connection *connection);
 
+/*
+ * Returns whether the capture has dropped a part of the connection since a request. Its response, or a request that
+ * reused its correlation ID, may then be missing.
+ */
+bool kafka_has_drops_since(const struct kafka_exchange *exchange, const struct kafka_connection *connection);
+
 #endif

@@ -26,10 +26,12 @@
 #include "history/relays.h"
 #include "history/secrets.h"
 #include "containers/hash.h"
+#include "containers/list.h"
 #include "net/copies.h"
 #include "wire/header.h"
 #include "wire/key_fields.h"
 #include "wire/record/topic_records.h"
+#include "wire/schema/errors.h"
 
 struct kafka_history *kafka_history_new(wmem_allocator_t *scope)
 {
@@ -382,6 +384,23 @@ static void track_request(const struct kafka_decoded *request)
     }
 }
 
+/* Commits may go to a broker outside the capture before this one answers for the group, and after it has refused. */
+static void track_coordinator(const struct kafka_decoded *response)
+{
+    const struct kafka_contents *contents = kafka_contents(response);
+    struct kafka_group *group = response->sender->group;
+
+    if (group == NULL || response->info.api_key == KAFKA_API_FIND_COORDINATOR ||
+        response->info.api_key == KAFKA_API_ADD_OFFSETS_TO_TXN) {
+        return;
+    }
+    if ((contents->item_count > 0 ? contents->items[0].error : contents->error) == KAFKA_ERROR_NOT_COORDINATOR) {
+        group->coordinated.frame = 0;
+    } else if (group->coordinated.frame == 0 && !contents->has_errors) {
+        group->coordinated = response->info.at;
+    }
+}
+
 /* Sets *wait if the broker may have waited for something before it responded. */
 static void track_response(const struct kafka_decoded *response, struct kafka_wait *wait)
 {
@@ -445,6 +464,7 @@ static void track_response(const struct kafka_decoded *response, struct kafka_wa
     if (transaction != NULL) {
         track_transaction_response(response, transaction);
     }
+    track_coordinator(response);
     kafka_metadata_track(response);
 }
 
@@ -488,6 +508,21 @@ static void check_body(struct kafka_decoded *message, struct kafka_pdu *pdu)
     message->cache->has_contents = false;
 }
 
+/* Passes on to a connection's latest client and its groups that some of its messages may be missing or incomplete. */
+static void track_unreadable(const struct kafka_connection *connection)
+{
+    const struct kafka_identity *identity = connection != NULL ? connection->identity : NULL;
+    struct kafka_client *client = identity != NULL ? identity->client : NULL;
+
+    if (client == NULL || connection->tcp == NULL || connection->tcp->unreadable_frame <= client->unreadable_frame) {
+        return;
+    }
+    client->unreadable_frame = connection->tcp->unreadable_frame;
+    KAFKA_FOR_EACH (struct kafka_group, group, client->groups) {
+        group->unreadable_frame = MAX(group->unreadable_frame, client->unreadable_frame);
+    }
+}
+
 /* Tracks a request or a matched response of a known API. `bytes` are all of its captured bytes. */
 static void track_message(struct kafka_decoded *message, struct kafka_pdu *pdu, const struct kafka_cursor *bytes,
                           struct kafka_wait *wait)
@@ -509,6 +544,7 @@ static void track_message(struct kafka_decoded *message, struct kafka_pdu *pdu, 
         kafka_connection_track_identity(connection, history->model, message->exchange, &valid);
         message->sender = kafka_connection_sender(connection, history->model, message->exchange);
     }
+    track_unreadable(connection);
     if (info->body.message != NULL) {
         track_context(message);
     }
@@ -588,6 +624,7 @@ void kafka_track_segment(const struct kafka_history *history, const struct kafka
     if (!kafka_events_are_wanted(history->model) || tcp->client == NULL || kafka_tcp_is_copy(tcp)) {
         return;
     }
+    track_unreadable(tcp->connection);
     const struct kafka_tcp_flow *server = kafka_tcp_peer(tcp->client);
     bool is_attempt = tcp->client->syn.frame != 0 && !server->has_origin;
     if (is_attempt || tcp->is_end_published || kafka_tcp_find_close(tcp).frame == 0) {

@@ -19,6 +19,7 @@ struct kafka_client {
     const char *rack;                      /* from any request that has a rack ID */
     struct kafka_frame_time last_delivery; /* when it last received records; frame 0 if never */
     struct kafka_frame_time last_fetch;    /* its latest Fetch request; frame 0 if there was none */
+    uint32_t unreadable_frame; /* the latest one among its connections (net/connections.h); for the detectors */
     /* The struct kafka_group * that its requests name, up to one more than KAFKA_MAX_CLIENT_GROUPS; or NULL. */
     wmem_array_t *groups;
 };

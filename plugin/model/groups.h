@@ -69,6 +69,9 @@ struct kafka_group {
     int64_t stable_epoch;                  /* that of the latest completed rebalance; 0 if unknown */
     struct kafka_rebalance rebalance;
     struct kafka_frame_time changed; /* when a member last received a new generation or assignment */
+    /* Since when the capture has shown its coordinator; frame 0 if it does not, or the coordinator has moved away. */
+    struct kafka_frame_time coordinated;
+    uint32_t unreadable_frame; /* the latest one among the clients that name it (clients.h) */
     /* Only if kafka_events_are_wanted(): */
     wmem_array_t *roster; /* classic: the interned IDs of all members, as last sent to the group leader; or NULL */
     int32_t roster_generation;

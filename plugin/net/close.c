@@ -71,8 +71,8 @@ nstime_t kafka_tcp_observed_until(const struct kafka_tcp_flow *client)
     const struct kafka_frame_time *last = client->last.frame > server->last.frame ? &client->last : &server->last;
     const struct kafka_close_info close = kafka_tcp_find_close_for(client);
 
-    if (close.frame != 0) {
-        return close.time;
+    if (last->frame < all->resumed_frame && (close.frame == 0 || close.frame > last->frame)) {
+        return last->time;
     }
-    return last->frame < all->resumed_frame ? last->time : all->last_time;
+    return close.frame != 0 ? close.time : all->last_time;
 }

@@ -35,7 +35,8 @@ bool kafka_tcp_is_delivered(const struct kafka_tcp_flow *flow, uint32_t frame);
 
 /*
  * Returns up to when the capture shows the state of a connection: its end, or else the latest packet of the capture.
- * If the capture has paused since the connection's last packet, it may have missed the end, and that packet is used.
+ * If the capture has paused or dropped packets since the connection's last packet other than an RST, it may have
+ * missed more of it, and that packet is used.
  */
 nstime_t kafka_tcp_observed_until(const struct kafka_tcp_flow *client);
 

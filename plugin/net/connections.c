@@ -303,6 +303,9 @@ static void track_payload(struct kafka_tcp_flow *flow, const struct kafka_tcp_se
         }
         kafka_ranges_add(&flow->late, scope, span);
     }
+    if (span.start > flow->sent.end || segment->captured < segment->length) {
+        tcp->unreadable_frame = segment->at.frame;
+    }
     kafka_ranges_add(&flow->captured, scope, span);
     flow->sent.end = MAX(flow->sent.end, span.end);
     time_payload(flow, segment);
@@ -477,6 +480,23 @@ static void track_delivery(struct kafka_tcp_flow *flow, const struct kafka_tcp_s
     }
 }
 
+/* Bytes that arrived without being captured were dropped by the capture, and not by the network. */
+static void track_drops(const struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment,
+                        int64_t acknowledged)
+{
+    int64_t gap = kafka_ranges_next_gap(&flow->captured, MAX(flow->acknowledged, flow->sent.start));
+    int64_t missing = MIN(acknowledged, flow->sent.end) - gap;
+
+    if (missing > 0) {
+        flow->tcp->dropped_frame = flow->tcp->unreadable_frame = segment->at.frame;
+    }
+    /* A keep-alive or a filter for one direction says nothing about other connections. */
+    if (missing > 1 && flow->last.frame != 0) {
+        flow->tcp->all->resumed_frame = segment->at.frame;
+        flow->tcp->all->has_drops = true;
+    }
+}
+
 static void track_acknowledgment(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
 {
     struct kafka_tcp_flow *peer = kafka_tcp_peer(flow);
@@ -489,8 +509,11 @@ static void track_acknowledgment(struct kafka_tcp_flow *flow, const struct kafka
     if (peer->icmp != NULL && (acknowledged > peer->acknowledged || (segment->flags & KAFKA_TCP_SYN) != 0)) {
         peer->icmp->is_resolved = true;
     }
-    peer->acknowledged = MAX(peer->acknowledged, acknowledged);
     extend(peer, acknowledged);
+    if (acknowledged > peer->acknowledged) {
+        track_drops(peer, segment, acknowledged);
+        peer->acknowledged = acknowledged;
+    }
     if (segment->window == 0) {
         set_once(&flow->zero_window_since, segment);
     } else {

@@ -146,6 +146,8 @@ struct kafka_tcp {
     nstime_t last_data;                    /* time of the latest new payload; valid if there is a `talker` */
     struct kafka_tls_failure *tls_failure; /* NULL unless the handshake failed */
     uint32_t first_payload_frame;          /* 0 if there was no payload */
+    uint32_t dropped_frame;                /* latest acknowledgment of bytes or a FIN that the capture lacks, or 0 */
+    uint32_t unreadable_frame;             /* the same, or the latest segment that is truncated or follows a gap */
     struct kafka_endpoint translated;      /* the server after address translation; length 0 if there is none */
     bool is_redirected;  /* the client's packets were captured with `translated` as their destination */
     bool has_copy;       /* see copies.h */
@@ -167,7 +169,8 @@ struct kafka_tcp_connections {
     wmem_map_t *sightings;       /* private to copies.c */
     struct kafka_tunnel *tunnel; /* private to tunnel.c */
     bool has_empty_segments;     /* false if a capture filter has removed the packets without payload */
-    uint32_t resumed_frame;      /* the latest segment after a pause in which the capture may have stopped, or 0 */
+    bool has_drops;              /* the capture has dropped packets that the network delivered */
+    uint32_t resumed_frame;      /* the latest segment after a pause or a gap, in which the capture may have stopped */
     nstime_t first_time;         /* of the first segment */
     nstime_t last_time;          /* of the latest segment */
     wmem_map_t *tls_failures;    /* frame → struct kafka_tls_failure */
