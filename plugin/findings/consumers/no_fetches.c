@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Finds groups whose members only send heartbeats, as when they began to hang before the capture. */
+#include "findings/cluster/listeners.h"
 #include "findings/detector.h"
 #include "net/connections.h"
 
@@ -7,6 +8,7 @@
 
 struct client {
     bool is_working;                   /* it has advanced a commit */
+    bool knows_several;                /* brokers, from Metadata */
     const struct kafka_member *member; /* whose session was renewed last, or NULL */
     const struct kafka_tcp *tcp;       /* to its coordinator */
     struct kafka_frame_time first;     /* renewal */
@@ -39,7 +41,13 @@ static void on_message(void *state, const struct kafka_decoded *message)
 {
     const struct kafka_member *member = message->sender->member;
 
-    if (member != NULL && member->answered.frame == message->info.at.frame) {
+    if (kafka_advertised_count(message) > 1) {
+        get_client(state, message->sender)->knows_several = true;
+    }
+    /* The producer sends these offsets, and the end of its transaction may go to another broker. */
+    if (member != NULL && member->client != NULL && message->info.api_key == KAFKA_API_TXN_OFFSET_COMMIT) {
+        ((struct client *)kafka_lru_get(state, &(struct kafka_key){.client = member->client}))->is_working = true;
+    } else if (member != NULL && member->answered.frame == message->info.at.frame) {
         struct client *client = get_client(state, message->sender);
         client->first = client->member == member ? client->first : message->info.at;
         client->member = member;
@@ -65,8 +73,18 @@ static struct host *get_host(struct kafka_lru *hosts, const struct kafka_tcp *tc
     return kafka_lru_get(hosts, &key);
 }
 
-/* Only a capture that shows a host's traffic with several brokers, or nothing else, would also show its Fetch requests.
- */
+/* Returns whether the capture has nothing but one host, and no sign of a second broker. */
+static bool is_single_path(const struct kafka_lru *clients, const struct kafka_lru *hosts)
+{
+    for (const struct client *each = NULL; (each = kafka_lru_next(clients, each)) != NULL;) {
+        if (each->knows_several) {
+            return false;
+        }
+    }
+    return kafka_lru_next(hosts, kafka_lru_next(hosts, NULL)) == NULL;
+}
+
+/* Otherwise, only a capture that shows a host's traffic with several brokers would also show its Fetch requests. */
 static struct kafka_lru *list_hosts(const struct kafka_finding_report *report)
 {
     struct kafka_lru *hosts = kafka_lru_new_totals(report->scope, sizeof(struct host));
@@ -86,7 +104,7 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
 {
     struct kafka_lru *hosts = list_hosts(report);
     struct kafka_lru *done = kafka_lru_new_totals(report->scope, 0);
-    bool has_one_host = kafka_lru_next(hosts, kafka_lru_next(hosts, NULL)) == NULL;
+    bool is_complete = is_single_path(state, hosts);
 
     for (const struct client *each = NULL; (each = kafka_lru_next(state, each)) != NULL;) {
         const struct kafka_member *member = each->member;
@@ -97,7 +115,7 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
         }
         kafka_evidence_add(&evidence, &each->first);
         kafka_evidence_add(&evidence, &member->answered);
-        if ((has_one_host || get_host(hosts, each->tcp)->has_several) &&
+        if ((is_complete || get_host(hosts, each->tcp)->has_several) &&
             kafka_evidence_duration(&evidence) >= MIN_DURATION &&
             kafka_lru_add(done, &(struct kafka_key){.group = member->group})) {
             const struct kafka_key subject = {.client = kafka_lru_key(each)->client, .group = member->group};

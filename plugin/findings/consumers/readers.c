@@ -10,6 +10,9 @@
 #define MIN_PAUSE    (30000 * KAFKA_MILLISECOND)
 #define PAUSE_FACTOR 4
 
+/* A member of a group contacts its coordinator at least this often by default. */
+#define MAX_HEARTBEAT_INTERVAL (5000 * KAFKA_MILLISECOND)
+
 /* A codec is new if this many batches came without it. */
 #define MIN_BATCHES 3
 
@@ -40,6 +43,19 @@ const char *kafka_describe_consumer(const struct kafka_finding_report *report, c
     return consumer->group != NULL
                ? wmem_strdup_printf(report->scope, "Group %s", consumer->group->id)
                : wmem_strdup_printf(report->scope, "Consumer %s", kafka_name_client(consumer->client));
+}
+
+bool kafka_reader_is_visible(const struct kafka_reader_state *reader, uint32_t frame)
+{
+    return MAX(reader->client->unreadable_frame, reader->connection->lost_frame) <= frame;
+}
+
+bool kafka_reader_shows_commits(const struct kafka_reader_state *reader)
+{
+    const struct kafka_group *group = kafka_lru_key(reader)->group;
+
+    return group->unreadable_frame <= reader->pending.frame && group->coordinated.frame != 0 &&
+           kafka_time_between(&reader->pending.time, &group->coordinated.time) <= MAX_HEARTBEAT_INTERVAL;
 }
 
 static struct kafka_log_growth *track_log(const struct kafka_readers *state, const struct input *input)
@@ -174,6 +190,8 @@ static void track_response(const struct kafka_readers *state, struct kafka_reade
         reader->first = response->at;
         log->joined_frame = response->at.frame;
     }
+    /* A member also takes over a partition that it has read before. */
+    log->joined_frame = input->offset > reader->position ? response->at.frame : log->joined_frame;
     reader->is_shared |= is_concurrent(reader, response);
     if (input->offset >= 0) {
         track_trend(state, reader, input);
@@ -213,7 +231,7 @@ static void track_lower_commit(struct kafka_consumer *consumer, const struct kaf
         rewind.origin = KAFKA_REWIND_UNSEEN;
     } else if (response->exchange->identity->member == NULL && response->client != reader->client) {
         rewind.origin = KAFKA_REWIND_TOOL;
-    } else if (reader->client == NULL) {
+    } else if (reader->client == NULL || !kafka_reader_is_visible(reader, reader->committed_since.frame)) {
         rewind.origin = KAFKA_REWIND_UNKNOWN;
     } else if (reader->rewinds.last.frame > reader->committed.at.frame && reader->rewinds.offset <= input->offset) {
         /* A running application that seeks does so on purpose. */
@@ -235,7 +253,7 @@ static void track_advance(struct kafka_consumer *consumer, struct kafka_reader_s
     int64_t wait = reader->pending.frame != 0 ? kafka_time_between(&reader->pending.time, &now->time) : 0;
 
     if (consumer->commit_interval > 0 && wait >= MIN_PAUSE && wait / PAUSE_FACTOR >= consumer->commit_interval) {
-        if (input->message.connection->lost_frame <= reader->pending.frame &&
+        if (input->message.connection->lost_frame <= reader->pending.frame && kafka_reader_shows_commits(reader) &&
             wait > kafka_time_between(&reader->pause.first.time, &reader->pause.last.time)) {
             reader->pause = (struct kafka_repetition){reader->committed.offset, 1, reader->pending, *now};
         }

@@ -124,6 +124,12 @@ void kafka_readers_on_set(void *state, const struct kafka_decoded *message, cons
 /* Returns the first time after `frame` at which the log ended beyond `offset`, or frame 0. `log` may be NULL. */
 struct kafka_frame_time kafka_log_find_growth(const struct kafka_log_growth *log, int64_t offset, uint32_t frame);
 
+/* Returns whether the capture has all messages of the reader's client after `frame`. The reader must have fetched. */
+bool kafka_reader_is_visible(const struct kafka_reader_state *reader, uint32_t frame);
+
+/* Returns whether the capture would show each commit since reader->pending, which must be set. */
+bool kafka_reader_shows_commits(const struct kafka_reader_state *reader);
+
 /* Returns the key of the consumer that a reader belongs to. */
 struct kafka_key kafka_consumer_key(const struct kafka_reader_state *reader);
 

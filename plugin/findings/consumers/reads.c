@@ -35,7 +35,7 @@ static void report_rewind(struct kafka_finding_report *report, const struct kafk
         [KAFKA_REWIND_UNSEEN] = {"found the lower offset, and the capture lacks its commit",
                                  KAFKA_ADVICE_COMMIT_REWOUND_OUTSIDE},
         [KAFKA_REWIND_TOOL] = {"set it from outside the group", KAFKA_ADVICE_COMMIT_REWOUND_OUTSIDE},
-        [KAFKA_REWIND_UNKNOWN] = {"committed the lower offset, and the capture lacks its Fetch requests",
+        [KAFKA_REWIND_UNKNOWN] = {"committed the lower offset, and the capture may lack its Fetch messages",
                                   KAFKA_ADVICE_COMMIT_REWOUND},
         [KAFKA_REWIND_RESTART] = {"had restarted before the committed offset", KAFKA_ADVICE_COMMIT_REWOUND_SEEK},
         [KAFKA_REWIND_SEEK] = {"then went back to that offset", KAFKA_ADVICE_COMMIT_REWOUND_SEEK},
@@ -72,8 +72,9 @@ static void report_reread(struct kafka_finding_report *report, const struct topi
     bool is_off_by_one = topic->repeated_last >= MIN_REPEATED_LAST && topic->repeated_last > topic->reread / 2;
 
     if (subject.group == NULL ||
-        (!is_off_by_one && (topic->reread < MIN_REREAD || subject.group->type == KAFKA_GROUP_UNKNOWN ||
-                            consumer->advanced.frame != 0 || subject.group->changed.frame < reader->first.frame))) {
+        (!is_off_by_one &&
+         (topic->reread < MIN_REREAD || subject.group->type == KAFKA_GROUP_UNKNOWN || consumer->advanced.frame != 0 ||
+          subject.group->epoch == 1 || subject.group->changed.frame < reader->first.frame))) {
         return;
     }
     subject.client = reader->client;

@@ -34,7 +34,7 @@ struct period {
 struct facts {
     enum status {
         COMMITS_ONLY, /* it was never seen to fetch the partition */
-        UNCERTAIN,    /* after an error, the deletion of the topic, or a move to a leader outside the capture */
+        UNCERTAIN,    /* after an error, missing messages, the topic's deletion, or a move to an uncaptured leader */
         REASSIGNED,   /* a rebalance since its latest fetch has not returned the partition to its client */
         GONE,         /* the consumer has stopped */
         RUNNING,
@@ -45,7 +45,7 @@ struct facts {
     bool is_waiting;                   /* for the response to a Fetch request */
     bool has_work;                     /* records are unread or uncommitted */
     bool is_job;
-    bool is_groupless_job;
+    bool may_have_released;    /* no group is seen, and it is a job or has dropped the partition from its session */
     bool is_replaced;          /* another consumer began to read the partition later */
     bool is_at_codec;          /* its commit is at the first batch with a new codec */
     struct period ignored;     /* it has repeated its commit while the log grew */
@@ -92,10 +92,10 @@ static struct period period_of(const struct kafka_repetition *repetition)
     return (struct period){repetition->first, kafka_time_between(&repetition->first.time, &repetition->last.time)};
 }
 
-/* A period does not count if the capture has lost part of the reader's connection during it. */
+/* A period does not count if the capture has missed messages of the reader's client during it. */
 static struct period until_now(const struct context *context, struct kafka_frame_time since)
 {
-    return (struct period){since, context->reader->connection->lost_frame <= since.frame ? age(context, &since) : 0};
+    return (struct period){since, kafka_reader_is_visible(context->reader, since.frame) ? age(context, &since) : 0};
 }
 
 static const struct kafka_log_growth *find_log(const struct context *context)
@@ -151,7 +151,7 @@ static struct kafka_frame_time find_uncommitted(const struct context *context)
 {
     const struct kafka_reader_state *reader = context->reader;
 
-    if (context->group == NULL || reader->pending.frame == 0) {
+    if (context->group == NULL || reader->pending.frame == 0 || !kafka_reader_shows_commits(reader)) {
         return (struct kafka_frame_time){0};
     }
     /* The commits may use the topic's other form. */
@@ -195,8 +195,8 @@ static struct period find_hidden(const struct context *context)
     const struct kafka_reader_state *reader = context->reader;
     const struct kafka_frame_time since = kafka_log_find_growth(find_log(context), reader->end, reader->end_frame);
     const struct kafka_connection *connection = reader->connection;
-    bool is_polled = reader->is_in_session && reader->forgotten.frame == 0 &&
-                     MAX(connection->lost_frame, connection->full_fetch_frame) <= reader->seen.frame;
+    bool is_polled =
+        reader->is_in_session && reader->forgotten.frame == 0 && connection->full_fetch_frame <= reader->seen.frame;
     int64_t duration = kafka_time_between(&since.time, is_polled ? &connection->fetch_time : &reader->seen.time);
     const struct kafka_log_growth *log = find_log(context);
     /* A topic with the same name may be in another cluster. */
@@ -236,7 +236,8 @@ static enum status find_status(const struct context *context, const struct kafka
     const struct kafka_topic *topic = kafka_topic_resolve(reader->partition->topic);
     bool is_deleted = kafka_topic_resolve(kafka_topic_named(topic)) != topic;
 
-    if (reader->has_error || is_deleted || has_moved_away(context)) {
+    if (reader->has_error || !kafka_reader_is_visible(reader, reader->seen.frame) || is_deleted ||
+        has_moved_away(context)) {
         return UNCERTAIN;
     }
     if (context->group != NULL && context->group->changed.frame > reader->seen.frame &&
@@ -274,7 +275,7 @@ static struct facts find_facts(const struct context *context)
                       reader->connection->response_frame <= reader->seen.frame,
         .has_work = find_unread(context).frame != 0 || (uncommitted.frame != 0 && consumer->advanced.frame != 0),
         .is_job = is_job(context),
-        .is_groupless_job = group == NULL && is_job(context),
+        .may_have_released = group == NULL && (is_job(context) || reader->forgotten.frame != 0),
         .is_replaced = log != NULL && log->joined_frame > reader->seen.frame,
         .is_at_codec = reader->new_codec_offset >= 0 && reader->new_codec_offset == reader->committed.offset,
         .reassigned = owner != NULL ? until_now(context, group->changed) : (struct period){.duration = 0},
@@ -306,7 +307,7 @@ static struct stall decide(const struct kafka_reader_state *reader, const struct
         {STOPPED, facts.status == GONE && facts.has_work && (facts.is_at_codec || !(facts.is_job || facts.is_replaced)),
          facts.silent, MIN_STALL, resume_offset},
         {HIDDEN, facts.status == RUNNING, facts.hidden, MIN_STALL, reader->end},
-        {UNFETCHED, facts.status == RUNNING && !facts.is_waiting && !facts.is_working && !facts.is_groupless_job,
+        {UNFETCHED, facts.status == RUNNING && !facts.is_waiting && !facts.is_working && !facts.may_have_released,
          facts.unfetched, MIN_STALL + facts.max_wait, resume_offset},
         {UNCOMMITTED, facts.status == RUNNING, facts.uncommitted, facts.commit_deadline, reader->committed.offset},
         {PAUSED, reader->pause.count > 0, period_of(&reader->pause), 0, reader->pause.offset},

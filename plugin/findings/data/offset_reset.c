@@ -5,8 +5,12 @@
  * happens if a consumer no longer finds the offset that it has committed.
  */
 #include "findings/detector.h"
+#include "model/partitions.h"
 #include "model/progress.h"
 #include "wire/schema/errors.h"
+
+/* A member begins to fetch within this time. If it is first seen later, it may have used another leader so far. */
+#define MAX_START_DELAY (10000 * KAFKA_MILLISECOND)
 
 /* Where a consumer should continue in a partition. */
 struct position {
@@ -38,6 +42,7 @@ struct input {
     const struct kafka_group *group; /* NULL for a Fetch response */
     int64_t offset;
     int64_t log_start_offset;
+    uint32_t unseen_frame; /* of a Fetch response: up to here, the consumer may have fetched unseen */
     bool is_out_of_range;
     bool is_member; /* of a lookup, as in struct position */
     bool is_commit; /* of the client itself, instead of a lookup */
@@ -54,15 +59,17 @@ struct state {
 
 static bool is_reset(const struct position *position, const struct input *fetch)
 {
-    if (position->offset == fetch->offset) {
+    if (position->offset == fetch->offset || fetch->unseen_frame > position->at.frame) {
         return false;
     }
     if (position->rejected != NULL) {
         /* Without a commit, offset 0 is a way to ask for the beginning. */
         return position->offset > 0 || position->group != NULL;
     }
+    bool is_start = position->is_member &&
+                    kafka_time_between(&position->at.time, &fetch->response.exchange->request_time) <= MAX_START_DELAY;
     return position->successor != NULL ||
-           (position->offset < fetch->offset && (position->offset < fetch->log_start_offset || position->is_member));
+           (position->offset < fetch->offset && (position->offset < fetch->log_start_offset || is_start));
 }
 
 static void add_reset(const struct state *state, const struct input *fetch, struct kafka_key key,
@@ -156,7 +163,7 @@ static void *create(struct kafka_history *history)
     return state;
 }
 
-/* A member that seeks need not look up its commits. */
+/* A member that seeks need not look up its commits. One that was not seen to join may be ahead of them. */
 static void track_assignment(const struct state *state, const struct kafka_event *event)
 {
     for (uint32_t i = 0; i < kafka_list_count(event->member->assignment); i++) {
@@ -166,7 +173,7 @@ static void track_assignment(const struct state *state, const struct kafka_event
         const struct kafka_mark commit =
             about.partition != NULL ? kafka_group_progress(state->model, event->group, about.partition).committed
                                     : (struct kafka_mark){0};
-        if (commit.at.frame != 0 && commit.offset >= 0) {
+        if (commit.at.frame > event->group->unreadable_frame && commit.offset >= 0) {
             kafka_backlog_add(state->backlog, &(struct input){kafka_occurrence_of(&about), event->group,
                                                               .offset = commit.offset, .is_member = true});
         }
@@ -177,7 +184,7 @@ static void on_event(void *context, const struct kafka_event *event)
 {
     const struct state *state = context;
 
-    if (event->kind == KAFKA_EVENT_ASSIGNMENT_CHANGED && event->sender != NULL) {
+    if (event->kind == KAFKA_EVENT_ASSIGNMENT_CHANGED && event->sender != NULL && event->member->join != NULL) {
         track_assignment(state, event);
     } else if (event->kind == KAFKA_EVENT_OFFSET_FETCHED ||
                (event->kind == KAFKA_EVENT_OFFSET_COMMITTED && event->member != NULL)) {
@@ -215,9 +222,12 @@ static void on_set(void *context, const struct kafka_decoded *message, const str
 
     if (set->origin == KAFKA_SET_FETCH && !set->is_replication && set->fetch_offset >= 0 &&
         (set->error == 0 || is_out_of_range)) {
+        /* The previous leader may be outside the capture. */
+        uint32_t unseen_frame = MAX(MAX(message->sender->client->unreadable_frame, message->connection->lost_frame),
+                                    kafka_partition_leadership(set->partition)->leader_frame);
         kafka_backlog_add(state->backlog,
                           &(struct input){kafka_occurrence_in(message, set->partition), NULL, set->fetch_offset,
-                                          set->log_start_offset, .is_out_of_range = is_out_of_range});
+                                          set->log_start_offset, unseen_frame, .is_out_of_range = is_out_of_range});
     }
 }
 
