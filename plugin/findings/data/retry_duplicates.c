@@ -4,12 +4,14 @@
 
 #include "findings/detector.h"
 #include "findings/data/retries.h"
+#include "history/close.h"
 #include "wire/schema/errors.h"
 
 /* The acknowledged offsets of a partition. */
 struct log {
     int64_t end;
     int64_t unexplained; /* offsets between acknowledged batches */
+    uint32_t frame;      /* of the latest one */
 };
 
 /* The duplicates of a client in one partition. */
@@ -25,6 +27,7 @@ struct total {
 struct state {
     struct kafka_retries retries;
     struct kafka_lru *logs;
+    const struct kafka_tcp_connections *tcp;
 };
 
 static void *create(struct kafka_history *history)
@@ -33,6 +36,7 @@ static void *create(struct kafka_history *history)
 
     kafka_retries_init(&state->retries, history);
     state->logs = kafka_lru_new(history, sizeof(struct log), KAFKA_LRU_LIMIT);
+    state->tcp = history->tcp;
     return state;
 }
 
@@ -45,12 +49,15 @@ static void on_event(void *context, const struct kafka_event *event)
         return;
     }
     struct log *log = kafka_lru_get(state->logs, &(struct kafka_key){.partition = event->partition});
-    if (log->end > 0) {
+    /* A gap may also be a write that the capture has missed. */
+    bool is_complete = MAX(event->sender->client->unreadable_frame, state->tcp->resumed_frame) <= log->frame;
+    if (log->end > 0 && (is_complete || write->first < log->end)) {
         /* A late response fills a gap. */
         log->unexplained =
             MAX(log->unexplained + (write->first - (write->first >= log->end ? log->end : write->end)), 0);
     }
     log->end = MAX(log->end, write->end);
+    log->frame = event->at.frame;
 }
 
 static bool on_entry(void *context, const struct kafka_decoded *message, const struct kafka_entries *entries)
@@ -96,6 +103,15 @@ static void add_copy(struct copies *copies, int64_t offset)
     }
 }
 
+/* Returns whether the broker's side ended the connection without accepting the request. */
+static bool was_refused(const struct kafka_attempt *attempt)
+{
+    const struct kafka_close_info close = kafka_tcp_close_info(attempt->connection);
+
+    return close.frame != 0 && !close.by_client && attempt->exchange->response_frame == 0 &&
+           !kafka_tcp_is_delivered(attempt->connection->tcp->client, attempt->exchange->request_frame);
+}
+
 static struct copies find_copies(const struct kafka_history *history, const struct kafka_retry *retry)
 {
     struct copies copies = {0};
@@ -110,7 +126,7 @@ static struct copies find_copies(const struct kafka_history *history, const stru
             add_copy(&copies, kafka_add64(outcome.base_offset, attempt->index));
         }
         /* The leader returns these two errors after appending the records. */
-        if (outcome.error == 0 || outcome.error == KAFKA_ERROR_REQUEST_TIMED_OUT ||
+        if ((outcome.error == 0 && !was_refused(attempt)) || outcome.error == KAFKA_ERROR_REQUEST_TIMED_OUT ||
             outcome.error == KAFKA_ERROR_NOT_ENOUGH_REPLICAS_AFTER_APPEND) {
             copies.possible++;
         }

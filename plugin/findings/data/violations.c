@@ -2,6 +2,7 @@
 /* protocol-violation: a client or broker breaks a rule that its peer relies on. The tree marks the bytes. */
 #include "findings/detector.h"
 #include "findings/cluster/tally.h"
+#include "history/close.h"
 #include "wire/record/batch_check.h"
 #include "wire/record/record_rules.h"
 
@@ -39,7 +40,8 @@ static void on_message(void *state, const struct kafka_decoded *message)
 {
     /* After a gap in the capture, a message may be misframed or matched to the wrong request. */
     if (message->is_malformed && !message->exchange->is_suspect &&
-        (message->info.is_request || message->exchange->is_consecutive)) {
+        (message->info.is_request ||
+         (message->exchange->is_consecutive && !kafka_has_drops_since(message->exchange, message->connection)))) {
         add(state, message, malformed);
     }
     if (!message->info.is_request && message->exchange->overtaken_frame != 0) {

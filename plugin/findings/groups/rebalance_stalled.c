@@ -53,6 +53,15 @@ static bool is_classic(const struct join_wait *wait)
     return wait->latest->api_key == KAFKA_API_JOIN_GROUP || wait->latest->api_key == KAFKA_API_SYNC_GROUP;
 }
 
+/* Outside classic groups, any heartbeat response that cannot be read may have had the assignment. */
+static bool may_have_missed_end(const struct join_wait *wait)
+{
+    const struct kafka_connection *connection = wait->join->connection;
+
+    return connection->lost_frame > wait->join->at.frame ||
+           (!is_classic(wait) && connection->tcp != NULL && connection->tcp->unreadable_frame > wait->join->at.frame);
+}
+
 static void track_laggard(struct group *group, const struct kafka_member *member, const struct kafka_frame_time *since,
                           const struct kafka_frame_time *now)
 {
@@ -106,8 +115,7 @@ static void track_response(const struct state *state, struct group *group, struc
     }
     /* The first generation waits for group.initial.rebalance.delay.ms, and a surplus member for a departure. */
     bool is_expected = is_classic(wait) ? model->epoch == 1 : model->last_event->is_leave;
-    if (!is_expected && wait->duration > group->longest.duration &&
-        message->connection->lost_frame <= wait->join->at.frame) {
+    if (!is_expected && wait->duration > group->longest.duration && !may_have_missed_end(wait)) {
         group->longest = *wait;
     }
     kafka_lru_remove(state->waits, wait);
@@ -156,6 +164,9 @@ static int64_t find_age(const struct join_wait *wait)
     const struct kafka_connection *connection = wait->join->connection;
     const struct kafka_close_info close_info = kafka_tcp_close_info(connection);
 
+    if (may_have_missed_end(wait)) {
+        return 0;
+    }
     if (!is_classic(wait) || wait->latest->response_frame != 0) {
         return wait->duration;
     }

@@ -163,7 +163,8 @@ static void report_unused(struct kafka_finding_report *report, const struct clie
                           "Broker %d is advertised as %s:%u. %s sent no work to any broker in the next %s", leader->id,
                           leader->host, leader->endpoint.port, kafka_describe_client(report, subject.client),
                           kafka_describe_duration(report, wait));
-    finding->severity = has_work ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
+    /* A client does try an IP address, so a capture filter may have removed that traffic. */
+    finding->severity = has_work && leader->endpoint.length == 0 ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
     finding->advice = KAFKA_ADVICE_ADVERTISED_UNREACHABLE_UNUSED;
     finding->broker = leader->id;
 }

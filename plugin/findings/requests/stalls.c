@@ -280,8 +280,8 @@ static void track_response(const struct state *state, const struct kafka_decoded
     const struct kafka_times times = kafka_times_get(exchange);
     int64_t throttle = CLAMP(response->throttle_time, 0, INT32_MAX) * KAFKA_MILLISECOND;
     int64_t handling = elapsed - times.queued - times.transfer;
-    int64_t own =
-        (exchange->follows_gap ? handling : MIN(handling, MAX(find_allowance(exchange), throttle))) + times.transfer;
+    bool follows_gap = exchange->follows_gap || kafka_has_drops_since(exchange, message->connection);
+    int64_t own = (follows_gap ? handling : MIN(handling, MAX(find_allowance(exchange), throttle))) + times.transfer;
     /* What was ahead of the first request in the capture, or of one after a gap, is unknown. */
     int64_t queued = times.queued > 0 && times.queued_api < 0
                          ? times.queued
@@ -344,7 +344,7 @@ static const struct kafka_exchange *find_unanswered(const struct kafka_connectio
 {
     const struct kafka_exchange *oldest = kafka_find_oldest_unanswered(connection);
 
-    if (oldest == NULL || oldest->identity == NULL || oldest->is_suspect ||
+    if (oldest == NULL || oldest->identity == NULL || oldest->is_suspect || kafka_has_drops_since(oldest, connection) ||
         (oldest->response_frame != 0 && oldest->partial_response == NULL) || kafka_api_find(oldest->api_key) == NULL ||
         kafka_unanswered_age(oldest, connection) < 0) {
         return NULL;
@@ -433,9 +433,10 @@ static void add_unanswered(struct kafka_lru *stalls, struct kafka_lru *timeouts,
 
     if (wait.delay >= KAFKA_MIN_STALL) {
         const struct kafka_key key = classify(&wait);
-        /* A capture that was merged, or missed the close, also leaves a long poll pending. */
-        add_wait(stalls, &key, &wait)->doubtful +=
-            close.frame == 0 && find_allowance(exchange) > 0 && tcp->client->last.frame <= exchange->request_frame;
+        /* A capture that was merged, or missed the close, also leaves a long poll pending. So do dropped packets. */
+        bool may_be_missed = (tcp->all->has_drops || find_allowance(exchange) > 0) &&
+                             kafka_time_between(&period.start, &tcp->client->last.time) < MIN_DELAY;
+        add_wait(stalls, &key, &wait)->doubtful += close.frame == 0 && may_be_missed;
     } else if (close.by_client && age >= MIN_DELAY) {
         add_timeout(timeouts, &wait, age);
     }

@@ -2,6 +2,7 @@
 /* throttled: brokers delay a client because it exceeds a quota (KIP-13, KIP-124). */
 #include "findings/detector.h"
 #include "findings/cluster/tally.h"
+#include "history/close.h"
 
 /* Less than this in total does not slow a client down noticeably. */
 #define MIN_TOTAL_MS 500
@@ -23,7 +24,8 @@ static void on_message(void *state, const struct kafka_decoded *message)
 {
     int64_t delay = message->connection->last_response.throttle_time;
 
-    if (message->info.is_request || delay <= 0 || !kafka_response_errors(message)->is_complete) {
+    if (message->info.is_request || delay <= 0 || !kafka_response_errors(message)->is_complete ||
+        kafka_has_drops_since(message->exchange, message->connection)) {
         return;
     }
     /* Quotas apply to users and client IDs, on any host. */
