@@ -462,7 +462,6 @@ bool kafka_meter_add_set(struct kafka_meter *meter, const struct kafka_decoded *
     struct kafka_reading *reading = &row->reading;
     row->topic = row->topic != NULL ? row->topic : get_topic(meter, set->partition->topic);
     row->topic->is_replication |= set->is_replication;
-    row->topic->activity.lacks_records |= kafka_record_set_may_have_more(&set->records);
     kafka_totals_add_set(&row->totals, message, set);
     reading->frame = message->info.at.frame;
     if (message->connection != reading->connections[0]) {

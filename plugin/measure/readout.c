@@ -452,7 +452,8 @@ static wmem_array_t *list_rows(const struct builder *builder, enum role role)
         if (row->key.api_key != (int32_t)role || (row->key.topic == NULL && client->has_named_row && row->used == 0)) {
             continue;
         }
-        row->activity.lacks_records |= client->lacks_records || row->totals.records[KAFKA_STATUS_UNKNOWN] > 0;
+        row->activity.lacks_records |=
+            client->lacks_records || row->totals.is_incomplete || row->totals.records[KAFKA_STATUS_UNKNOWN] > 0;
         row->records = row->activity.lacks_records ? -1 : kafka_totals_records(&row->totals);
         row->partitions = find_partition_count(builder->meter, row->key.topic);
         if (role == CONSUMER) {

@@ -91,6 +91,7 @@ static void compact_pending(struct kafka_totals *totals, const struct kafka_hist
 void kafka_totals_add_set(struct kafka_totals *totals, const struct kafka_decoded *message,
                           const struct kafka_record_set *set)
 {
+    totals->is_incomplete |= kafka_record_set_may_have_more(&set->records);
     if (set->origin != KAFKA_SET_PRODUCE) {
         add_errors(totals, (struct kafka_error_count){set->error, 1});
         return;
@@ -166,6 +167,7 @@ void kafka_totals_merge(struct kafka_totals *sum, const struct kafka_history *hi
     sum->corrupt_batches += source->corrupt_batches;
     sum->bytes += source->bytes;
     sum->codecs |= source->codecs;
+    sum->is_incomplete |= source->is_incomplete;
     add_offsets(sum, source->first_offset, source->last_offset);
     kafka_add_known(&sum->uncompressed_bytes, source->uncompressed_bytes);
 }

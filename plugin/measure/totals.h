@@ -27,6 +27,7 @@ struct kafka_totals {
     int64_t first_offset;       /* of the records with a normal status; INT64_MAX if there are none */
     int64_t last_offset;        /* -1 if there are none */
     wmem_array_t *errors;       /* struct kafka_error_count, in the order of the codes; NULL while empty */
+    bool is_incomplete;         /* a set is truncated, and may have more records */
     unsigned codecs;            /* bit n is set for codec n */
 
     /* Private: the produced sets that are not in `records` yet. */

@@ -190,7 +190,7 @@ def flow_of(row: dict) -> dict:
     if not others:
         numbers += ["first_offset", "last_offset"] + ([] if row["refetched"] is None else ["refetched"])
     return {name: row[name] for name in numbers} | {
-        "records": row["records"] + others,
+        "records": None if row["records"] is None else row["records"] + others,
         "codecs": set(row["codec"]),
         "errors": Counter({name: int(count) for name, count in map(str.split, row["errors"])}),
         "age": None if row["age"] is None else round(row["age"] * 1000),

@@ -380,6 +380,22 @@ static void add_records(struct subject *subject, const struct kafka_report *topi
     }
 }
 
+/* The rows of kafka,topics lack the records that a truncated message hides. */
+static void hide_sums(const struct kafka_report *report, struct subject *capture, wmem_array_t *rows, int records,
+                      int bytes)
+{
+    const struct summary *summary = report->state;
+
+    KAFKA_FOR_EACH (const struct kafka_topic_row, row, rows) {
+        const struct kafka_key topic = {.object = row->shown != NULL ? kafka_use_topic_name(row->shown) : NULL};
+        struct subject *sums[] = {capture, kafka_lru_find(summary->subjects[TOPIC], &topic)};
+        for (size_t i = 0; row->records < 0 && i < array_length(sums) && sums[i] != NULL; i++) {
+            add(sums[i], records, (struct kafka_cell){0});
+            add(sums[i], bytes, (struct kafka_cell){0});
+        }
+    }
+}
+
 static void collect_records(const struct kafka_report *report, struct subject *capture)
 {
     const struct kafka_report *topics = report->parts[PART_TOPICS];
@@ -395,6 +411,9 @@ static void collect_records(const struct kafka_report *report, struct subject *c
         add_records(topic, topics, row);
         add_records(capture, topics, row);
     }
+    const struct kafka_measurements *measured = kafka_metering_read(topics);
+    hide_sums(report, capture, measured->producers, KAFKA_SUMMARY_PRODUCED, KAFKA_SUMMARY_PRODUCED_BYTES);
+    hide_sums(report, capture, measured->consumers, KAFKA_SUMMARY_CONSUMED, KAFKA_SUMMARY_CONSUMED_BYTES);
 }
 
 static void complete_groups(const struct kafka_report *report, const struct kafka_history *history)
