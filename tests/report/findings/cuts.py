@@ -1,0 +1,80 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Removes parts of a capture, as a snapshot length, a capture filter or an overloaded recorder would."""
+
+import random
+import struct
+from collections import defaultdict
+from collections.abc import Callable
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+
+from tests.common.pcap_reader import Frame, frames, segments
+
+SNAPSHOT_LENGTHS = (96, 128, 200, 256, 512, 1500)
+LOSS_RATES = (0.01, 0.05, 0.2, 0.5)
+BURST_SECONDS = (1, 8, 25)
+SEEDS = (1, 2)
+
+
+class Cuts:
+    """The cuts of one capture. Their names also seed the random ones."""
+
+    def __init__(self, path: Path) -> None:
+        self.frames = list(frames(path))
+        self.cuts: dict[str, Callable[[], list[Frame]]] = {}
+        for length in SNAPSHOT_LENGTHS:
+            self.cuts[f"snap-{length}"] = partial(self._truncate, length)
+        for name, numbers in _directions_and_brokers(path).items():
+            self.cuts[f"only-{name}"] = partial(self._select, numbers, True)
+            if name != "requests" and name != "responses":
+                self.cuts[f"without-{name}"] = partial(self._select, numbers, False)
+        for seed in SEEDS:
+            for rate in LOSS_RATES:
+                self.cuts[f"loss-{rate}-{seed}"] = partial(self._lose, rate, seed)
+            for seconds in BURST_SECONDS:
+                self.cuts[f"bursts-{seconds}-{seed}"] = partial(self._lose_bursts, seconds, seed)
+
+    def _truncate(self, length: int) -> list[Frame]:
+        return [replace(frame, data=frame.data[:length]) for frame in self.frames]
+
+    def _select(self, numbers: set[int], keep: bool) -> list[Frame]:
+        return [frame for frame in self.frames if (frame.number in numbers) == keep]
+
+    def _lose(self, rate: float, seed: int) -> list[Frame]:
+        generator = random.Random(f"{rate} {seed}")
+        return [frame for frame in self.frames if generator.random() >= rate]
+
+    def _lose_bursts(self, seconds: int, seed: int) -> list[Frame]:
+        """Drops all packets for `seconds` at a random time in each period that is four times as long."""
+        generator, first, length = random.Random(f"{seconds} {seed}"), self.frames[0].time_ns, seconds * 10**9
+        starts = defaultdict(lambda: generator.random() * 3 * length)
+        return [
+            frame
+            for frame in self.frames
+            for period, time in [divmod(frame.time_ns - first, 4 * length)]
+            if not 0 <= time - starts[period] < length
+        ]
+
+    def write(self, name: str, path: Path) -> Path:
+        parts = [struct.pack("<IHHiIII", 0xA1B23C4D, 2, 4, 0, 0, 262144, 1)]
+        for frame in self.cuts[name]():
+            parts += [struct.pack("<IIII", *divmod(frame.time_ns, 10**9), len(frame.data), frame.wire_length)]
+            parts += [frame.data]
+        path.write_bytes(b"".join(parts))
+        path.chmod(0o644)
+        return path
+
+
+def _directions_and_brokers(path: Path) -> dict[str, set[int]]:
+    """Returns the frame numbers of each. The server of a connection is the end with more peers, or the lower port."""
+    everything, peers = list(segments(path)), defaultdict(set)
+    for segment in everything:
+        peers[segment.source].add(segment.target)
+        peers[segment.target].add(segment.source)
+    parts = defaultdict(set)
+    for segment in everything:
+        server = max(segment.source, segment.target, key=lambda end: (len(peers[end]), -end[1]))
+        parts["requests" if server == segment.target else "responses"].add(segment.frame)
+        parts[f"{server[0]}:{server[1]}"].add(segment.frame)
+    return parts
