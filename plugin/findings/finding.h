@@ -42,10 +42,12 @@ struct kafka_finding {
     enum kafka_finding_severity severity; /* initially that of the kind */
     enum kafka_advice_id advice;          /* likewise */
     int16_t error;                        /* the error code concerned, or 0 */
-    const char *title;                    /* the subject and the harm, without a final period */
-    const char *observed;                 /* sentences */
-    const char *cause;                    /* sentences that replace the causes of the advice */
-    const char *topic;                    /* from kafka_describe_topic() */
+    bool is_topic_inferred; /* the finding relies on an inferred name, even if its client did not use that */
+    bool is_ongoing;        /* it lasts, although there is no new evidence */
+    const char *title;      /* the subject and the harm, without a final period */
+    const char *observed;   /* sentences */
+    const char *cause;      /* sentences that replace the causes of the advice */
+    const char *topic;      /* from kafka_describe_topic() */
     int32_t partition;
     int32_t broker;
     const char *group;
@@ -58,8 +60,6 @@ struct kafka_finding {
     struct kafka_evidence evidence;
     struct kafka_key subject;
     struct kafka_topic_ref topic_ref; /* `topic` as a name or ID; set by kafka_findings_report() */
-    bool is_topic_inferred;           /* the finding relies on an inferred name, even if its client did not use that */
-    bool is_ongoing;                  /* it lasts, although there is no new evidence */
     /* Set by fold.h. Arrays of struct kafka_finding *, or NULL: */
     wmem_array_t *effects;
     wmem_array_t *similar; /* the same fault with another subject */

@@ -4,6 +4,7 @@
 
 #include "findings/cluster/moments.h"
 #include "findings/timeline.h"
+#include "history/close.h"
 #include "history/group/rebalances.h"
 #include "history/produce/transaction.h"
 #include "model/clusters.h"
@@ -92,6 +93,10 @@ static const struct kafka_broker_peer *replace_server(const struct journal *jour
 /* Clients are followed separately, because they may use different listeners or clusters. The first to move counts. */
 static void track_server(struct journal *journal, const struct kafka_key *key, const struct kafka_event *served)
 {
+    /* A broker that was frozen still answers the requests that its clients have given up on. */
+    if (kafka_tcp_close_info(served->connection).by_client) {
+        return;
+    }
     const struct kafka_broker_peer *now = &served->connection->broker;
     const struct kafka_broker_peer *before = replace_server(journal, key, now);
     const struct kafka_key subject = {.group = key->group, .partition = key->partition};

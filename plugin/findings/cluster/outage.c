@@ -30,6 +30,7 @@ struct outage {
     const struct kafka_endpoint *endpoint;
     struct kafka_evidence evidence;
     int64_t attempts;              /* SYNs that were not accepted */
+    int64_t refused;               /* among them, with an RST */
     int64_t stuck;                 /* connections that retransmitted data in vain */
     const struct kafka_icmp *icmp; /* about one of these failures, or NULL */
     bool has_data;                 /* the endpoint sent data on a connection that it accepted in this silence */
@@ -103,6 +104,7 @@ static void scan_attempt(const struct scan *scan, const struct kafka_tcp_flow *c
     outage->has_data |= server->sent.end > 1;
     if (!server->has_origin) {
         outage->attempts += client->syn_count;
+        outage->refused += server->rst.frame != 0 ? client->syn_count : 0;
         add_icmp(outage, client);
         kafka_evidence_add(&outage->evidence, &client->syn);
         kafka_evidence_add(&outage->evidence, &client->last);
@@ -144,12 +146,19 @@ static bool closed_as_leader(const struct outage *outage)
            kafka_time_between(&silence->led.time, &outage->evidence.first.time) < METADATA_DELAY;
 }
 
+static bool is_refused(const struct outage *outage)
+{
+    return outage->attempts > 0 && outage->refused == outage->attempts;
+}
+
 static const char *describe_failures(const struct kafka_finding_report *report, const struct outage *outage)
 {
     int64_t count = outage->attempts > 0 ? outage->attempts : outage->stuck;
 
     return wmem_strdup_printf(report->scope, "%" PRId64 " %s%s", count,
-                              outage->attempts > 0 ? "failed connection attempt" : "unresponsive connection",
+                              outage->attempts == 0 ? "unresponsive connection"
+                              : is_refused(outage)  ? "refused connection attempt"
+                                                    : "failed connection attempt",
                               kafka_plural(count));
 }
 
@@ -217,6 +226,7 @@ static void report_down(const struct scan *scan, const struct outage *outage)
     if (silence->end.frame != 0) {
         kafka_finding_observe(report, finding, "It responded later");
     }
+    finding->advice = is_refused(outage) ? KAFKA_ADVICE_BROKER_DOWN_REFUSED : finding->advice;
     finding->broker = id;
     finding->count = outage->attempts;
     kafka_finding_add_icmp(report, finding, outage->icmp);

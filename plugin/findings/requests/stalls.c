@@ -517,8 +517,7 @@ static struct kafka_finding *add_finding(struct kafka_finding_report *report, co
     }
     if (key->api_key == FROZEN) {
         return kafka_finding_add(report, KAFKA_FINDING_BROKER_FROZEN, &subject, &tally->evidence,
-                                 "%s was frozen and delayed %s by up to %s", kafka_capitalize(report, broker), requests,
-                                 longest);
+                                 "%s was frozen for about %s", kafka_capitalize(report, broker), longest);
     }
     /* As an effect, a finding has only its title to explain why several brokers are affected. */
     if (key->api_key == REPLICATION && tally->broker == NULL) {
@@ -538,7 +537,10 @@ static void report_stalls(struct kafka_finding_report *report, const struct stal
     enum cause cause = (enum cause)key->api_key;
     struct kafka_finding *finding = add_finding(report, stalls);
 
-    kafka_finding_observe(report, finding, "%s was %s%s%s from %s to %s", tally->count == 1 ? "It" : "The slowest",
+    kafka_finding_observe(report, finding, "%s was %s%s%s from %s to %s",
+                          cause == FROZEN     ? "One delayed request"
+                          : tally->count == 1 ? "It"
+                                              : "The slowest",
                           kafka_api_find(stalls->worst->api_key)->name, topic != NULL ? " for " : "",
                           topic != NULL ? kafka_describe_topic(report, topic) : "",
                           kafka_describe_client(report, tally->client),

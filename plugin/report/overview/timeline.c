@@ -302,7 +302,8 @@ static void add_finding(struct kafka_report *report, const struct kafka_watched 
     if (watched->status == KAFKA_WATCH_WITHDRAWN) {
         add_finding_row(report, watched, true, "withdrawn, because later packets do not support it");
     } else if ((!is_start || is_last) && kafka_evidence_duration(&finding->evidence) > 0) {
-        add_finding_row(report, watched, true, aftermath < MIN_AFTERMATH ? uncertain_end : "last evidence");
+        add_finding_row(report, watched, true,
+                        finding->is_ongoing || aftermath < MIN_AFTERMATH ? uncertain_end : "last evidence");
     }
 }
 

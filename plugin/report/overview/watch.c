@@ -114,6 +114,18 @@ static wmem_array_t *list_candidates(wmem_allocator_t *scope, wmem_array_t *find
     return candidates;
 }
 
+/* A finding that now stands for one that has been reported continues it. Its similar findings follow it in the list. */
+static void match_similar(wmem_array_t *candidates)
+{
+    for (uint32_t i = 0; i < kafka_list_count(candidates); i++) {
+        struct candidate *first = wmem_array_index(candidates, i);
+        uint32_t count = first->is_folded ? 0 : kafka_list_count(first->finding->similar);
+        for (uint32_t j = 1; j <= count && first->old == NULL; j++) {
+            first->old = g_steal_pointer(&first[j].old);
+        }
+    }
+}
+
 void kafka_watch_step(struct kafka_watch *watch, wmem_allocator_t *scope, wmem_array_t *findings, const nstime_t *now,
                       bool is_last, GArray *changes)
 {
@@ -123,6 +135,7 @@ void kafka_watch_step(struct kafka_watch *watch, wmem_allocator_t *scope, wmem_a
     match(scope, before, candidates, BY_START | BY_SUBJECT);
     match(scope, before, candidates, BY_START);
     match(scope, before, candidates, BY_SUBJECT);
+    match_similar(candidates);
     for (uint32_t i = 0; i < kafka_list_count(before); i++) {
         const struct entry *old = wmem_array_index(before, i);
         const struct kafka_watched change = {old->finding, KAFKA_WATCH_WITHDRAWN, true};

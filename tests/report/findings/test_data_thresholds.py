@@ -202,10 +202,15 @@ def test_retry_on_the_same_connection(t: Traffic, answer: str):
     found(reconnects=False),
     absent(is_retransmitted=False),
     absent(reconnects=False, is_retransmitted=False),
+    found(later=7),
+    absent(later=8),
 )
-def test_retry_after_a_retransmitted_response(t: Traffic, reconnects=True, is_retransmitted=True):
+def test_retry_after_a_retransmitted_response(t: Traffic, reconnects=True, is_retransmitted=True, later=0):
+    """After many `later` requests, the copy comes from another producer with the same client ID."""
     producer, batch = Client(t), t.batch()
     producer.produce(batch, 10)
+    for _ in range(later):
+        producer.heartbeat()
     t.wait(500)
     if is_retransmitted:
         t.add(t.frames[-1][1])

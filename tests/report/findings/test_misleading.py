@@ -72,6 +72,18 @@ def test_a_firewall_that_lost_its_state_is_one_finding() -> None:
     assert "lost its state" in row["possible_causes"][0] and "idle" not in text_of(row)
 
 
+def test_late_responses_of_a_frozen_broker_do_not_move_a_coordinator() -> None:
+    rows = table(case("misleading/responses-after-freeze"), "timeline", check_stderr=False)
+    moves = [(row["group"], row["broker"]) for row in rows if row["event"] == "coordinator-moved"]
+    assert sorted(moves) == [("analytics", 2), ("shipping", 1)]
+
+
+def test_a_killed_broker_refuses_connections_and_stays_away() -> None:
+    (row,) = table(case("staged/broker-down"), "findings", check_stderr=False)
+    assert "refused connection attempts" in row["observed"] and "not seen to return" in row["observed"]
+    assert "network" not in text_of(row) + row["remedy"]
+
+
 @pytest.mark.parametrize(
     ("name", "kind", "cause"),
     [

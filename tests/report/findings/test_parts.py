@@ -73,3 +73,23 @@ def test_all_advice_is_used() -> None:
     assert [
         each.name for each in advice.read() if "." in each.name and not each.errors and each.constant not in used
     ] == []
+
+
+def test_similar_harm_has_a_total() -> None:
+    path = case("drills/retention-overtakes-consumer")
+    (row,) = table(path, "findings", check_stderr=False)
+    total = sum(each["count"] for each in table(path, "findings,merge=no", check_stderr=False))
+    assert row["title"].endswith(f"(and 2 similar, {total} in total)") and total > row["count"]
+
+
+@pytest.mark.parametrize(
+    "name",
+    [
+        "drills/broker-killed-below-min-isr",  # the broker never returns
+        "misleading/advertised-loopback",  # similar findings join it
+    ],
+)
+def test_an_incident_is_announced_once(name: str) -> None:
+    rows = table(case(name), "findings,interval=5", check_stderr=False)
+    kinds = "broker-down", "advertised-unreachable"
+    assert [row["status"] for row in rows if row["kind"] in kinds] == ["new", "ongoing"]

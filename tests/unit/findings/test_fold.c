@@ -189,6 +189,7 @@ static void test_the_same_fault_at_about_the_same_time_is_one_finding(void **sta
         FINDING(LAG_GROWING, 61, 70, .group = "late"),
         FINDING(LAG_GROWING, 2, 30, .group = "note", .severity = KAFKA_FINDING_NOTE),
         FINDING(LAG_GROWING, 3, 30, .group = "advice"),
+        FINDING(LAG_GROWING, 4, 30, .group = "cause", .cause = "Another one."),
     };
 
     all[4].advice = KAFKA_ADVICE_LAG_GROWING_KEY;
@@ -196,11 +197,25 @@ static void test_the_same_fault_at_about_the_same_time_is_one_finding(void **sta
         wmem_array_append(report.findings, (const void *)&each, 1);
     }
     wmem_array_t *folded = kafka_findings_fold(&report);
-    assert_int_equal(wmem_array_get_count(folded), 4);
+    assert_int_equal(wmem_array_get_count(folded), 5);
     assert_ptr_equal(kafka_finding_at(folded, 0), &all[1]);
     assert_ptr_equal(kafka_finding_at(all[1].similar, 0), &all[0]);
     assert_string_equal(all[1].title, " (and 1 similar)");
     assert_int_equal(kafka_evidence_duration(&all[1].evidence), 49000 * KAFKA_MILLISECOND);
+}
+
+static void test_an_outage_hides_neither_a_shown_cause_nor_possible_loss(void **state)
+{
+    const struct kafka_finding down = FINDING(BROKER_DOWN, 1, 30, .broker = 0);
+    struct kafka_finding stall = FINDING(CONSUMER_STALLED, 5, 30, .broker = -1);
+    struct kafka_finding closes = FINDING(CONNECTION_DROPPED, 5, 30, .broker = 0);
+
+    assert_true(folds(*state, down, stall));
+    assert_true(folds(*state, down, closes));
+    stall.cause = "The next batch is too large.";
+    closes.advice = KAFKA_ADVICE_CONNECTION_DROPPED_ACKS_ZERO;
+    assert_false(folds(*state, down, stall));
+    assert_false(folds(*state, down, closes));
 }
 
 static void test_a_group_waits_at_the_block_or_just_before(void **state)
@@ -233,6 +248,7 @@ int main(void)
         CAPTURE_TEST(test_only_some_errors_follow_from_an_outage),
         CAPTURE_TEST(test_an_effect_begins_during_its_cause_or_soon_after),
         CAPTURE_TEST(test_the_same_fault_at_about_the_same_time_is_one_finding),
+        CAPTURE_TEST(test_an_outage_hides_neither_a_shown_cause_nor_possible_loss),
         CAPTURE_TEST(test_a_group_waits_at_the_block_or_just_before),
     };
 
