@@ -360,8 +360,9 @@ static void add_effect(wmem_allocator_t *scope, struct kafka_finding *cause, con
     if (cause->kind != KAFKA_FINDING_OPEN_TRANSACTION) {
         cause->severity = MIN(cause->severity, effect->severity);
     }
-    /* The period of a stall starts at the last progress, which precedes the fault. */
-    if (effect->kind != KAFKA_FINDING_CONSUMER_STALLED && effect->evidence.first.frame < cause->evidence.first.frame) {
+    /* The period of a stall starts at the last progress, which is just before the fault. */
+    if (kafka_time_between(&effect->evidence.first.time, &cause->evidence.first.time) >
+        (effect->kind == KAFKA_FINDING_CONSUMER_STALLED ? LEAD : 0)) {
         kafka_evidence_add(&cause->evidence, &effect->evidence.first);
     }
     if (effect->kind == KAFKA_FINDING_BROKER_DOWN) {

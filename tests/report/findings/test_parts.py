@@ -82,14 +82,16 @@ def test_similar_harm_has_a_total() -> None:
     assert row["title"].endswith(f"(and 2 similar, {total} in total)") and total > row["count"]
 
 
-@pytest.mark.parametrize(
-    "name",
-    [
-        "drills/broker-killed-below-min-isr",  # the broker never returns
-        "misleading/advertised-loopback",  # similar findings join it
-    ],
-)
-def test_an_incident_is_announced_once(name: str) -> None:
-    rows = table(case(name), "findings,interval=5", check_stderr=False)
-    kinds = "broker-down", "advertised-unreachable"
-    assert [row["status"] for row in rows if row["kind"] in kinds] == ["new", "ongoing"]
+def test_a_broker_that_never_returns_stays_ongoing() -> None:
+    rows = table(case("drills/broker-killed-below-min-isr"), "findings,interval=5", check_stderr=False)
+    assert [row["status"] for row in rows if row["kind"] == "broker-down"] == ["new", "ongoing"]
+
+
+def test_an_incident_is_announced_once_although_its_worst_subject_changes(scratch: Path) -> None:
+    traffic = Traffic()
+    first, second = (Client(traffic, topic=Topic(name)) for name in ("first", "second"))
+    for client in [first] * 4 + [second] * 12:
+        client.produce(traffic.batch(), error=29)
+        traffic.wait(1000)
+    rows = table(traffic.write(scratch / "errors.pcap"), "findings,interval=2", check_stderr=False)
+    assert [(row["status"], row["topic"]) for row in rows] == [("new", "first"), ("ongoing", "second")]
