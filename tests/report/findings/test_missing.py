@@ -33,7 +33,7 @@ ABOUT_OFFSETS = {"offset-reset", "consumer-stalled"}
 
 # Findings that rest on packets which the cut has kept.
 TRUE_OF_CUT = {
-    # The retired address is all that remains, and it does never answer.
+    # The retired address is all that remains, and it never answers.
     ("drills/healthy-stale-bootstrap-address", "only-10.77.0.29:9092"): {"broker-down"},
     # Retention does delete old records. The detector follows only the first such batch, which is now another one.
     ("drills/healthy-log-pipeline", "only-10.77.0.23:9092"): {"implausible-timestamp"},
