@@ -161,6 +161,7 @@ static void describe_connections(const struct context *context, wmem_strbuf_t *l
     struct kafka_lru *sums = new_sums(context);
     struct standout failed = {0};
     struct standout closed = {0};
+    int64_t seen = 0;
     int64_t opened = 0;
     int64_t one_way = 0;
 
@@ -174,14 +175,16 @@ static void describe_connections(const struct context *context, wmem_strbuf_t *l
                !is_attempt && !has_failed && link->closed.frame != 0 && !link->closed.by_client &&
                    link->client->last.frame != 0,
                host_of(context, link));
+        /* A stray RST shows no connection, and cannot be matched with its translated copy. */
+        seen += link->tcp->first.frame != MAX(link->client->rst.frame, link->server->rst.frame);
         opened += link->client->syn.frame != 0 || link->server->syn.frame != 0;
         one_way += link->tcp->talker != NULL && (link->client->last.frame == 0 || link->server->last.frame == 0);
     }
-    if (context->links.begin == context->links.end) {
+    if (seen == 0) {
         wmem_strbuf_append(line, "none seen");
         return;
     }
-    wmem_strbuf_append_printf(line, "%" PRId64 " seen", (int64_t)(context->links.end - context->links.begin));
+    wmem_strbuf_append_printf(line, "%" PRId64 " seen", seen);
     if (!context->report->history->tcp->has_empty_segments) {
         wmem_strbuf_append(line, "; no handshakes or closes captured");
         return;
