@@ -7,6 +7,7 @@
 
 static GHashTable *first_names; /* topic ID → the first inferred name that was used for it; NULL while empty */
 static GQueue ids;              /* its keys */
+static bool has_marked_id;
 
 const struct kafka_topic *kafka_use_topic_name(const struct kafka_topic *topic)
 {
@@ -23,6 +24,14 @@ const struct kafka_topic *kafka_use_topic_name(const struct kafka_topic *topic)
         g_queue_push_tail(&ids, (void *)topic);
     }
     return name;
+}
+
+const char *kafka_mark_topic_id(const struct kafka_topic *topic)
+{
+    bool is_id = topic != NULL && kafka_topic_named(topic)->ref.is_id;
+
+    has_marked_id |= is_id;
+    return is_id ? "ID " : "";
 }
 
 static int compare_topics(const void *one, const void *other, void *context _U_)
@@ -61,6 +70,11 @@ void kafka_warn_about_inferences(struct kafka_warnings *warnings, bool is_stream
     }
     if (names->len > 0) {
         kafka_warn(warnings, KAFKA_NOTE_PREFIX "topic names inferred from the traffic: %s", names->str);
+    }
+    if (has_marked_id) {
+        kafka_warn(warnings, KAFKA_NOTE_PREFIX "to name the topics shown by ID, copy their names from kafka-topics.sh "
+                                               "--describe to the preference kafka.topic_ids");
+        has_marked_id = false;
     }
     g_string_free(names, TRUE);
 }

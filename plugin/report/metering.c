@@ -5,14 +5,11 @@
 
 #include "report/names.h"
 
-void kafka_metering_init(struct kafka_report *report, struct kafka_meter_options options, const char *topic,
-                         const char *group)
+void kafka_metering_init(struct kafka_report *report, struct kafka_meter_options options)
 {
     struct kafka_metering *metering = report->state;
 
     metering->options = options;
-    metering->group = group;
-    kafka_topic_selection_init(&metering->topic, topic);
 }
 
 static void on_entry(void *meter, struct kafka_entries *entries)
@@ -44,7 +41,6 @@ void kafka_metering_clear(struct kafka_report *report)
     if (metering->meter != NULL) {
         kafka_meter_clear(metering->meter);
     }
-    kafka_topic_selection_clear(&metering->topic);
 }
 
 const struct kafka_measurements *kafka_metering_read(const struct kafka_report *report)
@@ -58,18 +54,14 @@ const struct kafka_measurements *kafka_metering_read(const struct kafka_report *
     return metering->result;
 }
 
-bool kafka_metering_is_group(const struct kafka_metering *metering, const struct kafka_group *group)
-{
-    return group->id == kafka_model_intern(kafka_report_history()->model, kafka_name_of(metering->group));
-}
-
-bool kafka_metering_selects(struct kafka_metering *metering, const struct kafka_topic *topic,
+bool kafka_metering_selects(struct kafka_report *report, const struct kafka_topic *topic,
                             const struct kafka_group *group)
 {
-    bool is_unknown = metering->group != NULL && group == NULL;
+    struct kafka_metering *metering = report->state;
+    bool is_unknown = report->group != NULL && group == NULL;
 
-    if ((metering->group != NULL && group != NULL && !kafka_metering_is_group(metering, group)) ||
-        !kafka_topic_selection_includes_row(&metering->topic, topic)) {
+    if ((group != NULL && !kafka_report_selects_group(report, group->id)) ||
+        !kafka_topic_selection_includes_row(&report->topic, topic)) {
         return false;
     }
     metering->without_group += is_unknown;
@@ -80,7 +72,6 @@ void kafka_metering_warn(struct kafka_report *report)
 {
     const struct kafka_metering *metering = report->state;
 
-    kafka_topic_selection_warn(&metering->topic, &report->warnings, "row", "rows");
     if (metering->without_group > 0) {
         kafka_warn(&report->warnings,
                    "group= skipped %" PRIu64 " row%s of consumers whose group is unknown; omit it to see them",

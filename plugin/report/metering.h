@@ -6,10 +6,8 @@
 #include "measure/measurements.h"
 #include "measure/meter.h"
 #include "report/table.h"
-#include "report/topic_selection.h"
 
 /* clang-format off */
-#define KAFKA_TOPIC_OPTION {"topic", KAFKA_OPTION_STRING, .description = "Only this topic, given by name or ID"}
 #define KAFKA_GROUP_OPTION {"group", KAFKA_OPTION_STRING, .description = "Only the consumers of this group"}
 /* clang-format on */
 
@@ -18,14 +16,10 @@ struct kafka_metering {
     struct kafka_meter_options options;
     struct kafka_meter *meter;               /* NULL before the first message */
     const struct kafka_measurements *result; /* NULL until it is read */
-    struct kafka_topic_selection topic;
-    const char *group;      /* NULL selects all rows */
-    uint64_t without_group; /* rows that group= skipped because their group is unknown */
+    uint64_t without_group;                  /* rows that group= skipped because their group is unknown */
 };
 
-/* `topic` and `group` are the values of the options, or NULL; they are borrowed. */
-void kafka_metering_init(struct kafka_report *report, struct kafka_meter_options options, const char *topic,
-                         const char *group);
+void kafka_metering_init(struct kafka_report *report, struct kafka_meter_options options);
 
 void kafka_metering_on_message(struct kafka_report *report, const struct kafka_tapped *message);
 void kafka_metering_clear(struct kafka_report *report);
@@ -33,11 +27,8 @@ void kafka_metering_clear(struct kafka_report *report);
 /* Returns the numbers of a report or part; never NULL. Call after the last packet. */
 const struct kafka_measurements *kafka_metering_read(const struct kafka_report *report);
 
-/* Returns whether a group is the one in group=. */
-bool kafka_metering_is_group(const struct kafka_metering *metering, const struct kafka_group *group);
-
 /* Returns whether a row passes topic= and group=, and counts it if that is unknown. `group` may be NULL. */
-bool kafka_metering_selects(struct kafka_metering *metering, const struct kafka_topic *topic,
+bool kafka_metering_selects(struct kafka_report *report, const struct kafka_topic *topic,
                             const struct kafka_group *group);
 
 /* Warns about those rows. */

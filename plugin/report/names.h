@@ -11,9 +11,7 @@
 #include "report/row.h"
 
 /* clang-format off */
-#define KAFKA_TIME_COLUMN {"time", KAFKA_CELL_TIME, "Time of that frame", .text = KAFKA_SHOW_NEVER}
-#define KAFKA_RELATIVE_TIME_COLUMN(visibility) {"relative_time", KAFKA_CELL_SECONDS, \
-    "The same, since the start of the capture", .text = (visibility)}
+#define KAFKA_TIME_COLUMN(visibility) {"time", KAFKA_CELL_TIME, "Time of that frame", .text = (visibility)}
 #define KAFKA_ASSUMED_COLUMN {"assumed", KAFKA_CELL_BOOLEAN, \
     "The request was not captured, so the API was inferred from the response", .text = KAFKA_SHOW_IF_NOTABLE}
 #define KAFKA_FOLLOWERS_OPTION {"followers", KAFKA_OPTION_CHOICE, "Include replication between brokers", \

@@ -4,6 +4,7 @@
 #include "report/options.h"
 
 #define NAME_CHARACTERS G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "_-"
+#define MAX_DURATION    86400 /* seconds */
 
 void kafka_arguments_declare(struct kafka_arguments *arguments, const struct kafka_option *option)
 {
@@ -27,10 +28,8 @@ void kafka_arguments_clear(struct kafka_arguments *arguments)
 const char *kafka_option_syntax(const struct kafka_option *option)
 {
     static const char *const placeholders[] = {
-        [KAFKA_OPTION_STRING] = "TEXT",
-        [KAFKA_OPTION_INTEGER] = "N",
-        [KAFKA_OPTION_RANGE] = "N[-M]",
-        [KAFKA_OPTION_TIME] = "TIME",
+        [KAFKA_OPTION_STRING] = "TEXT", [KAFKA_OPTION_INTEGER] = "N",         [KAFKA_OPTION_RANGE] = "N[-M]",
+        [KAFKA_OPTION_TIME] = "TIME",   [KAFKA_OPTION_DURATION] = "DURATION",
     };
 
     return option->type == KAFKA_OPTION_CHOICE ? option->choices : placeholders[option->type];
@@ -49,12 +48,20 @@ static struct kafka_option_value *find_value(const struct kafka_arguments *argum
     return NULL;
 }
 
+const struct kafka_option_value *kafka_arguments_find(const struct kafka_arguments *arguments, const char *name)
+{
+    static const struct kafka_option_value absent;
+    const struct kafka_option_value *value = find_value(arguments, name);
+
+    return value != NULL ? value : &absent;
+}
+
 bool kafka_arguments_contain(const struct kafka_arguments *arguments, const char *assignment)
 {
-    const struct kafka_option_value *value = find_value(arguments, assignment);
+    const struct kafka_option_value *value = kafka_arguments_find(arguments, assignment);
     const char *text = strchr(assignment, '=') + 1;
 
-    return value != NULL && value->text != NULL && (*text == '\0' || strcmp(value->text, text) == 0);
+    return value->text != NULL && (*text == '\0' || strcmp(value->text, text) == 0);
 }
 
 void kafka_arguments_inherit(struct kafka_arguments *arguments, const struct kafka_arguments *other)
@@ -121,10 +128,13 @@ static bool parse_time(struct kafka_option_value *value, bool is_upper_bound)
     }
     bool is_date = g_regex_match_simple("^[0-9]{4}-[0-9]{2}-[0-9]{2}$", value->text, G_REGEX_RAW, 0);
     const char *time_of_day = is_upper_bound ? "T23:59:59.9999" : "T00:00:00";
-    char *text = g_strconcat(value->text, is_date ? time_of_day : "", NULL);
+    GString *text = g_string_append(g_string_new(value->text), is_date ? time_of_day : "");
+    if (g_str_has_suffix(text->str, " UTC")) { /* as in text output */
+        g_string_append_c(g_string_truncate(text, text->len - strlen(" UTC")), 'Z');
+    }
     GTimeZone *local = g_time_zone_new_local();
-    GDateTime *time = g_date_time_new_from_iso8601(text, local);
-    g_free(text);
+    GDateTime *time = g_date_time_new_from_iso8601(text->str, local);
+    g_string_free(text, TRUE);
     g_time_zone_unref(local);
     if (time == NULL) {
         return false;
@@ -132,6 +142,24 @@ static bool parse_time(struct kafka_option_value *value, bool is_upper_bound)
     value->number = g_date_time_to_unix(time) * 1000 + g_date_time_get_microsecond(time) / 1000;
     g_date_time_unref(time);
     return true;
+}
+
+static bool parse_duration(struct kafka_option_value *value)
+{
+    static const struct {
+        const char *name;
+        int64_t seconds;
+    } units[] = {{"", 1}, {"s", 1}, {"m", 60}, {"min", 60}, {"h", 3600}};
+    char *unit;
+    uint64_t count = g_ascii_strtoull(value->text, &unit, 10);
+
+    for (size_t i = 0; i < array_length(units) && count > 0; i++) {
+        if (strcmp(unit, units[i].name) == 0 && count <= (uint64_t)(MAX_DURATION / units[i].seconds)) {
+            value->number = (int64_t)count * units[i].seconds;
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Converts value->text. Returns an error message, or NULL. */
@@ -146,6 +174,8 @@ static char *convert(const struct kafka_option *option, struct kafka_option_valu
         expected = "N, N-, -M or N-M with N <= M";
     } else if (option->type == KAFKA_OPTION_TIME && !parse_time(value, option->not_below != NULL)) {
         expected = "a date or time such as 2026-05-01 or 2026-05-01T10:00:00Z, or seconds since the Unix epoch";
+    } else if (option->type == KAFKA_OPTION_DURATION && !parse_duration(value)) {
+        expected = "a duration such as 10s or 5m, from 1s to 24h";
     } else if (option->type == KAFKA_OPTION_INTEGER &&
                !parse_integer(value->text, option->min, option->max, &value->number)) {
         snprintf(limits, sizeof limits, "%" PRId64 " to %" PRId64, option->min, option->max);

@@ -7,10 +7,11 @@
 
 enum kafka_option_type {
     KAFKA_OPTION_STRING,
-    KAFKA_OPTION_CHOICE,  /* `number` is the index of the choice; "no|yes" makes it a Boolean */
-    KAFKA_OPTION_INTEGER, /* `number` is between `min` and `max` */
-    KAFKA_OPTION_RANGE,   /* nonnegative integers from `number` to `last`, inclusive */
-    KAFKA_OPTION_TIME,    /* `number` is in milliseconds since the Unix epoch */
+    KAFKA_OPTION_CHOICE,   /* `number` is the index of the choice; "no|yes" makes it a Boolean */
+    KAFKA_OPTION_INTEGER,  /* `number` is between `min` and `max` */
+    KAFKA_OPTION_RANGE,    /* nonnegative integers from `number` to `last`, inclusive */
+    KAFKA_OPTION_TIME,     /* `number` is in milliseconds since the Unix epoch */
+    KAFKA_OPTION_DURATION, /* `number` is in seconds */
 };
 
 struct kafka_option {
@@ -56,6 +57,9 @@ char *kafka_arguments_parse(struct kafka_arguments *arguments, const char *text)
 
 /* Takes over the filter of `other`, which must outlive `arguments`, and the values of the options that both have. */
 void kafka_arguments_inherit(struct kafka_arguments *arguments, const struct kafka_arguments *other);
+
+/* Returns the value of an option; never NULL. One that is not declared is absent. */
+const struct kafka_option_value *kafka_arguments_find(const struct kafka_arguments *arguments, const char *name);
 
 /* Returns whether an option has a certain value. `assignment` has the form "name=value", or "name=" for any value. */
 bool kafka_arguments_contain(const struct kafka_arguments *arguments, const char *assignment);

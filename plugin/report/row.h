@@ -16,7 +16,7 @@ enum kafka_cell_type {
     KAFKA_CELL_NULL,
     KAFKA_CELL_INTEGER,
     KAFKA_CELL_SECONDS,
-    KAFKA_CELL_TIME, /* seconds since the Unix epoch; ISO 8601 in text */
+    KAFKA_CELL_TIME, /* seconds since the Unix epoch; a date and time in UTC in text */
     KAFKA_CELL_RATE, /* per second */
     KAFKA_CELL_BOOLEAN,
     KAFKA_CELL_STRING,

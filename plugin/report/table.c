@@ -5,6 +5,8 @@
 #include "history/doubts.h"
 #include "history/fetch/internal_topics.h"
 #include "host/preferences.h"
+#include "host/printed_fields.h"
+#include "host/process.h"
 #include "report/inferences.h"
 #include "report/names.h"
 #include "report/output/cell.h"
@@ -32,10 +34,18 @@ struct kafka_report *kafka_report_new(const struct kafka_table *table, const cha
                                             table->default_format != NULL ? table->default_format : "text"};
     const struct kafka_option output = {"output", KAFKA_OPTION_STRING,
                                         .description = "Write to this file, which must not exist"};
+    const struct kafka_option topic = KAFKA_TOPIC_OPTION;
+    const struct kafka_option group = {"group", KAFKA_OPTION_STRING, .description = "Only this group"};
     struct kafka_report *report = g_new0(struct kafka_report, 1);
 
     for (size_t i = 0; i < table->option_count; i++) {
         kafka_arguments_declare(&report->arguments, &table->options[i]);
+    }
+    if (table->topic_column != NULL) {
+        kafka_arguments_declare(&report->arguments, &topic);
+    }
+    if (table->group_column != NULL) {
+        kafka_arguments_declare(&report->arguments, &group);
     }
     kafka_arguments_declare(&report->arguments, &format);
     kafka_arguments_declare(&report->arguments, &output);
@@ -66,6 +76,8 @@ static void start_table(struct kafka_report *report)
     report->rows = g_ptr_array_new();
     report->row_scope = wmem_allocator_new(WMEM_ALLOCATOR_BLOCK);
     report->has_hidden_name = false;
+    report->group = kafka_arguments_find(&report->arguments, "group")->text;
+    kafka_topic_selection_init(&report->topic, kafka_arguments_find(&report->arguments, "topic")->text);
     nstime_set_unset(&report->start);
     nstime_set_unset(&report->interval_start);
     if (table->reads_records) {
@@ -88,11 +100,27 @@ static struct kafka_report *start_part(const struct kafka_report *report, const 
     return part;
 }
 
+/* Applies interval=, and checks fail=. */
+static void start_script_options(struct kafka_report *report)
+{
+    int64_t seconds = kafka_arguments_find(&report->arguments, "interval")->number;
+
+    if (kafka_has_gui() && (seconds > 0 || kafka_arguments_contain(&report->arguments, "fail="))) {
+        kafka_report_fail(report, "interval= and fail= work only in tshark");
+    } else if (seconds > 0 && kafka_has_flag('2')) {
+        kafka_report_fail(report, "interval= follows the first pass, so it does not work with -2");
+    } else if (seconds > 0) {
+        report->is_live = true;
+        report->interval = seconds * SECOND;
+    }
+}
+
 void kafka_report_start(struct kafka_report *report, const struct kafka_format *format, FILE *file)
 {
     const struct kafka_table *table = report->table;
     GPtrArray *parts = g_ptr_array_new();
 
+    start_script_options(report);
     report->hides_names = kafka_arguments_contain(&report->arguments, "contents=no");
     if (report->hides_names) {
         kafka_request_doubts();
@@ -122,6 +150,48 @@ struct kafka_cell kafka_part_cell(const struct kafka_report *part, const struct 
         g_assert(index < part->table->column_count);
     }
     return row[index];
+}
+
+bool kafka_report_selects_topics(struct kafka_report *report, struct kafka_cell cell)
+{
+    const struct kafka_topic *other = cell.type == KAFKA_CELL_TOPIC ? cell.topic : NULL;
+
+    if (report->topic.text == NULL) {
+        return true;
+    }
+    /* A list stands for the first of its topics that is, or may be, the selected one. */
+    for (uint32_t i = 0; cell.type == KAFKA_CELL_STRINGS && i < cell.length; i++) {
+        const struct kafka_topic *topic = cell.elements[i].topic;
+        if (topic != NULL && kafka_topic_selection_may_include(&report->topic, topic) &&
+            (other == NULL || !kafka_topic_named(topic)->ref.is_id)) {
+            other = topic;
+        }
+    }
+    /* Only in a log file can the topic be unknown, rather than absent. */
+    return (other != NULL || (cell.type == KAFKA_CELL_NULL && report->table->supports_log_files)) &&
+           kafka_topic_selection_includes_row(&report->topic, other);
+}
+
+bool kafka_report_selects_group(const struct kafka_report *report, const char *group)
+{
+    return report->group == NULL || g_strcmp0(group, report->group) == 0;
+}
+
+static void write_row(struct kafka_report *report, const struct kafka_cell *row)
+{
+    const struct kafka_table *table = report->table;
+
+    if (table->group_column != NULL && report->group != NULL) {
+        const struct kafka_cell group = kafka_part_cell(report, row, table->group_column);
+        if (group.type == KAFKA_CELL_NULL || group.length != strlen(report->group) ||
+            memcmp(group.data, report->group, group.length) != 0) {
+            return;
+        }
+    }
+    if (table->topic_column == NULL || report->topic.text == NULL ||
+        kafka_report_selects_topics(report, kafka_part_cell(report, row, table->topic_column))) {
+        kafka_writer_add_row(report->writer, row);
+    }
 }
 
 /* Internal topics are exempt, because no directory has such a name by accident. */
@@ -221,7 +291,7 @@ void kafka_report_advance(struct kafka_report *report, const packet_info *pinfo)
     }
     if (report->rows->len > 0 && report->error == NULL) {
         for (unsigned i = 0; i < report->rows->len; i++) {
-            kafka_writer_add_row(report->writer, report->rows->pdata[i]);
+            write_row(report, report->rows->pdata[i]);
         }
         g_ptr_array_set_size(report->rows, 0);
         wmem_free_all(report->row_scope);
@@ -262,7 +332,7 @@ struct kafka_cell *kafka_report_add_row(struct kafka_report *report, const struc
         return copy;
     }
     if (report->error == NULL) {
-        kafka_writer_add_row(report->writer, row);
+        write_row(report, row);
     }
     return NULL;
 }
@@ -336,6 +406,7 @@ static void finish_part(struct kafka_report *report, struct kafka_report *part)
     part->now = report->now;
     part->table->finish(part);
     report->has_hidden_name |= part->has_hidden_name;
+    report->outcome = MAX(report->outcome, part->outcome);
     kafka_scan_warn(&part->scan, &part->warnings);
     kafka_warnings_merge(&report->warnings, &part->warnings);
 }
@@ -370,12 +441,13 @@ static void finish_period(struct kafka_report *report)
     }
     for (unsigned i = 0; i < report->rows->len; i++) {
         memcpy(row, report->rows->pdata[i], table->column_count * sizeof *row);
-        kafka_writer_add_row(report->writer, row);
+        write_row(report, row);
     }
     if (table->write_footer != NULL) {
         table->write_footer(report);
     }
     kafka_writer_finish(report->writer);
+    kafka_topic_selection_warn(&report->topic, &report->warnings);
     kafka_scan_warn(&report->scan, &report->warnings);
     kafka_warn_about_input(&report->warnings, KAFKA_SINCE_RESET);
     warn_about_hidden_names(report);
@@ -422,6 +494,7 @@ static void stop_table(struct kafka_report *report)
     if (report->table->reads_records) {
         kafka_scan_count_table(false);
     }
+    kafka_topic_selection_clear(&report->topic);
     g_ptr_array_unref(report->rows);
     g_free(report->state);
     wmem_destroy_allocator(report->row_scope);

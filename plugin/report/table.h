@@ -9,6 +9,7 @@
 #include "report/message.h"
 #include "report/options.h"
 #include "report/output/writer.h"
+#include "report/topic_selection.h"
 #include "report/warnings.h"
 #include "report/scan.h"
 
@@ -36,6 +37,9 @@ struct kafka_table {
     size_t column_count;
     const struct kafka_option *options; /* "format" and "output" are implied */
     size_t option_count;
+    /* The columns by which the implied options topic= and group= select rows, or NULL. The former may be a list. */
+    const char *topic_column;
+    const char *group_column;
     const char *dialog_arguments;           /* such as ",decompress=yes", or NULL */
     const char *dialog_order;               /* space-separated columns that the dialog shows first, or NULL */
     unsigned line_width;                    /* of text output, in characters; 0 for 140 */
@@ -76,6 +80,8 @@ struct kafka_report {
     void *state;                              /* state_size bytes, initially zero */
     const struct kafka_option_value *options; /* indexed like the table's options */
     wmem_allocator_t *scope;                  /* freed with the state */
+    struct kafka_topic_selection topic;       /* from topic=; what it skips for lack of a name becomes a warning */
+    const char *group;                        /* from group=, or NULL */
     struct kafka_warnings warnings;
     struct kafka_scan scan;                   /* its omissions become warnings */
     const struct kafka_report_period *period; /* set during finish, unless tshark never reset its state */
@@ -107,6 +113,10 @@ struct kafka_report {
  * the report's copy, which may be modified until it is written, or NULL if the table is streaming.
  */
 struct kafka_cell *kafka_report_add_row(struct kafka_report *report, const struct kafka_cell *row);
+
+/* These return whether a cell with a topic or a list of them passes topic=, and whether a group passes group=. */
+bool kafka_report_selects_topics(struct kafka_report *report, struct kafka_cell cell);
+bool kafka_report_selects_group(const struct kafka_report *report, const char *group);
 
 /* Returns the cell in the named column, which must exist, of one of part->rows. */
 struct kafka_cell kafka_part_cell(const struct kafka_report *part, const struct kafka_cell *row, const char *column);

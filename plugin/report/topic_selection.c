@@ -38,6 +38,12 @@ static bool includes(struct kafka_topic_selection *selection, const struct kafka
     return is_match;
 }
 
+bool kafka_topic_selection_may_include(struct kafka_topic_selection *selection, const struct kafka_topic *topic)
+{
+    return selection->text == NULL || includes(selection, topic) ||
+           (kafka_topic_named(topic)->ref.is_id && selection->id == NULL);
+}
+
 static void skip(const struct kafka_topic_selection *selection, const struct kafka_topic *topic, size_t count)
 {
     count += GPOINTER_TO_SIZE(g_hash_table_lookup(selection->skipped, topic));
@@ -68,13 +74,15 @@ bool kafka_topic_selection_includes(struct kafka_topic_selection *selection, con
     while (kafka_record_set_next(&cursor, &entry) != KAFKA_ITEM_END) {
         batches += entry.status != KAFKA_ITEM_PARTIAL && !kafka_entry_is_control(&entry);
     }
+    selection->counts_batches = true;
     skip(selection, topic, batches);
     return false;
 }
 
-void kafka_topic_selection_warn(const struct kafka_topic_selection *selection, struct kafka_warnings *warnings,
-                                const char *singular, const char *plural)
+void kafka_topic_selection_warn(const struct kafka_topic_selection *selection, struct kafka_warnings *warnings)
 {
+    const char *singular = selection->counts_batches ? "batch" : "row";
+    const char *plural = selection->counts_batches ? "batches" : "rows";
     uint64_t late = 0;
     uint64_t unnamed = 0;
     GHashTableIter iterator;

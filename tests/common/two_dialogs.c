@@ -33,7 +33,8 @@ static tap_packet_status on_packet(void *data, packet_info *pinfo, epan_dissect_
     }
     if (pinfo->num > last) {
         /* Wireshark continues to read the table that the other dialog displays. */
-        stat_tap_table *other_table = phase == 2 ? g_array_index(table_ui->tables, stat_tap_table *, 0) : NULL;
+        stat_tap_table *other_table =
+            phase == 2 ? g_array_index(table_ui->tables, stat_tap_table *, table_ui->tables->len - 1) : NULL;
         phase++;
         last += third;
         char *frames = g_strdup_printf("%u", last);

@@ -51,7 +51,7 @@ def test_dialog_matches_json(name: str) -> None:
     spec = specs.get(name, name)
     for cells, row in zip(shown, table(path, spec), strict=True):
         if "time" in cells:
-            assert datetime.fromisoformat(cells.pop("time")).timestamp() == row["time"]
+            assert 0 <= row["time"] - datetime.fromisoformat(cells.pop("time").replace(" UTC", "Z")).timestamp() < 0.001
         if name == "records":
             for column in ("key", "payload", "headers"):
                 assert row[column] is None or json.loads(cells.pop(column)) == row[column]

@@ -486,7 +486,7 @@ def with_names(row: dict) -> dict:
         if topic_id in text:
             text = text.replace(f'"topic": null, "topic_id": "{topic_id}"', f'"topic": "{name}", "topic_id": null')
             text = re.sub(rf"partition (\d+) of topic ID {topic_id}", rf"{name}-\1", text, flags=re.IGNORECASE)
-            text = re.sub(rf"(topic ID )?{topic_id}", name, text)
+            text = re.sub(rf"((topic )?ID )?{topic_id}", name, text)
     return json.loads(text)
 
 

@@ -65,7 +65,8 @@ def test_text_fits_a_wide_terminal(name: str) -> None:
 )
 def test_text_of_incidents_fits(name: str, incident: str) -> None:
     result = run_table(case(f"incidents/{incident}"), name, [], "text", check_stderr=False)
-    assert 100 < max(map(len, result.text.splitlines())) <= 145
+    limit = 155 if name in ("topics", "errors") else 145  # These have no column that may be omitted.
+    assert 100 < max(map(len, result.text.splitlines())) <= limit
 
 
 def test_text_shows_optional_columns_only_with_values() -> None:
@@ -77,8 +78,8 @@ def test_text_shows_optional_columns_only_with_values() -> None:
 def test_null_empty_and_binary_values_differ(values: Path) -> None:
     assert [to_hex(row, "payload") for row in table(values, "records")] == [None, *(v.hex() for v in VALUES[1:])]
     lines = run_table(values, "records", [], "csv").text.split("\r\n")
-    assert ",ts,key,key_base64,payload,payload_base64,headers," in lines[0]
-    fields = [line.split(f"{TIME},,,")[1].split(',"[]"')[0] for line in lines[1:-1]]
+    assert ",ts,age,key,key_base64,payload,payload_base64,headers," in lines[0]
+    fields = [re.split(rf"{TIME},[-\d.]*,,,", line)[1].split(',"[]"')[0] for line in lines[1:-1]]
     assert fields == [",", '"",', '"-",', '"a,""b""\\\n",', ',"/wA="', ',"w6nCm+KArg=="']
     cells = [line.split()[-1] for line in run_table(values, "records", [], "text").text.splitlines()]
     assert cells == ["payload", "-", '""', '"-"', r'a,"b"\\n', "base64:/wA=", r"é\u009b\u202e"]

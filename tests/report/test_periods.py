@@ -97,7 +97,7 @@ def test_text_names_each_period(scratch: Path) -> None:
         "1 record sent with acks=0",
     ]
     text = re.sub(r"\nMeasured in .*\n(  .*\n)*", "", text)
-    assert re.sub(r"\d{4}-\d\d-\d\dT[\d:.]+Z", "T", text).splitlines() == [
+    assert re.sub(r"\d{4}-\d\d-\d\d [\d:.]+ UTC", "T", text).splitlines() == [
         "== kafka,findings: frames 1 to 3, T to T",
         "No Kafka messages could be read for frames 1 to 3",
         "",

@@ -393,7 +393,9 @@ def test_racks_and_removed_versions_of_clients() -> None:
     assert table(sample("sweep-4.4-broker")[0], "clients")[-1]["rack"] == "x"
     capture, options = sample("broker-0.9-java-gzip")
     (row,) = table(capture, "clients", options)
-    assert row["removed"] == ["Produce 1 in 4.0", "Fetch 1 in 4.0", "ListOffsets 0 in 4.0", "JoinGroup 0 in 4.0"]
+    assert row["removed"] == [
+        f"{api} (removed in 4.0)" for api in ("Produce v1", "Fetch v1", "ListOffsets v0", "JoinGroup v0")
+    ]
 
 
 def test_group_events() -> None:

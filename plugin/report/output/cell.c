@@ -39,14 +39,15 @@ struct kafka_cell kafka_cell_split(const struct kafka_cell *cell, struct kafka_c
 }
 
 /* Returns the elements of a list cell as strings. The caller frees the array. */
-static GPtrArray *resolve_elements(const struct kafka_cell *cell)
+static GPtrArray *resolve_elements(const struct kafka_cell *cell, bool is_text)
 {
     GPtrArray *strings = g_ptr_array_new_with_free_func(g_free);
     GHashTable *seen = g_hash_table_new(kafka_str_hash, g_str_equal);
 
     for (uint32_t i = 0; i < cell->length; i++) {
         const struct kafka_topic *topic = kafka_use_topic_name(cell->elements[i].topic);
-        char *string = g_strconcat(topic != NULL ? topic->text : "", cell->elements[i].text, NULL);
+        char *string = g_strconcat(is_text ? kafka_mark_topic_id(topic) : "", topic != NULL ? topic->text : "",
+                                   cell->elements[i].text, NULL);
         if (topic != NULL && g_hash_table_contains(seen, string)) {
             g_free(string);
         } else {
@@ -79,7 +80,7 @@ static void append_decimal(GString *out, int64_t value, int decimals)
 
 static void append_json_list(GString *out, const struct kafka_cell *cell)
 {
-    GPtrArray *strings = resolve_elements(cell);
+    GPtrArray *strings = resolve_elements(cell, false);
 
     g_string_append_c(out, '[');
     for (unsigned i = 0; i < strings->len; i++) {
@@ -141,7 +142,7 @@ static void append_shortened(GString *out, const struct kafka_cell *cell, size_t
 
 static void append_text_list(GString *out, const struct kafka_cell *cell, size_t width)
 {
-    GPtrArray *strings = resolve_elements(cell);
+    GPtrArray *strings = resolve_elements(cell, true);
     size_t start = out->len;
 
     for (unsigned i = 0; i < strings->len; i++) {
@@ -180,8 +181,8 @@ static void append_text_time(GString *out, const struct kafka_cell *cell)
         kafka_cell_append_json(out, cell);
         return;
     }
-    char *text = g_date_time_format(time, "%FT%T");
-    g_string_append_printf(out, "%s.%06dZ", text, (int)(cell->integer % G_USEC_PER_SEC));
+    char *text = g_date_time_format(time, "%F %T");
+    g_string_append_printf(out, "%s.%03d UTC", text, (int)(cell->integer % G_USEC_PER_SEC / 1000));
     g_free(text);
     g_date_time_unref(time);
 }
@@ -193,6 +194,7 @@ void kafka_cell_append_text(GString *out, const struct kafka_cell *cell, size_t 
 
     switch (value.type) {
     case KAFKA_CELL_NULL:
+        g_string_append(out, kafka_mark_topic_id(cell->type == KAFKA_CELL_TOPIC ? cell->topic : NULL));
         g_string_append(out, companion.type != KAFKA_CELL_NULL ? companion.data : "-");
         break;
     case KAFKA_CELL_STRING:

@@ -3,6 +3,7 @@
 
 #include "report/output/dump_log.h"
 
+#include "report/inferences.h"
 #include "report/output/cell.h"
 
 static bool is_set(const struct kafka_cell *cell)
@@ -50,7 +51,11 @@ static void write_row(struct kafka_writer *writer, const struct kafka_cell *row)
     GString *out = writer->line;
 
     if (is_set(&row[KAFKA_BATCHES_TOPIC])) {
-        append(out, "topic", &row[KAFKA_BATCHES_TOPIC]);
+        struct kafka_cell id;
+        const struct kafka_cell name = kafka_cell_split(&row[KAFKA_BATCHES_TOPIC], &id);
+        (void)kafka_mark_topic_id(
+            row[KAFKA_BATCHES_TOPIC].topic); /* A value must be one word, so the label marks it. */
+        append(out, is_set(&name) ? "topic" : "topicId", is_set(&name) ? &name : &id);
         append(out, "partition", &row[KAFKA_BATCHES_PARTITION]);
     }
     if (is_set(&row[KAFKA_BATCHES_BASE_OFFSET])) {

@@ -5,6 +5,7 @@
 
 #include "containers/list.h"
 #include "host/process.h"
+#include "report/names.h"
 #include "report/output/cell.h"
 
 #define LINE_WIDTH   100
@@ -73,6 +74,7 @@ static void append_item(GString *out, const char *label, unsigned index, char *t
 
 void kafka_finding_append_title(GString *out, const struct kafka_finding *finding, unsigned rank)
 {
+    (void)kafka_mark_topic_id(kafka_report_topic_of(&finding->topic_ref)); /* The title has its own mark. */
     /* The buttons of the window refer to the rank. */
     if (kafka_has_gui()) {
         g_string_append_printf(out, "#%u ", rank);

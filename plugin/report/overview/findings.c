@@ -6,7 +6,6 @@
 
 #include "findings/backlog.h"
 #include "findings/findings.h"
-#include "host/printed_fields.h"
 #include "host/process.h"
 #include "host/preferences.h"
 #include "report/coverage.h"
@@ -82,16 +81,13 @@ static const struct kafka_column columns[COLUMNS] = {
     [COLUMN_TEXT] = {"text", KAFKA_CELL_STRING, "The finding as a paragraph or a line", KAFKA_SHOW_EXCLUSIVELY},
 };
 
-enum { OPTION_FAIL, OPTION_INTERVAL, OPTION_FULL, OPTION_MERGE, OPTION_CONTENTS };
+enum { OPTION_TOPIC, OPTION_GROUP, OPTION_FAIL, OPTION_INTERVAL, OPTION_FULL, OPTION_MERGE, OPTION_CONTENTS };
 
 static const struct kafka_option options[] = {
-    /* The choices are in the order of enum kafka_finding_severity. */
-    [OPTION_FAIL] = {"fail", KAFKA_OPTION_CHOICE,
-                     "Exit with 20 for a finding this severe or worse, or else with 21 if a connection was not "
-                     "decrypted, or most messages are truncated or unknown",
-                     .choices = "error|warning|note"},
-    [OPTION_INTERVAL] = {"interval", KAFKA_OPTION_INTEGER, "Print new and ended findings every N seconds", .min = 1,
-                         .max = 86400},
+    [OPTION_TOPIC] = KAFKA_TOPIC_FOCUS_OPTION,
+    [OPTION_GROUP] = KAFKA_GROUP_FOCUS_OPTION,
+    [OPTION_FAIL] = KAFKA_FAIL_OPTION,
+    [OPTION_INTERVAL] = KAFKA_INTERVAL_OPTION,
     [OPTION_FULL] = {"full", KAFKA_OPTION_INTEGER, "Findings that text output shows in full", .default_value = "5",
                      .max = INT32_MAX},
     [OPTION_MERGE] = {"merge", KAFKA_OPTION_CHOICE, "List the same fault with several subjects as one finding",
@@ -301,11 +297,13 @@ static struct kafka_finding_report evaluate(struct kafka_report *report, const s
                                                               report->options[OPTION_MERGE].number == 0, !is_last});
     kafka_finding_selection_resolve(state->selection, scope);
     state->result.selection = is_filtered ? state->selection : NULL;
+    state->result.focus = kafka_focus_new(scope, detected.measurements, &report->topic, report->group);
     state->selected = NULL;
     g_array_set_size(state->result.findings, 0);
     for (uint32_t i = 0; i < kafka_list_count(detected.findings); i++) {
         const struct kafka_watched found = {.finding = kafka_finding_at(detected.findings, i)};
-        if (!is_filtered || kafka_finding_is_selected(state->selection, found.finding)) {
+        if ((!is_filtered || kafka_finding_is_selected(state->selection, found.finding)) &&
+            kafka_focus_includes_finding(state->result.focus, found.finding)) {
             kafka_list_add(&state->selected, scope, (const void *)&found.finding, sizeof(struct kafka_finding *));
             g_array_append_vals(state->result.findings, &found, report->is_live ? 0 : 1);
         }
@@ -498,8 +496,9 @@ static void measure(struct kafka_report *report, const struct kafka_finding_repo
     struct kafka_findings_result *result = &state->result;
 
     result->measured = kafka_measured_lines(detected);
-    result->measured_title = wmem_strdup_printf(report->scope, "%s%s", kafka_measured_title(detected),
-                                                result->selection != NULL ? ", without the filter" : "");
+    result->measured_title =
+        wmem_strdup_printf(report->scope, "%s%s", kafka_measured_title(detected),
+                           result->selection != NULL || result->focus != NULL ? ", without the filter" : "");
     for (const char *const *line = result->measured; *line != NULL; line++) {
         report->has_hidden_name |= report->hides_names && strstr(*line, KAFKA_HIDDEN_NAME) != NULL;
     }
@@ -540,21 +539,12 @@ static void finish(struct kafka_report *report)
 static void init(struct kafka_report *report)
 {
     struct findings *state = report->state;
-    const struct kafka_option_value *interval = &report->options[OPTION_INTERVAL];
 
     kafka_request_findings();
     state->selection = kafka_finding_selection_new();
     state->result.findings = g_array_new(FALSE, FALSE, sizeof(struct kafka_watched));
     for (size_t i = 0; i < array_length(state->scopes); i++) {
         state->scopes[i] = wmem_allocator_new(WMEM_ALLOCATOR_BLOCK);
-    }
-    if (kafka_has_gui() && (interval->text != NULL || report->options[OPTION_FAIL].text != NULL)) {
-        kafka_report_fail(report, "interval= and fail= work only in tshark");
-    } else if (interval->text != NULL && kafka_has_flag('2')) {
-        kafka_report_fail(report, "interval= follows the first pass, so it does not work with -2");
-    } else if (interval->text != NULL) {
-        report->is_live = true;
-        report->interval = interval->number * 1000 * KAFKA_MILLISECOND;
     }
 }
 

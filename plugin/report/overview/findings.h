@@ -4,18 +4,24 @@
 #define KAFKA_REPORT_OVERVIEW_FINDINGS_H
 
 #include "report/overview/finding_selection.h"
+#include "report/overview/focus.h"
 #include "report/overview/watch.h"
 #include "report/table.h"
 
 /* clang-format off */
 #define KAFKA_CONTENTS_OPTION {"contents", KAFKA_OPTION_CHOICE, "Quote record keys, brokers' messages, clients' reasons and unconfirmed names", \
     .default_value = "yes", .choices = "no|yes"}
+/* The choices are in the order of enum kafka_finding_severity. */
+#define KAFKA_FAIL_OPTION {"fail", KAFKA_OPTION_CHOICE, "Exit with 20 for a finding this severe or worse, or else with " \
+    "21 if a connection was not decrypted, or most messages are truncated or unknown", .choices = "error|warning|note"}
+#define KAFKA_INTERVAL_OPTION {"interval", KAFKA_OPTION_DURATION, .description = "Print what is new this often, such as 10s"}
 /* clang-format on */
 
 /* The result of the latest update or finish. It is valid until the next one. */
 struct kafka_findings_result {
     GArray *findings; /* struct kafka_watched: those that pass the filter or, in a live report, the changes */
     const struct kafka_finding_selection *selection; /* NULL if there is no filter */
+    const struct kafka_focus *focus;                 /* NULL without topic= and group= */
     /* Set by finish; NULL if there is nothing to state. */
     const char *absence; /* why there are no findings, such as "No findings in what could be read" */
     const char *gaps;    /* what may hide a finding, such as "2 unread messages" */

@@ -101,7 +101,7 @@ static const struct kafka_column columns[KAFKA_SUMMARY_COLUMNS] = {
                              .text = KAFKA_SHOW_ALWAYS},
 };
 
-static const struct kafka_option options[] = {KAFKA_CONTENTS_OPTION};
+static const struct kafka_option options[] = {KAFKA_FAIL_OPTION, KAFKA_CONTENTS_OPTION};
 
 enum { PART_FINDINGS, PART_TOPICS };
 

@@ -20,7 +20,6 @@
 enum {
     COLUMN_FRAME,
     COLUMN_TIME,
-    COLUMN_RELATIVE_TIME,
     COLUMN_EVENT,
     COLUMN_SEVERITY,
     COLUMN_FINDING,
@@ -43,7 +42,6 @@ enum {
 static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_FRAME] = {"frame", KAFKA_CELL_INTEGER, "Frame that shows the event", .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_TIME] = {"time", KAFKA_CELL_TIME, "Time of that frame", .text = KAFKA_SHOW_ALWAYS},
-    [COLUMN_RELATIVE_TIME] = KAFKA_RELATIVE_TIME_COLUMN(KAFKA_SHOW_NEVER),
     [COLUMN_EVENT] = {"event", KAFKA_CELL_STRING, "Stable identifier, such as leader-changed",
                       .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_SEVERITY] = {"severity", KAFKA_CELL_STRING, "Severity of a finding", .text = KAFKA_SHOW_NEVER},
@@ -86,9 +84,8 @@ static const char *const event_names[KAFKA_TIMELINE_KINDS] = {
     [KAFKA_TIMELINE_TRANSACTION_ABORTED] = "transaction-aborted",
 };
 
-enum { OPTION_CONTENTS };
-
-static const struct kafka_option options[] = {[OPTION_CONTENTS] = KAFKA_CONTENTS_OPTION};
+static const struct kafka_option options[] = {KAFKA_TOPIC_FOCUS_OPTION, KAFKA_GROUP_FOCUS_OPTION, KAFKA_FAIL_OPTION,
+                                              KAFKA_INTERVAL_OPTION, KAFKA_CONTENTS_OPTION};
 
 enum { PART_FINDINGS, PART_CHANGES };
 
@@ -102,17 +99,6 @@ struct timeline {
     uint64_t hidden;      /* events, by the filter */
     uint64_t omitted;     /* events, by the journal */
 };
-
-static void add_row(struct kafka_report *report, struct kafka_cell *row)
-{
-    const struct kafka_cell start = kafka_cell_time(&report->start);
-
-    if (row[COLUMN_TIME].type != KAFKA_CELL_NULL && start.type != KAFKA_CELL_NULL) {
-        row[COLUMN_RELATIVE_TIME] =
-            (struct kafka_cell){KAFKA_CELL_SECONDS, .integer = row[COLUMN_TIME].integer - start.integer};
-    }
-    kafka_report_add_row(report, row);
-}
 
 /* Fills the two lists, and the cells that refer to them. */
 static void set_partitions(struct kafka_cell *row, wmem_array_t *partitions, struct kafka_elements *names,
@@ -163,7 +149,7 @@ static void add_event(struct kafka_report *report, const struct kafka_timeline_e
         g_string_insert(g_string_insert(text, position, ": "), position, event->description);
         row[COLUMN_DESCRIPTION] = kafka_cell_string(text->str);
     }
-    add_row(report, row);
+    kafka_report_add_row(report, row);
     g_string_free(text, TRUE);
     kafka_elements_clear(&names);
     kafka_elements_clear(&leaders);
@@ -184,10 +170,25 @@ static GHashTable *new_counts(void)
     return g_hash_table_new_full(kafka_int64_hash, g_int64_equal, g_free, NULL);
 }
 
+static bool is_listed(const struct kafka_findings_result *result, const struct kafka_timeline_event *event)
+{
+    struct kafka_focus_subject subject = {.group = event->group != NULL ? event->group->id : NULL,
+                                          .client_id = event->client != NULL ? event->client->id : NULL};
+    uint32_t count = kafka_list_count(event->partitions);
+    bool is_included = count == 0 && kafka_focus_includes(result->focus, subject);
+
+    for (uint32_t i = 0; i < count && !is_included; i++) {
+        const struct kafka_timeline_partition *each = wmem_array_index(event->partitions, i);
+        subject.topic = kafka_report_topic(each->partition->topic);
+        is_included = kafka_focus_includes(result->focus, subject);
+    }
+    return is_included && (result->selection == NULL || kafka_frame_is_selected(result->selection, event->at.frame));
+}
+
 static void add_events(struct kafka_report *report, wmem_array_t *events)
 {
     struct timeline *timeline = report->state;
-    const struct kafka_finding_selection *selection = kafka_findings_result(report->parts[PART_FINDINGS])->selection;
+    const struct kafka_findings_result *result = kafka_findings_result(report->parts[PART_FINDINGS]);
     GHashTable *seen = new_counts();
 
     for (uint32_t i = 0; i < kafka_list_count(events); i++) {
@@ -195,7 +196,7 @@ static void add_events(struct kafka_report *report, wmem_array_t *events)
         if (!is_new(timeline, seen, event)) {
             continue;
         }
-        if (selection != NULL && !kafka_frame_is_selected(selection, event->at.frame)) {
+        if (!is_listed(result, event)) {
             timeline->hidden++;
         } else {
             add_event(report, event);
@@ -250,7 +251,7 @@ static void add_change(struct kafka_report *report, const struct kafka_cell *cha
         [COLUMN_STATE] = kafka_part_cell(part, change, "result"),
     };
     if (!is_copy(report, identity->str, kafka_part_cell(part, change, "forwarded").integer != 0)) {
-        add_row(report, row);
+        kafka_report_add_row(report, row);
     }
     g_string_free(identity, TRUE);
     g_string_free(text, TRUE);
@@ -283,7 +284,7 @@ static void add_finding_row(struct kafka_report *report, const struct kafka_watc
         [COLUMN_DESCRIPTION] = kafka_cell_string(text),
     };
 
-    add_row(report, row);
+    kafka_report_add_row(report, row);
     g_free(text);
 }
 
@@ -328,8 +329,7 @@ static void add_rows(struct kafka_report *report, bool is_last)
     }
     if (history != NULL && history->findings != NULL) {
         wmem_allocator_t *scope = wmem_allocator_new(WMEM_ALLOCATOR_BLOCK);
-        const struct kafka_findings_request request = {report->options[OPTION_CONTENTS].number == 0,
-                                                       .is_interim = !is_last};
+        const struct kafka_findings_request request = {report->hides_names, .is_interim = !is_last};
         const struct kafka_finding_report journal = kafka_findings_timeline(history->findings, scope, request);
         add_events(report, journal.events);
         timeline->omitted = journal.omitted_events;
@@ -382,7 +382,7 @@ static void clear(struct kafka_report *report)
 const struct kafka_table kafka_timeline_table = {
     .name = "kafka,timeline",
     .title = "Timeline",
-    .dialog_order = "frame relative_time event duration finding topic partition description partitions",
+    .dialog_order = "frame time event duration finding topic partition description partitions",
     .columns = columns,
     .column_count = array_length(columns),
     .options = options,

@@ -194,6 +194,7 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
 const struct kafka_table kafka_batches_table = {
     .name = "kafka,batches",
     .title = "Batches",
+    .topic_column = "topic",
     .columns = columns,
     .column_count = array_length(columns),
     .options = options,

@@ -23,7 +23,6 @@
 enum {
     COLUMN_FRAME,
     COLUMN_TIME,
-    COLUMN_RELATIVE_TIME,
     COLUMN_API,
     COLUMN_RESOURCES,
     COLUMN_RESULT,
@@ -39,8 +38,7 @@ enum {
 static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_FRAME] = {"frame", KAFKA_CELL_INTEGER, "Frame of the request, or of a response that implies the change",
                       .text = KAFKA_SHOW_ALWAYS},
-    [COLUMN_TIME] = KAFKA_TIME_COLUMN,
-    [COLUMN_RELATIVE_TIME] = KAFKA_RELATIVE_TIME_COLUMN(KAFKA_SHOW_IF_ROOM),
+    [COLUMN_TIME] = KAFKA_TIME_COLUMN(KAFKA_SHOW_IF_ROOM),
     [COLUMN_API] = {"api", KAFKA_CELL_STRING, "API name", .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_RESOURCES] = {"resources", KAFKA_CELL_STRINGS, "What is changed; never config values or secrets",
                           .text = KAFKA_SHOW_ALWAYS, .text_width = 44},
@@ -158,7 +156,6 @@ static struct change *add_change(struct kafka_report *report, const struct kafka
     struct kafka_cell row[COLUMN_COUNT] = {
         [COLUMN_FRAME] = kafka_cell_integer(message->pinfo->num),
         [COLUMN_TIME] = kafka_cell_time(&message->pinfo->abs_ts),
-        [COLUMN_RELATIVE_TIME] = kafka_cell_seconds(&message->pinfo->rel_ts),
         [COLUMN_API] = kafka_cell_api(message),
         [COLUMN_USER] = kafka_cell_string(kafka_identity_name(message, KAFKA_IDENTITY_USER)),
         [COLUMN_CLIENT_ID] = kafka_cell_client_id(message),

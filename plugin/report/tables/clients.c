@@ -40,7 +40,7 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_REQUESTS] = {"requests", KAFKA_CELL_INTEGER, "Number of requests", .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_PEAK_RATE] = {"peak_rate", KAFKA_CELL_INTEGER, "Maximum request rate", .text = KAFKA_SHOW_IF_ROOM,
                           .unit = "requests per second"},
-    [COLUMN_BYTES] = {"bytes", KAFKA_CELL_INTEGER, "Total size of the requests", .text = KAFKA_SHOW_IF_ROOM,
+    [COLUMN_BYTES] = {"bytes", KAFKA_CELL_INTEGER, "Total size of the requests", .text = KAFKA_SHOW_ALWAYS,
                       .unit = "bytes"},
     [COLUMN_REMOVED] = {"removed", KAFKA_CELL_STRINGS, "API versions in use that a later Kafka release removed",
                         .text = KAFKA_SHOW_IF_NOTABLE},
@@ -207,7 +207,7 @@ static void list_removed_versions(const GArray *apis, struct kafka_elements *lis
         for (int version = g_bit_nth_lsf(used, -1); version >= 0; version = g_bit_nth_lsf(used, version)) {
             const char *release = kafka_removed_in((int16_t)key, (int16_t)version);
             if (release != NULL) {
-                kafka_elements_add(list, NULL, "%s %d in %s", kafka_apis[key].name, version, release);
+                kafka_elements_add(list, NULL, "%s v%d (removed in %s)", kafka_apis[key].name, version, release);
             }
         }
     }

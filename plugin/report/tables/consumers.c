@@ -61,7 +61,7 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_AGE_P50] = {"age_p50", KAFKA_CELL_SECONDS, "Median age of a record's batch at delivery", KAFKA_SHOW_ALWAYS},
     [COLUMN_END_LAG] = {"end_lag", KAFKA_CELL_INTEGER,
                         "Committed lag at the end, summed over the partitions that this client had last",
-                        KAFKA_SHOW_IF_ROOM, .unit = "offsets"},
+                        KAFKA_SHOW_ALWAYS, .unit = "offsets"},
     [COLUMN_ASSIGNED] = {"assigned", KAFKA_CELL_INTEGER, "Partitions of the topic in the client's last assignment",
                          KAFKA_SHOW_IF_ROOM},
     [COLUMN_SINCE_FETCH] = {"since_fetch", KAFKA_CELL_SECONDS, "Time from the last Fetch request to the end",
@@ -106,9 +106,7 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_LOOKUPS] = {"lookups", KAFKA_CELL_INTEGER, "Metadata requests that name the topic", KAFKA_SHOW_NEVER},
 };
 
-enum { OPTION_TOPIC, OPTION_GROUP };
-
-static const struct kafka_option options[] = {[OPTION_TOPIC] = KAFKA_TOPIC_OPTION, [OPTION_GROUP] = KAFKA_GROUP_OPTION};
+static const struct kafka_option options[] = {KAFKA_TOPIC_OPTION, KAFKA_GROUP_OPTION};
 
 /* With a filter, which a dialog does not reveal, the period ends with the last message that passes it. */
 static struct kafka_cell time_since(const struct kafka_report *report, const struct kafka_occurrences *occurrences)
@@ -174,7 +172,7 @@ static void finish(struct kafka_report *report)
     wmem_array_t *rows = kafka_metering_read(report)->consumers;
 
     KAFKA_FOR_EACH (const struct kafka_topic_row, row, rows) {
-        if (kafka_metering_selects(report->state, row->key.topic, row->group)) {
+        if (kafka_metering_selects(report, row->key.topic, row->group)) {
             add_row(report, row);
         }
     }
@@ -183,8 +181,7 @@ static void finish(struct kafka_report *report)
 
 static void init(struct kafka_report *report)
 {
-    kafka_metering_init(report, (struct kafka_meter_options){0}, report->options[OPTION_TOPIC].text,
-                        report->options[OPTION_GROUP].text);
+    kafka_metering_init(report, (struct kafka_meter_options){0});
 }
 
 const struct kafka_table kafka_consumers_table = {

@@ -11,7 +11,6 @@
 enum {
     COLUMN_FRAME,
     COLUMN_TIME,
-    COLUMN_RELATIVE_TIME,
     COLUMN_API,
     COLUMN_ERROR,
     COLUMN_FIELD,
@@ -33,8 +32,7 @@ enum {
 
 static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_FRAME] = {"frame", KAFKA_CELL_INTEGER, "Frame of the response or TLS failure", .text = KAFKA_SHOW_ALWAYS},
-    [COLUMN_TIME] = KAFKA_TIME_COLUMN,
-    [COLUMN_RELATIVE_TIME] = KAFKA_RELATIVE_TIME_COLUMN(KAFKA_SHOW_ALWAYS),
+    [COLUMN_TIME] = KAFKA_TIME_COLUMN(KAFKA_SHOW_ALWAYS),
     [COLUMN_API] = {"api", KAFKA_CELL_STRING, "API name; null for a TLS handshake", .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_ERROR] = {"error", KAFKA_CELL_STRING, "Error name, or the code if it has no name",
                       .text = KAFKA_SHOW_ALWAYS},
@@ -98,7 +96,6 @@ static void add_row(void *context, const struct kafka_response_error *error)
     struct kafka_cell row[COLUMN_COUNT] = {
         [COLUMN_FRAME] = kafka_cell_integer(message->pinfo->num),
         [COLUMN_TIME] = kafka_cell_time(&message->pinfo->abs_ts),
-        [COLUMN_RELATIVE_TIME] = kafka_cell_seconds(&message->pinfo->rel_ts),
         [COLUMN_API] = kafka_cell_string(kafka_api_text(error->api_key)),
         [COLUMN_ERROR] = kafka_cell_error(error->code),
         [COLUMN_FIELD] = kafka_cell_string(error->field->name),
@@ -160,7 +157,6 @@ static void on_tls_failure(struct kafka_report *report, const packet_info *pinfo
     const struct kafka_cell row[COLUMN_COUNT] = {
         [COLUMN_FRAME] = kafka_cell_integer(pinfo->num),
         [COLUMN_TIME] = kafka_cell_time(&pinfo->abs_ts),
-        [COLUMN_RELATIVE_TIME] = kafka_cell_seconds(&pinfo->rel_ts),
         [COLUMN_ERROR] = kafka_cell_string(kafka_tls_failure_name(pinfo->pool, failure)),
         [COLUMN_SUBJECT] = kafka_cell_strings(&subject),
         [COLUMN_BROKER] = kafka_cell_broker(kafka_report_broker(&broker)),
@@ -188,7 +184,9 @@ static void finish(struct kafka_report *report)
 const struct kafka_table kafka_errors_table = {
     .name = "kafka,errors",
     .title = "Errors",
-    .dialog_order = "frame relative_time api error broker client_id topic partition group",
+    .dialog_order = "frame time api error broker client_id topic partition group",
+    .topic_column = "topic",
+    .group_column = "group",
     .columns = columns,
     .column_count = array_length(columns),
     .lists_events = true,

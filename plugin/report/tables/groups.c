@@ -12,7 +12,6 @@
 enum {
     COLUMN_FRAME,
     COLUMN_TIME,
-    COLUMN_RELATIVE_TIME,
     COLUMN_GROUP,
     COLUMN_EVENT,
     COLUMN_GENERATION,
@@ -29,8 +28,7 @@ enum {
 
 static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_FRAME] = {"frame", KAFKA_CELL_INTEGER, "Frame number", .text = KAFKA_SHOW_ALWAYS},
-    [COLUMN_TIME] = KAFKA_TIME_COLUMN,
-    [COLUMN_RELATIVE_TIME] = KAFKA_RELATIVE_TIME_COLUMN(KAFKA_SHOW_ALWAYS),
+    [COLUMN_TIME] = KAFKA_TIME_COLUMN(KAFKA_SHOW_ALWAYS),
     [COLUMN_GROUP] = {"group", KAFKA_CELL_STRING, "Group ID", .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_EVENT] = {"event", KAFKA_CELL_STRING, "What happened, or the API of a rejected request",
                       .text = KAFKA_SHOW_ALWAYS},
@@ -78,7 +76,6 @@ static struct kafka_cell *add_row(const struct source *source, struct kafka_cell
     }
     row[COLUMN_FRAME] = kafka_cell_integer(message->pinfo->num);
     row[COLUMN_TIME] = kafka_cell_time(&message->pinfo->abs_ts);
-    row[COLUMN_RELATIVE_TIME] = kafka_cell_seconds(&message->pinfo->rel_ts);
     row[COLUMN_GROUP] = kafka_cell_string(kafka_identity_name(message, KAFKA_IDENTITY_GROUP_ID));
     row[COLUMN_CLIENT_ID] = kafka_cell_client_id(message);
     row[COLUMN_DETAILS] = kafka_cell_if(detail != NULL, kafka_cell_strings(&details));
@@ -256,7 +253,8 @@ static void init(struct kafka_report *report)
 const struct kafka_table kafka_groups_table = {
     .name = "kafka,groups",
     .title = "Groups",
-    .dialog_order = "frame relative_time group event generation duration client_id error reason partitions",
+    .dialog_order = "frame time group event generation duration client_id error reason partitions",
+    .group_column = "group",
     .columns = columns,
     .column_count = array_length(columns),
     .lists_events = true,

@@ -47,7 +47,7 @@ enum {
 static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_FRAME] = {"frame", KAFKA_CELL_INTEGER, "Frame in which the response or, without one, the request ends",
                       .text = KAFKA_SHOW_ALWAYS},
-    [COLUMN_TIME] = KAFKA_TIME_COLUMN,
+    [COLUMN_TIME] = KAFKA_TIME_COLUMN(KAFKA_SHOW_NEVER),
     [COLUMN_REQUEST_FRAME] = {"request_frame", KAFKA_CELL_INTEGER, "Frame in which the request ends",
                               .text = KAFKA_SHOW_NEVER},
     [COLUMN_REQUEST_TIME] = {"request_time", KAFKA_CELL_TIME, "Time of the request", .text = KAFKA_SHOW_NEVER},

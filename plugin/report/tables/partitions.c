@@ -34,7 +34,7 @@ enum {
 
 static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_FRAME] = {"frame", KAFKA_CELL_INTEGER, "Frame in which the message ends", .text = KAFKA_SHOW_ALWAYS},
-    [COLUMN_TIME] = KAFKA_TIME_COLUMN,
+    [COLUMN_TIME] = KAFKA_TIME_COLUMN(KAFKA_SHOW_NEVER),
     [COLUMN_SOURCE] = KAFKA_SOURCE_COLUMNS(NULL),
     [COLUMN_API] = {"api", KAFKA_CELL_STRING, "API name", .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_DIRECTION] = {"direction", KAFKA_CELL_STRING, "request or response", .text = KAFKA_SHOW_ALWAYS},
@@ -186,6 +186,7 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
 const struct kafka_table kafka_partitions_table = {
     .name = "kafka,partitions",
     .title = "Partitions",
+    .topic_column = "topic",
     .columns = columns,
     .column_count = array_length(columns),
     .default_format = "json",

@@ -75,9 +75,7 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_LOOKUPS] = {"lookups", KAFKA_CELL_INTEGER, "Metadata requests that name the topic", KAFKA_SHOW_NEVER},
 };
 
-enum { OPTION_TOPIC };
-
-static const struct kafka_option options[] = {[OPTION_TOPIC] = KAFKA_TOPIC_OPTION};
+static const struct kafka_option options[] = {KAFKA_TOPIC_OPTION};
 
 static void add_row(struct kafka_report *report, const struct kafka_topic_row *row)
 {
@@ -130,7 +128,7 @@ static void finish(struct kafka_report *report)
     wmem_array_t *rows = kafka_metering_read(report)->producers;
 
     KAFKA_FOR_EACH (const struct kafka_topic_row, row, rows) {
-        if (kafka_metering_selects(report->state, row->key.topic, NULL)) {
+        if (kafka_metering_selects(report, row->key.topic, NULL)) {
             add_row(report, row);
         }
     }
@@ -139,7 +137,7 @@ static void finish(struct kafka_report *report)
 
 static void init(struct kafka_report *report)
 {
-    kafka_metering_init(report, (struct kafka_meter_options){0}, report->options[OPTION_TOPIC].text, NULL);
+    kafka_metering_init(report, (struct kafka_meter_options){0});
 }
 
 const struct kafka_table kafka_producers_table = {

@@ -6,10 +6,10 @@
 #include <wsutil/str_util.h>
 
 #include "containers/hash.h"
+#include "host/value_items.h"
 #include "wire/text/escape.h"
 #include "report/decode.h"
 #include "report/source.h"
-#include "report/topic_selection.h"
 #include "wire/record/record.h"
 #include "wire/text/kind.h"
 #include "payload/baseline.h"
@@ -29,6 +29,7 @@ enum {
     COLUMN_DELIVERY_COUNT,
     COLUMN_TSTYPE,
     COLUMN_TS,
+    COLUMN_AGE,
     COLUMN_KEY,
     COLUMN_PAYLOAD,
     COLUMN_HEADERS,
@@ -74,6 +75,8 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
                        .text = KAFKA_SHOW_NEVER},
     [COLUMN_TS] = {"ts", KAFKA_CELL_INTEGER, "Record timestamp", .text = KAFKA_SHOW_ALWAYS,
                    .unit = "ms since the Unix epoch"},
+    [COLUMN_AGE] = {"age", KAFKA_CELL_SECONDS, "Time from the record's CreateTime to the packet",
+                    .text = KAFKA_SHOW_IF_NOTABLE},
     [COLUMN_KEY] = {"key", KAFKA_CELL_BYTES, "Record key", .text = KAFKA_SHOW_ALWAYS, .text_width = 20},
     [COLUMN_PAYLOAD] = {"payload", KAFKA_CELL_BYTES,
                         "Record value; null for a tombstone, unless payload_base64 has the value",
@@ -124,7 +127,7 @@ enum {
 };
 
 static const struct kafka_option options[] = {
-    [OPTION_TOPIC] = {"topic", KAFKA_OPTION_STRING, .description = "Only this topic, given by name or ID"},
+    [OPTION_TOPIC] = KAFKA_TOPIC_OPTION,
     [OPTION_PARTITION] = {"partition", KAFKA_OPTION_RANGE, .description = "Only these partitions"},
     [OPTION_KEY] = {"key", KAFKA_OPTION_STRING, .description = "Only records with exactly this key"},
     [OPTION_OFFSETS] = {"offsets", KAFKA_OPTION_RANGE, .description = "Only these log offsets"},
@@ -147,7 +150,6 @@ struct records {
     struct kafka_cell row[COLUMN_COUNT]; /* reused, so that the cells of a batch are computed only once */
     const struct kafka_entries *entries;
     enum kafka_record_status status; /* from status=, or KAFKA_STATUS_UNKNOWN */
-    struct kafka_topic_selection topic;
     GString *headers;
     uint64_t without_offset;    /* produced records that offsets= could not be applied to */
     uint64_t without_timestamp; /* records that from= or to= could not be applied to */
@@ -262,6 +264,21 @@ static struct kafka_cell span_cell(const uint8_t *bytes, const struct kafka_span
     return kafka_cell_if(!span->is_null, kafka_cell_bytes(bytes, span->length));
 }
 
+/* The time of a log file's frame is that of its records, so they have no age. */
+static struct kafka_cell age_cell(const struct records *records, const struct kafka_data_record *record)
+{
+    const packet_info *pinfo = records->message->pinfo;
+    nstime_t age;
+
+    if (records->message->stored != NULL || !pinfo->fd->has_ts ||
+        !kafka_is_create_time(kafka_entry_attributes(&records->entries->entry), record->timestamp)) {
+        return (struct kafka_cell){0};
+    }
+    const nstime_t created = kafka_time_of(record->timestamp);
+    nstime_delta(&age, &pinfo->abs_ts, &created);
+    return kafka_cell_seconds(&age);
+}
+
 /* A record without a timestamp passes from= and to=, so that the caller can count it. */
 static bool is_selected(const struct kafka_option_value *values, const struct kafka_data_record *record)
 {
@@ -306,6 +323,7 @@ static void on_record(void *context, const struct kafka_data_record *record)
     row[COLUMN_STATUS_INFERRED] = kafka_cell_boolean(set->is_inferred && range.status == KAFKA_STATUS_DELIVERED);
     row[COLUMN_DELIVERY_COUNT] = kafka_cell_if(range.delivery_count != 0, kafka_cell_integer(range.delivery_count));
     row[COLUMN_TS] = kafka_cell_if(record->timestamp != -1, kafka_cell_integer(record->timestamp));
+    row[COLUMN_AGE] = age_cell(records, record);
     row[COLUMN_HEADERS] = kafka_cell_json(format_headers(records, record));
     row[COLUMN_KEY] = span_cell(record->data + record->key.offset, &record->key);
     row[COLUMN_PAYLOAD] = span_cell(record->value_bytes, &record->value);
@@ -348,7 +366,7 @@ static void add_set(struct kafka_report *report, const struct kafka_record_set *
 
     if ((set->is_replication && report->options[OPTION_FOLLOWERS].number == 0) ||
         (set->ref.partition >= 0 && !kafka_option_includes(&report->options[OPTION_PARTITION], set->ref.partition)) ||
-        !kafka_topic_selection_includes(&records->topic, set)) {
+        !kafka_topic_selection_includes(&report->topic, set)) {
         return;
     }
     row[COLUMN_FRAME] = kafka_cell_integer(message->pinfo->num);
@@ -400,7 +418,6 @@ static void finish(struct kafka_report *report)
     uint64_t missed_pills = 0;
 
     kafka_tap_warn_about_aborts(&report->warnings);
-    kafka_topic_selection_warn(&records->topic, &report->warnings, "batch", "batches");
     kafka_decoder_warn(&records->decoder, &report->warnings);
     g_hash_table_foreach(records->unmarked, count_missed_pills, &missed_pills);
     if (missed_pills > 0) {
@@ -433,7 +450,6 @@ static void init(struct kafka_report *report)
     const struct kafka_option_value *status = &report->options[OPTION_STATUS];
 
     records->status = status->text != NULL ? KAFKA_STATUS_DELIVERED + (int)status->number : KAFKA_STATUS_UNKNOWN;
-    kafka_topic_selection_init(&records->topic, report->options[OPTION_TOPIC].text);
     records->should_decode = report->options[OPTION_DECODE].number != 0;
     records->unmarked = g_hash_table_new_full(kafka_direct_hash, g_direct_equal, NULL, g_free);
     records->headers = g_string_new(NULL);
@@ -447,7 +463,6 @@ static void clear(struct kafka_report *report)
 {
     struct records *records = report->state;
 
-    kafka_topic_selection_clear(&records->topic);
     g_hash_table_destroy(records->unmarked);
     g_string_free(records->headers, TRUE);
     g_string_free(records->decoded[KAFKA_PART_KEY], TRUE);

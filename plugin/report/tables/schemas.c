@@ -282,6 +282,7 @@ static void clear(struct kafka_report *report)
 const struct kafka_table kafka_schemas_table = {
     .name = "kafka,schemas",
     .title = "Schemas",
+    .topic_column = "topic",
     .columns = columns,
     .column_count = array_length(columns),
     .options = options,

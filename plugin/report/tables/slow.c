@@ -8,7 +8,6 @@
 enum {
     COLUMN_FRAME,
     COLUMN_TIME,
-    COLUMN_RELATIVE_TIME,
     COLUMN_DURATION,
     COLUMN_API,
     COLUMN_TOPICS,
@@ -20,8 +19,7 @@ enum {
 
 static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_FRAME] = {"frame", KAFKA_CELL_INTEGER, "Frame of the response", .text = KAFKA_SHOW_ALWAYS},
-    [COLUMN_TIME] = KAFKA_TIME_COLUMN,
-    [COLUMN_RELATIVE_TIME] = KAFKA_RELATIVE_TIME_COLUMN(KAFKA_SHOW_IF_ROOM),
+    [COLUMN_TIME] = KAFKA_TIME_COLUMN(KAFKA_SHOW_IF_ROOM),
     [COLUMN_DURATION] = {"duration", KAFKA_CELL_SECONDS, "Response time, excluding waits for data or group members",
                          .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_API] = {"api", KAFKA_CELL_STRING, "API name", .text = KAFKA_SHOW_ALWAYS},
@@ -43,7 +41,6 @@ struct response {
     int64_t busy; /* nanoseconds */
     uint32_t frame;
     nstime_t time;
-    nstime_t relative_time;
     const char *api;
     struct kafka_elements topics;
     const char *client;
@@ -99,11 +96,14 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
     }
     struct kafka_elements topics = {0};
     kafka_each_topic(message, on_topic, &topics);
+    if (!kafka_report_selects_topics(report, kafka_cell_strings(&topics))) { /* It must not count toward the limit. */
+        kafka_elements_clear(&topics);
+        return;
+    }
     const struct response response = {
         .busy = busy,
         .frame = pinfo->num,
         .time = pinfo->abs_ts,
-        .relative_time = pinfo->rel_ts,
         .api = kafka_api_text(exchange->api_key),
         .topics = topics,
         .client = kafka_identity_name(message, KAFKA_IDENTITY_CLIENT_ID),
@@ -125,7 +125,6 @@ static void finish(struct kafka_report *report)
         const struct kafka_cell row[COLUMN_COUNT] = {
             [COLUMN_FRAME] = kafka_cell_integer(response->frame),
             [COLUMN_TIME] = kafka_cell_time(&response->time),
-            [COLUMN_RELATIVE_TIME] = kafka_cell_seconds(&response->relative_time),
             [COLUMN_DURATION] = kafka_cell_nanoseconds(response->busy),
             [COLUMN_API] = kafka_cell_string(response->api),
             [COLUMN_TOPICS] = kafka_cell_strings(&response->topics),
@@ -156,7 +155,8 @@ static void clear(struct kafka_report *report)
 const struct kafka_table kafka_slow_table = {
     .name = "kafka,slow",
     .title = "Slow Responses",
-    .dialog_order = "frame relative_time duration api broker reason",
+    .dialog_order = "frame time duration api broker reason",
+    .topic_column = "topics",
     .columns = columns,
     .column_count = array_length(columns),
     .options = options,

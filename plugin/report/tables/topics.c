@@ -48,7 +48,7 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_ADDRESS] = {"address", KAFKA_CELL_STRING, "IP address of the client", .text = KAFKA_SHOW_IF_NOTABLE},
     [COLUMN_CLIENT_ID] = {"client_id", KAFKA_CELL_STRING, "Client ID", .text = KAFKA_SHOW_IF_NOTABLE},
     [COLUMN_GROUP] = {"group", KAFKA_CELL_STRINGS, "Groups that the client may be consuming for; null if over 100",
-                      .text = KAFKA_SHOW_IF_ROOM},
+                      .text = KAFKA_SHOW_IF_NOTABLE},
     [COLUMN_RECORDS] = {"records", KAFKA_CELL_INTEGER, "Records delivered, acknowledged, sent with acks=0 or stored",
                         .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_LAG] = {"lag", KAFKA_CELL_INTEGER, "High watermark minus the group's committed offset, at its last commit",
@@ -59,7 +59,7 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_FETCH_LAG] = {"fetch_lag", KAFKA_CELL_INTEGER,
                           "High watermark minus the client's fetch position in the last response",
                           .text = KAFKA_SHOW_IF_NOTABLE, .unit = "offsets"},
-    [COLUMN_BYTES] = {"bytes", KAFKA_CELL_INTEGER, "Size of all valid batches on the wire", .text = KAFKA_SHOW_IF_ROOM,
+    [COLUMN_BYTES] = {"bytes", KAFKA_CELL_INTEGER, "Size of all valid batches on the wire", .text = KAFKA_SHOW_ALWAYS,
                       .unit = "bytes"},
     [COLUMN_ABORTED] = {"aborted", KAFKA_CELL_INTEGER,
                         "Records of aborted transactions, for read_committed and in log files",
@@ -138,16 +138,16 @@ static int compare_rows(const void *a, const void *b)
                : g_strcmp0(one->group != NULL ? one->group->id : NULL, other->group != NULL ? other->group->id : NULL);
 }
 
-static bool is_selected(struct kafka_metering *metering, const struct kafka_partition_row *row)
+static bool is_selected(struct kafka_report *report, const struct kafka_partition_row *row)
 {
     bool is_consumer = row->origin == KAFKA_SET_FETCH || row->origin == KAFKA_SET_SHARE_FETCH;
     const struct kafka_group *candidate = NULL;
 
     KAFKA_FOR_EACH (const struct kafka_group, group, row->groups) {
-        candidate = candidate == NULL || kafka_metering_is_group(metering, group) ? group : candidate;
+        candidate = candidate == NULL || kafka_report_selects_group(report, group->id) ? group : candidate;
     }
-    return !row->is_covered && (is_consumer || metering->group == NULL) &&
-           kafka_metering_selects(metering, row->key.topic, candidate);
+    return !row->is_covered && (is_consumer || report->group == NULL) &&
+           kafka_metering_selects(report, row->key.topic, candidate);
 }
 
 /* Consumers of different groups may share a host and a client ID, and each of them receives every record. */
@@ -232,7 +232,7 @@ static void finish(struct kafka_report *report)
         wmem_array_sort(rows, compare_rows);
     }
     KAFKA_FOR_EACH (const struct kafka_partition_row, row, rows) {
-        if (is_selected(report->state, row)) {
+        if (is_selected(report, row)) {
             add_row(report, row);
         }
     }
@@ -246,7 +246,7 @@ static void init(struct kafka_report *report)
                                                 .followers = report->options[OPTION_FOLLOWERS].number != 0,
                                                 .counts_refetched = !report->is_part};
 
-    kafka_metering_init(report, counted, report->options[OPTION_TOPIC].text, report->options[OPTION_GROUP].text);
+    kafka_metering_init(report, counted);
 }
 
 const struct kafka_table kafka_topics_table = {

@@ -15,7 +15,6 @@ enum {
     COLUMN_EPOCH,
     COLUMN_FRAME,
     COLUMN_TIME,
-    COLUMN_RELATIVE_TIME,
     COLUMN_END_FRAME,
     COLUMN_OUTCOME,
     COLUMN_PARTIAL,
@@ -36,8 +35,7 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_PRODUCER_ID] = {"producer_id", KAFKA_CELL_INTEGER, "Producer ID", .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_EPOCH] = {"epoch", KAFKA_CELL_INTEGER, "Producer epoch", .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_FRAME] = {"frame", KAFKA_CELL_INTEGER, "Frame of the first request", .text = KAFKA_SHOW_ALWAYS},
-    [COLUMN_TIME] = KAFKA_TIME_COLUMN,
-    [COLUMN_RELATIVE_TIME] = KAFKA_RELATIVE_TIME_COLUMN(KAFKA_SHOW_ALWAYS),
+    [COLUMN_TIME] = KAFKA_TIME_COLUMN(KAFKA_SHOW_ALWAYS),
     [COLUMN_END_FRAME] = {"end_frame", KAFKA_CELL_INTEGER, "Frame of the request that ended the transaction",
                           .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_OUTCOME] = {"outcome", KAFKA_CELL_STRING,
@@ -179,13 +177,7 @@ static const char *outcome_of(const struct kafka_transaction *transaction)
     return commits ? "COMMIT_REQUESTED" : "ABORT_REQUESTED";
 }
 
-static void set_time(struct kafka_cell *cells, const nstime_t *time, const nstime_t *start)
-{
-    cells[COLUMN_TIME] = kafka_cell_time(time);
-    cells[COLUMN_RELATIVE_TIME] = kafka_cell_nanoseconds(kafka_time_between(start, time));
-}
-
-static void set_captured(struct kafka_cell *cells, struct row *row, const nstime_t *start)
+static void set_captured(struct kafka_cell *cells, struct row *row)
 {
     const struct kafka_transaction *transaction = row->captured;
 
@@ -198,7 +190,7 @@ static void set_captured(struct kafka_cell *cells, struct row *row, const nstime
     cells[COLUMN_PRODUCER_ID] = kafka_cell_nonnegative(transaction->producer_id);
     cells[COLUMN_EPOCH] = kafka_cell_nonnegative(transaction->epoch);
     cells[COLUMN_FRAME] = kafka_cell_integer(transaction->first_frame);
-    set_time(cells, &transaction->first_time, start);
+    cells[COLUMN_TIME] = kafka_cell_time(&transaction->first_time);
     cells[COLUMN_END_FRAME] = kafka_cell_if(transaction->end_frame != 0, kafka_cell_integer(transaction->end_frame));
     cells[COLUMN_OUTCOME] = kafka_cell_string(outcome_of(transaction));
     cells[COLUMN_PARTIAL] = kafka_cell_boolean(transaction->is_partial);
@@ -207,7 +199,7 @@ static void set_captured(struct kafka_cell *cells, struct row *row, const nstime
     cells[COLUMN_OFFSETS] = kafka_cell_strings(&row->offsets);
 }
 
-static void set_logged(struct kafka_cell *cells, const struct row *row, const nstime_t *start)
+static void set_logged(struct kafka_cell *cells, const struct row *row)
 {
     static const char *const outcomes[] = {[KAFKA_LOG_OPEN] = "OPEN",
                                            [KAFKA_LOG_COMMITTED] = "COMMIT",
@@ -218,7 +210,7 @@ static void set_logged(struct kafka_cell *cells, const struct row *row, const ns
     cells[COLUMN_PRODUCER_ID] = kafka_cell_nonnegative(transaction->key.producer_id);
     cells[COLUMN_EPOCH] = kafka_cell_nonnegative(transaction->epoch);
     cells[COLUMN_FRAME] = kafka_cell_integer(transaction->first_frame);
-    set_time(cells, &row->first_time, start);
+    cells[COLUMN_TIME] = kafka_cell_time(&row->first_time);
     cells[COLUMN_END_FRAME] = kafka_cell_if(transaction->end_frame != 0, kafka_cell_integer(transaction->end_frame));
     cells[COLUMN_OUTCOME] = kafka_cell_string(outcomes[transaction->outcome]);
     cells[COLUMN_FIRST_OFFSET] = kafka_cell_nonnegative(transaction->first_offset);
@@ -240,9 +232,9 @@ static void add_row(void *data, void *context)
     kafka_totals_merge(&totals, kafka_report_history(), &row->totals);
     cells[COLUMN_RECORDS] = kafka_cell_integer(kafka_totals_records(&totals) + totals.records[KAFKA_STATUS_ABORTED]);
     if (row->logged != NULL) {
-        set_logged(cells, row, &report->start);
+        set_logged(cells, row);
     } else {
-        set_captured(cells, row, &report->start);
+        set_captured(cells, row);
         cells[COLUMN_FAILED] = kafka_cell_integer(totals.records[KAFKA_STATUS_FAILED]);
         cells[COLUMN_UNACKNOWLEDGED] = kafka_cell_integer(totals.records[KAFKA_STATUS_UNACKNOWLEDGED]);
     }
@@ -302,6 +294,7 @@ static void clear(struct kafka_report *report)
 const struct kafka_table kafka_transactions_table = {
     .name = "kafka,transactions",
     .title = "Transactions",
+    .topic_column = "partitions",
     .columns = columns,
     .column_count = array_length(columns),
     .reads_records = true,

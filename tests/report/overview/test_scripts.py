@@ -104,7 +104,7 @@ def test_transaction_that_commits_after_all_is_withdrawn() -> None:
     text = tshark.read(
         case("drills/healthy-long-transactions"), ["-q", "-z", "kafka,findings,interval=2"], check_stderr=False
     ).text
-    assert set(re.findall(r"^\S+Z (.*) note: .*\s+\[open-transaction\]", text, re.M)) == {"new", "withdrawn"}
+    assert set(re.findall(r"^\S+ \S+ UTC (.*) note: .*\s+\[open-transaction\]", text, re.M)) == {"new", "withdrawn"}
 
 
 def test_interval_waits_for_a_name_that_links_two_producers(scratch: Path) -> None:
@@ -182,8 +182,8 @@ def test_time_is_the_unix_time_of_the_frame(tshark: Tshark, name: str) -> None:
     path = case("incidents/healthy-rolling-restart")
     columns = dict(re.findall(r"^  (\w*time) \(([^)]+)\)", run_table(path, f"{name},help").text, re.M))
     assert columns.get("time", "Unix time") == "Unix time"
-    if "relative_time" in columns:
+    assert set(columns.values()) <= {"Unix time"} or name == "messages"  # whose throttle_time is a duration
+    if name in ("timeline", "errors", "groups", "slow", "transactions", "changes"):
         row = table(path, name)[0]
-        fields = ["-T", "fields", "-e", "frame.time_epoch", "-e", "frame.time_relative"]
-        times = tshark.read(path, ["-c", str(row["frame"]), *fields]).text.split()[-2:]
-        assert pick(row, "time", "relative_time") == pytest.approx(tuple(map(float, times)), abs=2e-6, rel=0)
+        time = tshark.read(path, ["-c", str(row["frame"]), "-T", "fields", "-e", "frame.time_epoch"]).text.split()[-1]
+        assert row["time"] == pytest.approx(float(time), abs=2e-6, rel=0)

@@ -10,12 +10,17 @@ import pytest
 from tests.common.cases import case
 from tests.common.manifest import capture
 from tests.common.marks import PASSES
+from tests.common.pcap_writer import START_NS
 from tests.common.tables import pick, run_table, table, table_with_warnings
 from tests.common.traffic import Client, Topic, Traffic
 
 
 def events(path: Path, *kinds: str, options: tuple[str, ...] = ()) -> list[dict]:
     return [row for row in table(path, "timeline", options, check_stderr=False) if row["event"].startswith(kinds)]
+
+
+def elapsed(row: dict) -> float:
+    return row["time"] - START_NS / 1e9
 
 
 def listings(scratch: Path, *responses: dict) -> list[tuple]:
@@ -25,7 +30,7 @@ def listings(scratch: Path, *responses: dict) -> list[tuple]:
         client.metadata(**arguments)
         client.traffic.wait(1000)
     rows = events(client.traffic.write(scratch / "listings.pcap"), "broker-")
-    return [pick(row, "event", "broker", "relative_time", "duration") for row in rows]
+    return [(*pick(row, "event", "broker"), elapsed(row), row["duration"]) for row in rows]
 
 
 @PASSES
@@ -36,7 +41,7 @@ def test_leader_and_isr_changes(scratch: Path, passes: tuple[str, ...]) -> None:
         client.traffic.wait(1000)
     path = client.traffic.write(scratch / "leaders.pcap")
     rows = events(path, "leader", "isr", options=passes)
-    assert [pick(row, "relative_time", "event", "partition", "broker", "description") for row in rows[:3]] == [
+    assert [(elapsed(row), *pick(row, "event", "partition", "broker", "description")) for row in rows[:3]] == [
         (1, "leader-changed", None, 2, "leader of 2 partitions changed from broker 1 to broker 2"),
         (1, "isr-shrunk", None, 1, "broker 1 left the ISR of 2 partitions"),
         (2, "leader-changed", 2, 3, "leader changed from broker 3 to none"),
