@@ -35,8 +35,9 @@ SQL_WINDOWS = """\
 | `end_time` | timestamp | Time of the latest packet |
 | `whole` | boolean | The window is a whole capture or ring |
 | `measured` | list of strings | The lines that end `kafka,findings`, such as `reads: 594 delivered`; null if none |
+| `unreadable` | boolean | There is no error finding, but too little was read to rely on that (exit status 21) |
 """
-NOT_IN_SQL = re.compile(r"\(with (decode|interval)=|\(only in text output|`relative_time`")
+NOT_IN_SQL = re.compile(r"\(with (decode|interval)=|\(only in text output")
 INTRODUCTION = """\
 # Table options and columns
 

@@ -235,15 +235,20 @@ const struct kafka_response_errors *kafka_response_errors(const struct kafka_dec
     return message->cache->errors;
 }
 
+bool kafka_error_is_at_least(const struct kafka_response_error *error, enum kafka_severity severity)
+{
+    const struct kafka_error *type = kafka_error_find(error->code);
+
+    return type == NULL || kafka_error_severity(type, error->api_key) >= severity;
+}
+
 uint32_t kafka_count_errors(const struct kafka_decoded *message, enum kafka_severity severity)
 {
     wmem_array_t *errors = kafka_response_errors(message)->list;
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < kafka_list_count(errors); i++) {
-        const struct kafka_response_error *error = wmem_array_index(errors, i);
-        const struct kafka_error *type = kafka_error_find(error->code);
-        count += type == NULL || kafka_error_severity(type, error->api_key) >= severity;
+        count += kafka_error_is_at_least(wmem_array_index(errors, i), severity);
     }
     return count;
 }

@@ -40,7 +40,10 @@ struct kafka_response_errors {
 /* Returns the errors of a response; never NULL. Anything else has none, and is not complete. */
 const struct kafka_response_errors *kafka_response_errors(const struct kafka_decoded *message);
 
-/* Returns the number of a response's errors that have at least this severity, or are unknown. */
+/* Returns whether an error has at least this severity, or is unknown. */
+bool kafka_error_is_at_least(const struct kafka_response_error *error, enum kafka_severity severity);
+
+/* Returns the number of such errors in a response. */
 uint32_t kafka_count_errors(const struct kafka_decoded *message, enum kafka_severity severity);
 
 #endif

@@ -10,6 +10,7 @@ from tests.common.marks import PASSES
 from tests.common.messages import produce_request
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import TIME, Batch, LegacyRecord, Record, marker
+from tests.common.tables import table
 from tests.common.tshark import Tshark
 
 AGE, MIN_AGE, MAX_AGE = "kafka.record_age", "kafka.record_age.min", "kafka.record_age.max"
@@ -42,5 +43,7 @@ def test_ages(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -> None:
         MIN_AGE: [[], [], [500, -7000, 1000]],
         MAX_AGE: [[], [], [2000, -7000, 1000]],
     }
+    rows = table(pcap.write(scratch / "ages.pcap"), "records,kafka.api_key == 1", passes, check_stderr=False)
+    assert [row["age"] for row in rows if row["api"] == "Fetch"] == [2, 1.7, 0.5, None, None, -7, 1]
     notes = [(e.name, e.severity) for e in dissection.kafka_experts if "age" in e.name]
     assert notes == [("kafka.record_age.negative", "note")]
