@@ -1,0 +1,217 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""kafka-pcap compare.
+
+These captures are of one application, which was deployed again for each, with new addresses and pod names. Two
+librdkafka producers, "checkout", write 50 records per second each with linger.ms=5 and no codec. Two Java
+members of "billing" and one librdkafka member of "audit" read them. The expected values are from the clients' logs.
+"""
+
+import re
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+
+from kafka_pcap import workers
+from kafka_pcap.compare.subjects import pattern
+from tests.common.cases import CASES, case
+from tests.common.messages import PRODUCE
+from tests.common.records import Batch
+from tests.common.tables import table
+from tests.common.traffic import Client, Topic, Traffic
+from tests.common.tshark import REPO
+from tests.kafka_pcap.command import Outcome, kafka_pcap
+
+pytestmark = pytest.mark.usefixtures("installed")
+
+BEFORE, AFTER = (REPO / f"captures/deployment/{name}.pcap.xz" for name in ("before", "after"))
+NOT_LEADER = 6
+Step = Callable[[Client, int], None]
+
+
+def compare_shop(name: str, *options: str) -> Outcome:
+    result = kafka_pcap("compare", BEFORE, CASES / f"deployments/shop-{name}.pcap.xz", *options)
+    assert result.status == 0
+    return result
+
+
+def lines(result: Outcome) -> list[str]:
+    return result.stdout.partition("\n\n")[0].splitlines()
+
+
+def test_unchanged_application() -> None:
+    result = compare_shop("redeployed")
+    assert result.stdout == (
+        "No clear differences\n\nCompared 24.0 s of before.pcap.xz with 19.0 s of shop-redeployed.pcap.xz\n"
+    )
+    assert result.stderr == ""
+
+
+def test_capture_that_starts_later_lacks_libraries_and_a_topic_name() -> None:
+    """It also lacks the routine errors of the start."""
+    assert {row["routine"] for row in table(case("deployments/shop-redeployed"), "errors")} == {True}
+    result = compare_shop("midstream")
+    assert lines(result) == ["No clear differences"]
+    assert "not compared, because a capture does not show it: library of 5 clients" in result.stderr
+
+
+def test_linger_and_codec() -> None:
+    """linger.ms is 200, and the codec zstd."""
+    codec, *rest = kafka_pcap("compare", BEFORE, AFTER, "--format=json").rows
+    assert codec == {
+        "category": "setting",
+        "subject": "producer checkout-* (orders)",
+        "change": "codec",
+        "before": ["none"],
+        "after": ["zstd"],
+        "unit": None,
+    }
+    first = {row["change"]: (row["before"], row["after"]) for row in rest[:3] if row["subject"] == codec["subject"]}
+    assert first.keys() == {"records per request", "bytes per record", "median age"}
+    assert first["median age"] == pytest.approx((0.005, 0.2), rel=0.05)
+
+
+def test_library() -> None:
+    assert lines(compare_shop("java-producer"))[:2] == [
+        "client checkout-*: library confluent-kafka-python 2.16.2-rdkafka-2.16.0 → apache-kafka-java 4.1.0",
+        "client checkout-*: Produce version 10 → 13",
+    ]
+
+
+def test_slower_broker() -> None:
+    """All that it sends is delayed by 80 ms."""
+    found = lines(compare_shop("slow-broker"))
+    assert re.fullmatch(r"broker 1: median processing time of Fetch 1\.\d ms → 8\d ms", found[1])
+    assert re.fullmatch(r"producer checkout-\* \(orders\): median response time 0\.\d+ ms → 8\d ms", found[4])
+    omitted = len(compare_shop("slow-broker", "--format=json").rows) - len(found[:-1])
+    assert found[-1] == f"and {omitted} more; see --format json"
+
+
+@pytest.mark.parametrize(
+    ("one", "other"),
+    [
+        ("checkout-96b5f84857-hzmgn", "checkout-bd458bf6f6-fsc4q"),
+        ("consumer-billing-1", "consumer-billing-12"),
+        ("audit-f8b76e58-61ae-4e69-a4ff-0872fc932bfe", "audit-ac75843d-44f8-4226-9070-6d0ebaa8aaa6"),
+        ("app@3f2a9c1be0d4 (github.com/segmentio/kafka-go)", "app@aa0b7c55e1f9 (github.com/segmentio/kafka-go)"),
+        ("agent-x2k4q-StreamThread-1-producer", "agent-bqbsz-StreamThread-2-producer"),
+        ("worker-ip-10-0-1-17", "worker-ip-10-0-22-3"),
+    ],
+)
+def test_client_ids_across_a_deployment(one: str, other: str) -> None:
+    assert pattern(one) == pattern(other) != pattern("other" + other)
+
+
+def test_words_in_client_ids_stay() -> None:
+    for name in "orders-facade", "billing-retry", "decade-sync-worker":
+        assert pattern(name) == name
+
+
+def batch(client: Client, count: int, offset: int = 0) -> Batch:
+    now = client.traffic.time_ns // 10**6
+    return client.traffic.batch(count, offset, base_timestamp=now, max_timestamp=now)
+
+
+def produce(client: Client, second: int, count: int = 5, **options) -> None:
+    client.produce(batch(client, count), second * count, **options)
+
+
+def consume(client: Client, second: int, lag: int = 0) -> None:
+    client.fetch(second * 5, batch(client, 5, second * 5), second * 5 + 5 + lag)
+    client.commit(second * 5 + 5)
+
+
+def capture(path: Path, seconds: int, *clients: tuple[dict, Step]) -> Path:
+    """Each client, given by its settings, takes its step once per second."""
+    traffic = Traffic()
+    running = [(Client(traffic, **settings), step) for settings, step in clients]
+    for second in range(seconds):
+        for client, step in running:
+            step(client, second)
+        traffic.wait(1000)
+    return traffic.write(path)
+
+
+@pytest.fixture
+def compare(scratch: Path) -> Callable[[list, list], list[str]]:
+    def run(before: list, after: list) -> list[str]:
+        return lines(kafka_pcap("compare", capture(scratch / "a", 61, *before), capture(scratch / "b", 31, *after)))
+
+    return run
+
+
+def test_what_appears_and_vanishes(compare) -> None:
+    steady = {"name": "web-1"}, produce
+    assert compare(
+        [steady, ({"name": "old", "topic": Topic("legacy")}, produce)],
+        [steady, ({"name": "reader", "group": "audit"}, consume)],
+    ) == ["new consumer reader (orders)", "new group audit", "gone producer old (legacy)", "gone topic legacy"]
+
+
+def test_default_client_id_of_another_library(compare) -> None:
+    after = {"name": "producer-1", "address": "10.0.0.9"}, lambda *step: produce(*step, acks=-1)
+    assert compare([({"name": "rdkafka"}, produce)], [after]) == [
+        "client producer-1: client ID rdkafka → producer-1",
+        "producer producer-1 (orders): acks 1 → all",
+    ]
+
+
+def test_rates_and_instances(compare) -> None:
+    after = [({"name": f"web-{number}", "address": f"10.0.0.{number}"}, produce) for number in (7, 8, 9)]
+    assert compare([({"name": "web-1"}, produce)], after)[:2] == [
+        "client web-*: instances 1 → 3",
+        "producer web-* (orders): records/s 5.1 → 16",
+    ]
+
+
+def test_few_large_batches_are_no_change_in_rate(compare) -> None:
+    def every(period: int) -> list:
+        return [
+            ({}, lambda client, second: produce(client, second, 500) if second % period == 0 else client.metadata())
+        ]
+
+    assert compare(every(40), every(15)) == ["No clear differences"]
+
+
+def test_single_new_error(compare) -> None:
+    def step(client: Client, second: int) -> None:
+        produce(client, second, error=NOT_LEADER * (second == 3))
+
+    assert compare([({}, lambda client, second: step(client, second + 4))], [({}, step)]) == [
+        "error NOT_LEADER_OR_FOLLOWER (Produce): errors/s 0 → 0.033"
+    ]
+
+
+def test_lag(compare) -> None:
+    def consumer(lag: int) -> list:
+        return [({}, lambda *step: consume(*step, lag))]
+
+    assert compare(consumer(0), consumer(40)) == ["No clear differences"]
+    assert compare(consumer(10), consumer(9000)) == ["consumer app (orders): committed lag at the end 10 → 9,000"]
+
+
+def test_topic_name_from_the_other_capture(compare) -> None:
+    def named(client: Client, second: int) -> None:
+        client.metadata([1], [[1]], has_id=True) if second == 0 else produce(client, second)
+
+    assert compare([({"by_id": [PRODUCE]}, named)], [({"by_id": [PRODUCE]}, produce)]) == ["No clear differences"]
+
+
+def test_findings_come_first() -> None:
+    healthy, incident = BEFORE, case("drills/record-too-large")
+    assert re.fullmatch(r"new error: .* \[[\w-]+\]", lines(kafka_pcap("compare", healthy, incident))[0])
+    assert lines(kafka_pcap("compare", incident, healthy))[0].startswith("gone error: ")
+    assert kafka_pcap("compare", incident, incident, "--format=json").rows == []
+
+
+def test_hostile_names_are_escaped() -> None:
+    result = kafka_pcap("compare", BEFORE, case("hostile-names"))
+    assert result.status == 0 and "\\x1b" in result.stdout and result.stdout.replace("\n", "").isprintable()
+
+
+def test_unusable_captures(scratch: Path, monkeypatch) -> None:
+    shop = BEFORE
+    result = kafka_pcap("compare", shop, Traffic().write(scratch / "empty.pcap"))
+    assert (result.status, result.stdout) == (1, "") and "empty.pcap has no Kafka traffic to compare" in result.stderr
+    monkeypatch.setattr(workers, "available_memory", lambda: 1 << 20)
+    assert "compare needs a capture that fits in memory" in kafka_pcap("compare", shop, shop).stderr

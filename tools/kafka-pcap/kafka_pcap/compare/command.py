@@ -1,0 +1,92 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The compare command: reads the tables of two captures, and prints what differs."""
+
+import argparse
+import json
+import sys
+import tempfile
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import asdict
+from pathlib import Path
+
+from kafka_pcap import files, ingest, plugin, remedies, workers
+from kafka_pcap.compare import differences
+from kafka_pcap.compare.differences import Difference
+from kafka_pcap.compare.subjects import TABLES, Tables
+from kafka_pcap.console import Error, log, plural, printable
+from kafka_pcap.overview import whole
+
+MAX_CATEGORY_LINES = 15
+MAX_SUBJECT_LINES = 4
+
+
+def add_arguments(parser: argparse.ArgumentParser) -> None:
+    parser.description = (
+        "Lists what differs between two captures, most important first: findings, clients, topics, groups, libraries, "
+        "settings, rates, latency and lag. The captures may differ in length."
+    )
+    parser.usage = "%(prog)s [OPTION]... BEFORE AFTER"
+    add = parser.add_argument
+    add("before", type=Path, metavar="BEFORE", help="the capture from when it worked")
+    add("after", type=Path, metavar="AFTER", help="the capture to compare with it")
+    add("--format", choices=("text", "json"), default="text", help="output format (default: text)")
+    ingest.add_tshark_options(parser, "TLS key log for both captures")
+
+
+def _read(capture: whole.Input, args: argparse.Namespace) -> tuple[Tables, int]:
+    """Returns the tables and tshark's exit status. Logs the warnings."""
+
+    def attempt(arguments: remedies.Arguments) -> tuple[Tables, whole.Run]:
+        with tempfile.TemporaryDirectory(prefix="kafka-pcap-") as folder:
+            paths = {name: Path(folder, name) for name in TABLES}
+            for name, path in paths.items():
+                arguments += ("-z", f"kafka,{name},format=json,output={plugin.quote(path)}")
+            ran = whole.run(capture, args.tshark, arguments)
+            lines = {name: path.read_bytes().splitlines() if path.exists() else [] for name, path in paths.items()}
+        return {name: list(map(json.loads, each)) for name, each in lines.items()}, ran
+
+    tables, ran, notes = whole.read(args, attempt)
+    for severity, text in notes + [(severity, text) for severity, text in ran.messages() if severity != "note"]:
+        log(f"{severity}: {capture.path.name}: {text}")
+    if not (tables["summary"] and tables["summary"][0]["duration"] and (tables["clients"] or tables["findings"])):
+        raise Error(f"{capture.path} has no Kafka traffic to compare")
+    return tables, ran.status
+
+
+def _text(found: list[Difference]) -> Iterator[str]:
+    """Limits the lines, so that no category and no subject hides the others."""
+    counts, omitted = Counter(), 0
+    for each in found:
+        if counts[each.category] < MAX_CATEGORY_LINES and counts[each.category, each.subject] < MAX_SUBJECT_LINES:
+            counts.update((each.category, (each.category, each.subject)))
+            yield str(each)
+        else:
+            omitted += 1
+    if omitted:
+        yield f"and {omitted} more; see --format json"
+    if not found:
+        yield "No clear differences"
+
+
+def run(args: argparse.Namespace) -> int:
+    """Returns 0, or tshark's status if it could not read all of a file. Raises Error or OSError."""
+    captures = [whole.open_if_small(path, workers.available_memory()) for path in (args.before, args.after)]
+    for path, capture in zip((args.before, args.after), captures, strict=True):
+        if capture is None:
+            raise Error(f"{path}: compare needs a capture that fits in memory; select a period with editcap -A and -B")
+    with files.interruptible():
+        (before, old_status), (after, new_status) = (_read(capture, args) for capture in captures)
+    found, unknown = differences.find(before, after)
+    sys.stdout.reconfigure(encoding="utf-8", newline="\n")
+    if args.format == "json":
+        sys.stdout.writelines(json.dumps(asdict(each), separators=(",", ":")) + "\n" for each in found)
+    else:
+        old, new = (tables["summary"][0]["duration"] for tables in (before, after))
+        footer = f"Compared {old:.1f} s of {args.before.name} with {new:.1f} s of {args.after.name}"
+        sys.stdout.writelines(printable(line) + "\n" for line in (*_text(found), "", footer))
+    sys.stdout.flush()
+    if unknown:
+        names = (f"{name} of {plural(count, 'client', 'clients')}" for name, count in unknown.items())
+        log(f"note: not compared, because a capture does not show it: {', '.join(names)}")
+    return old_status or new_status

@@ -1,0 +1,145 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Matches the subjects and findings of two captures, and lists what differs."""
+
+from collections import Counter, defaultdict
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+
+from kafka_pcap.compare.subjects import Names, Subject, Tables, Values, collect, pattern
+from kafka_pcap.compare.values import Setting, format_value
+from kafka_pcap.findings import SEVERITIES
+
+CATEGORIES = ("finding", "presence", "setting", "measurement")  # The most important first.
+KINDS = ("error", "cluster", "broker", "producer", "consumer", "client", "group", "topic")  # Likewise.
+FLOWS = ("producer", "consumer")
+# If one of these is unknown, the user would otherwise assume that it has not changed.
+MAIN_PROPERTIES = ("library", "records/s", "committed lag at the end")
+
+
+@dataclass(frozen=True)
+class Difference:
+    category: str
+    subject: str
+    change: str  # "new", "gone", or the property that has changed
+    before: float | list[str] | None = None
+    after: float | list[str] | None = None
+    unit: str | None = None
+
+    def __str__(self) -> str:
+        if self.before is None:
+            return f"{self.change} {self.subject}"
+        before, after = (format_value(value, self.unit) for value in (self.before, self.after))
+        return f"{self.subject}: {self.change} {before} → {after}"
+
+
+def _finding_key(subject: str, names: Names) -> frozenset[tuple[str, str]]:
+    """Omits the addresses and the partition, which vary between runs."""
+    parts = dict(part.partition("=")[::2] for part in subject.split("\t"))
+    if "topic" in parts:
+        parts["topic"] = names.topics.get(parts["topic"], parts["topic"])
+    if "client_id" in parts:
+        parts["client_id"] = pattern(parts["client_id"])
+    return frozenset(part for part in parts.items() if part[0] not in ("host", "address", "partition"))
+
+
+def _findings(before: Tables, after: Tables, names: Names) -> Iterator[Difference]:
+    """A finding that has become more severe is new. One that has become an effect is not gone."""
+    for change, own, other in ("new", after, before), ("gone", before, after):
+        worst = {
+            _finding_key(subject, names): SEVERITIES.index(row["severity"])
+            for row in reversed(other["findings"])
+            for subject in row["subjects"]
+        }
+        effects = {kind for row in other["findings"] for kind in row["effect_kinds"]}
+        for row in own["findings"]:
+            limit = SEVERITIES.index(row["severity"]) if change == "new" else len(SEVERITIES) - 1
+            titles = [
+                title
+                for subject, title in zip(row["subjects"], [row["title"], *row["similar"]], strict=True)
+                if worst.get(_finding_key(subject, names), len(SEVERITIES)) > limit
+            ]
+            if titles and (change == "new" or row["kind"] not in effects):
+                yield Difference("finding", f"{row['severity']}: {titles[0]} [{row['kind']}]", change)
+
+
+def _find_renamed(before: dict[Subject, Values], after: dict[Subject, Values]) -> dict[str, str]:
+    """Another library brings another default client ID. Pairs the clients that alone share topics and groups."""
+    uses = defaultdict(lambda: ([], []))
+    for side, (own, other) in enumerate(((before, after), (after, before))):
+        flows = defaultdict(set)
+        for subject, values in own.items():
+            if subject.kind in FLOWS and Subject("client", subject.name) not in other:
+                flows[subject.name].add((subject.kind, subject.detail, values.get("group")))
+        for name, each in flows.items():
+            uses[frozenset(each)][side].append(name)
+    return {old[0]: new[0] for old, new in uses.values() if len(old) == len(new) == 1}
+
+
+def _label(subject: Subject, client_ids: dict[str, str]) -> str:
+    name = client_ids.get(subject.name, subject.name) if subject.kind in ("client", *FLOWS) else subject.name
+    return " ".join(filter(None, (subject.kind, name, subject.detail and f"({subject.detail})")))
+
+
+def _presence(
+    change: str, own: dict[Subject, Values], other: dict[Subject, Values], client_ids: dict[str, str]
+) -> Iterator[Difference]:
+    """A producer or consumer stands for its client."""
+    missing = [subject for subject in own if subject not in other and subject.kind != "broker"]
+    covered = {Subject("client", subject.name) for subject in missing if subject.kind in FLOWS}
+    for subject in sorted(set(missing) - covered, key=lambda subject: (KINDS.index(subject.kind), subject)):
+        yield Difference("presence", _label(subject, client_ids), change)
+
+
+def _changes(label: str, before: Values, after: Values) -> list[tuple[Difference, float]]:
+    """Returns the clear changes with their sizes."""
+    changes = []
+    for name, old in before.items():
+        if old and (new := after.get(name)) and (size := old.change(new)):
+            category = "setting" if isinstance(old, Setting) else "measurement"
+            changes.append((Difference(category, label, name, old.value, new.value, old.unit), size))
+    return changes
+
+
+def _client_ids(*captures: Tables) -> dict[str, str]:
+    """Returns the client ID for each pattern that matches only one."""
+    ids = {row["client_id"] for tables in captures for row in tables["clients"]} - {None, ""}
+    counts = Counter(map(pattern, ids))
+    return {pattern(each): each for each in ids if counts[pattern(each)] == 1}
+
+
+def _add_missing_errors(subjects: dict[Subject, Values], other: dict[Subject, Values], tables: Tables) -> None:
+    duration = tables["summary"][0]["duration"]
+    for subject, values in other.items():
+        if subject.kind == "error":
+            subjects.setdefault(
+                subject, {name: replace(rate, count=0, duration=duration) for name, rate in values.items()}
+            )
+
+
+def find(old_tables: Tables, new_tables: Tables) -> tuple[list[Difference], Counter[str]]:
+    """Returns the differences, the most important first, and how often each main property is unknown."""
+    names, client_ids = Names(old_tables, new_tables), _client_ids(old_tables, new_tables)
+    before, after = collect(old_tables, names), collect(new_tables, names)
+    _add_missing_errors(before, after, old_tables)
+    _add_missing_errors(after, before, new_tables)
+    found = list(_findings(old_tables, new_tables, names))
+    renamed = _find_renamed(before, after)
+    for old, new in renamed.items():
+        ids = [client_ids.get(old, old)], [client_ids.get(new, new)]
+        found.append(Difference("setting", _label(Subject("client", new), client_ids), "client ID", *ids))
+    before = {
+        subject._replace(name=renamed.get(subject.name, subject.name))
+        if subject.kind in ("client", *FLOWS)
+        else subject: values
+        for subject, values in before.items()
+    }
+    found += [*_presence("new", after, before, client_ids), *_presence("gone", before, after, client_ids)]
+
+    changed, unknown = [], Counter()
+    for subject in filter(after.__contains__, before):
+        old, new = before[subject], after[subject]
+        if changes := _changes(_label(subject, client_ids), old, new):
+            changed.append((KINDS.index(subject.kind), -max(size for _, size in changes), subject, changes))
+        unknown.update(name for name in MAIN_PROPERTIES if name in old and None in (old[name], new[name]))
+    found += [difference for *_, changes in sorted(changed) for difference, _ in changes]
+    return sorted(found, key=lambda difference: CATEGORIES.index(difference.category)), unknown

@@ -1,0 +1,191 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Turns the rows of the plugin's tables into subjects with values, under keys that survive a deployment."""
+
+import re
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterable
+from typing import Any, NamedTuple
+
+from kafka_pcap.compare.values import Level, Rate, Setting, Value
+
+Row = dict[str, Any]
+Tables = dict[str, list[Row]]
+Values = dict[str, Value | None]  # None is unknown.
+
+TABLES = ("summary", "findings", "producers", "consumers", "clients", "latency", "errors", "topic_ids")
+MIN_SAMPLES = 10  # For a median or an average.
+MIN_TAIL_SAMPLES = 500  # For a 99th percentile.
+# In seconds:
+TIME_NOISE = 0.01
+TAIL_NOISE = 0.1
+AGE_NOISE = 0.05
+LAG_NOISE = 100  # Offsets.
+GENERATED = re.compile(
+    r"""(?<=-)(?: (?:[b-df-hj-np-tv-xz24-9]{5,10}-)? [b-df-hj-np-tv-xz24-9]{5} )(?![a-z\d])  # a Kubernetes pod
+    | [\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}  # a UUID
+    | (?<![a-z\d])(?=[a-f]*\d)[\da-f]{6,}(?![a-z\d])  # a hash or a container ID
+    | \d+(?:[-.]\d+)*""",
+    re.VERBOSE | re.IGNORECASE,
+)
+
+
+class Subject(NamedTuple):
+    kind: str  # cluster, broker, topic, group, client, producer, consumer or error
+    name: str = ""
+    detail: str = ""  # The topic of a producer or consumer, or the API of an error.
+
+
+def pattern(name: str | None) -> str:
+    """Replaces the parts of a client ID that a deployment changes with asterisks."""
+    return GENERATED.sub("*", name) if name else "(no client ID)"
+
+
+def _grouped(rows: Iterable[Row], key: Callable[[Row], Any]) -> Iterable[tuple[Any, list[Row]]]:
+    groups = defaultdict(list)
+    for row in rows:
+        groups[key(row)].append(row)
+    return groups.items()
+
+
+def _setting(values: Iterable[object]) -> Setting | None:
+    values = set(values)
+    known = frozenset(str(value).lower() if isinstance(value, bool) else str(value) for value in values - {None})
+    return Setting(known, None in values) if known else None
+
+
+def _settings(rows: list[Row], **columns: str) -> Values:
+    return {name: _setting(row[column] for row in rows) for column, name in columns.items()}
+
+
+def _total(rows: list[Row], column: str) -> int | None:
+    values = [row[column] for row in rows]
+    return None if None in values else sum(values)
+
+
+def _rate(count: int | None, duration: float, burst: float = 1) -> Rate | None:
+    return None if count is None else Rate(count, duration, burst)
+
+
+def _average(total: int | None, count: int | None) -> Level | None:
+    return Level(total / count, 1.5) if total and count and count >= MIN_SAMPLES else None
+
+
+def _time(rows: list[Row], column: str, samples: str, noise: float, needed: int = MIN_SAMPLES) -> Level | None:
+    """Medians cannot be added, so this is the highest."""
+    times = [row[column] for row in rows if row[column] is not None and (row[samples] or 0) >= needed]
+    return Level(max(times), 2, noise, "seconds") if times else None
+
+
+def _producer(rows: list[Row], duration: float) -> Values:
+    records, requests = _total(rows, "records"), _total(rows, "requests")
+    others = [_total(rows, column) for column in ("failed", "unanswered")]
+    sent = None if None in (records, *others) else records + sum(others)
+    # Clients do not compress a batch that would grow.
+    codecs = [sorted(set(row["codec"]) - {"none"}) or ["none"] if row["codec"] else [None] for row in rows]
+    return {
+        "acks": _setting("all" if row["acks"] == -1 else row["acks"] for row in rows),
+        "codec": _setting(codec for each in codecs for codec in each),
+        **_settings(rows, idempotent="idempotent", transactional="transactional"),
+        "records/s": _rate(records, duration, (sent or 0) / requests),
+        "records per request": _average(sent, requests),
+        "bytes per record": _average(_total(rows, "bytes"), sent),
+        "median response time": _time(rows, "time_p50", "requests", TIME_NOISE),
+        "median age": _time(rows, "age_p50", "requests", AGE_NOISE),
+    }
+
+
+def _lag(rows: list[Row]) -> Level | None:
+    """The committed lag of a healthy consumer varies by what it reads between two commits."""
+    known = [row for row in rows if row["end_lag"] is not None]
+    if not known or any(row["lag_unknown"] for row in rows):
+        return None
+    noise = sum((row["records"] or 0) / max(row["commits"] or 0, 1) for row in known)
+    return Level(_total(known, "end_lag"), 2, max(2 * noise, LAG_NOISE), "offsets")
+
+
+def _consumer(rows: list[Row], duration: float) -> Values:
+    records = _total(rows, "records")
+    burst = (records or 0) / max(sum((row["fetches"] or 0) - (row["empty_fetches"] or 0) for row in rows), 1)
+    waits = (None if row["max_wait"] is None else round(row["max_wait"] * 1000) for row in rows)
+    return {
+        **_settings(rows, group="group", protocol="group.protocol", isolation="isolation.level"),
+        **_settings(rows, min_bytes="fetch.min.bytes"),
+        "fetch.max.wait.ms": _setting(waits),
+        "records/s": _rate(records, duration, burst),
+        "redelivered records/s": _rate(_total(rows, "redelivered"), duration, burst),
+        "median age": _time(rows, "age_p50", "records", AGE_NOISE),
+    } | ({"committed lag at the end": _lag(rows)} if any(row["group"] for row in rows) else {})
+
+
+def _client(rows: list[Row], duration: float) -> Values:
+    versions = defaultdict(list)
+    for api, used, *_ in (text.split() for row in rows for text in row["apis"]):
+        versions[f"{api} version"].append(used)
+    return {
+        "library": _setting(row["software"] and f"{row['software']} {row['version']}" for row in rows),
+        **{name: _setting(used) for name, used in versions.items()},
+        **_settings(rows, mechanism="SASL mechanism", user="user", rack="rack"),
+        "instances": _setting([len(rows)]),
+        "requests/s": Rate(_total(rows, "requests"), duration, 10),  # A start or a rebalance takes several.
+    }
+
+
+def _broker(rows: list[Row]) -> Values:
+    values = {}
+    for api, same in _grouped(sorted(rows, key=lambda row: -row["requests"]), lambda row: row["api"]):
+        values[f"median processing time of {api}"] = _time(same, "p50", "requests", TIME_NOISE)
+        values[f"p99 processing time of {api}"] = _time(same, "p99", "requests", TAIL_NOISE, MIN_TAIL_SAMPLES)
+    return values
+
+
+class Names:
+    """Names topics and brokers by what either capture knows about them."""
+
+    def __init__(self, *captures: Tables) -> None:
+        ids = sorted((row for tables in captures for row in tables["topic_ids"]), key=lambda row: not row["inferred"])
+        brokers = [row for tables in captures for row in tables["summary"] if row["section"] == "broker"]
+        self.topics = {row["topic_id"]: row["topic"] for row in ids if row["topic"]}
+        self.brokers = {row["address"]: row["broker"] for row in brokers if row["broker"] is not None}
+
+    def topic(self, row: Row) -> str:
+        return row["topic"] or self.topics.get(row["topic_id"]) or f"ID {row['topic_id']}"
+
+    def broker(self, row: Row) -> str:
+        address = row["broker_address"]
+        return str(self.brokers.get(address, address) if row["broker"] is None else row["broker"])
+
+
+def collect(tables: Tables, names: Names) -> dict[Subject, Values]:
+    """Returns the values of each subject. The capture must have a duration."""
+    sections = defaultdict(list, _grouped(tables["summary"], lambda row: row["section"]))
+    duration = sections["capture"][0]["duration"]
+    listed = [row["broker"] for row in sections["broker"] if not row["not_in_metadata"]] if sections["cluster"] else []
+    errors = Counter((row["error"], row["api"] or "") for row in tables["errors"] if not row["routine"])
+    subjects = {
+        Subject("cluster"): {
+            "ID": _setting(row["cluster_id"] for row in sections["cluster"]),
+            "brokers": _setting(listed),
+        },
+        **{Subject("error", *key): {"errors/s": Rate(count, duration, is_rare=True)} for key, count in errors.items()},
+    }
+    for name, rows in _grouped(tables["latency"], names.broker):
+        subjects[Subject("broker", name)] = _broker(rows)
+    users = dict(_grouped(tables["producers"] + tables["consumers"], names.topic))
+    for name in map(names.topic, sections["topic"]):
+        subjects[Subject("topic", name)] = _settings(users.get(name, []), partitions="partitions")
+    for name, rows in _grouped(sections["group"], lambda row: row["group"]):
+        subjects[Subject("group", name)] = {"rebalances/s": _rate(_total(rows, "rebalances"), duration)}
+    for name, rows in _grouped(tables["clients"], lambda row: pattern(row["client_id"])):
+        subjects[Subject("client", name)] = _client(rows, duration)
+    for kind, describe, rows in (
+        ("producer", _producer, [row for row in tables["producers"] if row["requests"]]),
+        (
+            "consumer",
+            _consumer,
+            [row for row in tables["consumers"] if row["fetches"] or row["records"] or row["assigned"]],
+        ),
+    ):
+        rows = [row for row in rows if row["topic"] or row["topic_id"]]
+        for key, same in _grouped(rows, lambda row: (pattern(row["client_id"]), names.topic(row))):
+            subjects[Subject(kind, *key)] = describe(same, duration)
+    return subjects
