@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Measures the throughput and memory of `kafka-pcap ingest`, and of one tshark run that writes the same tables.
+"""Measures the throughput and memory of `kafka-pcap ingest` and `findings`, and of one tshark run.
 
     build/venv/bin/python -m bench.ingest large 3 10
 
@@ -10,6 +10,7 @@ memory than the capture's size.
 import os
 import shlex
 import struct
+import subprocess
 import sys
 import tempfile
 import time
@@ -46,7 +47,9 @@ def repeat(source: Path, target: Path, size: float) -> None:
 def measure(command: list[str], size: int) -> str:
     """Returns the table cells for the throughput, and the sampled peak memory of all processes together."""
     start, peak = time.monotonic(), 0
-    process = psutil.Popen(command, env=os.environ | {"PYTHONPATH": str(REPO / "tools/kafka-pcap")})
+    process = psutil.Popen(
+        command, stdout=subprocess.DEVNULL, env=os.environ | {"PYTHONPATH": str(REPO / "tools/kafka-pcap")}
+    )
     while process.poll() is None:
         with suppress(psutil.NoSuchProcess):
             peak = max(peak, sum(each.memory_info().rss for each in [process, *process.children(recursive=True)]))
@@ -73,6 +76,8 @@ def compare(capture: Path) -> None:
         options = ["-o", str(folder / workers), "--tshark", str(tshark), "--workers", workers]
         command = [sys.executable, "-m", "kafka_pcap", "ingest", str(capture), *options]
         report(f"`--workers {workers}`", command, folder / workers / "tables/messages.parquet")
+    findings = [sys.executable, "-m", "kafka_pcap", "findings", str(capture), "--tshark", str(tshark), "--workers=2"]
+    print(f"| {size / 1e9:.1f} GB | `findings --workers 2` | {measure(findings, size)} | |", flush=True)
 
 
 def main() -> None:

@@ -10,7 +10,6 @@ import lzma
 import operator
 import re
 import subprocess
-from datetime import datetime
 from pathlib import Path
 
 import duckdb
@@ -66,20 +65,13 @@ def ingest(*arguments: str | Path, out: Path | None = None, status: int = 0) -> 
 
 
 def rows(out: Path, query: str) -> list[dict]:
-    """Times are Unix times, as in the plugin's tables."""
     with contextlib.redirect_stdout(io.TextIOWrapper(io.BytesIO())) as stdout:
         assert main(["sql", "--format=json", str(out), query]) == 0
-    result = [json.loads(line) for line in stdout.buffer.getvalue().splitlines()]
-    for row in result:
-        for name in row:
-            if name.endswith("time") and row[name]:
-                row[name] = datetime.fromisoformat(row[name]).timestamp()
-    return result
+    return [json.loads(line) for line in stdout.buffer.getvalue().splitlines()]
 
 
 def plugin_rows(path: Path, name: str) -> list[dict]:
-    found = table_with_warnings(path, f"{name},contents=no")[0]
-    return [{column: row[column] for column in row if column != "relative_time"} for row in found]
+    return table_with_warnings(path, f"{name},contents=no")[0]
 
 
 def assert_measured_like_the_plugin(out: Path, window: dict, path: Path, *options: str) -> None:
@@ -145,7 +137,7 @@ def test_each_window_is_measured_like_the_plugin(scratch, capsys) -> None:
     for name in "producers", "consumers":
         assert len(rows(out, f"SELECT DISTINCT start_time FROM {name}")) > 1
     rows(out, "findings")
-    assert "findings cover only what was measured; see the query windows" in capsys.readouterr().err
+    assert "findings cover only what was measured; see the SQL table windows" in capsys.readouterr().err
 
 
 def test_without_measurements_no_findings_do_not_look_healthy(scratch, capsys) -> None:
@@ -170,7 +162,7 @@ def test_the_results_of_an_earlier_version_are_not_reused(scratch, capsys, monke
     ingest(path, out=out)
     assert rows(out, "findings") == expected
     stderr = capsys.readouterr().err
-    assert "already done: 0" in stderr and "earlier version" not in stderr
+    assert "reusing" not in stderr and "earlier version" not in stderr
 
 
 def test_record_contents_need_the_option(scratch) -> None:
@@ -359,7 +351,7 @@ def test_a_failed_window_is_reported_and_resumed(installed, scratch, capsys) -> 
     assert len(rows(out, "FROM windows WHERE measured IS NULL")) == 1
     assert "errors, so rows and findings may be missing" in capsys.readouterr().err
     ingest(*arguments, out=out)
-    assert "windows for findings: 3, already done: 2" in capsys.readouterr().err
+    assert "reusing 2 of 3 parts" in capsys.readouterr().err
     (row,) = rows(out, "FROM findings")
     assert len(row["other_evidence"]) == 2
 

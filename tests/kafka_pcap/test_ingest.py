@@ -65,13 +65,13 @@ def test_command_in_a_warning_is_unchanged() -> None:
 
 def test_reruns_follow_the_inputs_and_options(ingest, query, scratch, out) -> None:
     capture = Path(shutil.copy(CAPTURE, scratch))
-    assert "already done: 0" in ingest(capture, "--records")
+    assert "reusing" not in ingest(capture, "--records")
     assert query("SELECT count(*) FROM records WHERE api = 'Produce'") == "40"
-    assert "already done: 0" in ingest(capture)
+    assert "reusing" not in ingest(capture)
     assert not list(out.rglob("records*"))
     (report,) = out.rglob("chunk.json")
     written = report.stat().st_mtime_ns
-    assert "already done: 1" in ingest(capture)
+    assert "reusing 1 of 1 parts" in ingest(capture)
     assert report.stat().st_mtime_ns == written
 
     capture.write_bytes(CAPTURE.read_bytes()[:-10])
@@ -79,7 +79,7 @@ def test_reruns_follow_the_inputs_and_options(ingest, query, scratch, out) -> No
     garbage.write_bytes(b"not a capture" * 100)
     for done in 0, 1:
         stderr = ingest(capture, garbage, status=1)
-        assert f"already done: {done}" in stderr
+        assert ("reusing 1 of 2 parts" in stderr) == done
         assert f"error: {capture}: cut short" in stderr
         assert f"error: {garbage}: not read" in stderr
     assert query("SELECT sum(records) FROM batches WHERE api = 'Produce'") == "40"
@@ -111,7 +111,7 @@ def test_log_file_has_its_topic_and_outcomes(ingest, query, scratch) -> None:
     aborted = "SELECT count(*) FROM records WHERE topic = 'payments' AND partition = 0 AND status = 'aborted'"
     for _ in "with indexes", "without":
         stderr = ingest(folder / f"{0:020}.log", "--records")
-        assert "already done: 0" in stderr and "warning" not in stderr
+        assert "reusing" not in stderr and "warning" not in stderr
         assert query(aborted) == "3"
         for index in folder.glob("*index"):
             index.unlink()

@@ -134,7 +134,7 @@ def test_a_killed_run_resumes(unforked, expected, scratch, capsys) -> None:
     assert "not read; tshark ended with status -9" in capsys.readouterr().err
 
     assert main(command) == 0
-    assert "chunks: 2, already done: 1" in capsys.readouterr().err
+    assert "reusing 1 of 2 parts" in capsys.readouterr().err
     assert rows(scratch) == expected
     assert not (scratch / "scratch").exists()
 

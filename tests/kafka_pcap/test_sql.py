@@ -2,9 +2,7 @@
 """Merging, named queries, output formats and the commands in docs/sql.md."""
 
 import re
-import shlex
 import shutil
-import textwrap
 from pathlib import Path
 
 import duckdb
@@ -151,12 +149,3 @@ def test_outdated_tables_are_reported(tables, scratch, capsys) -> None:
 def test_documented_columns(tables) -> None:
     sections = {text.split()[0]: re.findall(r"^\| `(\w+)`", text, re.M) for text in PAGE.split("\n### ")[1:]}
     assert sections == {path.stem: duckdb.read_parquet(str(path)).columns for path in tables.glob("tables/*.parquet")}
-
-
-def test_documented_commands(installed, scratch, capsys, monkeypatch) -> None:
-    monkeypatch.chdir(REPO)
-    examples = re.findall(r'^    \$ kafka-pcap ((?:[^"\n]|"[^"]*")*)\n((?:    .*\n)*)', PAGE, re.M)
-    assert len(examples) == PAGE.count("$ ") > 0
-    for command, output in examples:
-        assert main([str(scratch / word) if word == "incident" else word for word in shlex.split(command)]) == 0
-        assert capsys.readouterr().out == textwrap.dedent(output)

@@ -60,7 +60,7 @@ class Recorder:
         """A string is Python code that may use the names in peers.py. `prefix` is a command that runs kafka-pcap."""
         if isinstance(command, str):
             command = [sys.executable, "-c", f"from {peers.__name__} import *\n{textwrap.dedent(command)}"]
-        record = [*self.program, "record", "-o", self.capture, f"--port={self.port}"]
+        record = [*self.program, "record", "-o", self.capture, f"--ports={self.port}"]
         if not java:
             record.append("--no-java-agent")
         defaults = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "start_new_session": True, "umask": 0o027}
@@ -143,7 +143,7 @@ def test_only_kafka_connections_are_decrypted(recorder, tshark) -> None:
         "6 connections: 3 decrypted, 1 plaintext, 2 not decrypted (not Kafka)",
         "; 0 dropped",
         "other processes",
-        f"record again with --port {recorder.port},9092",
+        f"record again with --ports {recorder.port},9092",
         "Measured in ",
         "5 records acknowledged",
     ):

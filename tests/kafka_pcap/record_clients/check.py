@@ -80,7 +80,7 @@ def download() -> None:
     shutil.copy(HERE / "send.go", WORK)
     for arguments in ["mod", "init", "franz-go"], ["get", FRANZ_GO], ["build", "-o", "franz-go", "send.go"]:
         run("go", *arguments, cwd=WORK)
-    options = ["-o", WORK / "first-use.pcapng", "--interface", "lo", "--port", str(PLAINTEXT.port)]
+    options = ["-o", WORK / "first-use.pcapng", "--interface", "lo", "--ports", str(PLAINTEXT.port)]
     run(*RECORD, *options, "--", "java", "-version", env=record_environment())
     assert list((WORK / "cache").rglob("*.jar")), "record did not download the Java agent"
 
@@ -252,7 +252,7 @@ def check_explanation(listener: Listener) -> None:
 
 def check_plaintext() -> None:
     recording = Recording("kcat-plaintext", PLAINTEXT)
-    recording.run(kcat(PLAINTEXT), "--port", str(PLAINTEXT.port))
+    recording.run(kcat(PLAINTEXT), "--ports", str(PLAINTEXT.port))
     recording.check_summary("plaintext")
     recording.check_records(recording.path)
 

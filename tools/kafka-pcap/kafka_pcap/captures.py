@@ -227,6 +227,23 @@ def _blocks(capture: Capture) -> Iterator[Block]:
         capture.error = f"corrupt ({error})"
 
 
+def measure(path: Path, limit: int) -> tuple[int | None, int]:
+    """Returns the decompressed size and Span.cost of a file, in bytes, but stops reading when the cost exceeds `limit`.
+
+    If only tshark can read the file, the size is None and the cost 0.
+    """
+    size = cost = 0
+    try:
+        for _, offset, data, is_packet in _blocks(Capture(path)):
+            size = offset + len(data)
+            cost += len(data) + is_packet * PACKET_COST
+            if cost > limit:
+                break
+    except UnknownFraming:
+        return (sys.maxsize if _codec(path) not in (None, gzip) else None), 0
+    return size, cost
+
+
 def _runs(capture: Capture, cost: int) -> Iterator[tuple[bytes, int, bytearray, list[float]]]:
     """Joins adjacent blocks up to a cost. Yields the header, offset, content and the time of each packet."""
     header, start, run, times, previous = b"", 0, bytearray(), [], math.inf

@@ -2,6 +2,7 @@
 """The task of a worker: runs tshark on one chunk and converts its tables to Parquet."""
 
 import glob
+import hashlib
 import json
 import os
 import re
@@ -9,6 +10,7 @@ import shutil
 import subprocess
 import uuid
 from dataclasses import dataclass
+from functools import cached_property
 from pathlib import Path
 from typing import Any
 
@@ -37,14 +39,21 @@ class Job:
     tshark: str
     arguments: tuple[str, ...]
     tables: dict[str, list[plugin.Column]]  # All that any chunk or window needs.
-    fingerprint: str  # Of everything besides the packets that affects the rows.
+    selections: dict[str, str]  # Further options of some tables, each after a comma.
+    installation: str  # A digest of the files that affect the rows.
+
+    @cached_property
+    def fingerprint(self) -> str:
+        """A digest of everything besides the packets that affects the rows."""
+        settings = self.installation, self.arguments, self.tables, self.selections
+        return hashlib.sha256(ascii(settings).encode()).hexdigest()[:12]
 
     def folder(self, chunk: Chunk) -> Path:
         """Where the chunk's results are. The folder is either complete or absent."""
         return self.directory / "chunks" / f"{chunk.id}-{self.fingerprint}"
 
     def report(self, chunk: Chunk) -> dict[str, Any] | None:
-        """Returns the chunk's `files`, `warnings`, `notes`, `errors` and `measured`, or None if it is not converted."""
+        """Returns the chunk's `files`, `warnings`, `notes`, `errors`, `measured` and `unreadable`, or None."""
         path = self.folder(chunk) / "chunk.json"
         return json.loads(path.read_bytes()) if path.exists() else None
 
@@ -60,9 +69,10 @@ class Job:
 
     def options(self, table: str) -> str:
         """The plugin's options for a table, each after a comma."""
-        if table in plugin.EXAMINATIONS:
-            return "" if "records" in self.tables or table in plugin.MEASUREMENTS else ",contents=no"
-        return plugin.TABLES[table]
+        if table not in plugin.EXAMINATIONS:
+            return plugin.TABLES[table]
+        contents = "" if "records" in self.tables or table in plugin.MEASUREMENTS else ",contents=no"
+        return contents + (",fail=error" if table == "findings" else "") + self.selections.get(table, "")
 
 
 def _run_tshark(job: Job, chunk: Chunk, work: Path) -> tuple[int, list[str]]:
@@ -196,6 +206,9 @@ def convert(job: Job, chunk: Chunk) -> str | None:
     failure = f"{describe(chunk.files)}: {'not examined for findings' if chunk.is_window else 'not read'}"
     try:
         status, lines = _run_tshark(job, chunk, work)
+        is_unreadable = status == plugin.STATUS_UNREADABLE
+        if is_unreadable or status == plugin.STATUS_FINDING:  # These replace tshark's own status.
+            status = 2 if any(line.startswith("tshark: ") and BAD_CAPTURE.search(line) for line in lines) else 0
         if status != 0:
             plugin.columns(job.tshark, "messages", job.arguments)  # Checks the installation on this worker.
             reason = " ".join([line for line in lines if not line.startswith("kafka,")][-3:])
@@ -206,7 +219,8 @@ def convert(job: Job, chunk: Chunk) -> str | None:
                 return f"{failure}; tshark ended with status {status}: {reason or hint}"
         for table in job.tables_of(chunk):
             to_parquet(work / f"{table}.csv", job.tables[table], chunk)
-        (work / "chunk.json").write_text(json.dumps(_report(chunk, status, lines)), encoding="utf-8")
+        report = _report(chunk, status, lines) | {"unreadable": is_unreadable}
+        (work / "chunk.json").write_text(json.dumps(report), encoding="utf-8")
         _publish(work, job.folder(chunk))
     except (OSError, duckdb.Error) as error:
         return f"{failure}: {str(error).splitlines()[0]}"  # Further lines may quote records.

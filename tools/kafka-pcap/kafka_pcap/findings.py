@@ -164,10 +164,9 @@ def _read(db: duckdb.DuckDBPyConnection, job: Job, window: Chunk) -> list[Row]:
 
 def _window_row(job: Job, window: Chunk) -> Row:
     start, end = (None if time is None else round(time * 1e6) for time in window.period)
-    report = job.report(window)
-    measured = report["measured"] if report else None
-    file = printable(str(window.files[0]))
-    return {"file": file, "start_time": start, "end_time": end, "whole": window.is_whole, "measured": measured or None}
+    report = job.report(window) or {"measured": None, "unreadable": True}
+    row = {"file": printable(str(window.files[0])), "start_time": start, "end_time": end, "whole": window.is_whole}
+    return row | {"measured": report["measured"] or None, "unreadable": report["unreadable"]}
 
 
 def create_tables(db: duckdb.DuckDBPyConnection, job: Job, windows: list[Chunk], scratch: Path) -> None:
@@ -182,6 +181,6 @@ def create_tables(db: duckdb.DuckDBPyConnection, job: Job, windows: list[Chunk],
     create_table(db, "merged_findings", types, rows, scratch)
 
     types = {"file": "VARCHAR", "start_time": "TIMESTAMPTZ", "end_time": "TIMESTAMPTZ", "whole": "BOOLEAN"}
-    types |= {"measured": "VARCHAR[]", "source": "BIGINT"}
+    types |= {"measured": "VARCHAR[]", "unreadable": "BOOLEAN", "source": "BIGINT"}
     rows = [_window_row(job, window) | {"source": source} for source, window in enumerate(windows)]
     create_table(db, "examined_windows", types, rows, scratch)

@@ -18,7 +18,7 @@ from pathlib import Path
 
 import filelock
 
-from kafka_pcap import captures, plugin, workers
+from kafka_pcap import captures, plugin, remedies, workers
 from kafka_pcap.chunks import CHUNK_SIZE, OVERLAP, Chunk, by_ring, plan, plan_windows
 from kafka_pcap.console import Error, log
 from kafka_pcap.convert import Job, convert
@@ -26,7 +26,7 @@ from kafka_pcap.merge import ERROR, NOTE, UNFINISHED, certain_topic_names, check
 from kafka_pcap.rings import describe
 from kafka_pcap.summary import summarize
 
-FORMAT = 4  # Increment this to invalidate the chunks of earlier versions.
+FORMAT = 5  # Increment this to invalidate the chunks of earlier versions.
 MARKER = ".kafka-pcap"
 
 
@@ -62,19 +62,23 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     add("-o", "--output", required=True, type=Path, metavar="DIR", help="folder for the tables")
     add("--records", action="store_true", help="also store the keys, values and headers of records")
     add_options(parser)
+    parser.usage = "%(prog)s -o DIR [OPTION]... CAPTURE..."
+    parser.set_defaults(uses_remedies=False)  # A later run must find the same chunks.
 
 
 def add_options(parser: argparse.ArgumentParser) -> None:
     """Adds the arguments that ingest() needs. Record contents are omitted unless the caller sets `records`."""
-    parser.set_defaults(records=False)
+    parser.set_defaults(records=False, uses_remedies=True)
+    parser.usage = "%(prog)s [OPTION]... CAPTURE..."
     add = parser.add_argument
     add("captures", nargs="+", type=Path, metavar="CAPTURE", help="a capture, possibly compressed, or a folder of them")
     add_tshark_options(parser, "TLS key log; each capture or ring is then processed whole")
-    size = partial(add, type=_size, metavar="SIZE")
+    group = parser.add_argument_group("tuning for large captures")
+    size = partial(group.add_argument, type=_size, metavar="SIZE")
     size("--chunk-size", default=f"{CHUNK_SIZE >> 20}M", help="chunk size, with 1K added per packet (%(default)s)")
     size("--overlap", default=f"{OVERLAP >> 20}M", help="how much is read before each chunk (%(default)s)")
     size("--window-size", help="how much is examined for findings at once, counted like chunks (what fits in memory)")
-    where = parser.add_mutually_exclusive_group().add_argument
+    where = group.add_mutually_exclusive_group().add_argument
     where("--workers", type=_count, metavar="N", help="parallel runs of tshark (one per core, if each has 1.5 GB)")
     where("--scheduler", metavar="ADDRESS", help="run on a Dask cluster whose workers see the same paths")
 
@@ -102,9 +106,27 @@ def tshark_arguments(args: argparse.Namespace) -> tuple[str, ...]:
     return tuple(word for preference in preferences for word in ("-o", preference))
 
 
-def _job(args: argparse.Namespace, output: Path) -> Job:
+def _worker_count(args: argparse.Namespace) -> int:
+    # Nothing is known about the memory of a cluster, except that each of its workers can hold a chunk.
+    return 1 if args.scheduler else args.workers or workers.default_count(args.chunk_size + args.overlap)
+
+
+def window_size(args: argparse.Namespace) -> int:
+    """Returns how much of a capture is examined at once, as a Span.cost in bytes."""
+    return args.window_size or workers.window_size(_worker_count(args), args.chunk_size + args.overlap)
+
+
+def find_ingested(paths: list[Path]) -> Path | None:
+    """Returns the folder of an ingest if that is the input. Raises Error if there are other inputs too."""
+    ingested = [path for path in paths if (path / MARKER).exists()]
+    if ingested and len(paths) > 1:
+        raise Error(f"{ingested[0]} was written by kafka-pcap ingest, so it must be the only input")
+    return check_path(ingested[0]) if ingested else None
+
+
+def _job(args: argparse.Namespace, output: Path, selections: dict[str, str]) -> Job:
     """Checks the installation and the options."""
-    arguments, digest = tshark_arguments(args), hashlib.sha256()
+    arguments, digest = tshark_arguments(args), hashlib.sha256(bytes([FORMAT]))
     if keylog := find_keylog(args):
         digest.update(keylog.read_bytes())
     names = [name for name in (*plugin.TABLES, *plugin.EXAMINATIONS) if name != "records" or args.records]
@@ -113,10 +135,9 @@ def _job(args: argparse.Namespace, output: Path) -> Job:
         for path in filter(Path.is_file, plugin.installed_files(args.tshark)):
             digest.update(path.read_bytes())
         tables = dict(zip(names, columns, strict=True))
-    digest.update(ascii((FORMAT, arguments, tables)).encode())
     directory = check_path(output)
     scratch = directory / "scratch" / uuid.uuid4().hex  # The Dask tasks of a killed run may still use the previous one.
-    return Job(directory, scratch, args.tshark, arguments, tables, digest.hexdigest()[:12])
+    return Job(directory, scratch, args.tshark, arguments, tables, selections, digest.hexdigest())
 
 
 @contextmanager
@@ -148,16 +169,17 @@ def _pool(args: argparse.Namespace, count: int) -> AbstractContextManager[Execut
 def _convert_missing(pool: Executor, title: str, job: Job, chunks: list[Chunk]) -> list[str]:
     """Returns the errors that are not stored with a chunk."""
     missing = [chunk for chunk in chunks if not job.folder(chunk).exists()]
+    if len(missing) < len(chunks):
+        log(f"reusing {len(chunks) - len(missing)} of {len(chunks)} parts from an earlier run")
     failures = workers.run(pool, title, partial(convert, job), missing, [chunk.size for chunk in missing])
     return list(dict.fromkeys(filter(None, failures)))
 
 
-def _count_done(job: Job, chunks: list[Chunk]) -> int:
-    return sum(job.folder(chunk).exists() for chunk in chunks)
+def _decode(job: Job, paths: list[Path], args: argparse.Namespace, count: int) -> tuple[Job, list[Chunk], Problems]:
+    """Returns the job with any remedies, all chunks, and the problems that are not stored with one.
 
-
-def _decode(job: Job, paths: list[Path], args: argparse.Namespace, count: int) -> tuple[list[Chunk], Problems]:
-    """Returns all chunks, and the problems that are not stored with one. `count` is the number of workers."""
+    `count` is the number of workers.
+    """
     shortest = min(args.overlap, args.window_size or args.overlap)  # Windows consist of spans too.
     index = partial(captures.index, scratch=job.scratch, chunk_size=args.chunk_size, overlap=shortest)
     with _pool(args, count) as pool:
@@ -167,9 +189,18 @@ def _decode(job: Job, paths: list[Path], args: argparse.Namespace, count: int) -
         )
         for note in notes:
             log(note)
-        log(f"files: {len(paths)}, chunks: {len(chunks)}, already done: {_count_done(job, chunks)}")
-        errors = [f"{capture.path}: {capture.error}" for capture in indexed if capture.error]
-        return chunks, Problems(warnings, errors + _convert_missing(pool, "Decoding", job, chunks))
+
+        def attempt(arguments: remedies.Arguments) -> tuple[tuple[Job, list[str]], list[str]]:
+            tried = replace(job, arguments=arguments)
+            failures = _convert_missing(pool, "Decoding", tried, chunks)
+            reports = filter(None, map(tried.report, chunks)) if args.uses_remedies else []
+            return (tried, failures), [warning for report in reports for warning in report["warnings"]]
+
+        (final, failures), notes = remedies.apply(attempt, job.arguments)
+    for note in notes:
+        log(NOTE + note)
+    errors = [f"{capture.path}: {capture.error}" for capture in indexed if capture.error]
+    return final, chunks, Problems(warnings, errors + failures, notes)
 
 
 def _describe_windows(ring: list[Chunk], size: int) -> str:
@@ -182,14 +213,13 @@ def _describe_windows(ring: list[Chunk], size: int) -> str:
 
 
 def _examine(job: Job, chunks: list[Chunk], args: argparse.Namespace, count: int) -> tuple[list[Chunk], Problems]:
-    """Like _decode(), for the windows of the rings whose chunks are not examined."""
+    """Returns the windows of the rings whose chunks are not examined, and the problems that are not stored with one."""
     chunk_cost = args.chunk_size + args.overlap
     size = args.window_size or workers.window_size(count, chunk_cost)
     if not (windows := plan_windows(chunks, size)):
         return [], Problems()
     names = certain_topic_names(job, chunks)
     windows = [replace(window, topic_names=names) for window in windows]
-    log(f"windows for findings: {len(windows)}, already done: {_count_done(job, windows)}")
     warnings = [_describe_windows(ring, size) for ring in by_ring(windows) if len(ring) > 1]
     largest = max(window.cost for window in windows)
     with _pool(args, workers.window_count(count, chunk_cost, largest)) as pool:
@@ -220,10 +250,11 @@ def _prune(job: Job, current: list[Path], paths: list[Path]) -> None:
         log(f"captures of an earlier run that are no longer in the tables: {len(dropped)}, such as {min(dropped)}")
 
 
-def ingest(args: argparse.Namespace, output: Path) -> Problems:
+def ingest(args: argparse.Namespace, output: Path, selections: dict[str, str] | None = None) -> Problems:
     """Replaces `output`/tables, given the options of add_options(). Logs its progress, warnings and errors.
 
-    With errors, the tables lack a part of the input. Raises Error or OSError if no tables could be written.
+    `selections` are as in Job. With errors, the tables lack a part of the input. Raises Error or OSError if no
+    tables could be written.
     """
     paths, skipped = captures.discover(args.captures, exclude=output)
     warnings = [f"skipped files that are not captures: {len(skipped)}, such as {skipped[0]}"] if skipped else []
@@ -231,11 +262,9 @@ def ingest(args: argparse.Namespace, output: Path) -> Problems:
         warnings.append(f"log segments are read only if named individually, as in {logs[0].parent / '*.log'}")
     if not paths:
         raise Error("; ".join(["no captures were found", *warnings]))
-    job, problems = _job(args, output), Problems(warnings)
-    # Nothing is known about the memory of a cluster, except that each of its workers can hold a chunk.
-    count = 1 if args.scheduler else args.workers or workers.default_count(args.chunk_size + args.overlap)
+    job, problems, count = _job(args, output, selections or {}), Problems(warnings), _worker_count(args)
     with _claim(job):
-        chunks, decoding = _decode(job, paths, args, count)
+        job, chunks, decoding = _decode(job, paths, args, count)
         windows, examining = _examine(job, chunks, args, count)
         chunks += windows
         for more in decoding, examining, _stored_problems(job, chunks):
@@ -255,5 +284,5 @@ def run(args: argparse.Namespace) -> int:
     problems = ingest(args, args.output)
     for text in problems.notes:
         log(NOTE + text)
-    log(f"wrote the tables; start with: kafka-pcap sql {shlex.quote(str(args.output))} findings")
+    log(f"wrote the tables; start with: kafka-pcap findings {shlex.quote(str(args.output))}")
     return 1 if problems.errors else 0

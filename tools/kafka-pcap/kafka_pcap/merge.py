@@ -163,7 +163,7 @@ def check_path(folder: Path) -> Path:
 def is_outdated(tables: Path) -> bool:
     """Returns whether an earlier version wrote this folder of tables."""
     try:
-        return "subjects" not in duckdb.sql(f"FROM {read_parquet(tables / 'findings.parquet')}").columns
+        return "unreadable" not in duckdb.sql(f"FROM {read_parquet(tables / 'windows.parquet')}").columns
     except duckdb.Error:
         return True
 

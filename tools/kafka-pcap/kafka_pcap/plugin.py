@@ -33,6 +33,7 @@ MISSING = (
     "the Kafka plugin is missing from {tshark} or too old; run install.sh and check `tshark -G plugins` "
     "(as root, tshark ignores personal plugins and WIRESHARK_PLUGIN_DIR)"
 )
+STATUS_FINDING, STATUS_UNREADABLE = 20, 21  # With the option fail=.
 TIMEOUT = 120  # Seconds.
 # The installers for macOS and Windows do not extend PATH.
 INSTALL_FOLDER = r"C:\Program Files\Wireshark" if os.name == "nt" else "/Applications/Wireshark.app/Contents/MacOS"
@@ -58,9 +59,9 @@ def find_tshark(name: str) -> str:
     return path
 
 
-def quote(path: Path) -> str:
-    """Returns a path as the value of a table's option."""
-    return '"' + re.sub(r'["\\]', r"\\\g<0>", str(path)) + '"'
+def quote(value: object) -> str:
+    """Returns a path or other text as the value of a table's option."""
+    return '"' + re.sub(r'["\\]', r"\\\g<0>", str(value)) + '"'
 
 
 def diagnostics(stderr: bytes) -> list[str]:

@@ -9,6 +9,7 @@ import shlex
 import sys
 import tempfile
 from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 import duckdb
@@ -20,6 +21,9 @@ from kafka_pcap.parquet import read_parquet
 QUERIES = {path.stem: path for path in sorted(Path(__file__).with_name("queries").glob("*.sql"))}
 MAX_PADDING = 100
 NUMERIC_TYPE = re.compile(r"\w*INT(EGER)?|DOUBLE|FLOAT|DECIMAL\(.*\)")
+TIME_TYPE = re.compile(r"TIMESTAMP[\w ]*")
+TEXT_TIME = "strftime({}, '%Y-%m-%d %H:%M:%S.%g UTC')"
+UNIX_TIME = "epoch_us({})::DECIMAL(24, 0) * 0.000001"
 NEEDS_QUOTES = re.compile(r'^$|[",\r\n]')
 WARNINGS = """
 CREATE TABLE warnings AS SELECT coalesce(nullif(regexp_extract(text, $prefix, 1), ''), 'warning') AS severity,
@@ -77,7 +81,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.epilog = "named queries:\n" + "\n".join(f"  {name:15}{summary(name)}" for name in QUERIES)
 
 
-def _query_text(query: str) -> str:
+def query_text(query: str) -> str:
     if query == "-":
         return sys.stdin.read()
     if query in QUERIES:
@@ -87,7 +91,7 @@ def _query_text(query: str) -> str:
     return query
 
 
-def _problems(directory: Path) -> list[str]:
+def read_problems(directory: Path) -> list[str]:
     """Returns the errors, warnings and notes of the ingest."""
     path = directory / "tables" / "warnings.json"
     if not path.is_file():
@@ -105,40 +109,58 @@ def _mention(problems: list[str], directory: Path) -> None:
         log(f"the ingest had {count} warning{'s' * (count > 1)}; see: {command}")
 
 
-def _state_limits(db: duckdb.DuckDBPyConnection) -> None:
+def state_limits(db: duckdb.DuckDBPyConnection) -> None:
     """Keeps an empty list of findings from being mistaken for a healthy capture."""
     windows = [lines for (lines,) in db.execute("SELECT measured FROM windows").fetchall()]
     if not any(windows):
         log("nothing was measured, so findings may be missing")
     elif len(windows) > 1:
-        log("findings cover only what was measured; see the query windows")
+        log("findings cover only what was measured; see the SQL table windows")
     else:
         for line in windows[0]:
             log(f"measured {line}")
 
 
+@contextmanager
+def connect(directory: Path, problems: list[str]) -> Iterator[duckdb.DuckDBPyConnection]:
+    """Provides a database with the tables of an ingest, given the result of read_problems()."""
+    check_path(Path(tempfile.gettempdir()))
+    with tempfile.TemporaryDirectory() as spill, duckdb.connect(config={"temp_directory": spill}) as db:
+        db.execute("SET enable_progress_bar = false; SET TimeZone = 'UTC'")
+        db.execute(WARNINGS, {"texts": [printable(text) for text in problems], "prefix": "^(error|note): "})
+        for path in (directory / "tables").glob("*.parquet"):
+            if path.stem.isidentifier():
+                db.execute(f'CREATE VIEW "{path.stem}" AS FROM {read_parquet(path)}')
+        yield db
+
+
+def write(result: duckdb.DuckDBPyRelation, format_name: str) -> None:
+    """Prints the rows in one of FORMATS, with times as in the plugin's tables."""
+    if any(TIME_TYPE.fullmatch(str(kind)) for kind in result.types):
+        time, columns = TEXT_TIME if format_name == "text" else UNIX_TIME, []
+        for index, (name, kind) in enumerate(zip(result.columns, result.types, strict=True), 1):
+            value = time.format(f"#{index}") if TIME_TYPE.fullmatch(str(kind)) else f"#{index}"
+            columns.append(duckdb.SQLExpression(value).alias(name))
+        result = result.project(*columns)
+    sys.stdout.reconfigure(encoding="utf-8", newline="\n")
+    sys.stdout.writelines(line + "\n" for line in FORMATS[format_name](result))
+
+
 def run(args: argparse.Namespace) -> int:
     """Prints the result of the query's last statement and returns the exit status. Raises Error or OSError."""
-    query = _query_text(args.query)
+    query = query_text(args.query)
     directory = check_path(args.directory)
-    problems = _problems(directory)
+    problems = read_problems(directory)
     if outdated := is_outdated(directory / "tables"):
         log("warning: these tables are from an earlier version and lack some data; run kafka-pcap ingest again")
     if args.query != "warnings":
         _mention(problems, args.directory)
-    sys.stdout.reconfigure(encoding="utf-8", newline="\n")
-    check_path(Path(tempfile.gettempdir()))
-    with tempfile.TemporaryDirectory() as spill, duckdb.connect(config={"temp_directory": spill}) as db:
+    with connect(directory, problems) as db:
         try:
-            db.execute("SET enable_progress_bar = false; SET TimeZone = 'UTC'")
-            db.execute(WARNINGS, {"texts": [printable(text) for text in problems], "prefix": "^(error|note): "})
-            for path in (directory / "tables").glob("*.parquet"):
-                if path.stem.isidentifier():
-                    db.execute(f'CREATE VIEW "{path.stem}" AS FROM {read_parquet(path)}')
             if args.query == "findings" and not outdated:
-                _state_limits(db)
+                state_limits(db)
             if (result := db.sql(query)) is not None:
-                sys.stdout.writelines(line + "\n" for line in FORMATS[args.format](result))
+                write(result, args.format)
         except duckdb.Error as error:
             if re.search(r'Table with name "?records"? does not exist', str(error)):
                 raise Error("the table records needs kafka-pcap ingest --records") from error

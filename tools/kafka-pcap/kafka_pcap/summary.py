@@ -23,6 +23,13 @@ REMEDIES = {
 }
 
 
+def reword(warning: str) -> str:
+    """Replaces tshark's options with those of kafka-pcap."""
+    for theirs, ours in REMEDIES.items():
+        warning = re.sub(theirs, ours, warning)
+    return warning
+
+
 def summarize(chunks: list[list[str]]) -> list[str]:
     """Returns one warning of each kind, given the warnings of every chunk of a ring or file."""
     kinds = defaultdict(list)
@@ -46,7 +53,5 @@ def summarize(chunks: list[list[str]]) -> list[str]:
             # Chunks overlap and share connections, so the sum would be too high.
             text = max(warnings, key=lambda warning: int(COUNTED.match(warning)[1]))
             text = re.sub(r"(at least )?(?=\d)", "at least ", text, count=1)
-        for theirs, ours in REMEDIES.items():
-            text = re.sub(theirs, ours, text)
-        summary.append(text)
+        summary.append(reword(text))
     return summary

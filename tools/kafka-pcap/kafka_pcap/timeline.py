@@ -28,7 +28,7 @@ EVENTS = f"""
 CREATE MACRO with_id(text, address, id) AS coalesce(replace(text, address, id::VARCHAR), text);
 
 CREATE TABLE window_events AS
-SELECT t.* EXCLUDE (relative_time) REPLACE (
+SELECT t.* REPLACE (
         coalesce(t.broker, brokers.id) AS broker,
         coalesce(names.topic, t.topic) AS topic,
         if(NOT names.inferred, NULL, t.topic_id) AS topic_id,

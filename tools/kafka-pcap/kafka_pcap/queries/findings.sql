@@ -9,8 +9,10 @@ SELECT rank, part, text FROM (
         [{part: 'Fix', text: remedy}],
         [{part: 'Similar', text: each} FOR each IN "similar"],
         [{part: 'Effects', text: each} FOR each IN effects],
-        [{part: 'When', text: strftime(first_time, '%Y-%m-%d %H:%M:%S UTC') || concat(
-            ' for ' || nullif(round(epoch(last_time - first_time), 1), 0) || ' s',
+        [{part: 'When', text: strftime(first_time, '%Y-%m-%d %H:%M:%S') || concat(
+            if(date_trunc('second', last_time) > first_time, ' to ', NULL)
+                || if(last_time::DATE > first_time::DATE, strftime(last_time, '%Y-%m-%d '), '')
+                || strftime(last_time, '%H:%M:%S'), ' UTC',
             '; the numbers are from a window of ' || round(window_length, 1) || ' s')},
             {part: 'Frames', text: filter || ' in ' || parse_filename(file)}]
     ]) AS parts FROM findings)

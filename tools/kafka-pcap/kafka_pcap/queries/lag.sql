@@ -3,7 +3,7 @@
 -- The lag is the sum over the partitions committed in that minute, each at its last commit. It omits the
 -- unknown_partitions, whose high watermark was stale or not captured.
 WITH commits AS (
-    SELECT date_trunc('minute', time) AS minute, group_id, coalesce(topic, topic_id) AS topic, partition,
+    SELECT date_trunc('minute', time) AS minute, group_id, coalesce(topic, 'ID ' || topic_id) AS topic, partition,
         last(lag ORDER BY time, frame) AS lag
     FROM partitions
     WHERE committed_offset IS NOT NULL

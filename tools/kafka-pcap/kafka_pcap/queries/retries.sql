@@ -1,6 +1,6 @@
 -- SPDX-License-Identifier: GPL-2.0-or-later
 -- Batches that an idempotent producer sent more than once
-SELECT client_id, coalesce(topic, topic_id) AS topic, partition, producer_id, producer_epoch, base_sequence,
+SELECT client_id, coalesce(topic, 'ID ' || topic_id) AS topic, partition, producer_id, producer_epoch, base_sequence,
     count(*) AS attempts, min(time) AS first_sent, max(time) AS last_sent
 FROM batches
 WHERE api = 'Produce' AND producer_id >= 0 AND base_sequence >= 0

@@ -63,7 +63,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.usage = "%(prog)s -o FILE [OPTION]... -- COMMAND [ARGUMENT]..."
     add = parser.add_argument
     add("-o", "--output", required=True, metavar="FILE", help="a new pcapng file, or - for standard output")
-    add("--port", action="extend", type=_ports, help=f"the brokers' TCP ports ({DEFAULT_PORTS.replace(',', ', ')})")
+    add("--ports", action="extend", type=_ports, help=f"the brokers' TCP ports ({DEFAULT_PORTS.replace(',', ', ')})")
     add("-i", "--interface", action="append", metavar="NAME", help="where to capture (all interfaces)")
     add("--keylog", action="append", type=Path, default=[], metavar="FILE", help="also use the keys in this file")
     add("--tshark", default="tshark", metavar="PATH", help="the tshark program")
@@ -147,7 +147,7 @@ def _record(args: argparse.Namespace, stack: ExitStack) -> tuple[int, Connection
     """Returns the exit status. `stack` removes the key log."""
     variables = psutil.Process().environ()  # Unlike os.environ, without the locale that Python may have added.
     with leaving_sudo(variables):
-        dumpcap = Dumpcap(args.interface or default_interfaces(), args.port)
+        dumpcap = Dumpcap(args.interface or default_interfaces(), args.ports)
         stack.callback(dumpcap.kill)
     plugin.columns(args.tshark, "findings")  # Checks that the plugin is installed.
     if not shutil.which(args.command[0]):
@@ -161,16 +161,16 @@ def _record(args: argparse.Namespace, stack: ExitStack) -> tuple[int, Connection
 
     is_live = args.output == "-"
     file = stack.enter_context(open(_open_output(args.output), "wb", buffering=0))  # noqa: SIM115
-    monitor = Monitor(args.port)
+    monitor = Monitor(args.ports)
     connections = Connections(
         (PipeOutput if is_live else FileOutput)(file.fileno()),
-        args.port,
+        args.ports,
         KeyLogs([key_log, Path(variables["SSLKEYLOGFILE"]), *args.keylog]),
         args.tshark,
         OTHER_KEYS_DELAY if args.keylog else OWN_KEYS_DELAY,
         monitor.report_unreadable,
     )
-    log(f"capturing ports {results.format_ports(args.port)}, which may include the traffic of other processes")
+    log(f"capturing ports {results.format_ports(args.ports)}, which may include the traffic of other processes")
     log(f"the capture will contain credentials and records; the key log {key_log} is removed at exit")
     with Application(READER_TIME if is_live else 0) as application:
         try:
@@ -207,10 +207,10 @@ def run(args: argparse.Namespace) -> int:
     args.command = args.command[args.command[:1] == ["--"] :]
     if not args.command:
         raise Error("give the application after --, as in: kafka-pcap record -o app.pcapng -- python app.py")
-    args.port = args.port or _ports(DEFAULT_PORTS)
+    args.ports = args.ports or _ports(DEFAULT_PORTS)
     with handling_signals(signal.default_int_handler):
         with ExitStack() as stack:
             status, connections = _record(args, stack)
         if args.output != "-" and connections.packet_count:
-            results.print_findings(args.tshark, Path(args.output), connections, args.port)
+            results.print_findings(args.tshark, Path(args.output), connections, args.ports)
     return status

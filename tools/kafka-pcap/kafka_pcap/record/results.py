@@ -10,7 +10,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from kafka_pcap import plugin, workers
+from kafka_pcap import plugin, remedies, workers
 from kafka_pcap.captures import PACKET_COST
 from kafka_pcap.console import Error, log, plural
 from kafka_pcap.record.application import Application
@@ -27,7 +27,6 @@ REMEDIES = {
         "- any client: log the keys on the broker, and add --keylog FILE (see docs/tls.md)",
     ),
 }
-OUT_OF_ORDER = "tcp.reassemble_out_of_order:TRUE"
 IRRELEVANT_ADVICE = re.compile(r"; .*(tls\.keylog_file|kafka\.tcp\.ports).*")  # In the plugin's warnings.
 TLS_COST = 3  # The bytes that tshark keeps for each byte that it decrypts.
 MAX_WARNINGS = 10
@@ -72,7 +71,7 @@ class Monitor:
             self._report_other_ports()
 
     def _report_nothing(self, problem: str) -> None:
-        log(f"warning: {problem}; if the brokers use other ports, give them with --port")
+        log(f"warning: {problem}; if the brokers use other ports, give them with --ports")
         self._report_other_ports()
 
     def _report_other_ports(self) -> None:
@@ -110,18 +109,21 @@ def _warn_about_other_ports(summary: Path, ports: list[range]) -> None:
     missing = sorted(int(text) for text in texts if text.isdecimal() and not _includes(ports, int(text)))
     if missing:
         option = format_ports([*ports, *(range(port, port + 1) for port in missing)])
-        log(f"warning: the brokers advertise ports that were not captured; record again with --port {option}")
+        log(f"warning: the brokers advertise ports that were not captured; record again with --ports {option}")
 
 
 def _run_findings(command: list[str], ports: list[range]) -> None:
     with tempfile.TemporaryDirectory(prefix="kafka-pcap-") as folder:
-        summary = Path(folder, "summary.json")
-        table = f"kafka,summary,contents=no,format=json,output={plugin.quote(summary)}"
-        result = subprocess.run([*command, "-z", table], stdin=subprocess.DEVNULL, capture_output=True)
-        if result.returncode == 0 and OUT_OF_ORDER.encode() in result.stderr and OUT_OF_ORDER not in command:
-            log(f"warning: packets are out of order; to see everything, run Wireshark or tshark with -o {OUT_OF_ORDER}")
-            _run_findings([*command, "-o", OUT_OF_ORDER], ports)
-            return
+
+        def attempt(more: remedies.Arguments) -> tuple[tuple[subprocess.CompletedProcess, Path], list[str]]:
+            summary = Path(tempfile.mkdtemp(dir=folder), "summary.json")
+            table = f"kafka,summary,contents=no,format=json,output={plugin.quote(summary)}"
+            result = subprocess.run([*command, *more, "-z", table], stdin=subprocess.DEVNULL, capture_output=True)
+            return (result, summary), plugin.diagnostics(result.stderr)
+
+        (result, summary), notes = remedies.apply(attempt, ())
+        for note in notes:
+            log(f"note: {note}")
         for line in plugin.diagnostics(result.stderr):
             if not line.startswith("kafka,summary: "):
                 line = IRRELEVANT_ADVICE.sub("", line)

@@ -29,13 +29,9 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         "Writes a copy of a capture with the same frames, timing, lengths and Kafka metadata, but without record "
         f"contents or credentials. Note that {summary.REMAINS}."
     )
+    parser.usage = "%(prog)s -o FILE [OPTION]... CAPTURE"
     add = parser.add_argument
-    add(
-        "capture",
-        type=Path,
-        metavar="CAPTURE",
-        help="a pcap or pcapng file; mergecap joins several",
-    )
+    add("capture", type=Path, metavar="CAPTURE", help="a pcap or pcapng file; mergecap joins several")
     add("-o", "--output", required=True, type=Path, metavar="FILE", help="the pcapng file to write")
     ingest.add_tshark_options(parser, "TLS key log, unless the keys are in the capture")
 

@@ -1,0 +1,99 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The commands summary, findings and timeline, which print the plugin's tables of the same names."""
+
+import argparse
+import shlex
+import sys
+import tempfile
+from dataclasses import dataclass
+from pathlib import Path
+
+from kafka_pcap import files, ingest, plugin, sql
+from kafka_pcap.console import Error, log
+from kafka_pcap.findings import SEVERITIES
+from kafka_pcap.merge import ERROR, check_path, is_outdated
+from kafka_pcap.overview import whole
+
+SELECTIONS = ("topic", "group")
+
+
+def _options(args: argparse.Namespace, *names: str) -> str:
+    """Returns those of the table's options that are set, each after a comma."""
+    values = {name: getattr(args, name, None) for name in names}
+    return "".join(f",{name}={plugin.quote(value)}" for name, value in values.items() if value is not None)
+
+
+@dataclass(frozen=True)
+class Command:
+    table: str
+    description: str
+
+    def add_arguments(self, parser: argparse.ArgumentParser) -> None:
+        parser.description = self.description
+        add = parser.add_argument
+        add("--format", choices=sql.FORMATS, default="text", help="output format (default: text)")
+        add("--fail", choices=SEVERITIES, help="exit with 20 for a finding this severe, or 21 if too little was read")
+        for name in SELECTIONS if self.table != "summary" else ():
+            add(f"--{name}", metavar="NAME", help=f"hide what concerns only other {name}s")
+        if self.table == "findings":
+            add("--full", type=int, metavar="N", help="findings to show in full (default: 5)")
+            add("--merge", choices=("no", "yes"), help="list similar findings as one (default: yes)")
+        ingest.add_options(parser)
+
+    def run(self, args: argparse.Namespace) -> int:
+        """Returns tshark's exit status, or the equivalent for merged tables. Raises Error or OSError."""
+        directory = ingest.find_ingested(args.captures)
+        if len(args.captures) == 1 and (capture := whole.open_if_small(args.captures[0], ingest.window_size(args))):
+            return self._print_whole(capture, args)
+        if self.table == "summary":
+            names = shlex.join(map(str, args.captures))
+            raise Error(f"summary needs one capture that fits in memory; run: kafka-pcap report {names}")
+        selection = _options(args, *SELECTIONS, "merge")
+        if directory and selection:
+            raise Error("--topic, --group and --merge need the captures; query these tables with kafka-pcap sql")
+        if directory:
+            return self._print_merged(directory, args, is_new=False)
+        with files.interruptible(), tempfile.TemporaryDirectory(prefix="kafka-pcap-") as temporary:
+            directory = check_path(Path(temporary)) / "ingest"
+            ingest.ingest(args, directory, {self.table: _options(args, *SELECTIONS), "findings": selection})
+            return self._print_merged(directory, args, is_new=True)
+
+    def _print_whole(self, capture: whole.Input, args: argparse.Namespace) -> int:
+        table = f"kafka,{self.table}{_options(args, *SELECTIONS, 'format', 'fail', 'full', 'merge')}"
+        _, ran, notes = whole.read(args, lambda more: (None, whole.run(capture, args.tshark, (*more, "-z", table))))
+        sys.stdout.buffer.write(ran.output)
+        sys.stdout.flush()
+        for severity, text in notes + ran.messages():
+            log(f"{severity}: {text}")
+        return ran.status
+
+    def _print_merged(self, directory: Path, args: argparse.Namespace, is_new: bool) -> int:
+        """If the tables are new, ingest has just logged their problems."""
+        problems = sql.read_problems(directory)
+        if is_outdated(directory / "tables"):
+            raise Error(f"the tables in {directory} are outdated; run kafka-pcap ingest again")
+        with sql.connect(directory, problems) as db:
+            for severity, message in [] if is_new else db.execute("FROM warnings WHERE severity <> 'note'").fetchall():
+                log(f"{severity}: {message}")
+            severities = {severity for (severity,) in db.execute("SELECT severity FROM findings").fetchall()}
+            if args.format != "text":
+                sql.write(db.sql(f"FROM {self.table}"), args.format)
+            elif severities or self.table != "findings":
+                sql.write(db.sql(sql.query_text(self.table)), args.format)
+            else:
+                print("No findings")
+            sys.stdout.flush()
+            if self.table == "findings":
+                sql.state_limits(db)
+            (is_unreadable,) = db.execute("SELECT bool_or(unreadable) FROM windows").fetchone()
+        if args.fail and severities & set(SEVERITIES[: SEVERITIES.index(args.fail) + 1]):
+            return plugin.STATUS_FINDING
+        if args.fail and is_unreadable:
+            return plugin.STATUS_UNREADABLE
+        return whole.STATUS_UNREADABLE_FILE if any(text.startswith(ERROR) for text in problems) else 0
+
+
+MERGED = " Give any number of captures of any size, or the folder that kafka-pcap ingest wrote."
+summary = Command("summary", "Lists the brokers, clients, topics, groups and findings of one capture.")
+findings = Command("findings", "Lists what is wrong, most severe first, with causes and fixes." + MERGED)
+timeline = Command("timeline", "Lists outages, leader changes, rebalances and findings in order of time." + MERGED)
