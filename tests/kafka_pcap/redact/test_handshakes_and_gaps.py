@@ -147,6 +147,36 @@ def test_the_summary_advises_only_on_unknown_ports_and_counts_what_remains() -> 
     connection.response(metadata_response(2, []))
     Connection(capture).request(SECRET + metadata_request(1, ["in a value"]) * 3 + SECRET)
     lines = [line.removeprefix("kafka-pcap: ") for line in redact(write(capture))[1].splitlines()]
+    counts = "2 of 5 requests, 2 of 2 responses, 3 of 3 produced records"
     assert "3 connections to ports 9092, 19092: overwritten, because no whole Kafka message was found" in lines
     assert [line.partition(":")[0] for line in lines if "--ports" in line] == ["1 connection to port 8080"]
-    assert "the copy has 2 of 5 requests, 3 of 3 produced records" in lines
+    assert "could be part of a record" in lines[lines.index(f"the copy has {counts}") + 1]
+
+
+@pytest.mark.parametrize("option", [("--ports", "49092"), ("--pref", "kafka.tcp.ports:49090-49099")])
+def test_the_summary_does_not_advise_a_port_that_was_given(option: tuple[str, str]) -> None:
+    """The capture lacks the SYN, and the client has the lower port."""
+    Connection(capture := Capture(), 40000, 49092).request(SECRET)
+    text = redact(write(capture), *option)[1]
+    assert "1 connection to port 49092: overwritten, because no whole Kafka message was found\n" in text
+    assert "--ports" not in text
+
+
+def test_the_summary_reports_no_loss_if_nothing_was_lost() -> None:
+    """The capture starts inside a response, whose values resemble other responses."""
+    connection = Connection(capture := Capture())
+    connection.response(SECRET + produce_response(7) * 3 + SECRET)
+    connection.request(metadata_request(2, ["orders"]))
+    connection.response(metadata_response(2, ["orders"]))
+    text = redact(write(capture))[1]
+    assert "the copy has 1 of 1 requests, 1 of 1 responses\n" in text
+    assert "overwritten" not in text
+
+
+def test_the_summary_counts_a_lost_response() -> None:
+    """After a gap, the response neither starts nor ends a segment."""
+    connection = Connection(capture := Capture()).open()
+    connection.request(metadata_request(1, ["orders"]))
+    connection.skip(SERVER, 100)
+    connection.response(SECRET + metadata_response(1, ["orders"]) + b"\0")
+    assert "the copy has 1 of 1 requests, 0 of 1 responses\nkafka-pcap:   after a gap" in redact(write(capture))[1]

@@ -70,7 +70,7 @@ def _redact(capture: Capture, sessions: tls.Sessions, tshark: list[str]) -> dict
         streams = [side.plain for side in session.sides] if session else [flow.stream for flow in connection.flows]
         candidates.append((connection, streams))
         if connection.flows[0].proxy_size or (session and any(stream.pieces for stream in streams)):
-            ports.add(connection.server_port)
+            ports.add(connection.server_ports[0])
     packets = messages.simplify(candidates)
     with _progress(desc="Redacting", total=len(packets), unit=" packets") as bar:
         return messages.redact(tshark, packets, ports, bar.update)
@@ -110,11 +110,11 @@ def run(args: argparse.Namespace) -> int:
         with files.replacing(output) as file, _progress(desc="Writing", total=len(capture), unit=" packets") as bar:
             capture.write(file, new_keys, bar.update)
         log(f"wrote {plural(len(capture), 'packet', 'packets')} to {args.output}")
-        summary.print_all(capture, sessions.all, counters, args.ports)
+        summary.print_all(capture, sessions.all, counters, tshark)
         try:
             # The original keys would take precedence over the new ones.
             with findings.examine([*tshark, "-o", "tls.keylog_file:"], output) as redacted_findings:
-                findings.compare(original_findings(), redacted_findings())
+                findings.compare(original_findings(), redacted_findings(), counters["unconfirmed"] > 0)
         except (Error, KeyboardInterrupt) as error:
             log(f"warning: the findings were not compared with the original's ({str(error) or 'interrupted'})")
     return 0

@@ -119,10 +119,10 @@ class Connection:
     flows: tuple[Flow, Flow]  # The first one sent the first packet.
 
     @property
-    def server_port(self) -> int:
-        """The lower port, unless the handshake was captured."""
+    def server_ports(self) -> list[int]:
+        """The server's port if the handshake was captured. Otherwise both ports, the lower one first."""
         targets = [flow.destination for flow in self.flows if flow.is_client] or [f.destination for f in self.flows]
-        return min(int.from_bytes(target[-2:]) for target in targets)
+        return sorted(int.from_bytes(target[-2:]) for target in targets)
 
 
 class Connections:

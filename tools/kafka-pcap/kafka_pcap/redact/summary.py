@@ -34,7 +34,7 @@ class Outcome(Enum):
         "(--keylog), the handshake and an AEAD cipher"
     )
     NO_MESSAGE = "{}: overwritten, because no whole Kafka message was found"
-    OTHER = "{}: overwritten, because no Kafka message was found; --ports adds other Kafka ports"
+    OTHER = "{}: overwritten, because no Kafka message was found; if a broker listens there, add the port to --ports"
 
 
 def _classify(connection: Connection, session: Session | None) -> Outcome | None:
@@ -66,15 +66,16 @@ def _print_bytes(capture: Capture, sessions: dict[Connection, Session]) -> None:
             log(f"  {destroyed[kind]:,} {kind.value}")
 
 
-def _print_connections(capture: Capture, sessions: dict[Connection, Session], kafka_ports: str) -> None:
+def _print_connections(capture: Capture, sessions: dict[Connection, Session], tshark: list[str]) -> None:
     ports = defaultdict(Counter)
-    spans = [range(int(low), int(high or low) + 1) for low, high in re.findall(r"(\d+)(?:-(\d+))?", kafka_ports)]
-    found = {each.server_port for each in capture.connections.all if any(flow.has_messages for flow in each.flows)}
+    setting = [DEFAULT_PORT, *(word for word in tshark if word.startswith("kafka.tcp.ports:"))][-1]
+    spans = re.findall(r"(\d+)(?:-(\d+))?", setting)
+    known = {port for low, high in spans for port in range(int(low), int(high or low) + 1)}
+    known |= {each.server_ports[0] for each in capture.connections.all if any(flow.has_messages for flow in each.flows)}
     for connection in capture.connections.all:
-        outcome, port = _classify(connection, sessions.get(connection)), connection.server_port
-        if outcome is Outcome.OTHER and (port in found or any(port in span for span in spans)):
-            outcome = Outcome.NO_MESSAGE
-        ports[outcome][port] += 1
+        outcome = _classify(connection, sessions.get(connection))
+        port = min(known.intersection(connection.server_ports) or connection.server_ports)
+        ports[Outcome.NO_MESSAGE if outcome is Outcome.OTHER and port in known else outcome][port] += 1
     for outcome in Outcome:
         if counts := ports[outcome]:
             listed = ", ".join(str(port) for port, _ in counts.most_common(MAX_PORTS))
@@ -83,18 +84,15 @@ def _print_connections(capture: Capture, sessions: dict[Connection, Session], ka
 
 
 def print_all(
-    capture: Capture, sessions: dict[Connection, Session], counters: dict[str, int], ports: str | None
+    capture: Capture, sessions: dict[Connection, Session], counters: dict[str, int], tshark: list[str]
 ) -> None:
-    """`counters` are the plugin's. `ports` is the value of --ports."""
+    """`counters` are the plugin's. `tshark` is the command with the user's preferences."""
     _print_bytes(capture, sessions)
-    _print_connections(capture, sessions, ports or DEFAULT_PORT)
+    _print_connections(capture, sessions, tshark)
     if count := capture.other_packets:
         log(f"{plural(count, 'packet', 'packets')} overwritten after the headers: not TCP, or fragmented")
     if count := capture.removed_blocks:
         log(f"{plural(count, 'pcapng block', 'pcapng blocks')} removed: keys, names, statistics or unknown")
-    if count := counters["unconfirmed"]:
-        what = plural(count, "possible message", "possible messages")
-        log(f"{what} overwritten: after a gap or at the start of the capture, a record can look like a message")
     total = plural(counters["compressed"], "compressed batch", "compressed batches")
     if count := counters["without_serials"]:
         log(f"{count:,} of {total} had no space to show which values are equal")
