@@ -55,15 +55,46 @@ user_config=${XDG_CONFIG_HOME:-$user_home/.config}/wireshark
 user_config=${WIRESHARK_CONFIG_DIR:-$user_config}
 remove_package="$([ "$(id -u)" = 0 ] || echo "sudo ")apt-get remove wireshark-kafka"
 
-# step TEXT COMMAND...: prints TEXT and runs COMMAND, logging its output. On failure, prints the last lines and exits.
-step() {
-    local before=0
+# Prints what the current step has logged.
+step_output() {
+    tail -n "+$((log_start + 1))" "$log"
+}
+
+# Shows the elapsed time and the step's latest output: in place on a terminal, and otherwise every 15 seconds.
+show_progress() {
+    local seconds=0 line
+    while sleep 1 >/dev/null 2>&1 && kill -0 $$ 2>/dev/null; do
+        seconds=$((seconds + 1))
+        # Stay silent until a program has printed something, because sudo may be asking for a password.
+        line=$(step_output | tr '\r' '\n' | grep -av -e '^==> ' -e '^ *$' | tail -n 1) || continue
+        line=$(printf '  %d:%02d  %.70s' $((seconds / 60)) $((seconds % 60)) "$line")
+        if [ -t 1 ]; then
+            printf '\r%-79s' "$line"
+        elif [ $((seconds % 15)) = 0 ]; then
+            echo "$line"
+        fi
+    done
+}
+
+# logged TEXT COMMAND...: prints TEXT and runs COMMAND, logging its output and showing progress. Returns its status.
+logged() {
+    local status=0 progress
     echo "$1"
     printf '\n######## %s\n' "$1" >>"$log"
-    before=$(wc -l <"$log")
+    log_start=$(wc -l <"$log")
     shift
-    if ! ("$@") >>"$log" 2>&1; then
-        tail -n "+$((before + 1))" "$log" | tail -n 20 >&2
+    show_progress &
+    progress=$!
+    ("$@") >>"$log" 2>&1 || status=$?
+    { kill $progress && wait $progress; } 2>/dev/null || true
+    [ ! -t 1 ] || printf '\r%79s\r' ''
+    return $status
+}
+
+# step TEXT COMMAND...: like logged, but on failure prints the last lines and exits.
+step() {
+    if ! logged "$@"; then
+        step_output | tail -n 20 >&2
         echo "Full log: $log" >&2
         exit 1
     fi
@@ -204,9 +235,7 @@ install_kafka_pcap() {
     if has_apt && ! $python -c 'import ensurepip' 2>/dev/null; then
         (step "Installing packages: python3-venv" install_and_record python3-venv) || true
     fi
-    echo "Installing kafka-pcap into $target"
-    printf '\n######## kafka-pcap\n' >>"$log"
-    if ! kafka_pcap install "$target" $python >>"$log" 2>&1; then
+    if ! logged "Installing kafka-pcap into $target" kafka_pcap install "$target" $python; then
         printf 'kafka-pcap was not installed: %s.\n' "$(tail -n 1 "$log")" >&2
         echo "The plugin works without it. Full log: $log" >&2
         return
