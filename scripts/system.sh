@@ -7,7 +7,7 @@ BUILD_PACKAGES=(
     gcc libc6-dev cmake ninja-build pkg-config python3
     tshark wireshark-dev libwireshark-dev
     libglib2.0-dev liblz4-dev libzstd-dev libsnappy-dev zlib1g-dev libisal-dev libjansson-dev)
-TEST_PACKAGES=(libcmocka-dev python3-pytest jq)
+TEST_PACKAGES=(libcmocka-dev python3-pytest jq xxd)
 FUZZ_PACKAGES=(clang libclang-rt-14-dev)
 RECORD_PACKAGES=(iproute2 kcat openssl)
 BOOTSTRAP_PACKAGES=(git mmdebstrap debian-archive-keyring) # for run-in-chroot.sh

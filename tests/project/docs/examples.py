@@ -16,11 +16,12 @@ from tests.common.tshark import REPO, Tshark, scratch_dir
 from tests.project.docs import example_capture
 
 PAGES = [REPO / "README.md", *sorted((REPO / "docs").glob("*.md"))]
+RECIPES = REPO / "docs" / "recipes.md"
 EXPECTED_OUTPUT = Path(__file__).with_name("expected_output.txt")
 INDENT = "    "
 
 # These programs need a cluster, a live interface or a display. A pipeline is run only up to the first of them.
-UNAVAILABLE = {"docker", "kafka-topics.sh", "kcat", "ssh", "sudo", "wireshark"}
+UNAVAILABLE = {"docker", "kafka-topics.sh", "kcat", "python3", "ssh", "sudo", "wireshark"}
 
 
 @dataclass
@@ -112,6 +113,12 @@ def expected_output() -> dict[str, list[str]]:
     """Maps each command in expected_output.txt to its output lines."""
     blocks = re.split(r"^\$ ", EXPECTED_OUTPUT.read_text(encoding="utf-8"), flags=re.M)[1:]
     return {text: output for text, *output in map(str.splitlines, blocks)}
+
+
+def recipe(language: str) -> str:
+    """Returns the only script in this language in docs/recipes.md."""
+    (script,) = re.findall(rf"```{language}\n(.*?)```", RECIPES.read_text(encoding="utf-8"), re.S)
+    return script
 
 
 def filters() -> list[str]:
