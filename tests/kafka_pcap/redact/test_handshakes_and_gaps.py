@@ -163,10 +163,11 @@ def test_the_summary_does_not_advise_a_port_that_was_given(option: tuple[str, st
 
 
 def test_the_summary_reports_no_loss_if_nothing_was_lost() -> None:
-    """The capture starts inside a response, whose values resemble other responses."""
+    """The capture starts at a value that resembles the start of a response."""
     connection = Connection(capture := Capture())
-    connection.response(SECRET + produce_response(7) * 3 + SECRET)
     connection.request(metadata_request(2, ["orders"]))
+    connection.response(metadata_response(7, ["in a value"])[:-3])
+    connection.skip(SERVER, 50)
     connection.response(metadata_response(2, ["orders"]))
     text = redact(write(capture))[1]
     assert "the copy has 1 of 1 requests, 1 of 1 responses\n" in text
