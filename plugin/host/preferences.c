@@ -136,6 +136,40 @@ static pref_t *find_preference(const char *protocol, const char *name)
     return module != NULL ? prefs_find_preference(module, name) : NULL;
 }
 
+/*
+ * Wireshark finds a preference of a submodule under the parent's name. A module without its own page appears only under
+ * Advanced. Only a protocol can have a module.
+ */
+static void register_limits(void)
+{
+    int proto =
+        proto_register_protocol_in_name_only("Kafka Limits", "Kafka Limits", "kafka_limits", proto_kafka, FT_PROTOCOL);
+    module_t *module = prefs_register_protocol_subtree("Kafka", proto, NULL);
+
+    module->name = "kafka";
+    module->use_gui = false;
+    prefs_register_uint_preference(
+        module, "max_request_size", "Maximum request size (bytes)",
+        "Larger requests are treated as malformed. Corresponds to the broker's socket.request.max.bytes.", 10,
+        &max_request_size);
+    prefs_register_uint_preference(module, "max_response_size", "Maximum response size (bytes)",
+                                   "Larger responses are treated as malformed", 10, &max_response_size);
+    prefs_register_uint_preference(module, "max_records", "Maximum records per packet",
+                                   "Records beyond this limit are validated but omitted, with an expert info", 10,
+                                   &max_records);
+    prefs_register_uint_preference(module, "max_items", "Maximum fields per packet",
+                                   "Fields beyond this limit are omitted, with an expert info", 10, &max_items);
+    prefs_register_uint_preference(module, "max_decompressed_batch", "Maximum decompressed size per batch (bytes)",
+                                   "A batch that would expand beyond this size is not decompressed", 10,
+                                   &max_decompressed_batch);
+    prefs_register_uint_preference(module, "max_decompressed_packet", "Maximum decompressed size per packet (bytes)",
+                                   "A batch is not decompressed if the total for its packet would exceed this size", 10,
+                                   &max_decompressed_packet);
+    prefs_register_uint_preference(module, "max_payload_work", "Maximum decoded fields per captured byte",
+                                   "Limits the work on keys, values and schemas, however far they are compressed", 10,
+                                   &max_payload_work);
+}
+
 void kafka_preferences_register(void)
 {
     module_t *module = prefs_find_module("kafka");
@@ -144,7 +178,7 @@ void kafka_preferences_register(void)
     if (module == NULL) {
         module = prefs_register_protocol(proto_kafka, NULL);
     }
-    /* The dialog keeps this order: common settings first, then limits, then internal ones. */
+    /* The dialog keeps this order: common settings first. */
     prefs_register_directory_preference(
         module, "schema_path", "Schema folder",
         "Schemas for decoding keys and values: files such as 7.avsc and 8.proto, a registry's response to "
@@ -177,31 +211,14 @@ void kafka_preferences_register(void)
     prefs_register_bool_preference(module, "use_builtin", "Use the built-in Kafka dissector",
                                    "Dissect Kafka ports with Wireshark's built-in dissector instead of this plugin",
                                    &use_builtin);
-    prefs_register_uint_preference(
-        module, "max_request_size", "Maximum request size (bytes)",
-        "Larger requests are treated as malformed. Corresponds to the broker's socket.request.max.bytes.", 10,
-        &max_request_size);
-    prefs_register_uint_preference(module, "max_response_size", "Maximum response size (bytes)",
-                                   "Larger responses are treated as malformed", 10, &max_response_size);
-    prefs_register_uint_preference(module, "max_records", "Maximum records per packet",
-                                   "Records beyond this limit are validated but omitted, with an expert info", 10,
-                                   &max_records);
-    prefs_register_uint_preference(module, "max_items", "Maximum fields per packet",
-                                   "Fields beyond this limit are omitted, with an expert info", 10, &max_items);
-    prefs_register_uint_preference(module, "max_decompressed_batch", "Maximum decompressed size per batch (bytes)",
-                                   "A batch that would expand beyond this size is not decompressed", 10,
-                                   &max_decompressed_batch);
-    prefs_register_uint_preference(module, "max_decompressed_packet", "Maximum decompressed size per packet (bytes)",
-                                   "A batch is not decompressed if the total for its packet would exceed this size", 10,
-                                   &max_decompressed_packet);
-    prefs_register_uint_preference(module, "max_payload_work", "Maximum decoded fields per captured byte",
-                                   "Limits the work on keys, values and schemas, however far they are compressed", 10,
-                                   &max_payload_work);
-    prefs_register_uint_preference(
-        module, "overlap_frames", "Internal: frames shared with the previous chunk",
-        "Set by kafka-pcap. Warnings about unread traffic skip this many frames, and include "
-        "later messages that began before the first frame.",
-        10, &overlap_frames);
+    register_limits();
+    if (!kafka_has_gui()) {
+        prefs_register_uint_preference(
+            module, "overlap_frames", "Internal: frames shared with the previous chunk",
+            "Set by kafka-pcap. Warnings about unread traffic skip this many frames, and include "
+            "later messages that began before the first frame.",
+            10, &overlap_frames);
+    }
     string_lengths = prefs_find_preference(module, "show_string_bytes_lengths");
     relative_sequence_numbers = find_preference("tcp", "relative_sequence_numbers");
 }
