@@ -2,24 +2,36 @@
 #include "host/tree.h"
 
 #include <epan/column-info.h>
+#include <epan/expert.h>
 #include <epan/tap.h>
+
+/* Wireshark remembers the expansion for each subtree type, so each level has its own and can be collapsed. */
+static int expanded_types[8];
 
 static int expert_tap = -1;
 static int probe_tap;
 static const header_field_info *expert_protocol;
 
-/* Wireshark registers its expert infos after the plugins. */
-static void find_expert(void)
+/* Wireshark registers its expert infos, and allocates the expansion states, after the plugins. */
+static void on_new_capture(void)
 {
     int expert_id = proto_get_id_by_filter_name("_ws.expert");
 
+    for (size_t i = 0; i < array_length(expanded_types); i++) {
+        tree_expanded_set(expanded_types[i], true);
+    }
     expert_tap = find_tap_id("expert");
     expert_protocol = expert_id >= 0 ? proto_registrar_get_nth((unsigned)expert_id) : NULL;
 }
 
 void kafka_tree_handoff(void)
 {
-    register_init_routine(find_expert);
+    for (size_t i = 0; i < array_length(expanded_types); i++) {
+        int *type = &expanded_types[i];
+        *type = -1;
+        proto_register_subtree_array(&type, 1);
+    }
+    register_init_routine(on_new_capture);
     /* Without any listener, no pass would run the taps. */
     probe_tap = register_tap("kafka.probe");
     GString *error =
@@ -47,4 +59,21 @@ bool kafka_wants_expert(const packet_info *pinfo, proto_tree *tree)
         return true;
     }
     return expert_tap > 0 && have_tap_listener(expert_tap);
+}
+
+void kafka_tree_expand(proto_item *item, const proto_item *root)
+{
+    for (size_t i = 0; i < array_length(expanded_types) && item != NULL && item != root; i++) {
+        item = proto_item_get_parent(proto_item_add_subtree(item, expanded_types[i]));
+    }
+}
+
+/* Wireshark tracks the highest severity of all expert infos that have a frame number. */
+void kafka_raise_expert_level(expert_field *expert)
+{
+    frame_data frame = {.num = 1};
+    packet_info pinfo = {.num = 1, .fd = &frame, .pool = wmem_allocator_new(WMEM_ALLOCATOR_SIMPLE)};
+
+    expert_add_info(&pinfo, NULL, expert);
+    wmem_destroy_allocator(pinfo.pool);
 }

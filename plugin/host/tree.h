@@ -44,6 +44,12 @@ bool kafka_wants_expert(const packet_info *pinfo, proto_tree *tree);
  */
 bool kafka_is_preparatory_pass(packet_info *pinfo);
 
+/* Makes the GUI show `item` and its ancestors below `root` expanded, until the user collapses them. */
+void kafka_tree_expand(proto_item *item, const proto_item *root);
+
+/* Raises the expert light in the status bar to the severity of `expert`. Call between packets. */
+void kafka_raise_expert_level(expert_field *expert);
+
 /* Call once, during handoff. */
 void kafka_tree_handoff(void);
 
