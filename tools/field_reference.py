@@ -127,6 +127,8 @@ def field_sections(fields: list[Field]) -> dict[str, str]:
 def expert_sections(experts: list[Field]) -> dict[str, str]:
     """Returns the expert info tables by section title, in page order."""
     summaries = {expert.name: expert.label for expert in experts}
+    for severity in ("error", "warning", "note"):  # registered once for each kind
+        summaries[f"kafka.finding.other_{severity}"] = f"Finding of severity {severity}, unlike most of its kind"
     error_rows = []
     for error in errors.read(SCHEMA):
         name = f"kafka.error.{error.name.lower()}"

@@ -23,6 +23,8 @@
 /* A live capture alternates between passes. Recomputing takes at most one part in this many of the time. */
 #define REFRESH_RATIO 10
 
+#define MENU_PATH "Tools \xe2\x86\x92 Kafka \xe2\x86\x92 Findings"
+
 static int hf_finding = -1;
 static int hf_title = -1;
 static int hf_observed = -1;
@@ -31,17 +33,23 @@ static int hf_possible_cause = -1;
 static int hf_remedy = -1;
 static int hf_effect = -1;
 static int hf_frame = -1;
+static int hf_overview = -1;
 static int ett_finding = -1;
-/* One for each kind, followed by one for each severity. */
-static expert_field experts[KAFKA_FINDING_KINDS + KAFKA_FINDING_SEVERITIES];
+/* Indexed by kind * KAFKA_FINDING_SEVERITIES + severity. */
+static expert_field experts[KAFKA_FINDING_KINDS * KAFKA_FINDING_SEVERITIES];
+static expert_field overview_experts[KAFKA_FINDING_SEVERITIES] = {EI_INIT, EI_INIT, EI_INIT};
 
 static struct {
     wmem_allocator_t *scope; /* NULL until needed */
     wmem_map_t *by_frame;    /* frame → array of struct kafka_finding * */
+    const char *overview;    /* counts the findings; NULL if there are none, or outside the GUI */
+    expert_field *overview_expert;
     bool is_stale;
     int64_t keep_until; /* g_get_monotonic_time() */
 } marks;
 
+static uint32_t first_message_frame;
+static uint32_t first_segment_frame;
 static bool is_decided;   /* whether the detectors run in this capture */
 static bool is_requested; /* by the preference, the table or a filter, so the Info column shows findings too */
 
@@ -96,6 +104,7 @@ bool kafka_findings_prepare(packet_info *pinfo, struct kafka_findings_packet *pa
         return false;
     }
     kafka_work.examined++;
+    first_message_frame = first_message_frame != 0 ? first_message_frame : pinfo->num;
     *packet =
         (struct kafka_findings_packet){pinfo->pool, {pinfo->num, pinfo->abs_ts}, kafka_options(), kafka_max_items()};
     return true;
@@ -113,6 +122,9 @@ static void on_cleanup(void)
 {
     clear_marks();
     is_decided = false;
+    marks.is_stale = false;
+    first_message_frame = 0;
+    first_segment_frame = 0;
 }
 
 static void mark_frames(const struct kafka_finding *finding)
@@ -128,6 +140,28 @@ static void mark_frames(const struct kafka_finding *finding)
     }
 }
 
+/* Counts the findings as the Findings window lists them, which merges similar ones. */
+static void set_overview(void)
+{
+    wmem_array_t *findings =
+        kafka_findings_report(kafka_capture->findings, marks.scope, (struct kafka_findings_request){0}).findings;
+    wmem_strbuf_t *text = wmem_strbuf_new(marks.scope, "");
+    unsigned counts[KAFKA_FINDING_SEVERITIES] = {0};
+
+    KAFKA_FOR_EACH (const struct kafka_finding, finding, findings) {
+        counts[finding->severity]++;
+    }
+    for (unsigned i = 0; i < KAFKA_FINDING_SEVERITIES; i++) {
+        if (counts[i] > 0) {
+            wmem_strbuf_append_printf(text, "%s%u %s%s", wmem_strbuf_get_len(text) > 0 ? ", " : "", counts[i],
+                                      kafka_finding_severity_name(i), kafka_plural(counts[i]));
+        }
+    }
+    wmem_strbuf_append(text, ": see " MENU_PATH);
+    marks.overview = wmem_strbuf_get_str(text);
+    marks.overview_expert = &overview_experts[kafka_finding_at(findings, 0)->severity];
+}
+
 static void refresh_marks(void)
 {
     int64_t start = g_get_monotonic_time();
@@ -141,8 +175,31 @@ static void refresh_marks(void)
     for (uint32_t i = 0; i < kafka_list_count(findings); i++) {
         mark_frames(kafka_finding_at(findings, i));
     }
+    marks.overview = NULL;
+    if (kafka_has_gui() && kafka_list_count(findings) > 0) {
+        set_overview();
+    }
     marks.is_stale = false;
     marks.keep_until = start + (g_get_monotonic_time() - start) * REFRESH_RATIO;
+}
+
+/* Findings are known only after the last packet, so no expert info of the first pass reflects them. */
+static void on_pass_end(void)
+{
+    if (kafka_has_gui() && marks.is_stale) {
+        refresh_marks();
+        if (marks.overview != NULL) {
+            kafka_raise_expert_level(marks.overview_expert);
+        }
+    }
+}
+
+static void show_overview(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
+{
+    proto_item *item = proto_tree_add_string(tree, hf_overview, tvb, 0, 0, marks.overview);
+
+    kafka_expert_add_format(pinfo, item, marks.overview_expert, "%s", marks.overview);
+    col_prepend_fstr(pinfo->cinfo, COL_INFO, "[%s] ", marks.overview);
 }
 
 /* Ignores NULL. */
@@ -174,35 +231,18 @@ static void show_finding(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, co
     for (uint32_t i = 0; i < finding->evidence.count; i++) {
         proto_item_set_generated(proto_tree_add_uint(details, hf_frame, tvb, 0, 0, finding->evidence.frames[i]));
     }
-    size_t expert = finding->severity == type->severity ? finding->kind : KAFKA_FINDING_KINDS + finding->severity;
+    size_t expert = (size_t)finding->kind * KAFKA_FINDING_SEVERITIES + finding->severity;
     kafka_expert_add_format(pinfo, item, &experts[expert], "%s [%s]", kafka_printable(pinfo->pool, finding->title),
                             type->name);
 }
 
-void kafka_findings_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
+static void show_findings(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, wmem_array_t *findings)
 {
-    if (!pinfo->fd->visited) {
-        marks.is_stale = start_if_wanted(pinfo);
-        return;
-    }
-    if (kafka_capture->findings == NULL) {
-        warn_if_used("the detectors did not run, so this field is empty; set kafka.detect_findings to auto");
-        return;
-    }
-    if (marks.scope == NULL || (marks.is_stale && g_get_monotonic_time() >= marks.keep_until)) {
-        refresh_marks();
-    }
-    wmem_array_t *findings = wmem_map_lookup(marks.by_frame, GUINT_TO_POINTER(pinfo->num));
-    if (findings == NULL) {
-        return;
-    }
-    /* Expert infos are attributed to the current protocol. */
-    const char *protocol = pinfo->current_proto;
     uint32_t count = kafka_list_count(findings);
     proto_item *root = NULL;
-    pinfo->current_proto = "Kafka";
     proto_tree *subtree = proto_tree_add_subtree(tree, tvb, 0, 0, ett_finding, &root, "Kafka Findings");
     const char *first = kafka_finding_types[kafka_finding_at(findings, 0)->kind].name;
+
     proto_item_append_text(root, ": %s%s", first, count > 1 ? " and more" : "");
     if (is_requested) {
         col_prepend_fstr(pinfo->cinfo, COL_INFO, "[%s] ", first);
@@ -214,31 +254,69 @@ void kafka_findings_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
         kafka_expert_add_format(pinfo, root, &ei_kafka_items_omitted, "%u more findings omitted",
                                 count - MAX_PER_FRAME);
     }
+}
+
+void kafka_findings_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
+{
+    if (!pinfo->fd->visited) {
+        marks.is_stale = start_if_wanted(pinfo);
+        first_segment_frame = first_segment_frame != 0 ? first_segment_frame : pinfo->num;
+        return;
+    }
+    if (kafka_capture->findings == NULL) {
+        warn_if_used("the detectors did not run, so this field is empty; set kafka.detect_findings to auto");
+        return;
+    }
+    if (marks.scope == NULL || (marks.is_stale && g_get_monotonic_time() >= marks.keep_until)) {
+        refresh_marks();
+    }
+    wmem_array_t *findings = wmem_map_lookup(marks.by_frame, GUINT_TO_POINTER(pinfo->num));
+    /* Expert infos are attributed to the current protocol. */
+    const char *protocol = pinfo->current_proto;
+    pinfo->current_proto = "Kafka";
+    if (findings != NULL) {
+        show_findings(tvb, pinfo, tree, findings);
+    }
+    /* Encrypted or failing connections have findings but no messages. */
+    if (marks.overview != NULL &&
+        pinfo->num == (first_message_frame != 0 ? first_message_frame : first_segment_frame)) {
+        show_overview(tvb, pinfo, tree);
+    }
     pinfo->current_proto = protocol;
 }
 
 /*
- * Each kind has its own expert info, because the Expert Information dialog groups by the registered summary. An expert
- * info has a fixed severity, so a finding with another severity than its kind uses a general one.
+ * The Expert Information dialog groups by the registered summary, and an expert info has a fixed severity, so each kind
+ * has one for each severity. Those with another severity than their kind share a filter name.
  */
 static void register_experts(int proto)
 {
     static const int severities[] = {
         [KAFKA_FINDING_ERROR] = PI_ERROR, [KAFKA_FINDING_WARNING] = PI_WARN, [KAFKA_FINDING_NOTE] = PI_NOTE};
     static ei_register_info infos[array_length(experts)];
+    static ei_register_info overviews[] = {
+        {&overview_experts[KAFKA_FINDING_ERROR],
+         {"kafka.findings.error", PI_SEQUENCE, PI_ERROR, "Findings: see " MENU_PATH, EXPFILL}},
+        {&overview_experts[KAFKA_FINDING_WARNING],
+         {"kafka.findings.warning", PI_SEQUENCE, PI_WARN, "Findings: see " MENU_PATH, EXPFILL}},
+        {&overview_experts[KAFKA_FINDING_NOTE],
+         {"kafka.findings.note", PI_SEQUENCE, PI_NOTE, "Findings: see " MENU_PATH, EXPFILL}},
+    };
+    expert_module_t *module = expert_register_protocol(proto);
 
     for (unsigned i = 0; i < array_length(experts); i++) {
-        bool is_kind = i < KAFKA_FINDING_KINDS;
-        enum kafka_finding_severity severity = is_kind ? kafka_finding_types[i].severity : i - KAFKA_FINDING_KINDS;
-        const char *label =
-            is_kind ? kafka_finding_types[i].name
-                    : wmem_strdup_printf(wmem_epan_scope(), "other-%s", kafka_finding_severity_name(severity));
-        const char *name = g_strdelimit(wmem_strdup_printf(wmem_epan_scope(), "kafka.finding.%s", label), "-", '_');
-        const char *summary = wmem_strdup_printf(wmem_epan_scope(), "Finding: %s", label);
+        const struct kafka_finding_type *type = &kafka_finding_types[i / KAFKA_FINDING_SEVERITIES];
+        enum kafka_finding_severity severity = i % KAFKA_FINDING_SEVERITIES;
+        bool is_usual = severity == type->severity;
+        char *name = wmem_strdup_printf(wmem_epan_scope(), "kafka.finding.%s%s", is_usual ? "" : "other_",
+                                        is_usual ? type->name : kafka_finding_severity_name(severity));
+        const char *summary = wmem_strdup_printf(wmem_epan_scope(), "Finding: %s", type->name);
         experts[i] = (expert_field)EI_INIT;
-        infos[i] = (ei_register_info){&experts[i], {name, PI_SEQUENCE, severities[severity], summary, EXPFILL}};
+        infos[i] = (ei_register_info){
+            &experts[i], {g_strdelimit(name, "-", '_'), PI_SEQUENCE, severities[severity], summary, EXPFILL}};
     }
-    expert_register_field_array(expert_register_protocol(proto), infos, array_length(infos));
+    expert_register_field_array(module, infos, array_length(infos));
+    expert_register_field_array(module, overviews, array_length(overviews));
 }
 
 void kafka_findings_register(int proto)
@@ -262,6 +340,9 @@ void kafka_findings_register(int proto)
         {&hf_frame,
          {"Evidence in Frame", "kafka.finding.frame", FT_FRAMENUM, BASE_NONE, NULL, 0, "A frame that shows the finding",
           HFILL}},
+        {&hf_overview,
+         {"Kafka Findings", "kafka.findings", FT_STRING, BASE_NONE, NULL, 0,
+          "Number of findings by severity, on the first Kafka packet; not in tshark", HFILL}},
     };
     int *subtrees[] = {&ett_finding};
 
@@ -269,4 +350,5 @@ void kafka_findings_register(int proto)
     proto_register_subtree_array(subtrees, array_length(subtrees));
     register_experts(proto);
     register_cleanup_routine(on_cleanup);
+    register_postseq_cleanup_routine(on_pass_end);
 }

@@ -10,7 +10,10 @@
 /* Returns whether the detectors run, starting them if needed, and if so describes the packet. First pass only. */
 bool kafka_findings_prepare(packet_info *pinfo, struct kafka_findings_packet *packet);
 
-/* Adds the findings for which the packet is evidence to the top-level `tree`, which may be NULL. Call in every pass. */
+/*
+ * Adds the findings for which the packet is evidence to the top-level `tree`, which may be NULL. In the GUI, the first
+ * Kafka packet also gets a line that counts all findings. Call in every pass.
+ */
 void kafka_findings_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree);
 
 /* Registers the fields and expert infos. Call once. */
