@@ -19,6 +19,7 @@ void kafka_show_handoff(void)
         hf_kafka_len,           hf_kafka_request_key,    hf_kafka_api_key,        hf_kafka_request_version,
         hf_kafka_api_version,   hf_kafka_correlation_id, hf_kafka_response_key,   hf_kafka_response_version,
         hf_kafka_request_frame, hf_kafka_header_version, hf_kafka_response_frame, hf_kafka_time,
+        hf_kafka_time_ms,
     };
 
     kafka_protocol = proto_registrar_get_nth((unsigned)proto_kafka);

@@ -25,6 +25,7 @@ int hf_kafka_body_version = -1;
 int hf_kafka_request_frame = -1;
 int hf_kafka_response_frame = -1;
 int hf_kafka_time = -1;
+int hf_kafka_time_ms = -1;
 int hf_kafka_no_response = -1;
 int hf_kafka_null = -1;
 int hf_kafka_uuid = -1;
@@ -226,6 +227,9 @@ static void register_fixed(void)
         {&hf_kafka_time,
          {"Time Since Request", "kafka.time", FT_RELATIVE_TIME, BASE_NONE, NULL, 0,
           "Time from the last packet of the request to the last packet of the response", HFILL}},
+        {&hf_kafka_time_ms,
+         {"Time Since Request (ms)", "kafka.time.ms", FT_INT64, BASE_DEC, NULL, 0,
+          "kafka.time in whole milliseconds, for a narrow column", HFILL}},
         {&hf_kafka_no_response,
          {"No Response", "kafka.no_response", FT_BOOLEAN, BASE_NONE, NULL, 0,
           "The request expects a response, but the capture contains none", HFILL}},

@@ -26,6 +26,7 @@ extern int hf_kafka_body_version;
 extern int hf_kafka_request_frame;
 extern int hf_kafka_response_frame;
 extern int hf_kafka_time;
+extern int hf_kafka_time_ms;
 extern int hf_kafka_no_response;
 extern int hf_kafka_null;
 extern int hf_kafka_uuid;

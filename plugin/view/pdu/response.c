@@ -4,6 +4,7 @@
 #include "view/pdu/response.h"
 
 #include "wire/body.h"
+#include "net/time.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
 #include "host/value_items.h"
@@ -32,6 +33,13 @@ static void show_response_time(struct kafka_pdu_view *view, const struct kafka_e
     if (kafka_pdu_wants(view, hf_kafka_time)) {
         time = proto_tree_add_time(view->show.tree, hf_kafka_time, view->show.tvb, 0, 0, &elapsed);
         proto_item_set_generated(time);
+    }
+    if (kafka_pdu_wants(view, hf_kafka_time_ms)) {
+        int64_t milliseconds =
+            kafka_time_between(&exchange->request_time, &view->show.pinfo->abs_ts) / KAFKA_MILLISECOND;
+        proto_item *item = kafka_add_int64(view->show.tree, hf_kafka_time_ms, view->show.tvb, 0, 0, milliseconds);
+        proto_item_set_generated(item);
+        proto_item_set_hidden(item);
     }
     if (!view->is_copy) {
         kafka_times_show(&view->show, time, exchange, &elapsed);
