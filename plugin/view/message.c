@@ -492,7 +492,7 @@ static void on_array_begin(void *context, const struct kafka_field *field, size_
         struct kafka_text *text = kafka_node_append(top(builder));
         kafka_text_number(text, count);
         kafka_text_put(text, " ", 1);
-        kafka_text_string(text, count == 1 ? field->element_label : field->label);
+        kafka_text_string(text, count == 1 ? field->element_label : field->count_label);
     }
     if (is_display_wanted(builder, field->count_display)) {
         item = proto_tree_add_int(tree, hf, builder->show->tvb, (int)offset, (int)prefix, count);
@@ -503,7 +503,7 @@ static void on_array_begin(void *context, const struct kafka_field *field, size_
         kafka_check_array(builder->show, item, field, count);
     }
     if (builder->visible) {
-        struct kafka_node *node = push(builder, tree, item, field->label);
+        struct kafka_node *node = push(builder, tree, item, field->members != NULL ? field->count_label : field->label);
         node->number = count;
         node->number_kind = count < 0 ? KAFKA_NODE_NO_NUMBER : KAFKA_NODE_COUNT;
         node->is_null = count < 0;

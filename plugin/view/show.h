@@ -48,9 +48,10 @@ struct kafka_show {
     const struct kafka_identity *identity;    /* sender of the request (model/identity.h), or NULL */
     unsigned identity_in_message;             /* bit n: the message itself contains kafka_identity_kind n */
     bool is_inner;                            /* the message is nested in another message */
-    bool has_failed;        /* the parse of the body fails (kafka_body_valid_end()), so values are only displayed */
-    bool is_snapshot;       /* the records come from a snapshot file */
-    bool checksum_verified; /* the checksum of the batch at offset 0 is known to be valid */
+    bool has_failed;           /* the parse of the body fails (kafka_body_valid_end()), so values are only displayed */
+    bool is_snapshot;          /* the records come from a snapshot file */
+    bool has_expanded_records; /* the way to the first records is open */
+    bool checksum_verified;    /* the checksum of the batch at offset 0 is known to be valid */
     struct kafka_group_protocol group; /* group protocol of the current message */
     /*
      * Shows a nested message from the cursor to its limit and returns its title, valid for the current packet. `inner`

@@ -112,10 +112,12 @@ def is_legacy_record(item: Item) -> bool:
     return item.name in kinds and item.text.startswith("Message")
 
 
-def batch_row(item: Item) -> Row:
+def batch_row(batch: Item) -> Row:
     """Returns all fields of a batch header."""
-    if child(item, "kafka.batch_attributes") is None:
+    item = child(batch, "kafka.batch_header")
+    if item is None or child(item, "kafka.batch_attributes") is None:
         return {"what": "malformed batch"}
+    assert (item.pos, item.size) == (batch.pos, 61)
     attributes = number(item, "kafka.batch_attributes")
     bits = child(item, "kafka.batch_attributes")
     assert bits is not None
@@ -154,7 +156,7 @@ def batch_row(item: Item) -> Row:
     row["control"] = bool(attributes & 0x20)
     row["delete_horizon"] = row["first_timestamp"] if attributes & 0x40 else None
     for name in ("compressed_size", "uncompressed_size"):
-        found = child(item, f"kafka.{name}")
+        found = child(batch, f"kafka.{name}")
         row[name] = None if found is None else int(found.show)
     return row
 

@@ -85,6 +85,7 @@ class SchemaWriter:
             f".count_display = {self.row(resolved.count_filter)}",
             f".label = {c_string(resolved.label)}",
             f".element_label = {c_string(resolved.element_label)}",
+            f".count_label = {c_string(resolved.count_label)}",
             f".members = {members}",
         ]
         return "    {" + ", ".join(parts) + "},"

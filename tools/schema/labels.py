@@ -78,3 +78,10 @@ def singular(label: str) -> str:
     elif last.endswith("s") and not last.endswith(("ss", "us")):
         last = last[:-1]
     return head + space + last
+
+
+def count_label(label: str, element: str) -> str:
+    """Names what the length of an array counts: "Partition Data" has partitions, and "Owned Partitions" has topics."""
+    if re.search(r"\b(Data|Responses|Results?|Errors)$", label) and not label.endswith(element + "s"):
+        return re.sub(r"(?<=[^aeiou])y$", "ie", element) + "s"
+    return re.sub("(Topic )?Partitions", "Topics", label) if element == "Topic" else label

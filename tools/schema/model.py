@@ -174,3 +174,4 @@ class Resolved:
     filter: str | None = None
     count_filter: str | None = None
     element_label: str | None = None
+    count_label: str | None = None

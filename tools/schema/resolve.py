@@ -115,6 +115,7 @@ def resolve_field(schema: Schema, path: str, field: Field, names: Rules, meaning
         if field.is_array:
             rule = elements.find(path)
             resolved.element_label = rule.columns[0] if rule else labels.singular(label)
+            resolved.count_label = labels.count_label(label, resolved.element_label)
         rule = meanings.find(path)
         if rule and rule.columns[0] in STRUCTURE_MEANINGS:
             resolved.meaning = rule.columns[0]

@@ -246,9 +246,13 @@ static void show_fields(struct kafka_records_view *view, const struct kafka_batc
 {
     size_t at = batch->offset;
     proto_item *parent = items->batch;
-
+    proto_tree *tree = view->tree;
     proto_item *item;
 
+    if (kafka_is_wanted(view->show, hf_kafka_batch_header)) {
+        item = proto_tree_add_item(tree, hf_kafka_batch_header, view->tvb, (int)at, KAFKA_BATCH_RECORDS, ENC_NA);
+        view->tree = proto_item_add_subtree(item, kafka_record_subtree(view, &ett_kafka_batch_header));
+    }
     items->base_offset = show_base_offset(view, batch);
     items->length = add_int(view, hf_kafka_message_size, at + KAFKA_BATCH_LENGTH, 4, batch->length, NULL);
     add_int(view, hf_kafka_partition_leader_epoch, at + KAFKA_BATCH_LEADER_EPOCH, 4, batch->leader_epoch, NULL);
@@ -283,6 +287,7 @@ static void show_fields(struct kafka_records_view *view, const struct kafka_batc
     }
     items->count =
         add_uint(view, hf_kafka_batch_size, at + KAFKA_BATCH_RECORD_COUNT, 4, (uint32_t)batch->record_count, parent);
+    view->tree = tree;
     if (kafka_attributes_codec(batch->attributes) != KAFKA_CODEC_NONE && batch->size > 0) {
         items->records = kafka_add_compressed_size(
             view, at + KAFKA_BATCH_RECORDS, batch->captured - KAFKA_BATCH_RECORDS, batch->size - KAFKA_BATCH_RECORDS);

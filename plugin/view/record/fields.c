@@ -43,6 +43,7 @@ int hf_kafka_truncated_content = -1;
 int hf_kafka_log_append_time = -1;
 int hf_kafka_batch = -1;
 int hf_kafka_sent_batch = -1;
+int hf_kafka_batch_header = -1;
 int hf_kafka_sent_offset = -1;
 int hf_kafka_compressed_message = -1;
 int hf_kafka_more_records = -1;
@@ -77,6 +78,7 @@ int hf_kafka_message_codec = -1;
 int hf_kafka_message_timestamp_type = -1;
 
 struct kafka_subtrees ett_kafka_batch;
+struct kafka_subtrees ett_kafka_batch_header;
 struct kafka_subtrees ett_kafka_more_records;
 struct kafka_subtrees ett_kafka_record;
 struct kafka_subtrees ett_kafka_record_headers;
@@ -160,6 +162,9 @@ static void register_header_fields(void)
         {&hf_kafka_sent_batch,
          {"Sent Batch", "kafka.sent_batch", FT_INT32, BASE_DEC, NULL, 0,
           "Produced batch whose log offsets are unknown; the value is its record count", HFILL}},
+        {&hf_kafka_batch_header,
+         {"Batch Header", "kafka.batch_header", FT_BYTES, BASE_NONE | BASE_NO_DISPLAY_VALUE, NULL, 0,
+          "The 61 bytes before the records of a batch", HFILL}},
         {&hf_kafka_sent_offset,
          {"Offset as Sent", "kafka.sent_offset", FT_INT64, BASE_DEC, NULL, 0,
           "Offset as written by the producer, shown when the log offset is unknown", HFILL}},
@@ -450,8 +455,8 @@ void kafka_records_fields_register(int proto)
 {
     static int *etts[] = {&ett_kafka_record_value};
     struct kafka_subtrees *const subtrees[] = {
-        &ett_kafka_batch,          &ett_kafka_more_records,  &ett_kafka_record,
-        &ett_kafka_record_headers, &ett_kafka_record_header, &ett_kafka_attributes,
+        &ett_kafka_batch,         &ett_kafka_more_records, &ett_kafka_record,       &ett_kafka_record_headers,
+        &ett_kafka_record_header, &ett_kafka_attributes,   &ett_kafka_batch_header,
     };
 
     register_record_fields();

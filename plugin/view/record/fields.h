@@ -40,6 +40,7 @@ extern int hf_kafka_log_append_time;
 /* Headings and record fields. */
 extern int hf_kafka_batch;
 extern int hf_kafka_sent_batch;
+extern int hf_kafka_batch_header;
 extern int hf_kafka_sent_offset;
 extern int hf_kafka_compressed_message;
 extern int hf_kafka_more_records;
@@ -76,6 +77,7 @@ extern int hf_kafka_message_codec;
 extern int hf_kafka_message_timestamp_type;
 
 extern struct kafka_subtrees ett_kafka_batch;
+extern struct kafka_subtrees ett_kafka_batch_header;
 extern struct kafka_subtrees ett_kafka_more_records;
 extern struct kafka_subtrees ett_kafka_record;
 extern struct kafka_subtrees ett_kafka_record_headers;

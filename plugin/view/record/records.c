@@ -175,7 +175,7 @@ static const char *omitted_text(wmem_allocator_t *scope, uint32_t records, uint3
     return wmem_strdup_printf(scope, "%u %s and %u %s %s", records, record_noun, batches, batch_noun, verb);
 }
 
-/* Totals of a record set for the Info column, and whether it may contain a control batch. */
+/* Totals of a record set for its label and the Info column, and whether it may contain a control batch. */
 struct tally {
     struct kafka_record_set_summary summary;
     bool may_have_control;
@@ -234,7 +234,7 @@ static void tally_remaining(struct tally *tally, const struct kafka_cursor *curs
     }
 }
 
-static void label_record_set(proto_item *item, unsigned entries, size_t size, bool may_have_more)
+static void label_record_set(proto_item *item, const struct kafka_record_set_summary *records)
 {
     struct kafka_text text;
 
@@ -242,17 +242,16 @@ static void label_record_set(proto_item *item, unsigned entries, size_t size, bo
         return;
     }
     kafka_text_string(&text, kafka_item_name(item));
-    if (size == 0) {
+    if (records->bytes == 0) {
         kafka_text_string(&text, " (empty)");
         return;
     }
     kafka_text_string(&text, " (");
-    if (entries > 0 || !may_have_more) {
-        kafka_text_string(&text, may_have_more ? "at least " : "");
-        kafka_text_number(&text, entries);
-        kafka_text_string(&text, entries == 1 ? " entry, " : " entries, ");
+    if (records->entries > 0) {
+        kafka_append_record_counts(&text, records);
+        kafka_text_string(&text, ", ");
     }
-    kafka_text_number(&text, (int64_t)size);
+    kafka_text_number(&text, (int64_t)records->bytes);
     kafka_text_string(&text, " bytes)");
 }
 
@@ -274,10 +273,10 @@ static int64_t offset_of(const struct kafka_records_view *view, const struct kaf
 }
 
 /*
- * Shows the entries from the cursor onward and returns their number. Also adds them to `tally` unless it is NULL. At
- * the first incomplete entry the remainder is tallied at once, so that the totals do not depend on resynchronization.
+ * Shows the entries from the cursor onward. Also adds them to `tally` unless it is NULL. At the first incomplete entry
+ * the remainder is tallied at once, so that the totals do not depend on resynchronization.
  */
-static unsigned show_entries(struct kafka_records_view *view, struct kafka_cursor *cursor, struct tally *tally)
+static void show_entries(struct kafka_records_view *view, struct kafka_cursor *cursor, struct tally *tally)
 {
     struct kafka_frame_budget *budget = view->budget;
     struct kafka_records_view entry_view = *view;
@@ -318,6 +317,10 @@ static unsigned show_entries(struct kafka_records_view *view, struct kafka_curso
         } else {
             show_entry(&entry_view, &entry);
         }
+        if (view->wants.visible && !view->show->has_expanded_records) {
+            view->show->has_expanded_records = true;
+            kafka_tree_expand(kafka_tree_last_item(parent), view->show->item);
+        }
         entry_view.tree = parent;
         entries++;
         entries_omitted += view->tree != NULL && entry_view.tree == NULL ? 1 : 0;
@@ -325,7 +328,6 @@ static unsigned show_entries(struct kafka_records_view *view, struct kafka_curso
     if (budget->records_omitted > omitted || entries_omitted > 0) {
         report_omitted(view, budget->records_omitted - omitted, entries_omitted);
     }
-    return entries;
 }
 
 static bool is_anything_wanted(const struct kafka_record_wants *wants)
@@ -382,7 +384,7 @@ void kafka_show_record_set(struct kafka_show *show, proto_tree *tree, proto_item
     struct tally tally = {
         .summary = {.bytes = value->length, .has_offsets = !show->is_request, .is_truncated = may_have_more},
         .may_have_control = show->api_key == KAFKA_API_FETCH_SNAPSHOT || show->summary == NULL};
-    bool is_tallied = show->summary == NULL;
+    bool is_tallied = show->summary == NULL && !view.wants.visible;
 
     if (show->tree != NULL || show->wants_expert) {
         find_topic_wants(&view);
@@ -409,9 +411,9 @@ void kafka_show_record_set(struct kafka_show *show, proto_tree *tree, proto_item
         if (show->api_key == KAFKA_API_FETCH_SNAPSHOT) {
             skip_batch_tail(&view, &cursor);
         }
-        unsigned entries = show_entries(&view, &cursor, is_tallied ? NULL : &tally);
+        show_entries(&view, &cursor, is_tallied ? NULL : &tally);
         if (view.wants.visible) {
-            label_record_set(item, entries, value->length, may_have_more);
+            label_record_set(item, &tally.summary);
         }
     }
     if (show->summary != NULL) {

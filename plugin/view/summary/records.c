@@ -5,28 +5,32 @@
 
 #include "wire/record/control.h"
 
-/* Appends the record counts, such as "25 records and commit marker". */
-static void append_counts(struct kafka_summary *summary, const struct kafka_record_set_summary *records)
+void kafka_append_record_counts(struct kafka_text *text, const struct kafka_record_set_summary *records)
 {
     static const char *const markers[] = {"abort marker", "commit marker"};
     const struct kafka_control_type *control = kafka_control_type_find(records->control_type);
 
+    kafka_text_string(text, records->is_truncated ? "at least " : "");
+    if (records->batches > 1) {
+        kafka_text_number(text, records->batches);
+        kafka_text_string(text, " batches, ");
+    }
     if (records->wrappers > 0) {
-        kafka_text_number(&summary->line, (int64_t)records->wrappers);
-        kafka_text_string(&summary->line, records->wrappers == 1 ? " compressed message" : " compressed messages");
-        kafka_text_string(&summary->line, records->records > 0 ? " and " : "");
+        kafka_text_number(text, (int64_t)records->wrappers);
+        kafka_text_string(text, records->wrappers == 1 ? " compressed message" : " compressed messages");
+        kafka_text_string(text, records->records > 0 ? " and " : "");
     }
     if (records->records > 0 || records->wrappers + records->control_records == 0) {
-        kafka_text_number(&summary->line, (int64_t)records->records);
-        kafka_text_string(&summary->line, records->records == 1 ? " record" : " records");
+        kafka_text_number(text, (int64_t)records->records);
+        kafka_text_string(text, records->records == 1 ? " record" : " records");
     }
     if (records->control_records > 0) {
-        kafka_text_string(&summary->line, records->records + records->wrappers > 0 ? " and " : "");
+        kafka_text_string(text, records->records + records->wrappers > 0 ? " and " : "");
         if (records->control_records > 1 || control == NULL) {
-            kafka_text_number(&summary->line, (int64_t)records->control_records);
-            kafka_text_string(&summary->line, records->control_records == 1 ? " control record" : " control records");
+            kafka_text_number(text, (int64_t)records->control_records);
+            kafka_text_string(text, records->control_records == 1 ? " control record" : " control records");
         } else {
-            kafka_text_string(&summary->line,
+            kafka_text_string(text,
                               (size_t)control->type < array_length(markers) ? markers[control->type] : control->name);
         }
     }
@@ -56,12 +60,7 @@ void kafka_summary_add_records(struct kafka_summary *summary, const struct kafka
     }
     kafka_text_begin(&summary->line);
     kafka_text_string(&summary->line, " (");
-    kafka_text_string(&summary->line, records->is_truncated ? "at least " : "");
-    if (records->batches > 1) {
-        kafka_text_number(&summary->line, records->batches);
-        kafka_text_string(&summary->line, " batches, ");
-    }
-    append_counts(summary, records);
+    kafka_append_record_counts(&summary->line, records);
     /*
      * Offsets are meaningful only once the broker has assigned them; a producer numbers each batch from 0. A legacy
      * wrapper carries only the offset of its last inner record.

@@ -37,6 +37,9 @@ void kafka_summary_on_struct(struct kafka_summary *summary, unsigned depth);
 void kafka_summary_on_array(struct kafka_summary *summary, const struct kafka_field *field, int32_t count,
                             unsigned depth, int16_t version);
 
+/* Appends the counts of a record set, such as "2 batches, 25 records and commit marker". */
+void kafka_append_record_counts(struct kafka_text *text, const struct kafka_record_set_summary *records);
+
 /* Appends the counts, offsets, codec and size of a record set. */
 void kafka_summary_add_records(struct kafka_summary *summary, const struct kafka_record_set_summary *records);
 

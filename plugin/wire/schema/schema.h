@@ -54,6 +54,7 @@ struct kafka_field {
     uint16_t count_display;             /* kafka_displays[] index for an array's count */
     const char *label;                  /* display name, such as "Topics" */
     const char *element_label;          /* element display name ("Topic") in an array of structs; otherwise NULL */
+    const char *count_label;            /* likewise, for the number of elements ("Topics") */
     const struct kafka_struct *members; /* NULL unless the type is KAFKA_TYPE_STRUCT */
 };
 

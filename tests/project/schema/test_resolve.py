@@ -101,6 +101,22 @@ def test_heading_cannot_share_a_filter_with_a_field(make_schema: MakeSchema, mea
         resolve(make_schema(names="*.Size\tkafka.item\tstring\n"), meaning_header)
 
 
+@pytest.mark.parametrize(
+    ("label", "element", "expected"),
+    [
+        ("Partition Data", "Partition", "Partitions"),
+        ("Responses", "Topic", "Topics"),
+        ("Results", "Log Directory", "Log Directories"),
+        ("Owned Partitions", "Topic", "Owned Topics"),
+        ("Assigned Topic Partitions", "Topic", "Assigned Topics"),
+        ("Record Errors", "Record Error", "Record Errors"),
+        ("Live Brokers", "Broker", "Live Brokers"),
+    ],
+)
+def test_count_label(label: str, element: str, expected: str) -> None:
+    assert labels.count_label(label, element) == expected
+
+
 def test_default_names(make_schema: MakeSchema, meaning_header: Path) -> None:
     schema = resolve(make_schema(), meaning_header)
     fields = by_path(schema)

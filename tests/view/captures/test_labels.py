@@ -89,3 +89,15 @@ def test_labels_match_values(view: View, registry: FieldRegistry) -> None:
 )
 def test_wording(tshark: Tshark, name: str, pattern: str) -> None:
     assert re.search(pattern, tshark.read(capture(name).path, ["-P", "-O", "kafka"]).text)
+
+
+@pytest.mark.parametrize("options", [[], ["-o", 'gui.column.format:"No.","%m"']], ids=["with Info", "without Info"])
+def test_labels_count_topics_partitions_and_records(tshark: Tshark, options: list[str]) -> None:
+    path = capture("java-4.4-produce-fetch-gzip").path
+    text = tshark.read(path, ["-O", "kafka", "-Y", "frame.number in {21, 75}", *options]).text
+    counts = re.findall(r"^ +((?:Topics|Partitions|Records) \(.*)", text, re.MULTILINE)
+    assert counts == [
+        *("Topics (1)", "Partitions (2)", "Records (13 records, 521 bytes)", "Records (7 records, 422 bytes)"),
+        *("Topics (1)", "Partitions (2)", "Records (2 batches, 25 records, 1046 bytes)"),
+        "Records (2 batches, 15 records, 814 bytes)",
+    ]
