@@ -17,7 +17,7 @@ from tests.common.messages import produce_request
 from tests.common.pcap_reader import frames
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import Batch, Record
-from tests.common.tables import table
+from tests.common.tables import run_table, table
 from tests.common.tshark import REPO
 
 
@@ -27,9 +27,12 @@ def dialog(
     """Returns the rows and warnings of a dialog. A log file must consist of one chunk."""
     count = 1 if path.suffix == ".log" else len(list(frames(path)))
     text = wireshark(count, *extra_libraries).read(path, ["-q", *options, "-z", f"kafka,{name}"]).text
-    assert f"Kafka/{list(MENU).index(name) + 1:02} {MENU[name]}:" in text
+    assert f"\nKafka {MENU[name]}:" in text
     names, *rows = [[cell.strip() for cell in line.split(" |")[:-1]] for line in text.splitlines() if " |" in line]
-    return [dict(zip(names, row, strict=True)) for row in rows], re.findall("Warning: (.*)", text)
+    assert ("Go → Go to Packet" in text) == bool(rows and "frame" in names)
+    assert names[0] == "row"  # Wireshark sorts by the first column
+    assert extra_libraries or [int(row[0]) for row in rows] == list(range(1, len(rows) + 1))
+    return [dict(zip(names[1:], row[1:], strict=True)) for row in rows], re.findall("Warning: (.*)", text)
 
 
 def test_menu() -> None:
@@ -43,13 +46,14 @@ def test_dialog_matches_json(name: str) -> None:
     path = case("drills/broker-frozen") if name == "timeline" else capture("java-4.4-transactions").path
     shown, warnings = dialog(path, name)
     assert shown and not warnings
-    (source,) = (REPO / "plugin/report").glob(f"*/{name}.c")
-    leading = "".join(re.findall(r'\.dialog_order =\s+"(.*)"', source.read_text(encoding="utf-8"))).split()
-    assert list(shown[0])[: len(leading)] == leading
     # In a dialog, as with a filter, the times since the last fetch and commit end with the last message.
     specs = {"topics": "topics,decompress=yes", "records": "records,decode=yes", "consumers": "consumers,kafka"}
     spec = specs.get(name, name)
+    printed = run_table(path, spec, [], "text", check_stderr=False).text.splitlines()[0].split()
+    assert set(printed) <= set(shown[0])
     for cells, row in zip(shown, table(path, spec), strict=True):
+        for digest in set(printed) - set(row):
+            assert cells.pop(digest)
         if "time" in cells:
             assert 0 <= row["time"] - datetime.fromisoformat(cells.pop("time").replace(" UTC", "Z")).timestamp() < 0.001
         if name == "records":
@@ -63,6 +67,14 @@ def test_dialog_matches_json(name: str) -> None:
                 assert cell == ", ".join(map(str, value or "-"))
             else:
                 assert (cell if isinstance(value, str) else json.loads(cell)) == value
+
+
+def test_useful_columns_come_first() -> None:
+    path = capture("java-4.4-transactions").path
+    records = list(dialog(path, "records")[0][0])
+    assert records.index("client_id") < records.index("payload") < records.index("error")
+    assert "headers" in records and "codec" not in records
+    assert list(dialog(path, "errors")[0][0])[2:6] == ["api", "error", "subject", "client_id"]
 
 
 def test_records_are_decoded() -> None:

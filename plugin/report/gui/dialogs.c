@@ -17,6 +17,7 @@
 struct menu_item {
     stat_tap_table_ui ui; /* must be first; its tables belong to the dialog that was filled last */
     const struct kafka_table *table;
+    const char *title;
     struct kafka_report *report; /* NULL between passes */
     void *dialog;                /* identifies the dialog that was filled last; NULL if it received no message */
     GHashTable *retained;        /* dialog → stat_tap_table, which Wireshark still reads for sorting and copying */
@@ -27,22 +28,41 @@ struct menu_item {
 
 static GSList *menu_items;
 
-/* A dialog has all columns and is often wider than the screen, so move those named in `order` to the front. */
-static void reorder_columns(struct kafka_writer *writer, const char *order)
-{
-    char **names = g_strsplit(order, " ", -1);
-    size_t placed = 0;
+enum position { POSITION_FRONT, POSITION_END, POSITION_OMITTED };
 
-    for (char **name = names; *name != NULL; name++) {
-        for (size_t i = placed; i < writer->column_count; i++) {
-            struct kafka_output_column output = writer->columns[i];
-            if (strcmp(output.column->name, *name) == 0) {
-                memmove(&writer->columns[placed + 1], &writer->columns[placed], (i - placed) * sizeof(output));
-                writer->columns[placed++] = output;
+/*
+ * A dialog has the columns of the text output. Wireshark fixes them before it reads a packet, so those that are often
+ * empty go to the end.
+ */
+static enum position position_of(const struct kafka_column *column)
+{
+    static const char *const usual[] = {"api", "address", "client_id", "group", "duration", NULL};
+    static const char *const extras[] = {"headers", "software", "version", NULL};
+
+    switch (column->text) {
+    case KAFKA_SHOW_NEVER:
+        return g_strv_contains(extras, column->name) ? POSITION_END : POSITION_OMITTED;
+    case KAFKA_SHOW_IF_NOTABLE:
+        return g_strv_contains(usual, column->name) ? POSITION_FRONT : POSITION_END;
+    default:
+        return POSITION_FRONT;
+    }
+}
+
+static void select_columns(struct kafka_writer *writer)
+{
+    size_t count = writer->column_count;
+    struct kafka_output_column *all = g_memdup2(writer->columns, count * sizeof(*all));
+
+    kafka_writer_remove_columns(writer);
+    for (enum position position = POSITION_FRONT; position < POSITION_OMITTED; position++) {
+        for (size_t i = 0; i < count; i++) {
+            if (position_of(all[i].column) == position) {
+                kafka_writer_add_column(writer, all[i].column, all[i].index);
             }
         }
     }
-    g_strfreev(names);
+    g_free(all);
 }
 
 static void start_report(struct menu_item *item)
@@ -51,9 +71,7 @@ static void start_report(struct menu_item *item)
 
     item->report = kafka_report_new(item->table, arguments != NULL ? arguments : "");
     kafka_report_start(item->report, &kafka_window_format, NULL);
-    if (item->table->dialog_order != NULL) {
-        reorder_columns(item->report->writer, item->table->dialog_order);
-    }
+    select_columns(item->report->writer);
 }
 
 static void discard_report(struct menu_item *item)
@@ -85,6 +103,11 @@ static void show_report(struct menu_item *item)
     if (report->writer->is_full) {
         kafka_warn(&report->warnings, "only the first %d rows are shown; apply a display filter or use tshark",
                    KAFKA_WINDOW_MAX_ROWS);
+    }
+    /* The dialog does not tell the plugin about clicks. */
+    if (report->writer->row_count > 0 && strcmp(report->table->columns[0].name, "frame") == 0) {
+        kafka_warn(&report->warnings, KAFKA_NOTE_PREFIX
+                   "to see a row's packet, enter its frame under Go \xe2\x86\x92 Go to Packet in the main window");
     }
     g_hash_table_remove(item->retained, item->dialog);
     g_slist_foreach(report->warnings.lines, show_warning, &item->ui);
@@ -155,6 +178,15 @@ static void on_fill(stat_tap_table_ui *ui)
     }
 }
 
+/* The menu has copied the paths by now. A dialog reads its title when it opens. */
+static void on_new_capture(void)
+{
+    for (const GSList *node = menu_items; node != NULL; node = node->next) {
+        struct menu_item *item = node->data;
+        item->ui.title = item->title;
+    }
+}
+
 static void on_cleanup(void)
 {
     for (const GSList *node = menu_items; node != NULL; node = node->next) {
@@ -167,10 +199,11 @@ static void on_cleanup(void)
 static void declare_columns(struct menu_item *item)
 {
     start_report(item);
-    item->ui.nfields = item->report->writer->column_count;
+    item->ui.nfields = item->report->writer->column_count + 1;
     item->ui.fields = g_new(stat_tap_table_item, item->ui.nfields);
-    for (size_t i = 0; i < item->ui.nfields; i++) {
-        const struct kafka_column *column = item->report->writer->columns[i].column;
+    item->ui.fields[0] = (stat_tap_table_item){TABLE_ITEM_UINT, TAP_ALIGN_RIGHT, "row", "%u"};
+    for (size_t i = 1; i < item->ui.nfields; i++) {
+        const struct kafka_column *column = item->report->writer->columns[i - 1].column;
         tap_alignment_type alignment = kafka_column_is_numeric(column) ? TAP_ALIGN_RIGHT : TAP_ALIGN_LEFT;
         item->ui.fields[i] = (stat_tap_table_item){TABLE_ITEM_STRING, alignment, column->name, "%s"};
     }
@@ -183,6 +216,7 @@ void kafka_dialog_register(const struct kafka_table *table, const char *path)
     struct menu_item *item = g_new0(struct menu_item, 1);
 
     item->table = table;
+    item->title = wmem_strdup_printf(wmem_epan_scope(), "Kafka %s", table->title);
     item->retained = g_hash_table_new_full(kafka_direct_hash, g_direct_equal, NULL, kafka_window_table_free);
     item->ui = (stat_tap_table_ui){
         .group = REGISTER_TOOLS_GROUP_UNSORTED, /* the Statistics menu has no submenus for such dialogs */
@@ -199,6 +233,7 @@ void kafka_dialog_register(const struct kafka_table *table, const char *path)
     declare_columns(item);
     register_stat_tap_table_ui(&item->ui);
     if (menu_items == NULL) {
+        register_init_routine(on_new_capture);
         register_cleanup_routine(on_cleanup);
     }
     menu_items = g_slist_prepend(menu_items, item);

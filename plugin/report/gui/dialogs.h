@@ -5,7 +5,7 @@
 
 #include "report/table.h"
 
-/* Adds the dialog to the Tools menu. `path`, such as "Kafka/Errors", is also its title and must remain valid. */
+/* Adds the dialog to the Tools menu under `path`, such as "Kafka/Errors", which must remain valid. */
 void kafka_dialog_register(const struct kafka_table *table, const char *path);
 
 #endif

@@ -21,16 +21,19 @@ const struct kafka_format kafka_window_format = {.write_row = store_row};
 
 stat_tap_table *kafka_window_table_new(const struct kafka_writer *writer, const char *title)
 {
-    stat_tap_table *table = stat_tap_init_table(title, (int)writer->column_count, (int)writer->row_count, NULL);
+    stat_tap_table *table = stat_tap_init_table(title, (int)writer->column_count + 1, (int)writer->row_count, NULL);
 
     for (size_t row = 0; row < writer->row_count; row++) {
-        table->elements[row] = g_new0(stat_tap_table_item_type, writer->column_count);
+        stat_tap_table_item_type *cells = g_new0(stat_tap_table_item_type, table->num_fields);
+        table->elements[row] = cells;
+        cells[0].type = TABLE_ITEM_UINT;
+        cells[0].value.uint_value = (unsigned)row + 1;
         for (size_t i = 0; i < writer->column_count; i++) {
             const char *text = writer->texts->pdata[row * writer->column_count + i];
             /* Wireshark's numeric cells have no null and only 32 bits. Padded strings sort like numbers. */
             int width = kafka_column_is_numeric(writer->columns[i].column) ? (int)writer->columns[i].width : 0;
-            table->elements[row][i].type = TABLE_ITEM_STRING;
-            table->elements[row][i].value.string_value = g_strdup_printf("%*s", width, text);
+            cells[i + 1].type = TABLE_ITEM_STRING;
+            cells[i + 1].value.string_value = g_strdup_printf("%*s", width, text);
         }
     }
     return table;

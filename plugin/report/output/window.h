@@ -12,7 +12,10 @@
 
 extern const struct kafka_format kafka_window_format;
 
-/* Returns a copy of the rows of a writer with kafka_window_format. `title` must outlive the result. */
+/*
+ * Returns a copy of the rows of a writer with kafka_window_format. Each starts with its number, because Wireshark sorts
+ * by the first column. `title` must outlive the result.
+ */
 stat_tap_table *kafka_window_table_new(const struct kafka_writer *writer, const char *title);
 
 /* Frees a stat_tap_table that Wireshark does not own. */

@@ -32,7 +32,7 @@ void kafka_writer_free(struct kafka_writer *writer)
 
 void kafka_writer_add_column(struct kafka_writer *writer, const struct kafka_column *column, size_t index)
 {
-    if (column->text == KAFKA_SHOW_EXCLUSIVELY && writer->format != &kafka_text_format) {
+    if (column->text == KAFKA_SHOW_EXCLUSIVELY && !kafka_format_is_text(writer->format)) {
         return;
     }
     writer->columns = g_renew(struct kafka_output_column, writer->columns, writer->column_count + 1);
