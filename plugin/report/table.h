@@ -41,7 +41,6 @@ struct kafka_table {
     const char *topic_column;
     const char *group_column;
     const char *dialog_arguments;           /* such as ",decompress=yes", or NULL */
-    const char *dialog_order;               /* space-separated columns that the dialog shows first, or NULL */
     unsigned line_width;                    /* of text output, in characters; 0 for 140 */
     const char *default_format;             /* NULL for "text" */
     const struct kafka_format *text_format; /* NULL for aligned columns */

@@ -382,7 +382,6 @@ static void clear(struct kafka_report *report)
 const struct kafka_table kafka_timeline_table = {
     .name = "kafka,timeline",
     .title = "Timeline",
-    .dialog_order = "frame time event duration finding topic partition description partitions",
     .columns = columns,
     .column_count = array_length(columns),
     .options = options,

@@ -190,7 +190,6 @@ static void finish(struct kafka_report *report)
 const struct kafka_table kafka_errors_table = {
     .name = "kafka,errors",
     .title = "Errors",
-    .dialog_order = "frame time api error broker client_id topic partition group",
     .topic_column = "topic",
     .group_column = "group",
     .columns = columns,

@@ -253,7 +253,6 @@ static void init(struct kafka_report *report)
 const struct kafka_table kafka_groups_table = {
     .name = "kafka,groups",
     .title = "Groups",
-    .dialog_order = "frame time group event generation duration client_id error reason partitions",
     .group_column = "group",
     .columns = columns,
     .column_count = array_length(columns),

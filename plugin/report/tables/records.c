@@ -475,7 +475,6 @@ const struct kafka_table kafka_records_table = {
     .name = "kafka,records",
     .title = "Records",
     .dialog_arguments = ",decode=yes",
-    .dialog_order = "frame api topic partition offset status status_inferred key payload decode_error decode_note",
     .columns = columns,
     .column_count = array_length(columns),
     .options = options,

@@ -155,7 +155,6 @@ static void clear(struct kafka_report *report)
 const struct kafka_table kafka_slow_table = {
     .name = "kafka,slow",
     .title = "Slow Responses",
-    .dialog_order = "frame time duration api broker reason",
     .topic_column = "topics",
     .columns = columns,
     .column_count = array_length(columns),

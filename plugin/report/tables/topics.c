@@ -252,7 +252,6 @@ static void init(struct kafka_report *report)
 const struct kafka_table kafka_topics_table = {
     .name = "kafka,topics",
     .title = "Topics",
-    .dialog_order = "topic partition api client_id group records bytes lag end_lag failed duplicate assumed errors",
     .columns = columns,
     .column_count = array_length(columns),
     .options = options,
