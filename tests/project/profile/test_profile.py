@@ -5,12 +5,13 @@ import csv
 import re
 import shutil
 from collections import defaultdict
+from decimal import Decimal
 from pathlib import Path
 
 import pytest
 
 from tests.common.cases import case
-from tests.common.gui import MENU
+from tests.common.gui import MENU, wireshark
 from tests.common.manifest import capture
 from tests.common.tables import table
 from tests.common.tshark import REPO, Tshark
@@ -61,6 +62,11 @@ def test_graphs_use_only_what_wireshark_4_0_knows() -> None:
         assert smoothing == "None" and factor.isdigit()
 
 
+def test_no_enabled_graph_dwarfs_the_evidence() -> None:
+    assert [row[2] for row in graphs() if row[0] == "Enabled"] == ["kafka.finding"]
+    assert all(re.search(r"(packets|records|ms|bytes)\)$", row[1]) for row in graphs())
+
+
 @pytest.mark.parametrize("graph", graphs(), ids=lambda row: row[1])
 def test_graph_has_data(tshark: Tshark, graph: list[str]) -> None:
     expression = " && ".join(f"({part})" for part in (graph[2], graph[6]) if part)
@@ -72,7 +78,7 @@ def test_window_sizes() -> None:
     windows = defaultdict(dict)
     for name, key, value in re.findall(r"^gui\.geom\.(.*)\.(\w+): (.*)", "\n".join(lines("recent")), re.MULTILINE):
         windows[name][key] = value
-    menu = [f"Kafka/{number:02} {title}" for number, title in enumerate(MENU.values(), 1)]
+    menu = [f"Kafka {title}" for title in MENU.values()]
     assert list(windows) == ["Funnel Kafka Summary", "Funnel Kafka Findings", *menu[2:], "IOGraphDialog"]
     for window in windows.values():
         assert int(window.get("x", 0)) + int(window["width"]) <= 1440
@@ -86,9 +92,18 @@ def test_columns(tshark: Tshark) -> None:
 
 
 def test_columns_fit_a_laptop_screen() -> None:
-    widths = [int(width) for width in re.findall(r'"(\d+)"', "".join(lines("recent")))]
-    assert widths[0] >= 90  # seven digits and the related-packet marks
-    assert sum(widths) <= 1440 // 2  # the other half is for Info
+    widths = {name: int(width) for name, width in re.findall(r'"(%[^"]+)", "(\d+)', "".join(lines("recent")))}
+    (hidden,) = re.findall(r"gui\.column\.hidden: (\S+)", " ".join(lines("preferences")))
+    assert len(widths) == 7 and widths["%m"] >= 90  # seven digits and the related-packet marks
+    assert sum(widths.values()) - widths[hidden] <= 1440 * 0.4  # the rest is for Info
+
+
+def test_response_time_is_short(tshark: Tshark) -> None:
+    assert columns()[-1] == "kafka.time.ms"
+    rows = tshark.fields(capture("raw-4.4-slow-responses").path, ["kafka.time", "kafka.time.ms"], ["-Y", "kafka.time"])
+    assert rows
+    for row in rows:
+        assert row["kafka.time.ms"] == [str(int(Decimal(time) * 1000)) for time in row["kafka.time"]]
 
 
 @pytest.fixture
@@ -154,6 +169,20 @@ def test_evidence_is_colored(profile_tshark: Tshark) -> None:
     rows = profile_tshark.fields(path, ["frame.number", "frame.coloring_rule.name"], ["-2", "-C", "Kafka", "--color"])
     colored = [row for row in rows if row["frame.coloring_rule.name"] == ["Kafka: evidence for a finding"]]
     assert [int(row["frame.number"][0]) for row in colored] == finding["frames"]
+
+
+def test_overview_is_colored_unless_it_has_only_notes() -> None:
+    options = ["-2", "-Y", f"kafka.findings && ({rules()['Kafka: evidence for a finding']})"]
+    assert wireshark(0).read(REPO / "captures/findings/lost-records.pcap.gz", options).text
+    assert not wireshark(0).read(case("drills/healthy-long-polls"), options).text
+
+
+def test_acknowledgments_are_dimmed(profile_tshark: Tshark) -> None:
+    fields = ["frame.coloring_rule.name", "kafka.len", "tcp.flags"]
+    rows = profile_tshark.fields(SAMPLE.path, fields, ["-2", "-C", "Kafka", "--color"])
+    dimmed = [row for row in rows if row["frame.coloring_rule.name"] == ["TCP without a message"]]
+    assert dimmed and not any(row["kafka.len"] for row in dimmed)
+    assert all(row["frame.coloring_rule.name"] for row in rows if not row["kafka.len"])
 
 
 def test_bad_checksum_is_colored(profile_tshark: Tshark) -> None:
