@@ -79,7 +79,7 @@ set_target_properties(subtree_types PROPERTIES PREFIX "" C_VISIBILITY_PRESET def
 target_link_libraries(subtree_types PRIVATE ${CMAKE_DL_LIBS})
 
 # Preloaded libraries that exercise GUI-only features in tshark: conversation filters, Decode As and table dialogs.
-foreach(name conversation_filters decode_as gui_stub two_dialogs)
+foreach(name conversation_filters decode_as gui_state gui_stub two_dialogs)
     add_library(${name} MODULE common/${name}.c)
     set_target_properties(${name} PROPERTIES PREFIX "" C_VISIBILITY_PRESET default)
     target_include_directories(${name} PRIVATE "${PROJECT_SOURCE_DIR}/plugin")
