@@ -53,20 +53,20 @@ case $name in
         ;;
     screenshot)
         capture=captures/java-4.4-produce-fetch-gzip.pcapng frame=75
-        open='^Kafka|Responses|  Topic: |Partitions [(]|  Partition: 0|Records [(]|offsets 0 to 12|Record: offset 1,'
+        open='^Kafka|Topics [(]|  Topic: |Partitions [(]|  Partition: 0|Records [(]|offsets 0 to 12|Record: offset 1,'
         select='Value: '
         height=1000 list_height=180 tree_scroll=2
         columns='"No.", "%m", "Time", "%t", "Client", "%Cus:kafka.client_id:0:R", "Info", "%i"'
         ;;
     errors)
         capture=captures/java-4.4-fenced-producer.pcapng frame=70
-        open='^Kafka|Responses|Topic: |Partition|Error: INVALID'
+        open='^Kafka|Topics [(]|Topic: |Partition|Error: INVALID'
         select='Error: INVALID_PRODUCER_EPOCH'
         list_scroll=3
         ;;
     payloads)
         capture=captures/payloads/shop.pcap.gz schemas=captures/payloads/schemas frame=30
-        open='^Kafka|Topic Data|Topic: |Partition Data|Partition: 0|Records [(]|Record batch|Record: offset 0,|Value: '
+        open='^Kafka|Topics [(]|Topic: |Partitions [(]|Partition: 0|Records [(]|Record batch|Record: offset 0,|Value: '
         open+='|Schema ID|items [(]|#0'
         select='amount: '
         height=800 list_height=130 tree_scroll=3
@@ -177,7 +177,7 @@ keys() {
                 if (opened < depth) next
                 row++
                 if (!selected && $0 ~ ENVIRON["select"]) selected = row
-                if ($0 ~ ENVIRON["open"]) { move(row); print "Right"; opened++ }
+                if ($0 ~ ENVIRON["open"]) { move(row); print "plus"; opened++ }
             }
             END { if (!selected) exit 1; move(selected) }' || fail "frame $frame has no visible line that matches \"$select\"."
 }
@@ -217,7 +217,7 @@ elif [ "$name" = graphs ]; then
         fail "the I/O graphs did not open."
     xdotool windowmove "$window" 0 0 windowsize "$window" "$width" "$height" windowraise "$window"
 elif [ -n "$table" ]; then
-    start_wireshark 'Wireshark.*Kafka/' -z "$table"
+    start_wireshark 'Wireshark.*Kafka ' -z "$table"
     xdotool windowmove "$window" 0 0 windowsize "$window" "$width" "$height" windowraise "$window"
 else
     keys=$(keys)
