@@ -84,7 +84,7 @@ case $name in
         ;;
     slow-responses)
         capture=captures/raw-4.4-slow-responses.pcapng table=kafka,slow
-        width=900 height=420
+        width=1150 height=460
         ;;
     findings)
         capture=captures/findings/lost-records.pcap.gz
@@ -160,7 +160,7 @@ if [ "$(id -u)" = 0 ]; then
 fi
 
 # Prints the keystrokes that expand and select the requested tree lines. Row numbers are computed from tshark -V output,
-# counting only lines whose ancestors are all expanded.
+# counting only lines whose ancestors are all expanded. Right moves down if the line is already expanded, hence Home.
 keys() {
     "${as_user[@]}" tshark -2 -r "$capture" -Y "frame.number == $frame" -V 2>"$scratch/tshark.log" |
         open=$open select=$select awk '
@@ -177,7 +177,7 @@ keys() {
                 if (opened < depth) next
                 row++
                 if (!selected && $0 ~ ENVIRON["select"]) selected = row
-                if ($0 ~ ENVIRON["open"]) { move(row); print "plus"; opened++ }
+                if ($0 ~ ENVIRON["open"]) { move(row); print "Right"; print "Home"; at = 1; opened++ }
             }
             END { if (!selected) exit 1; move(selected) }' || fail "frame $frame has no visible line that matches \"$select\"."
 }
