@@ -19,6 +19,7 @@ RELATIONS = {
     "kafka.no_response",
     "kafka.no_response_yet",
     "kafka.time",
+    "kafka.time.ms",
     "kafka.response.version",
 }
 # Fields derived from earlier messages; covered by tests/history.
@@ -147,6 +148,7 @@ class Comparison:
             want["kafka.response.version"] = str(self.pdu.version)
             milliseconds = self.pdu.frame - partner.frame
             want["kafka.time"] = f"{milliseconds // 1000}.{milliseconds % 1000:03}000000"
+            want["kafka.time.ms"] = str(milliseconds)
         for name in want.keys() | shown.keys():
             if shown.get(name) != want.get(name):
                 yield f"{name}: expected {want.get(name)}, got {shown.get(name)}"
