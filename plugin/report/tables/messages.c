@@ -9,6 +9,8 @@
 #include "report/source.h"
 #include "wire/key_fields.h"
 
+#include <stdlib.h>
+
 enum {
     COLUMN_FRAME,
     COLUMN_TIME,
@@ -19,6 +21,7 @@ enum {
     COLUMN_RESPONSE_KEY,
     COLUMN_CORRELATION_ID,
     COLUMN_STATUS,
+    COLUMN_INTERRUPTED,
     COLUMN_API,
     COLUMN_API_KEY,
     COLUMN_API_VERSION,
@@ -30,6 +33,8 @@ enum {
     COLUMN_RESPONSE_BYTES,
     COLUMN_ERROR,
     COLUMN_ERRORS,
+    COLUMN_ERROR_CODES,
+    COLUMN_ROUTINE_CODES,
     COLUMN_THROTTLE_TIME,
     COLUMN_MAX_WAIT,
     COLUMN_LATENCY,
@@ -62,6 +67,9 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_STATUS] = {"status", KAFKA_CELL_STRING,
                        "answered, unanswered, no_response_expected (acks=0), response_incomplete or request_missing",
                        .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_INTERRUPTED] = {"interrupted", KAFKA_CELL_BOOLEAN,
+                            "Only the start of the request was seen, so kafka,summary does not count it",
+                            .text = KAFKA_SHOW_NEVER},
     [COLUMN_API] = {"api", KAFKA_CELL_STRING, "API name", .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_API_KEY] = {"api_key", KAFKA_CELL_INTEGER, "API key", .text = KAFKA_SHOW_NEVER},
     [COLUMN_API_VERSION] = {"api_version", KAFKA_CELL_INTEGER, "API version", .text = KAFKA_SHOW_ALWAYS},
@@ -79,6 +87,11 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_ERRORS] = {"errors", KAFKA_CELL_INTEGER,
                        "Number of errors in the response; null unless it was decoded completely",
                        .text = KAFKA_SHOW_NEVER},
+    [COLUMN_ERROR_CODES] = {"error_codes", KAFKA_CELL_STRINGS,
+                            "The errors that kafka,summary counts, each with its count; null if none",
+                            .text = KAFKA_SHOW_NEVER},
+    [COLUMN_ROUTINE_CODES] = {"routine_codes", KAFKA_CELL_STRINGS, "The same for those that healthy clients receive",
+                              .text = KAFKA_SHOW_NEVER},
     [COLUMN_THROTTLE_TIME] = {"throttle_time", KAFKA_CELL_SECONDS, "Throttle time that the response reports",
                               .text = KAFKA_SHOW_NEVER},
     [COLUMN_MAX_WAIT] = {"max_wait", KAFKA_CELL_SECONDS, "How long a Fetch or ShareFetch may wait for data",
@@ -171,21 +184,57 @@ static void on_error(void *context, const struct kafka_response_error *error)
     }
 }
 
-static void add_response(struct kafka_report *report, const struct kafka_tapped *message)
+static int compare_codes(const void *a, const void *b)
+{
+    return *(const int16_t *)a - *(const int16_t *)b;
+}
+
+/* Fills `list` with the routine or the other errors of a response, and returns its cell. */
+static struct kafka_cell list_codes(struct kafka_elements *list, const struct kafka_tapped *message, bool is_routine)
+{
+    wmem_array_t *errors = kafka_response_errors(message->decoded)->list;
+    size_t count = 0;
+
+    if (kafka_list_count(errors) == 0) {
+        return (struct kafka_cell){0};
+    }
+    int16_t *codes = wmem_alloc_array(message->pinfo->pool, int16_t, kafka_list_count(errors));
+    for (uint32_t i = 0; i < kafka_list_count(errors); i++) {
+        const struct kafka_response_error *error = wmem_array_index(errors, i);
+        if (kafka_error_is_at_least(error, KAFKA_SEVERITY_NOTE) != is_routine) {
+            codes[count++] = error->code;
+        }
+    }
+    qsort(codes, count, sizeof *codes, compare_codes);
+    for (size_t first = 0, end = 1; end <= count; end++) {
+        if (end == count || codes[end] != codes[first]) {
+            kafka_elements_add(list, NULL, "%s %u", kafka_error_text(codes[first]), (unsigned)(end - first));
+            first = end;
+        }
+    }
+    return kafka_cell_if(count > 0, kafka_cell_strings(list));
+}
+
+static void add_response(struct kafka_report *report, const struct kafka_tapped *message, bool is_interrupted)
 {
     const struct kafka_exchange *exchange = message->pdu->exchange;
     int16_t api_key;
     int16_t version;
+    struct kafka_elements codes = {0};
+    struct kafka_elements routine_codes = {0};
     struct kafka_cell row[COLUMN_COUNT] = {
         [COLUMN_FRAME] = kafka_cell_integer(message->pinfo->num),
         [COLUMN_TIME] = kafka_cell_packet_time(message),
         [COLUMN_RESPONSE_KEY] = kafka_cell_message_key(message),
         [COLUMN_CORRELATION_ID] = kafka_cell_correlation_id(message),
         [COLUMN_STATUS] = kafka_cell_string(exchange != NULL ? "answered" : "request_missing"),
+        [COLUMN_INTERRUPTED] = kafka_cell_boolean(is_interrupted),
         [COLUMN_API] = kafka_cell_api(message),
         [COLUMN_API_KEY] = kafka_cell_nonnegative(kafka_tapped_api_key(message)),
         [COLUMN_RESPONSE_BYTES] = kafka_cell_integer((int64_t)kafka_remaining(&message->bytes) + KAFKA_LENGTH_SIZE),
         [COLUMN_ERRORS] = kafka_cell_integer(0),
+        [COLUMN_ERROR_CODES] = list_codes(&codes, message, false),
+        [COLUMN_ROUTINE_CODES] = list_codes(&routine_codes, message, true),
         [COLUMN_ASSUMED] = kafka_cell_boolean(kafka_tapped_is_assumed(message)),
         [COLUMN_UNCONFIRMED] = kafka_cell_boolean(message->pdu->is_unconfirmed),
     };
@@ -202,15 +251,19 @@ static void add_response(struct kafka_report *report, const struct kafka_tapped 
         set_latency(row, message);
     }
     kafka_report_add_row(report, row);
+    kafka_elements_clear(&codes);
+    kafka_elements_clear(&routine_codes);
 }
 
 static void add_request(struct kafka_report *report, const struct kafka_exchange *exchange,
                         const struct kafka_connection *connection, const char *status)
 {
+    const struct messages *messages = report->state;
     struct kafka_cell row[COLUMN_COUNT] = {
         [COLUMN_FRAME] = kafka_cell_integer(exchange->request_frame),
         [COLUMN_TIME] = kafka_cell_time(&exchange->request_time),
         [COLUMN_STATUS] = kafka_cell_string(status),
+        [COLUMN_INTERRUPTED] = kafka_cell_boolean(g_hash_table_contains(messages->started, exchange)),
         [COLUMN_ASSUMED] = kafka_cell_boolean(false),
     };
 
@@ -224,13 +277,11 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
 {
     struct messages *messages = report->state;
     struct kafka_exchange *exchange = message->pdu->exchange;
+    bool was_started = g_hash_table_size(messages->started) > 0 && g_hash_table_remove(messages->started, exchange);
 
-    if (g_hash_table_size(messages->started) > 0) {
-        g_hash_table_remove(messages->started, exchange);
-    }
     if (message->pdu->kind == KAFKA_PDU_RESPONSE) {
         g_hash_table_remove(messages->pending, exchange);
-        add_response(report, message);
+        add_response(report, message, was_started);
     } else if (exchange != NULL && exchange->expects_response) {
         g_hash_table_insert(messages->pending, exchange, message->connection);
     } else if (exchange != NULL) {

@@ -3,6 +3,7 @@
 
 #include "report/tables/tables.h"
 
+#include "history/produce/outcome.h"
 #include "model/partitions.h"
 #include "report/source.h"
 
@@ -18,6 +19,8 @@ enum {
     COLUMN_PARTITION,
     COLUMN_ERROR,
     COLUMN_RECORDS,
+    COLUMN_COUNTED,
+    COLUMN_STATUS,
     COLUMN_BYTES,
     COLUMN_BASE_OFFSET,
     COLUMN_FETCH_OFFSET,
@@ -46,6 +49,12 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_RECORDS] = {"records", KAFKA_CELL_INTEGER,
                         "Data records on the wire, whatever their status; null if a batch is unreadable",
                         .text = KAFKA_SHOW_IF_ROOM},
+    [COLUMN_COUNTED] = {"counted", KAFKA_CELL_INTEGER,
+                        "Records sent or delivered, as kafka,topics counts them; includes truncated batches",
+                        .text = KAFKA_SHOW_NEVER},
+    [COLUMN_STATUS] = {"status", KAFKA_CELL_STRING,
+                       "In a Produce response, what became of the records: acknowledged, duplicate or failed",
+                       .text = KAFKA_SHOW_NEVER},
     [COLUMN_BYTES] = {"bytes", KAFKA_CELL_INTEGER, "Size of the batches, including a partial one at the end of a Fetch",
                       .text = KAFKA_SHOW_IF_ROOM, .unit = "bytes"},
     [COLUMN_BASE_OFFSET] = {"base_offset", KAFKA_CELL_INTEGER,
@@ -74,6 +83,7 @@ struct walk {
     struct kafka_report *report;
     const struct kafka_tapped *message;
     struct kafka_cell row[COLUMN_COUNT];
+    bool is_produce; /* the record set is in a Produce request */
 };
 
 static void add_row(struct walk *walk, const struct kafka_partition_ref *ref)
@@ -98,16 +108,20 @@ static void add_row(struct walk *walk, const struct kafka_partition_ref *ref)
     kafka_source_next(&row[COLUMN_SOURCE]);
 }
 
-static void on_range(void *records, const struct kafka_status_range *range _U_, uint32_t count)
+static void on_range(void *context, const struct kafka_status_range *range, uint32_t count)
 {
-    ((struct kafka_cell *)records)->integer += count;
+    struct walk *walk = context;
+    struct kafka_cell *row = walk->row;
+
+    row[COLUMN_RECORDS].integer += count;
+    row[COLUMN_COUNTED].integer += range->status == KAFKA_STATUS_DELIVERED || walk->is_produce ? count : 0;
 }
 
-static void on_entry(void *records, struct kafka_entries *entries)
+static void on_entry(void *walk, struct kafka_entries *entries)
 {
-    kafka_entries_count(entries, false, on_range, records);
+    kafka_entries_count(entries, false, on_range, walk);
     if (entries->result != KAFKA_READ_OK) {
-        ((struct kafka_cell *)records)->type = KAFKA_CELL_NULL;
+        ((struct walk *)walk)->row[COLUMN_RECORDS].type = KAFKA_CELL_NULL;
     }
 }
 
@@ -115,8 +129,10 @@ static void add_set(struct walk *walk, const struct kafka_record_set *set)
 {
     struct kafka_cell *row = walk->row;
 
-    row[COLUMN_ERROR] = kafka_cell_if(set->origin != KAFKA_SET_PRODUCE, kafka_cell_error(set->error));
+    walk->is_produce = set->origin == KAFKA_SET_PRODUCE;
+    row[COLUMN_ERROR] = kafka_cell_if(!walk->is_produce, kafka_cell_error(set->error));
     row[COLUMN_RECORDS] = kafka_cell_integer(0);
+    row[COLUMN_COUNTED] = kafka_cell_integer(0);
     row[COLUMN_BYTES] = kafka_cell_integer((int64_t)kafka_remaining(&set->records));
     row[COLUMN_FETCH_OFFSET] = kafka_cell_nonnegative(set->fetch_offset);
     row[COLUMN_HIGH_WATERMARK] = kafka_cell_nonnegative(set->high_watermark);
@@ -124,8 +140,17 @@ static void add_set(struct walk *walk, const struct kafka_record_set *set)
     row[COLUMN_LOG_START_OFFSET] = kafka_cell_nonnegative(set->log_start_offset);
     row[COLUMN_FETCH_LAG] = kafka_cell_nonnegative(set->fetch_lag);
     row[COLUMN_FOLLOWER] = kafka_cell_follower(walk->message, set);
-    kafka_scan_entries(&walk->report->scan, walk->message, set, on_entry, &row[COLUMN_RECORDS]);
+    kafka_scan_entries(&walk->report->scan, walk->message, set, on_entry, walk);
     add_row(walk, &set->ref);
+}
+
+static struct kafka_cell produce_status(const struct kafka_decoded *response, const struct kafka_partition *partition)
+{
+    if (response->exchange == NULL) {
+        return (struct kafka_cell){0};
+    }
+    return kafka_cell_string(
+        kafka_record_status_names[kafka_outcome_find(response->history, response->exchange, partition).status]);
 }
 
 /* Adds a row for each offset in a Produce response or a commit request. */
@@ -144,6 +169,7 @@ static void add_offsets(struct walk *walk, size_t column)
             walk->row[COLUMN_LAG] = kafka_cell_if(lag.frame != 0, kafka_cell_integer(lag.offset));
         } else {
             walk->row[COLUMN_ERROR] = kafka_cell_error(item->error);
+            walk->row[COLUMN_STATUS] = produce_status(message, item->partition);
         }
         walk->row[column] = kafka_cell_nonnegative(item->offset);
         add_row(walk, &ref);

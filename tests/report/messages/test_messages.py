@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.common.cases import case
 from tests.common.manifest import capture
 from tests.common.marks import PASSES
 from tests.common.messages import metadata_request, metadata_response, produce_request
@@ -76,6 +77,34 @@ def test_statuses(scratch: Path, passes: tuple[str, ...]) -> None:
         (3, 7, "no_response_expected", None),
         (4, 8, "response_incomplete", None),
         (5, 8, "unanswered", None),
+    ]
+
+
+@pytest.mark.parametrize(
+    "name", ["incidents/not-enough-replicas", "drills/retry-on-same-connection", "drills/request-exceeds-socket-limit"]
+)
+def test_rows_add_up_to_the_summary(name: str) -> None:
+    messages, partitions, (total, *_), errors = (
+        table(case(name), spec, check_stderr=False) for spec in ("messages", "partitions", "summary", "errors")
+    )
+    assert sum(bool(row["request_key"]) and not row["interrupted"] for row in messages) == total["requests"]
+    counted, routine = Counter(), Counter()
+    for row in messages:
+        for counter, column in (counted, "error_codes"), (routine, "routine_codes"):
+            counter.update({code: int(count) for code, count in map(str.split, row[column] or [])})
+    assert counted.total() == total["errors"]
+    assert counted + routine == Counter(row["error"] for row in errors)
+    requests = {pick(row, "client_port", "response_key"): row["request_key"] for row in messages}
+    sets = {pick(row, "client_port", "message_key", "topic", "partition"): row["counted"] for row in partitions}
+    records = Counter()
+    for row in partitions:
+        if row["status"]:
+            request = requests[pick(row, "client_port", "message_key")]
+            records[row["status"]] += sets[row["client_port"], request, row["topic"], row["partition"]]
+        elif row["api"] == "Fetch" and not row["follower"]:
+            records["consumed"] += row["counted"]
+    assert [records[each] for each in ("acknowledged", "failed", "consumed")] == [
+        total[column] or 0 for column in ("produced", "failed", "consumed")
     ]
 
 
