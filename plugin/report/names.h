@@ -16,6 +16,8 @@
     "The request was not captured, so the API was inferred from the response", .text = KAFKA_SHOW_IF_NOTABLE}
 #define KAFKA_FOLLOWERS_OPTION {"followers", KAFKA_OPTION_CHOICE, "Include replication between brokers", \
     .default_value = "no", .choices = "no|yes"}
+#define KAFKA_NAMES_OPTION {"contents", KAFKA_OPTION_CHOICE, "Show unconfirmed names", .default_value = "yes", \
+    .choices = "no|yes"}
 #define KAFKA_FORWARDED_COLUMN {"forwarded", KAFKA_CELL_BOOLEAN, \
     "A broker forwarded the client's request to the controller in an Envelope", .text = KAFKA_SHOW_IF_NOTABLE}
 /* clang-format on */

@@ -106,7 +106,7 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_LOOKUPS] = {"lookups", KAFKA_CELL_INTEGER, "Metadata requests that name the topic", KAFKA_SHOW_NEVER},
 };
 
-static const struct kafka_option options[] = {KAFKA_TOPIC_OPTION, KAFKA_GROUP_OPTION};
+static const struct kafka_option options[] = {KAFKA_TOPIC_OPTION, KAFKA_GROUP_OPTION, KAFKA_NAMES_OPTION};
 
 /* With a filter, which a dialog does not reveal, the period ends with the last message that passes it. */
 static struct kafka_cell time_since(const struct kafka_report *report, const struct kafka_occurrences *occurrences)

@@ -75,7 +75,7 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_LOOKUPS] = {"lookups", KAFKA_CELL_INTEGER, "Metadata requests that name the topic", KAFKA_SHOW_NEVER},
 };
 
-static const struct kafka_option options[] = {KAFKA_TOPIC_OPTION};
+static const struct kafka_option options[] = {KAFKA_TOPIC_OPTION, KAFKA_NAMES_OPTION};
 
 static void add_row(struct kafka_report *report, const struct kafka_topic_row *row)
 {

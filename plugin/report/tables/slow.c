@@ -35,6 +35,7 @@ enum { OPTION_LIMIT };
 static const struct kafka_option options[] = {
     [OPTION_LIMIT] = {"limit", KAFKA_OPTION_INTEGER, "Number of responses to list", .default_value = "20", .min = 1,
                       .max = 1000},
+    KAFKA_NAMES_OPTION,
 };
 
 struct response {
