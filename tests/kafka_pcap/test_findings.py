@@ -82,7 +82,7 @@ def assert_measured_like_the_plugin(out: Path, window: dict, path: Path, *option
     key = {column: window[column] for column in ("file", "start_time", "end_time")}
     for name in "producers", "consumers":
         stored = [row for row in rows(out, f"FROM {name}") if key.items() <= row.items()]
-        expected = [key | row for row in table_with_warnings(path, name, options)[0]]
+        expected = [key | row for row in table_with_warnings(path, f"{name},contents=no", options)[0]]
         order = operator.itemgetter("client_id", "address", "topic", "topic_id")
         assert sorted(stored, key=lambda row: str(order(row))) == sorted(expected, key=lambda row: str(order(row)))
 

@@ -71,7 +71,7 @@ class Job:
         """The plugin's options for a table, each after a comma."""
         if table not in plugin.EXAMINATIONS:
             return plugin.TABLES[table]
-        contents = "" if "records" in self.tables or table in plugin.MEASUREMENTS else ",contents=no"
+        contents = "" if "records" in self.tables else ",contents=no"
         return contents + (",fail=error" if table == "findings" else "") + self.selections.get(table, "")
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Lists the producers and consumers of each window. Medians and lags cannot be added, so windows are not merged."""
+"""Lists what was measured in each window. Medians and lags cannot be added, so windows are not merged."""
 
 from pathlib import Path
 
@@ -19,12 +19,18 @@ QUERIES = {
     """
     for table in plugin.MEASUREMENTS
 }
+# Its rows are responses, which overlapping windows share.
+QUERIES["slow"] = """
+    SELECT file, frame, time, duration, api, topics, client_id, broker, broker_address, reason FROM window_slow
+    QUALIFY source = min(source) OVER (PARTITION BY file, frame) ORDER BY duration DESC, file, frame, api, reason
+    """
 
 
 def create_tables(db: duckdb.DuckDBPyConnection, job: Job, windows: list[Chunk], scratch: Path) -> None:
     """Creates what QUERIES read. Call findings.create_tables() first, with the same windows."""
     for table in plugin.MEASUREMENTS:
-        create_table(db, f"window_{table}", job.sql_types(table) | {"source": "BIGINT"}, [], scratch)
+        added = {"source": "BIGINT"} | ({"file": "VARCHAR"} if table == "slow" else {})
+        create_table(db, f"window_{table}", job.sql_types(table) | added, [], scratch)
         for source, window in enumerate(windows):
             if (path := job.folder(window) / f"{table}.parquet").exists():
                 db.execute(f"INSERT INTO window_{table} BY NAME SELECT *, {source} AS source FROM {read_parquet(path)}")

@@ -14,13 +14,14 @@ from kafka_pcap.console import Error
 
 # Each table with the options that make it complete.
 TABLES = {"messages": "", "partitions": "", "batches": "", "topic_ids": "", "records": ",followers=yes,source=yes"}
-# The tables with totals for each client and topic. They have no contents= option, so the report must not read them.
-MEASUREMENTS = ("producers", "consumers")
+# The tables that are stored for each window, without merging.
+MEASUREMENTS = ("summary", "producers", "consumers", "slow")
 # The tables that need a whole window.
 EXAMINATIONS = ("findings", "timeline", *MEASUREMENTS)
 SQL_TYPES = {
     "integer": "BIGINT",
     "seconds": "DOUBLE",
+    "per second": "DOUBLE",
     "Unix time": "TIMESTAMPTZ",
     "boolean": "BOOLEAN",
     "string": "VARCHAR",
