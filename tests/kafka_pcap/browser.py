@@ -56,8 +56,13 @@ class Report:
         cells = "rows => rows.map(row => [...row.cells].map(cell => cell.textContent.trim().replace(/\\s+/g, ' ')))"
         return self.page.locator(f"#{section} table").first.locator("tbody tr").evaluate_all(cells)
 
+    def table(self, section: str) -> list[dict[str, str]]:
+        """Returns the same by heading. A section that is absent has no rows."""
+        headings = self.page.locator(f"#{section} th").all_text_contents()
+        return [dict(zip(headings, row, strict=True)) for row in self.rows(section)]
+
     def traces(self, chart: str) -> dict[str, dict]:
-        """Returns the named traces that Plotly has drawn."""
+        """Returns the named traces that Plotly has drawn. The name of a finding's subject is in <b>."""
         traces = self.page.locator(f"#chart-{chart}").evaluate("chart => chart.data")
         return {trace["name"]: trace for trace in traces if "name" in trace}
 

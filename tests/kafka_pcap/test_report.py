@@ -2,7 +2,10 @@
 """The report command, and its page as a browser shows it."""
 
 import base64
+import itertools
+import json
 import lzma
+import operator
 import os
 import re
 import shutil
@@ -20,9 +23,11 @@ import pytest
 from playwright.sync_api import Page
 
 from kafka_pcap.cli import main
-from kafka_pcap.report.charts import EVENTS
+from kafka_pcap.report.charts import EVENTS, GRAY
+from kafka_pcap.report.text import duration
 from tests.common.cases import CASES, case
 from tests.common.fetch import fetch_request, fetch_response
+from tests.common.marks import sweeps
 from tests.common.messages import array, int16, int32, int64, produce_response, request, response, string
 from tests.common.pcap_writer import ACK, CLIENT, FIN, RST, SERVER, Capture, Connection
 from tests.common.records import Batch, Record
@@ -93,6 +98,24 @@ def seconds(cell: str) -> float:
     return float(value) / {"ms": 1000, "s": 1}[unit]
 
 
+def plugin(path: Path, name: str) -> list[dict]:
+    return table(path, name if name == "errors" else f"{name},contents=no", check_stderr=False)
+
+
+def topic_name(row: dict) -> str:
+    return row["topic"] or (f"ID {row['topic_id']}" if row["topic_id"] else "–")
+
+
+def cell(value: int | None) -> str:
+    return "–" if value is None else f"{value:,}"
+
+
+def charted(shown: Report, chart: str, name: str) -> float:
+    """Returns the records under a line."""
+    first, second = map(datetime.fromisoformat, shown.traces(chart)[name]["x"][:2])
+    return sum(shown.values(chart, name)) * (second - first).total_seconds()
+
+
 def utc(time: float) -> str:
     return f"{datetime.fromtimestamp(time, UTC):%Y-%m-%d %H:%M:%S}"
 
@@ -158,59 +181,218 @@ def test_different_changes_do_not_share_a_row(report) -> None:
     path = case("misleading/rewinds")
     changes = [row for row in table(path, "timeline", check_stderr=False) if row["event"] == "admin-change"]
     assert len({row["client_id"] for row in changes}) == 2
-    assert [row[3] for row in report(path).rows("events")] == [row["description"] for row in changes]
+    assert [row["Description"] for row in report(path).table("events")] == [row["description"] for row in changes]
 
 
 def test_numbers_equal_the_tables(report, ingested) -> None:
-    shown, plugin = report(ingested), table(case(INCIDENT), "topics")
-    ((requests, replication),) = query(
-        ingested, "SELECT count(request_key), count_if(follower AND request_key NOTNULL) FROM messages"
-    )
-    assert f"{requests:,} requests ({replication:,} for replication)" in shown.text("header")
-    assert sum(number(row[-2]) for row in shown.rows("clients")) == requests - replication
-    assert sum(number(row[1]) for row in shown.rows("brokers")) == requests - replication
-
-    # The page counts what was on the wire, which kafka,topics divides by status.
-    statuses = "records", "failed", "duplicate", "unacknowledged", "aborted", "before_fetch_offset"
-    width = shown.page.evaluate("document.getElementById('chart-throughput').data[0].x.slice(0, 2)")
-    width = (datetime.fromisoformat(width[1]) - datetime.fromisoformat(width[0])).total_seconds()
-    for column, flow, api in (2, "produced", "Produce"), (3, "fetched", "Fetch"):
-        rows = [row for row in plugin if row["api"] == api]
-        records = sum(row[status] or 0 for row in rows for status in statuses)
-        assert sum(number(row[column]) for row in shown.rows("topics")) == records > 0
-        assert sum(shown.values("throughput", flow)) * width == pytest.approx(sum(row["bytes"] for row in rows), 1e-4)
-    ((replicated,),) = query(ingested, "SELECT sum(bytes) FROM partitions WHERE follower")
-    assert sum(shown.values("throughput", "replicated")) * width == pytest.approx(replicated, 1e-4)
-
+    shown = report(ingested)
     ((percentiles,),) = query(
         ingested, "SELECT quantile_disc(latency, [0.5, 0.99, 1]) FROM messages WHERE api = 'Produce'"
     )
     (cells,) = [row[-3:] for row in shown.rows("brokers") if row[-1] != "–"]
     assert list(map(seconds, cells)) == pytest.approx(percentiles, 0.005)
-    assert max(shown.values("latency", "Produce max")) == pytest.approx(percentiles[-1], 0.005)
 
     events = Counter(event for (event,) in query(ingested, "SELECT event FROM timeline WHERE finding IS NULL"))
     listed = Counter()
-    for row in shown.rows("events"):
-        listed[row[1]] += 1 + int(row[-2] or 0)
+    for row in shown.table("events"):
+        listed[row["Event"]] += 1 + int(row.get("Similar", 0))
     assert listed == events
     assert {"leader changed", "admin change"} <= shown.traces("timeline").keys()
 
 
-@pytest.mark.parametrize("name", [INCIDENT, "incidents/not-enough-replicas"])
-def test_the_header_agrees_with_the_summary(report, name: str) -> None:
-    summary = table(case(name), "summary", check_stderr=False)
-    sections = Counter(row["section"] for row in summary)
+COMPARED = [
+    INCIDENT,
+    "incidents/not-enough-replicas",  # rejected batches
+    "incidents/duplicates-after-lost-responses",
+    "drills/retry-on-same-connection",  # idempotent retries
+    "drills/request-exceeds-socket-limit",  # interrupted requests
+    "drills/acks-0-rejected",
+    "drills/healthy-streams-exactly-once",
+    "drills/healthy-capture-gaps",
+    "drills/healthy-monitoring",  # groups that a tool only asks about
+]
+
+
+@pytest.mark.parametrize("name", COMPARED)
+def test_numbers_equal_those_of_the_plugin(report, name: str) -> None:
+    path = case(name)
+    shown, summary = report(path), plugin(path, "summary")
+    capture, sections = summary[0], Counter(row["section"] for row in summary)
     roles = "producer", "consumer", "client"
     clients = {(row["address"], row["client_id"]) for row in summary if row["section"] in roles}
-    header = " ".join(report(case(name)).text("header").split())
-    for count, noun in (
-        (len(clients), "client"),
-        (sections["topic"], "topic"),
-        (summary[0]["requests"], "request"),
-    ):
-        assert f" {count:,} {noun}" in header
-    assert " 0 error responses" in header or "routine or not" in header
+    totals = len(clients), sections["group"], sections["topic"], capture["requests"], capture["errors"]
+    assert shown.page.locator("header b").all_text_contents() == list(map(cell, totals))
+    assert sum(number(row["Requests"]) for row in shown.table("clients")) == capture["requests"]
+    assert {(row["Requests"], row.get("Errors", "0")) for row in shown.table("brokers")} - {("0", "0")} == {
+        (cell(row["requests"]), cell(row["errors"]))
+        for row in summary
+        if row["section"] == "broker" and row["requests"]
+    }
+
+    def assert_table(section: str, rows: list[dict], columns: dict[str, Callable[[dict], str]]) -> None:
+        """A column is absent only if it has no value, or if it counts harm and there was none."""
+        found = shown.table(section)
+        assert len(found) == min(len(rows), 20)
+        for heading in columns.keys() - (found[0] if found else {}):
+            assert {columns[heading](row) for row in rows} <= {
+                "–",
+                "0" if heading in ("Failed", "Redelivered") else "–",
+            }
+        expected = [{heading: value(row) for heading, value in columns.items()} for row in rows]
+        for row in found:
+            assert any(all(row.get(heading, text) == text for heading, text in each.items()) for each in expected), row
+
+    def counts(**names: str) -> dict[str, Callable[[dict], str]]:
+        return {heading: lambda row, name=name: cell(row[name]) for heading, name in names.items()}
+
+    def section(name: str) -> list[dict]:
+        return [row for row in summary if row["section"] == name]
+
+    def active(role: str) -> list[dict]:
+        key = operator.itemgetter("client_id", "address", "topic", "topic_id")
+        return [row for row in plugin(path, f"{role}s") if key(row) in map(key, section(role))]
+
+    columns = counts(Produced="produced", Failed="failed", Consumed="consumed")
+    assert_table("topics", section("topic"), {"Topic": topic_name, **columns})
+    lag = counts(**{"Lag at the end": "end_lag"})
+    assert_table(
+        "groups", section("group"), {"Group": lambda row: row["group"], **lag, **counts(Rebalances="rebalances")}
+    )
+    common = {
+        "Topic": topic_name,
+        "Library": lambda row: f"{row['software'] or '–'} {row['version'] or ''}".strip(),
+        "Median age": lambda row: duration(row["age_p50"]),
+    }
+    columns = counts(Produced="records", Failed="failed") | {
+        "acks": lambda row: "all" if row["acks"] == -1 else cell(row["acks"]),
+        "Median response time": lambda row: duration(row["time_p50"]),
+    }
+    assert_table("producers", active("producer"), common | columns)
+    assert_table("consumers", active("consumer"), common | lag | counts(Consumed="records", Redelivered="redelivered"))
+
+    slow = plugin(path, "slow")
+    assert [(row["Duration"], row["API"], int(row["Frame"])) for row in shown.table("slow")] == [
+        (duration(row["duration"]), row["api"], row["frame"])
+        for row in sorted(slow, key=lambda r: (-r["duration"], r["frame"]))[:10]
+    ]
+    assert shown.table("slow")[0]["Reason"][:12] == slow[0]["reason"][:12] and "frame" not in shown.text("#slow tbody")
+    assert max(shown.values("durations", "all requests")) == pytest.approx(slow[0]["duration"], abs=2e-6)
+
+    for flow in "produced", "consumed":
+        if capture[flow]:
+            lines = [name for name in shown.traces(flow) if "client" in name]
+            assert sum(charted(shown, flow, name) for name in lines) == pytest.approx(capture[flow], 1e-4)
+    if capture["failed"]:
+        assert charted(shown, "produced", "failed") == pytest.approx(capture["failed"], 1e-4)
+
+
+def test_overlapping_windows_count_records_once(report) -> None:
+    path = case("drills/healthy-broker-restart")
+    shown, summary = report(path, "--chunk-size=1M", "--overlap=200K", "--window-size=2M"), plugin(path, "summary")
+    assert re.search(r"examined in \d+ windows", shown.text(".verdict.unknown"))
+    assert shown.text("#measured").count("Window") > 1
+    assert f" {summary[0]['requests']:,} requests" in shown.text("header")
+    for flow in "produced", "consumed":
+        assert sum(number(row[flow.capitalize()]) for row in shown.table("topics")) == summary[0][flow] > 0
+    producers = shown.table("producers")
+    assert len({(row["Client"], row["Topic"]) for row in producers}) == len(producers)
+    assert " UTC" in producers[0]["Busiest window"]
+    assert len({row["Frame"] for row in shown.table("slow")}) == 10
+
+
+def test_assignments(report) -> None:
+    path = case("drills/more-members-than-partitions")
+    expected = Counter(f"{row['assigned']} of {row['partitions']}" for row in plugin(path, "consumers") if row["group"])
+    found = Counter(row["Assigned partitions"].removesuffix(", left") for row in report(path).table("consumers"))
+    assert found == expected and any(text.startswith("0 of") for text in found)
+
+
+LAGGING = [
+    "incidents/lag-growing",
+    "incidents/open-transaction",
+    "drills/sawtooth-lag",
+    "drills/hot-key-overloads-member",
+]
+
+
+@pytest.mark.parametrize(
+    "name", sweeps([*LAGGING, "staged/lag-growing", "drills/slow-consumer", "drills/slow-consumer-long"], LAGGING)
+)
+def test_the_chart_has_the_lag_of_the_finding(report, name: str) -> None:
+    shown, findings = report(case(name)), plugin(case(name), "findings")
+    lags = [
+        (finding["rank"], *match.groups())
+        for finding in findings
+        for title in (finding["title"], *finding["similar"], *finding["effects"])
+        if (match := re.search(r"lag of group (\S+) \D+(\d+)", title))
+    ]
+    assert lags
+    for rank, group, lag in lags:
+        assert f"#{rank}: {int(lag):,}" in shown.text("#chart-lag .textpoint")
+        (line,) = [name for name in shown.traces("lag") if f"group {group}" in name]
+        assert int(lag) in shown.values("lag", line)
+    assert shown.page.locator("[id^=chart-]").nth(1).get_attribute("id") == "chart-lag"
+
+
+def test_the_subject_and_each_client_have_a_line(report) -> None:
+    """Broker 2 becomes unreachable, so one of two producers stops. A consumer begins with a backlog."""
+    shown = report(case("misleading/firewall-reject"))
+    for name in "<b>broker 2</b>", "client fraud-tagger":
+        values = shown.values("produced", name)
+        assert any(values[:5]) and not any(values[8:])
+    assert any(shown.values("produced", "client weblog-103")[-5:])
+    first, *later = filter(None, shown.values("consumed", "client rules-103"))
+    top = shown.page.evaluate("document.getElementById('chart-consumed').layout.yaxis.range[1]")
+    assert max(later) < top < 2 * max(later) < first
+    assert shown.text("#chart-consumed .annotation") == f"↑ {first:.0f}"
+
+
+def test_a_busy_client_does_not_flatten_the_subject(report, scratch) -> None:
+    capture = Capture()
+    victim, busy = (Connection(capture, port).open() for port in (50000, 50001))
+    for turn in range(30):
+        victim.request(produce(turn, "victim", "denied"))
+        victim.response(produce_response(turn, "denied", error=29 if turn else 0))
+        for correlation_id in range(10 * turn, 10 * turn + 10):
+            busy.request(produce(correlation_id, "busy", "orders"))
+            busy.response(produce_response(correlation_id, "orders"))
+        capture.time_ns += SECOND
+    lines = report(capture.write(scratch / "a.pcap")).traces("produced")
+    assert list(lines) == ["<b>client victim, topic denied</b>", "client busy", "failed"]
+    assert [line.get("visible", True) for line in lines.values()] == [True, "legendonly", True]
+
+
+def test_truncated_records_are_unknown(report, scratch) -> None:
+    path = scratch / "truncated.pcapng"
+    subprocess.run(["editcap", "-s", "256", REPO / "captures" / "java-4.4-produce-fetch-gzip.pcapng", path], check=True)
+    assert plugin(path, "summary")[0]["produced"] is None
+    shown = report(path)
+    assert "Produced" not in shown.table("topics")[0]
+    assert "Produced Readable records" in shown.text("#charts") and any(
+        shown.values("produced", "client java-producer")
+    )
+
+
+def test_a_healthy_capture_has_no_clutter(report) -> None:
+    shown = report(REPO / "captures" / "java-4.4-produce-fetch-gzip.pcapng")
+    charts = shown.page.locator("[id^=chart-]").evaluate_all("charts => charts.map(chart => chart.id.slice(6))")
+    assert charts == ["timeline", "produced", "consumed", "durations"]
+    assert shown.text("header").endswith(" 0 errors") and "MEMBER_ID_REQUIRED" in shown.text("#errors .routine")
+    assert shown.page.locator("#unread, #notes, .bad").count() == 0
+    assert shown.page.locator("#unknown li").count() > shown.page.locator("#unknown li:visible").count() == 0
+    assert re.fullmatch(r"2026-11-29 23:04:4\d\.\d{3} UTC", shown.table("slow")[0]["Time"])
+
+
+def test_notes_and_topic_ids_are_explained(report, scratch) -> None:
+    path, folder = case("incidents/throttled"), scratch / "tables"
+    unnamed = [topic_name(row) for row in plugin(path, "summary") if row["section"] == "topic" and not row["topic"]]
+    assert main(["ingest", str(path), "-o", str(folder)]) == 0
+    warnings = folder / "tables" / "warnings.json"
+    warnings.write_text(json.dumps([*json.loads(warnings.read_bytes()), "note: used --ports 1234"]))
+    shown = report(folder)
+    assert unnamed and set(unnamed) <= {row["Topic"] for row in shown.table("topics")}
+    assert "used --ports 1234" in shown.text("#notes") and "kafka_topic_ids" in shown.text("#notes")
+    assert "responses" not in shown.text("#notes")
 
 
 def test_every_event_of_the_plugin_has_a_marker() -> None:
@@ -223,11 +405,14 @@ def test_every_event_of_the_plugin_has_a_marker() -> None:
 
 def test_errors_equal_those_of_the_plugin(report) -> None:
     path = REPO / "captures" / "java-4.4-errors.pcapng"
-    first_errors = {row["frame"]: (row["error"], row["api"]) for row in reversed(table(path, "errors"))}
-    shown = report(path)
-    assert {(row[0], row[1]): number(row[2]) for row in shown.rows("errors")} == Counter(first_errors.values())
-    assert "other" in shown.traces("errors")
-    assert sum(sum(shown.values("errors", name)) for name in shown.traces("errors")) == len(first_errors)
+    shown, errors, total = report(path), plugin(path, "errors"), plugin(path, "summary")[0]["errors"]
+    listed = {(row["Error"], row["API"]): number(row["Count"]) for row in shown.table("errors")}
+    assert listed == Counter((row["error"], row["api"]) for row in errors)
+    assert sum(map(number, shown.page.locator("#errors tr:not(.routine) td:nth-child(3)").all_text_contents())) == total
+    sums = {name: sum(shown.values("errors", name)) for name in shown.traces("errors")}
+    assert "other" in sums
+    assert (sums.pop("routine"), sum(sums.values())) == (len(errors) - total, total)
+    assert shown.traces("errors")["routine"]["marker"]["color"] == GRAY
 
 
 def test_long_polls_gaps_and_lag(report, scratch) -> None:
@@ -244,19 +429,25 @@ def test_long_polls_gaps_and_lag(report, scratch) -> None:
     client.response(produce_response(20, "orders"))
     consume(client, 21, "client", "billing", "orders")
     shown = report(capture.write(scratch / "polls.pcap"))
-    assert max(shown.values("latency", "other max")) < 0.01
-    assert shown.values("latency", "Produce p50") == [2.0]
-    produced = shown.traces("throughput")["produced"]["y"]
+    *polls, slowest = shown.values("durations", "all requests")
+    assert max(polls) < 0.01 and slowest == pytest.approx(2, abs=0.01)
+    produced = shown.traces("produced")["client client"]["y"]
     assert (set(produced[:6]), set(produced[7:18])) == ({0}, {None})
     assert shown.values("lag", "group billing") == [50 - 10]
-    assert shown.values("lag", "fetch lag")[-1] == 50 - 1
+
+
+def test_a_consumer_without_commits_has_a_fetch_lag(report, scratch) -> None:
+    client = Connection(Capture()).open()
+    client.request(fetch_request(1, 0, -1, [("orders", [0])]))
+    client.response(fetch_response(1, 0, [("orders", [(0, 50, BATCH)])]))
+    assert report(client.capture.write(scratch / "a.pcap")).values("fetch-lag", "all consumers") == [50 - 1]
 
 
 @pytest.mark.parametrize(
     ("name", "style", "headline", "reason"),
     [
-        ("drills/healthy-idle-connections-closed", "healthy", "No findings", "No gaps"),
-        ("drills/healthy-long-polls", "note", "Findings: 1 note", "No gaps"),
+        ("drills/healthy-idle-connections-closed", "healthy", "No findings", ""),
+        ("drills/healthy-long-polls", "note", "Findings: 1 note", ""),
         ("drills/healthy-capture-gaps", "unknown", "No findings in what could be read", "segments are missing"),
         ("drills/healthy-tls-long-polls", "unknown", "No Kafka messages could be read", "not decrypted"),
     ],
@@ -264,7 +455,7 @@ def test_long_polls_gaps_and_lag(report, scratch) -> None:
 def test_only_a_readable_capture_looks_healthy(report, name: str, style: str, headline: str, reason: str) -> None:
     shown = report(case(name))
     assert shown.text(f".verdict.{style} h2") == headline
-    assert reason in shown.text("#unread")
+    assert reason in shown.text("#unread") and bool(reason) == bool(shown.text("#unread"))
 
 
 @pytest.mark.parametrize("event", ["shutdown", "early end", "packet loss"])
@@ -287,14 +478,14 @@ def test_gaps_are_those_of_the_plugin(report, scratch, event: str) -> None:
     assert any(row["errors"] is None for row in table(path, "messages", check_stderr=False))
     shown, gaps = report(path), table(path, "summary", check_stderr=False)[0]["gaps"]
     assert ("incomplete" in shown.text(".verdict")) == (gaps is not None) == (event == "packet loss")
-    assert ("No gaps" in shown.text("#unread")) == (gaps is None)
+    assert (shown.text("#unread") == "") == (gaps is None)
 
 
 def test_a_request_before_the_capture_is_not_a_gap(report) -> None:
     path = case("drills/congested-uplink")
     assert any(row["api"] is None for row in table(path, "messages"))
     assert table(path, "summary")[0]["gaps"] is None
-    assert "No gaps" in report(path).text("#unread")
+    assert report(path).text("#unread") == ""
 
 
 def test_a_corrupt_capture_does_not_look_healthy(report, scratch) -> None:
@@ -316,12 +507,6 @@ def test_a_merged_finding_has_the_numbers_of_each_host(report, scratch) -> None:
     shown = report(LOST_RECORDS, late)
     assert shown.text(".finding > .title") == whole["title"] != part["title"]
     assert all(part[name] in shown.text(".finding details") for name in ("title", "observed"))
-
-
-def test_windows_are_stated(report) -> None:
-    shown = report(case("drills/healthy-broker-restart"), "--chunk-size=1M", "--overlap=200K", "--window-size=2M")
-    assert re.search(r"examined in \d+ windows", shown.text(".verdict.unknown"))
-    assert shown.text("#measured").count("Window") > 1
 
 
 def test_evidence_is_shown_once(report, scratch) -> None:
@@ -366,10 +551,11 @@ def test_markup_in_names_stays_text(report, scratch) -> None:
             capture.time_ns += 2 * SECOND
     shown = report(capture.write(scratch / "<img src=x onerror=alert(1)>.pcap"), policy=False)
     for name in HOSTILE[:4]:
-        for place in "#findings", "#clients", "#topics":
+        for place in "#findings", "#clients", "#topics", "#producers", "#consumers", "#groups":
             assert name in shown.text(place)
         assert f"group {name[:8]}" in shown.text("#chart-timeline .ytick")
     assert f"group {HOSTILE[0][:8]}" in shown.text("#chart-lag .legendtext")
+    assert "client " in shown.text("#chart-produced .legendtext")
     hovered = ""
     for point in shown.page.locator("#chart-timeline .scatterlayer .point").all():
         point.hover(force=True)
@@ -402,30 +588,57 @@ def test_large_cluster(report, scratch) -> None:
     assert len(shown.source.encode()) < 10_000_000
     topics, brokers = shown.rows("topics"), shown.rows("brokers")
     assert (topics[-1][0], brokers[-1][0][:15]) == ("180 more topics", "12 more brokers")
-    assert [sum(number(row[column]) for row in topics) for column in (1, 2)] == [1000, 8 * 1000]
+    (capture_row, *_) = plugin(scratch / "large.pcap", "summary")
+    for heading, total in ("Partitions", 1000), ("Failed", capture_row["failed"]), ("Consumed", 8 * 200):
+        assert sum(number(row[heading]) for row in shown.table("topics")) == total > 0
     assert sum(number(row[-1]) for row in shown.rows("clients")) == sum(number(row[2]) for row in brokers) == 8 * 200
-    assert "194 more groups" in shown.text("#chart-timeline") and "197 more groups" in shown.traces("lag")
+    assert "194 more groups" in shown.text("#chart-timeline")
+    assert re.search(r"maximum of 19\d more groups", shown.text("#chart-lag"))
+    assert "Omitted: 180 more rows" in shown.text("#producers")
     omitted = sum(map(number, re.findall(r"([\d,]+) ×", shown.text("#omitted-findings"))))
     assert [(shown.page.locator(".finding").count() + omitted,)] == query(folder, "SELECT count(*) FROM findings")
     ((events,),) = query(folder, "SELECT count(*) FROM timeline WHERE finding IS NULL")
     unlisted = number(re.search(r"Omitted: (\S+) events", shown.text("#events"))[1])
-    assert unlisted + sum(1 + int(row[-2] or 0) for row in shown.rows("events")) == events
-    assert max(len(shown.rows(section)) for section in ("clients", "topics", "events")) <= 40
+    assert unlisted + sum(1 + int(row.get("Similar", 0)) for row in shown.table("events")) == events
+    assert max(len(shown.rows(section)) for section in ("clients", "topics", "events", "consumers", "groups")) <= 40
 
 
 def test_zooming_and_printing(report, ingested) -> None:
     shown = report(ingested)
     ranges = "[...document.querySelectorAll('[id^=chart-]')].map(chart => String(chart.layout.xaxis.range))"
     (whole,) = set(shown.page.evaluate(ranges))
-    box = shown.page.locator("#chart-latency .nsewdrag").bounding_box()
+    box = shown.page.locator("#chart-durations .nsewdrag").bounding_box()
     shown.page.mouse.move(box["x"] + 100, box["y"] + 30)
     shown.page.mouse.down()
     shown.page.mouse.move(box["x"] + 300, box["y"] + 30, steps=3)
     shown.page.mouse.up()
     shown.page.wait_for_function(f"new Set({ranges}).size == 1 && {ranges}[0] != '{whole}'")
-    shown.page.locator("#chart-throughput .nsewdrag").dblclick(force=True)
+    shown.page.locator("#chart-produced .nsewdrag").dblclick(force=True)
     shown.page.wait_for_function(f"{ranges}.every(range => range == '{whole}')")
     assert shown.page.pdf().startswith(b"%PDF")
+
+
+def test_narrow_windows_and_paper_are_readable(report) -> None:
+    shown = report(case("drills/broker-killed-below-min-isr"))
+    boxes = "nodes => nodes.map(node => node.getBoundingClientRect().toJSON())"
+    try:
+        shown.page.set_viewport_size({"width": 500, "height": 900})
+        shown.page.wait_for_function("[...document.querySelectorAll('[id^=chart-]')].every(c => c.layout.width < 500)")
+        shown.check()
+        for chart in shown.page.locator("[id^=chart-]").all():
+            ticks = chart.locator(".xtick text").evaluate_all(boxes)
+            assert ticks and all(one["right"] + 4 < other["left"] for one, other in itertools.pairwise(ticks))
+            area, legend, plot = (
+                each.evaluate_all(boxes)[0] for each in (chart, chart.locator(".legend"), chart.locator(".nsewdrag"))
+            )
+            assert area["top"] <= legend["top"] and legend["bottom"] <= plot["top"] + 1 and plot["height"] > 50
+        shown.page.emulate_media(media="print")
+        wraps = shown.page.locator("th").evaluate_all("cells => cells.map(th => getComputedStyle(th).overflowWrap)")
+        assert set(wraps) == {"normal"}
+    finally:
+        shown.page.emulate_media(media="null")
+        shown.page.set_viewport_size({"width": 1440, "height": 900})
+    shown.page.wait_for_function("document.getElementById('chart-timeline').layout.width > 500")
 
 
 def test_the_policy_forbids_requests(report, ingested) -> None:
@@ -474,6 +687,41 @@ def test_failure_leaves_nothing(installed, scratch, temporary, action: str, stat
         signal.signal(signal.SIGINT, previous)
     assert output.read_text() == "earlier"
     assert set(scratch.rglob("*")) == {tshark, output, temporary}
+
+
+@pytest.mark.parametrize("content", ["short text", "text", "HTTP"])
+def test_input_without_kafka_fails(installed, scratch, capsys, content: str) -> None:
+    path = scratch / "input"
+    if content == "HTTP":
+        web = Connection(Capture(), server_port=80).open()
+        web.request(b"GET / HTTP/1.1\r\nHost: example.org\r\n\r\n")
+        web.capture.write(path)
+    else:
+        path.write_text("hi\n" if content == "short text" else "This is not a capture.\n" * 100)
+    assert main(["report", str(path), "-o", str(scratch / "report.html")]) == 1
+    (line,) = re.findall(r"(?:warning|error): .*", capsys.readouterr().err)
+    assert re.match(rf"error: {path}: .*(no Kafka messages were found|isn't a capture file)", line)
+    assert list(scratch.iterdir()) == [path]
+
+
+@pytest.mark.parametrize("name", ["drills/tls-client-certificate-expired", "misleading/lost-state"])
+def test_findings_without_messages_are_reported(report, name: str) -> None:
+    path = case(name)
+    assert plugin(path, "summary")[0]["requests"] == 0
+    assert report(path).page.locator(".finding").count() > 0
+
+
+def test_default_names(ingested, scratch, capsys, monkeypatch) -> None:
+    monkeypatch.chdir(scratch)
+    gzip = REPO / "captures" / "java-4.4-produce-fetch-gzip.pcapng"
+    for inputs, name in [
+        ([LOST_RECORDS], "lost-records.html"),
+        ([gzip], "java-4.4-produce-fetch-gzip.html"),
+        ([ingested], f"{ingested.name}.html"),
+        ([LOST_RECORDS, gzip], "kafka-report.html"),
+    ]:
+        assert main(["report", *map(str, inputs)]) == 0
+        assert f"wrote {name}\n" in capsys.readouterr().err and (scratch / name).is_file()
 
 
 def test_rejected_arguments(ingested, scratch, capsys) -> None:

@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The report and the output of redact omit the names of messages that may be parts of records."""
 
+import re
 from pathlib import Path
 
 import duckdb
 import pytest
 
+from kafka_pcap import plugin
 from kafka_pcap.cli import main
 from tests.common import lookalikes, messages
 from tests.common.lookalikes import BATCH, CAPTURES, MARKER, WARNING, exchange
@@ -28,7 +30,9 @@ def test_report_of_an_ingested_folder(scratch):
         capture.write(captures / f"{build.__name__}.pcap")
     assert main(["ingest", str(captures), "-o", str(scratch / "out"), "--workers=1"]) == 0
     assert duckdb.sql(f"FROM '{scratch}/out/tables/messages.parquet' WHERE client_id = '{MARKER}-client'").fetchall()
-    assert duckdb.sql(f"FROM '{scratch}/out/tables/producers.parquet' WHERE client_id = '{MARKER}-client'").fetchall()
+    for table in plugin.MEASUREMENTS:
+        rows = duckdb.sql(f"SELECT t::VARCHAR FROM '{scratch}/out/tables/{table}.parquet' t").fetchall()
+        assert rows and MARKER not in str(rows)
     page = report(scratch / "out")
     assert MARKER not in page
     assert "orders" in page
@@ -51,7 +55,7 @@ def test_report_of_chunks_and_windows(scratch, capsys):
 def test_report_has_the_names_of_the_first_answered_request(scratch):
     exchange(Connection(capture := Capture()), 1)
     page = report(capture.write(scratch / "a.pcap"))
-    assert "<td>client <small>" in page
+    assert re.search(r"<td>client\s+<small>", page)
     assert "orders" in page
     assert WARNING not in page
 

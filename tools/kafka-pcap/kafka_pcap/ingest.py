@@ -9,7 +9,7 @@ import re
 import shlex
 import shutil
 import uuid
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from concurrent.futures import Executor, ThreadPoolExecutor
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field, replace
@@ -250,8 +250,10 @@ def _prune(job: Job, current: list[Path], paths: list[Path]) -> None:
         log(f"captures of an earlier run that are no longer in the tables: {len(dropped)}, such as {min(dropped)}")
 
 
-def ingest(args: argparse.Namespace, output: Path, selections: dict[str, str] | None = None) -> Problems:
-    """Replaces `output`/tables, given the options of add_options(). Logs its progress, warnings and errors.
+def ingest(
+    args: argparse.Namespace, output: Path, selections: dict[str, str] | None = None, warn: Callable[[str], None] = log
+) -> Problems:
+    """Replaces `output`/tables, given the options of add_options(). Logs its progress; `warn` gets the problems.
 
     `selections` are as in Job. With errors, the tables lack a part of the input. Raises Error or OSError if no
     tables could be written.
@@ -276,7 +278,7 @@ def ingest(args: argparse.Namespace, output: Path, selections: dict[str, str] | 
             _prune(job, list(map(job.folder, chunks)), paths)
         finally:
             for line in [f"warning: {text}" for text in problems.warnings] + [ERROR + text for text in problems.errors]:
-                log(line)
+                warn(line)
     return problems
 
 

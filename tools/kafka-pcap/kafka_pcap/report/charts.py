@@ -2,11 +2,13 @@
 """Builds the figures for Plotly. All have the same time axis and margins, so that they line up."""
 
 import html
+import re
 from collections import defaultdict
+from statistics import median
 from typing import Any
 
 from kafka_pcap.report import text
-from kafka_pcap.report.data import Row, Series
+from kafka_pcap.report.data import MAX_SUBJECTS, Lines, Row, Series
 
 Figure = dict[str, Any]  # data and layout
 
@@ -15,19 +17,7 @@ BLUE, SKY, GREEN, PURPLE, GRAY, INK = "#0072b2", "#56b4e9", "#009e73", "#a05195"
 RED, AMBER = "#c62828", "#d98200"
 SEVERITY_COLORS = {"error": RED, "warning": AMBER, "note": "#5b6f8f"}
 SHADES = {"note": "#eff2f8", "warning": "#fff4de", "error": "#fdebea"}  # In the order of painting.
-DOTTED = {"width": 1.2, "dash": "dot"}
-# The styles of lines. What is produced is usually fetched, and would be hidden by that if it were not wider.
-LINES = {
-    "produced": {"color": SKY, "width": 3.5},
-    "fetched": {"color": "#00684a", "width": 1.3},
-    "replicated": {"color": GRAY, **DOTTED},
-    "Produce p50": {"color": SKY},
-    "Produce p99": {"color": BLUE},
-    "Produce max": {"color": BLUE, **DOTTED},
-    "other p99": {"color": PURPLE},
-    "other max": {"color": PURPLE, **DOTTED},
-    "fetch lag": {"color": INK, "dash": "dot"},
-}
+PALETTE = (BLUE, PURPLE, GREEN, INK, SKY, "#8c6d31", "#6f63d2", "#00a6b8")
 EVENTS = {  # In the order of painting.
     "rebalance": ("circle", PURPLE),
     "member-left": ("triangle-left", PURPLE),
@@ -44,7 +34,11 @@ SI_PREFIXES = {"tickformat": "~s", "hoverformat": ".3~s"}
 FONT = "-apple-system, Segoe UI, Roboto, Liberation Sans, sans-serif"
 MAX_FINDING_LANES = 6
 LANE_HEIGHT = 19  # pixels
-PLOT_WIDTH = 690  # pixels, in a window of 1440
+# A finding that is similar to another, or its effect, has only a title.
+LAG_TITLE = re.compile(r"The lag of (group .*) grew to (?:at least )?(\d+)")
+MIN_LAG = 10  # offsets
+FIRST_FETCH = 2  # intervals in which a consumer may catch up
+DWARFS = 3  # A value that is this many times higher than others flattens them.
 
 
 def _label(name: str, limit: int = 30) -> str:
@@ -69,20 +63,26 @@ def _bars(spans: list[tuple[float, float, float]], color: str, width: int) -> Fi
     }
 
 
-def _legend_overflow(traces: list[Figure]) -> int:
-    """Estimates the pixels that a legend takes from its chart by wrapping, which it does in columns of equal width."""
-    widths = [45 + len(trace["name"]) * (8.5 if trace["name"].isupper() else 6) for trace in traces if "name" in trace]
-    if sum(widths) <= PLOT_WIDTH:
-        return 0
-    return LANE_HEIGHT * ((len(widths) - 1) // max(1, int(PLOT_WIDTH / max(widths))))
+def _steady_peak(series: Series) -> float:
+    """Returns the maximum after the first intervals with records."""
+    return max([value for _, value in sorted(series.items()) if value][FIRST_FETCH:], default=0)
+
+
+def _merge_equal(lines: dict[str, Series]) -> dict[str, Series]:
+    """Gives equal series one line, because they would hide each other."""
+    labels = defaultdict(list)
+    for label, series in lines.items():
+        labels[frozenset(series.items())].append(label)
+    return {", ".join(_label(label) for label in same): lines[same[0]] for same in labels.values()}
 
 
 class Charts:
     """The figures for a period that has a start. A method returns None if there is nothing to draw."""
 
-    def __init__(self, period: Row, findings: list[Row]) -> None:
+    def __init__(self, period: Row, findings: list[Row], subjects: set[str]) -> None:
         self._start, self._width, self._buckets = period["start"], period["width"], period["buckets"]
-        self._span = period["span"]
+        self._span, self._subjects = period["span"], subjects
+        self._colors = {}  # by label
         self._findings = [
             (number, finding)
             for number, finding in enumerate(findings, 1)
@@ -107,7 +107,7 @@ class Charts:
             if finding["severity"] == severity
         ]
 
-    def _figure(self, traces: list[Figure], y_axis: Figure, height: int = 84, **layout: Any) -> Figure | None:
+    def _figure(self, traces: list[Figure], y_axis: Figure, height: int = 76, **layout: Any) -> Figure | None:
         if not traces:
             return None
         padding = self._span / 100
@@ -123,28 +123,37 @@ class Charts:
             "linecolor": "#c5ccd6",
         }
         common = {
-            "height": height + 50 + _legend_overflow(traces),
-            "margin": {"l": 184, "r": 24, "t": 28, "b": 22, "pad": 3},
+            "height": height + 50,
+            "margin": {"l": 184, "r": 24, "t": 28, "b": 22, "pad": 3, "autoexpand": False},
             "font": {"family": FONT, "size": 12, "color": "#46505f"},
             "paper_bgcolor": "rgba(0,0,0,0)",
             "plot_bgcolor": "rgba(0,0,0,0)",
             "xaxis": x_axis,
             "yaxis": {"fixedrange": True, "zeroline": False, "gridcolor": "rgba(28,36,48,0.07)", **y_axis},
             "showlegend": True,
-            "legend": {"orientation": "h", "x": 0, "y": 1, "yanchor": "bottom", "traceorder": "normal"},
-            "minreducedheight": 10,
+            "legend": {
+                "orientation": "h",
+                "x": 0,
+                "y": 1,
+                "yanchor": "bottom",
+                "traceorder": "normal",
+                "maxheight": 400,
+            },
             "hovermode": "x unified",
             "hoverlabel": {"bgcolor": "white", "namelength": -1},
             "shapes": self._shading(),
         }
         return {"data": traces, "layout": common | layout}
 
+    def _middle(self, bucket: int) -> float:
+        return self._start + (bucket + 0.5) * self._width
+
     def _points(self, name: str, series: Series, scale: float = 1) -> Figure:
         """Returns a trace with a value at the middle of each interval, or None where there is no data."""
         buckets = range(self._buckets)
         return {
             "name": name,
-            "x": [_date(self._start + (bucket + 0.5) * self._width) for bucket in buckets],
+            "x": [_date(self._middle(bucket)) for bucket in buckets],
             "y": [series[bucket] * scale if bucket in series else None for bucket in buckets],
         }
 
@@ -158,43 +167,111 @@ class Charts:
             "marker": {"size": sizes, "opacity": 1, "line": {"width": 0}},
         }
 
-    def _lines(self, series: dict[str, Series], scale: float = 1) -> list[Figure]:
-        """Returns the series that LINES names."""
-        return [self._line(name, series[name], style, scale) for name, style in LINES.items() if name in series]
+    def _color(self, label: str, traces: list[Figure]) -> str:
+        """Returns a color that no trace has; if possible, the one that the label had in an earlier chart."""
+        free = [color for color in PALETTE if all(color != trace["line"]["color"] for trace in traces)]
+        if self._colors.get(label) not in free:
+            self._colors[label] = min(free, key=list(self._colors.values()).count)
+        return self._colors[label]
 
-    def throughput(self, flows: dict[str, Series]) -> Figure | None:
-        return self._figure(self._lines(flows, 1 / self._width), _axis(10, ticksuffix="B/s", **SI_PREFIXES))
-
-    def latency(self, series: dict[str, Series]) -> Figure | None:
-        return self._figure(self._lines(series), _axis(0.1, ticksuffix="s", **SI_PREFIXES))
-
-    def errors(self, series: dict[tuple[str, str | None], Series]) -> Figure | None:
-        # Healthy traffic has errors too.
-        is_alarming = any(finding["severity"] != "note" for _, finding in self._findings)
-        colors = iter((RED, AMBER, PURPLE) if is_alarming else (BLUE, SKY, PURPLE))
+    def _lines(self, lines: Lines, scale: float = 1) -> list[Figure]:
+        """Returns bold lines for the subjects, and thin ones for the others, hidden if they dwarf the subjects."""
         traces = []
-        for (kind, error), counts in series.items():
-            name, color = (error, next(colors)) if error else (kind, INK if kind == "other" else GRAY)
+        for label, series in _merge_equal(lines.subjects).items():
+            style = {"color": self._color(label.partition(", ")[0], traces), "width": 2.8}
+            traces.append(self._line(f"<b>{label}</b>", series, style, scale))
+        peak = max((max(series.values()) for series in lines.subjects.values()), default=0)
+        for label, series in lines.others.items():
+            if label == "failed":
+                traces.append(self._line(label, series, {"color": RED, "width": 2.8}, scale))
+                continue
+            is_rest = label.startswith(("all ", "maximum of ")) or label[0].isdigit()
+            style = {"color": GRAY if is_rest else self._color(_label(label), traces), "width": 1.4}
+            visible = "legendonly" if median(series.values()) > DWARFS * peak > 0 else True
+            traces.append(self._line(_label(label), series, style, scale) | {"visible": visible})
+        return traces
+
+    def _without_spike(self, traces: list[Figure], y_axis: Figure, floor: float = 0) -> Figure | None:
+        """Returns a figure whose axis ignores a first fetch that dwarfs the rest, and notes its value."""
+        visible = [trace for trace in traces if trace.get("visible", True) is True]
+        points = [(y, x) for trace in visible for x, y in zip(trace["x"], trace["y"], strict=True) if y]
+        steady = max([floor, *(_steady_peak(dict(enumerate(trace["y"]))) for trace in visible)])
+        if not steady or max(points, default=(0,))[0] <= DWARFS * steady:
+            return self._figure(traces, y_axis)
+        peak, time = max(points)
+        note = {"text": f"↑ {peak:,.0f}", "x": time, "y": 1, "yref": "paper", "xanchor": "left", "yanchor": "top"}
+        note |= {"showarrow": False, "xshift": 4, "bgcolor": "rgba(255,255,255,0.8)"}
+        clipped = [trace | {"cliponaxis": True} for trace in traces]
+        return self._figure(clipped, y_axis | {"range": [0, 1.3 * steady]}, annotations=[note])
+
+    def records(self, lines: Lines, is_fetched: bool) -> Figure | None:
+        draw = self._without_spike if is_fetched else self._figure
+        return draw(self._lines(lines, 1 / self._width), _axis(1, tickformat="~s", hoverformat=",.4~r"))
+
+    def durations(self, lines: Lines) -> Figure | None:
+        return self._figure(self._lines(lines), _axis(0.5, ticksuffix="s", **SI_PREFIXES))
+
+    def errors(self, series: dict[str, Series]) -> Figure | None:
+        """Routine codes alone are not worth a chart."""
+        if series.keys() <= {"routine"}:
+            return None
+        # Clients recover from many errors.
+        is_alarming = any(finding["severity"] != "note" for _, finding in self._findings)
+        colors = iter((RED, AMBER, PURPLE, INK) if is_alarming else (BLUE, SKY, PURPLE, INK))
+        traces = []
+        for name, counts in series.items():
+            color = GRAY if name == "routine" else next(colors)
             bar = {"type": "bar", "width": self._width * 900, "marker": {"color": color}}  # in milliseconds
             traces.append(self._points(_label(name, 34), counts) | bar)
-        return self._figure(traces, _axis(5, tickformat=",d"), 64, barmode="stack")
+        return self._figure(traces, _axis(5, tickformat=",d"), 60, barmode="stack")
 
-    def lag(self, committed: dict[str, Series], fetched: dict[str, Series]) -> Figure | None:
-        traces = [
-            self._line(_label(name, 26), series, {"color": color}) | {"marker": {"size": 5}}
-            for (name, series), color in zip(committed.items(), (PURPLE, BLUE, GREEN, GRAY), strict=False)
-        ]
-        traces += self._lines(fetched)
-        return self._figure(traces, _axis(100, tickformat=",d"))
+    def _lag_marks(self, lines: Lines) -> list[Figure]:
+        """Returns markers for the lags that the first findings report, where their groups' lines reach them."""
+        marks = []
+        for number, finding in self._findings:
+            for match in filter(
+                None, map(LAG_TITLE.match, [finding["title"], *finding["similar"], *finding["effects"]])
+            ):
+                lag, series = int(match[2]), (lines.subjects | lines.others).get(match[1], {})
+                times = [self._middle(bucket) for bucket, value in series.items() if value == lag]
+                if times or match.string == finding["title"]:
+                    marks.append(
+                        {
+                            "x": [_date(max(times, default=finding["last_time"]))],
+                            "y": [lag],
+                            "text": [f"<b>#{number}: {lag:,}</b> "],
+                            "mode": "markers+text",
+                            "textposition": "bottom left" if len(marks) % 2 else "top left",
+                            "textfont": {"color": INK},
+                            "marker": {"color": SEVERITY_COLORS[finding["severity"]], "size": 10},
+                            "cliponaxis": False,
+                            "hoverinfo": "skip",
+                            "showlegend": False,
+                        }
+                    )
+        return marks[:MAX_SUBJECTS]
+
+    def lag(self, lines: Lines, is_committed: bool) -> Figure | None:
+        """A lag of a few offsets is not worth a chart."""
+        marks = self._lag_marks(lines) if is_committed else []
+        traces = [trace | {"connectgaps": is_committed} for trace in self._lines(lines)]  # Commits may be far apart.
+        if not marks and all((value or 0) < MIN_LAG for trace in traces for value in trace["y"]):
+            return None
+        highest = max((mark["y"][0] for mark in marks), default=0)
+        return self._without_spike(traces + marks, _axis(max(100, 1.3 * highest), tickformat=",d"), max(100, highest))
 
     def timeline(self, lanes: list[Row], events: list[Row]) -> Figure | None:
         """Returns lanes for the first findings, for brokers and groups, and for the events that concern neither."""
         labels, traces = self._finding_lanes()
         positions, active = {}, []
+        marked = {(event["kind"], event["place"]) for event in events}
         for lane in lanes:
+            if not (lane["active"] or lane["label"] in self._subjects or (lane["kind"], lane["place"]) in marked):
+                continue
             positions[lane["kind"], lane["place"]] = len(labels)
             active += [(len(labels), *span) for span in self._runs(lane["active"])]
-            labels.append(_label(lane["label"], 26))
+            label = _label(lane["label"], 26)
+            labels.append(f"<b>{label}</b>" if lane["label"] in self._subjects else label)
         if any(event["kind"] is None for event in events):
             positions[None, None] = len(labels)
             labels.append("other events")

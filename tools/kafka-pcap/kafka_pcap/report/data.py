@@ -11,15 +11,18 @@ from typing import Any
 
 import duckdb
 
+from kafka_pcap import plugin
 from kafka_pcap.parquet import read_parquet
 
-TABLES = ("messages", "partitions", "topic_ids", "findings", "timeline", "windows")
+TABLES = ("messages", "partitions", "topic_ids", "findings", "timeline", "windows", *plugin.MEASUREMENTS)
 WITH_DOUBTFUL_NAMES = ("messages", "partitions")  # views.sql omits these names.
 MAX_FINDINGS = 50
 MAX_FINDINGS_OF_A_KIND = 10
 MAX_BROKERS = 8
 MAX_GROUPS = 6
 MAX_SERIES = 3
+MAX_SUBJECTS = 4
+MAX_SLOW = 10
 MAX_EVENTS = 1000
 MAX_ROWS = 20
 SEVERITY_ORDER = "list_position(['error', 'warning', 'note'], severity)"
@@ -36,6 +39,14 @@ class Top:
     omitted: int
 
 
+@dataclass(frozen=True)
+class Lines:
+    """The series of a chart by label: those of the findings' subjects, and the others."""
+
+    subjects: dict[str, Series]
+    others: dict[str, Series]
+
+
 class Tables:
     """The queries of the report, on the Parquet files in `folder`. All methods may raise duckdb.Error."""
 
@@ -45,8 +56,20 @@ class Tables:
             view = f"raw_{name}" if name in WITH_DOUBTFUL_NAMES else name
             db.execute(f"CREATE VIEW {view} AS FROM {read_parquet(folder / f'{name}.parquet')}")
         db.execute(Path(__file__).with_name("views.sql").read_text(encoding="utf-8"))
-        self._rank("broker", "broker_name", MAX_BROKERS, "SELECT 'broker ' || broker FROM findings")
-        self._rank("group", "group_id", MAX_GROUPS, 'SELECT "group" FROM findings')
+        self._rank(
+            "broker",
+            MAX_BROKERS,
+            """SELECT broker_name AS name, 0 AS events, count(*) AS requests FROM exchanges GROUP BY name
+            UNION ALL SELECT broker_name, count(*), 0 FROM events GROUP BY 1
+            UNION ALL SELECT broker_name, 0, 0 FROM summarized_brokers""",
+        )
+        self._rank(
+            "group",
+            MAX_GROUPS,
+            """SELECT 'group ' || "group" AS name, 0 AS events, t.requests FROM (FROM summary WHERE section = 'group')
+            LEFT JOIN (SELECT group_id, count(*) AS requests FROM messages GROUP BY 1) t ON "group" = group_id
+            UNION ALL SELECT 'group ' || "group", count(*), 0 FROM events GROUP BY 1""",
+        )
 
     def _rows(self, query: str) -> list[Row]:
         result = self._db.execute(query)
@@ -65,46 +88,55 @@ class Tables:
                 series[key][bucket] = value
         return dict(series)
 
-    def _rank(self, kind: str, column: str, limit: int, suspects: str) -> None:
-        """Creates the table KINDs, which gives each name a place and label. Those beyond `limit` share the last one."""
-        event_column = '"group"' if kind == "group" else column
+    def _rank(self, kind: str, limit: int, seen: str) -> None:
+        """Creates the table KINDs, which gives each name a place and label. Those beyond `limit` share the last one.
+
+        `seen` is a query for name, events and requests.
+        """
         self._db.execute(f"""
-            CREATE TABLE {kind}s AS WITH seen AS (
-                SELECT {column} AS name, 0 AS events, count(*) AS requests FROM exchanges GROUP BY name
-                UNION ALL SELECT {event_column}, count(*), 0 FROM events GROUP BY 1
-            ), ranked AS (
-                SELECT name, row_number() OVER (ORDER BY (name IN ({suspects})) IS TRUE DESC, sum(events) DESC,
-                    sum(requests) DESC, name) > {limit} AND count(*) OVER () > {limit + 1} AS is_other
-                FROM seen WHERE name IS NOT NULL GROUP BY name
+            CREATE TABLE {kind}s AS WITH ranked AS (
+                SELECT name, row_number() OVER (ORDER BY place_of(name), events DESC, requests DESC, name) > {limit}
+                    AND count(*) OVER () > {limit + 1} AS is_other
+                FROM (SELECT name, sum(events) AS events, sum(requests) AS requests FROM ({seen}) GROUP BY name)
+                WHERE name IS NOT NULL
             )
             SELECT name, is_other,
                 least(row_number() OVER (ORDER BY is_other, if({kind == "broker"}, length(name), 0), name), {limit + 1})
                     AS place,
-                if(is_other, format('{{:,}} more {kind}s', count(*) FILTER (is_other) OVER ()),
-                    '{"group " if kind == "group" else ""}' || name) AS label
+                if(is_other, format('{{:,}} more {kind}s', count(*) FILTER (is_other) OVER ()), name) AS label
             FROM ranked""")
+
+    def _subjects(self, source: str, value: str) -> dict[str, Series]:
+        """Returns an aggregate for the first subjects that have data. `source` has a bucket and a list of labels."""
+        return self._series(f"""
+            SELECT label, bucket, {value} AS result
+            FROM (SELECT *, unnest(labels) AS label FROM ({source})) JOIN subjects USING (label)
+            GROUP BY place, label, bucket HAVING result IS NOT NULL
+            QUALIFY dense_rank() OVER (ORDER BY place) <= {MAX_SUBJECTS} ORDER BY place""")
 
     def period(self) -> Row:
         """Returns start and stop (None if no row has a time), span, and the number (buckets) and width of intervals."""
         return self._rows("FROM period")[0]
 
     def totals(self) -> Row:
-        """Returns the counts for the header. Requests, clients and topics are defined as in kafka,summary."""
+        """Returns the numbers of kafka,summary for all windows together, and counts of what is unknown."""
         return self._rows("""
-            SELECT count(request_key) AS requests, count(response_key) AS responses, count(error) AS failed,
-                count(*) FILTER (replication AND request_key IS NOT NULL) AS replication,
-                count(DISTINCT (client_address, client_id)) FILTER (request_key IS NOT NULL) AS clients,
-                count(DISTINCT (client_address, client_id)) FILTER (replication AND request_key IS NOT NULL)
-                    AS followers,
-                (SELECT bool_and(starts_with(name, 'broker ')) FROM brokers) AS all_identified,
-                (SELECT count(*) FROM brokers) AS brokers, (SELECT count(*) FROM groups) AS groups,
-                (SELECT count(DISTINCT name) FROM (
-                    SELECT topic_name AS name FROM transfers WHERE flow != 'replicated' UNION ALL
-                    SELECT coalesce(topic, 'ID ' || topic_id) FROM partitions WHERE committed_offset IS NOT NULL
-                )) AS topics,
-                (SELECT count(*) FROM delays WHERE latency IS NOT NULL AND delay IS NULL) AS unknown_delays,
-                (SELECT count(committed_offset) - count(lag) FROM partitions) AS unknown_lags
-            FROM exchanges""")[0]
+            FROM (SELECT count(*) FILTER (is_request) AS requests, count(*) AS messages,
+                coalesce(sum(error_count), 0) AS errors, count(latency) - count(duration) AS unknown_durations
+                FROM exchanges),
+            (SELECT count(DISTINCT (address, client_id)) FILTER (section IN ('producer', 'consumer', 'client'))
+                    AS clients,
+                count(DISTINCT [named(topic, topic_id)]) FILTER (section = 'topic') AS topics,
+                count(DISTINCT ["group"]) FILTER (section = 'group') AS groups,
+                bool_or(section = 'producer' AND produced IS NULL) AS lacks_produced,
+                bool_or(section = 'consumer' AND consumed IS NULL) AS lacks_consumed,
+                count(encrypted) > 0 AS has_tls, count(topic_id) FILTER (topic IS NULL) > 0 AS has_topic_ids
+                FROM summary),
+            (SELECT count(committed_offset) - count(lag) AS unknown_lags FROM partitions)""")[0]
+
+    def subjects(self) -> set[str]:
+        """Returns the labels of what the first findings are about, such as "group billing"."""
+        return {row["label"] for row in self._rows(f"FROM subjects WHERE place <= {5 * MAX_FINDINGS}")}
 
     def unnamed_messages(self) -> int:
         """Returns the number of unconfirmed messages of which a name is omitted."""
@@ -147,8 +179,9 @@ class Tables:
     def lanes(self) -> list[Row]:
         """Returns the lanes of brokers and groups: kind, place, label, and the intervals with responses (active)."""
         return self._rows("""
-            WITH brokers_active AS (SELECT DISTINCT broker_name AS name, bucket FROM exchanges WHERE responded),
-            groups_active AS (SELECT DISTINCT group_id AS name, bucket FROM exchanges WHERE responded)
+            WITH responses AS NOT MATERIALIZED (FROM exchanges WHERE response_key IS NOT NULL),
+            brokers_active AS (SELECT DISTINCT broker_name AS name, bucket FROM responses),
+            groups_active AS (SELECT DISTINCT 'group ' || group_id AS name, bucket FROM responses)
             SELECT kind, place, label, coalesce(list(DISTINCT bucket) FILTER (bucket IS NOT NULL), []) AS active
             FROM (SELECT 'broker' AS kind, * FROM brokers LEFT JOIN brokers_active USING (name)
                 UNION ALL SELECT 'group', * FROM groups LEFT JOIN groups_active USING (name))
@@ -167,10 +200,11 @@ class Tables:
                     CASE WHEN groups.name IS NOT NULL THEN 'group' WHEN brokers.name IS NOT NULL THEN 'broker' END
                         AS kind,
                     coalesce(groups.place, brokers.place) AS place
-                FROM events LEFT JOIN groups ON "group" = groups.name LEFT JOIN brokers ON broker_name = brokers.name
-                WHERE time IS NOT NULL
+                FROM events LEFT JOIN groups ON 'group ' || "group" = groups.name
+                LEFT JOIN brokers ON broker_name = brokers.name WHERE time IS NOT NULL
             ), merged AS (
-                SELECT * REPLACE (epoch(time) AS time), count(*) OVER cell AS count, max(duration) OVER cell AS longest
+                SELECT * REPLACE (epoch(time) AS time), count(*) OVER cell AS count, count - 1 AS "similar",
+                    max(duration) OVER cell AS longest
                 FROM placed WINDOW cell AS (
                     PARTITION BY kind, place, event, bucket, if(event = 'admin-change', [identity, state], NULL))
                 QUALIFY row_number() OVER (cell ORDER BY placed.time, file, frame, topic, partition, description) = 1
@@ -180,143 +214,202 @@ class Tables:
             ORDER BY time, event, kind, place""")
         return rows, self._rows("SELECT count(*) AS total FROM events")[0]["total"]
 
-    def throughput(self) -> dict[str, Series]:
-        """Returns the bytes of batches per interval by flow. Zero means that only other messages were decoded."""
-        return self._series("""
-            WITH sums AS (SELECT flow, bucket, sum(bytes) AS bytes FROM transfers GROUP BY ALL),
-            observed AS (
-                SELECT bucket FROM sums UNION SELECT unnest([bucket, bucket_of(request_time)]) FROM exchanges
+    def records(self, flow: str) -> Lines:
+        """Returns the records "produced" or "consumed" per interval. The other lines are clients, and "failed".
+
+        Zero means that only other messages were decoded.
+        """
+        source = f"""SELECT *, ['client ' || client_id, 'group ' || group_id, 'topic ' || topic_name, broker_name]
+            AS labels FROM flows WHERE {flow} IS NOT NULL"""
+        subjects = self._subjects(source, f"sum({flow})")
+        self._db.execute("SET VARIABLE drawn = ?::VARCHAR[]", [list(subjects)])
+        others = self._series(f"""
+            WITH clients AS (
+                SELECT *, coalesce(labels[1], 'unknown client') AS name FROM ({source})
+                WHERE NOT list_contains(getvariable('drawn'), name) AND {flow} > 0
+            ), ranked AS (
+                SELECT name, count(*) OVER () - {MAX_SERIES} AS rest, least({MAX_SERIES + 1}, row_number() OVER (
+                    ORDER BY min(place_of('host ' || address)), sum({flow}) DESC, name)) AS place
+                FROM clients GROUP BY name
             )
-            SELECT flow, bucket, coalesce(bytes, 0)
-            FROM (SELECT DISTINCT flow FROM sums) CROSS JOIN observed LEFT JOIN sums USING (flow, bucket)""")
+            SELECT if(place > {MAX_SERIES} AND rest > 1, format('{{:,}} more clients', rest), name) AS label, bucket,
+                sum({flow})
+            FROM clients JOIN ranked USING (name) GROUP BY place, label, bucket ORDER BY place""")
+        if flow == "produced":
+            others |= self._series("SELECT 'failed', bucket, sum(failed) FROM flows WHERE failed > 0 GROUP BY bucket")
+        zeros = self._series("""
+            SELECT DISTINCT 0, unnest([bucket, bucket_of(request_time)]), 0 FROM exchanges
+            UNION SELECT 0, bucket, 0 FROM flows""").get(0, {})
+        return Lines(*({label: zeros | each for label, each in lines.items()} for lines in (subjects, others)))
 
-    def latency(self) -> dict[str, Series]:
-        """Returns p50, p99 and max for Produce and for other APIs, by names such as "Produce p50" and "other max"."""
-        return self._series("""
-            WITH keyed AS (SELECT {api: if(api = 'Produce', api, 'other'), bucket: bucket} AS key, delay FROM delays)
-            SELECT key.api || unnest([' p50', ' p99', ' max']), key.bucket, unnest([p50, p99, max])
-            FROM percentiles(keyed)""")
+    def durations(self) -> Lines:
+        """Returns the longest duration per interval, as kafka,slow defines it. The other line is "all requests"."""
+        source = """
+            SELECT bucket, duration, ['client ' || client_id, broker_name] AS labels
+            FROM (SELECT bucket, client_id, broker_name, max(duration) AS duration FROM exchanges GROUP BY ALL)
+            UNION ALL SELECT bucket_of(time), duration, ['client ' || client_id, 'broker ' || broker] FROM slow"""
+        everything = self._series(f"SELECT 'all requests', bucket, max(duration) FROM ({source}) GROUP BY bucket")
+        return Lines(self._subjects(source, "max(duration)"), everything)
 
-    def errors(self) -> dict[tuple[str, str | None], Series]:
-        """Returns the failed responses per interval by ("error", name), ("other", None) and ("replication", None)."""
+    def errors(self) -> dict[str, Series]:
+        """Returns the errors per interval: the most frequent ones by name, then "other" and "routine"."""
         return self._series(f"""
             WITH top AS (
-                SELECT error, count(*) AS size FROM exchanges WHERE error IS NOT NULL AND NOT replication
+                SELECT error, sum(count) AS size FROM errors WHERE NOT is_routine
                 GROUP BY error ORDER BY size DESC, error LIMIT {MAX_SERIES}
             )
-            SELECT CASE WHEN replication THEN ('replication', NULL) WHEN size IS NULL THEN ('other', NULL)
-                ELSE ('error', error) END AS key, bucket, count(*)
-            FROM exchanges LEFT JOIN top USING (error) WHERE error IS NOT NULL
-            GROUP BY key, bucket ORDER BY key[1], max(size) DESC, key""")
+            SELECT CASE WHEN is_routine THEN 'routine' WHEN size IS NULL THEN 'other' ELSE error END AS key, bucket,
+                sum(count)
+            FROM errors LEFT JOIN top USING (error)
+            GROUP BY is_routine, key, bucket ORDER BY is_routine, max(max(size)) OVER (PARTITION BY key) DESC, key""")
 
-    def committed_lag(self) -> dict[str, Series]:
-        """Returns the largest lag of a commit per interval, by label: the groups with the most lag, then the others."""
-        return self._series(f"""
-            WITH lags AS (
-                SELECT coalesce(group_id, '(unknown)') AS name, bucket_of(time) AS bucket, max(lag) AS lag
-                FROM partitions WHERE lag IS NOT NULL GROUP BY ALL
-            ), ranked AS (
-                SELECT name, least(row_number() OVER (ORDER BY max(lag) DESC, name), {MAX_SERIES + 1}) AS place,
-                    count(*) OVER () - {MAX_SERIES} AS others
-                FROM lags GROUP BY name
+    def lag(self) -> Lines:
+        """Returns the lag of groups at the end of each interval with a commit, as the finding lag-growing defines it.
+
+        That is the sum over the partitions, each at its last commit with a known lag.
+        """
+        self._db.execute("""
+            CREATE OR REPLACE TABLE lags AS WITH commits AS (
+                SELECT 'group ' || group_id AS name, named(topic, topic_id) AS topic_name, partition,
+                    bucket_of(time) AS bucket, arg_max(lag, time) AS latest
+                FROM partitions WHERE lag IS NOT NULL AND group_id IS NOT NULL GROUP BY ALL
+            ), changes AS (
+                SELECT name, bucket,
+                    latest - lag(latest, 1, 0) OVER (PARTITION BY name, topic_name, partition ORDER BY bucket) AS change
+                FROM commits
             )
-            SELECT if(place > {MAX_SERIES} AND others > 1, format('{{:,}} more groups', others), 'group ' || name)
-                AS label, bucket, max(lag)
+            SELECT name, bucket, sum(sum(change)) OVER (PARTITION BY name ORDER BY bucket) AS lag
+            FROM changes GROUP BY name, bucket""")
+        subjects = self._subjects("SELECT *, [name] AS labels FROM lags", "max(lag)")
+        self._db.execute("SET VARIABLE drawn = ?::VARCHAR[]", [list(subjects)])
+        others = self._series(f"""
+            WITH ranked AS (
+                SELECT name, count(*) OVER () - {MAX_SERIES} AS rest,
+                    least(row_number() OVER (ORDER BY max(lag) DESC, name), {MAX_SERIES + 1}) AS place
+                FROM lags WHERE NOT list_contains(getvariable('drawn'), name) GROUP BY name HAVING max(lag) > 0
+            )
+            SELECT if(place > {MAX_SERIES} AND rest > 1, format('maximum of {{:,}} more groups', rest), name) AS label,
+                bucket, max(lag)
             FROM lags JOIN ranked USING (name) GROUP BY place, label, bucket ORDER BY place""")
+        return Lines(subjects, others)
 
-    def fetch_lag(self) -> dict[str, Series]:
-        """Returns the series "fetch lag", if it has data: the largest of any consumer and partition per interval."""
-        query = "SELECT 'fetch lag', bucket, max(fetch_lag) FROM transfers WHERE flow = 'fetched' GROUP BY bucket"
-        return self._series(query)
+    def fetch_lag(self) -> Lines:
+        """Returns the largest fetch lag of a partition per interval. The other line is "all consumers"."""
+        source = """
+            SELECT bucket_of(time) AS bucket, ['client ' || client_id, 'topic ' || named(topic, topic_id)] AS labels,
+                max(fetch_lag) AS lag
+            FROM partitions WHERE fetch_lag IS NOT NULL AND NOT follower GROUP BY ALL"""
+        everything = self._series(f"SELECT 'all consumers', bucket, max(lag) FROM ({source}) GROUP BY bucket")
+        return Lines(self._subjects(source, "max(lag)"), everything)
+
+    def _measured(self, source: str, key: str, order: str, records: str = "records") -> Top:
+        """Returns a row for each key of a table that has one for each window: that with the most records."""
+        query = f"""
+            SELECT * REPLACE (epoch(start_time) AS start_time, epoch(end_time) AS end_time),
+                named(topic, topic_id) AS topic_name
+            FROM ({source})
+            QUALIFY rank() OVER (PARTITION BY {key} ORDER BY {records} DESC, start_time, file) = 1"""
+        return self._top(query, f"{order}, {records} DESC, {key}")
+
+    def clients_by_topic(self, role: str) -> Top:
+        """Returns the rows of kafka,producers or kafka,consumers that kafka,summary lists. `role` is singular."""
+        row = "(file, start_time, address, client_id, topic, topic_id)"
+        source = f"""FROM {role}s t SEMI JOIN (SELECT {row} AS listed FROM summary WHERE section = '{role}')
+            ON {row} IS NOT DISTINCT FROM listed"""
+        order = """least(place_of('client ' || client_id), place_of('topic ' || topic_name)) IS NULL,
+            place_of('host ' || address) IS NULL"""
+        return self._measured(source, "client_id, address, topic_name", order)
+
+    def groups(self) -> Top:
+        order = """place_of('group ' || "group"), end_lag DESC"""
+        return self._measured("FROM summary WHERE section = 'group'", '"group"', order, "consumed")
+
+    def topics(self) -> list[Row]:
+        """Returns the records of the findings' topics and the busiest ones. The last row may stand for several.
+
+        Windows overlap, so the totals of several come from the merged rows, unless a window could not count them.
+        """
+        flows = {"produced": "producer", "failed": "producer", "consumed": "consumer"}
+        unknown = ", ".join(
+            f"bool_or(section = '{role}' AND {flow} IS NULL) AS lacks_{flow}" for flow, role in flows.items()
+        )
+        totals = ", ".join(
+            f"if((SELECT count(*) FROM windows) = 1, own.{flow}, if(lacks_{flow}, NULL, merged.{flow})) AS {flow}"
+            for flow in flows
+        )
+        return self._rows(f"""
+            WITH own AS (
+                SELECT coalesce(named(topic, topic_id), '(unknown)') AS name, max(partitions) AS partitions, {unknown},
+                    sum(COLUMNS({list(flows)})) FILTER (section = 'topic')
+                FROM summary WHERE section IN ('topic', 'producer', 'consumer')
+                GROUP BY name HAVING bool_or(section = 'topic')
+            ), merged AS (
+                SELECT coalesce(topic_name, '(unknown)') AS name, sum(COLUMNS({list(flows)})) FROM flows GROUP BY name
+            ), ranked AS (
+                SELECT *, least({MAX_ROWS + 1}, row_number() OVER (ORDER BY place_of('topic ' || name),
+                    coalesce(produced, 0) + coalesce(consumed, 0) DESC, name)) AS position
+                FROM (SELECT name, partitions, {totals} FROM own LEFT JOIN merged USING (name))
+            )
+            SELECT if(count(*) > 1, format('{{:,}} more topics', count(*)), min(name)) AS topic_name,
+                sum(COLUMNS({["partitions", *flows]}))
+            FROM ranked GROUP BY position ORDER BY position""")
+
+    def slowest(self) -> list[Row]:
+        """Returns the first rows of kafka,slow. The frames that a reason cites are numbered by window, so they go."""
+        return self._rows(rf"""
+            SELECT * REPLACE (epoch(time) AS time, regexp_replace(reason,
+                    ' \((stalled after )?frame \d+\)|, frame \d+| since frame \d+', '', 'g') AS reason),
+                coalesce('broker ' || broker, broker_address) AS broker_name
+            FROM slow ORDER BY duration DESC, file, frame LIMIT {MAX_SLOW}""")
 
     def brokers(self) -> list[Row]:
-        """Returns the requests of clients to each broker, and the percentiles of their Produce latency."""
+        """Returns the requests and errors of each broker, and the percentiles of its response time for Produce."""
         return self._rows("""
-            WITH placed AS (SELECT delays.*, place FROM delays JOIN brokers ON broker_name = name),
-            keyed AS (SELECT place AS key, delay FROM placed WHERE api = 'Produce'),
+            WITH placed AS NOT MATERIALIZED (FROM exchanges JOIN brokers ON broker_name = name),
+            keyed AS (SELECT place AS key, latency FROM placed WHERE api = 'Produce'),
             sums AS (
-                SELECT place, count(request_key) AS requests, count(error) AS failed,
-                    count(*) FILTER (status = 'unanswered') AS unanswered
+                SELECT place, count(*) FILTER (is_request) AS requests, sum(error_count) AS errors
                 FROM placed GROUP BY place
             ), addresses AS (
                 SELECT place, label, min(broker_address) AS address, count(DISTINCT broker_address) AS addresses
-                FROM brokers LEFT JOIN (SELECT broker_name AS name, broker_address FROM exchanges
-                    UNION SELECT broker_name, broker_address FROM events) USING (name)
+                FROM brokers LEFT JOIN (SELECT broker_name, broker_address FROM exchanges
+                    UNION SELECT broker_name, broker_address FROM events UNION FROM summarized_brokers)
+                    ON name = broker_name
                 GROUP BY ALL
             )
-            SELECT * REPLACE (coalesce(requests, 0) AS requests, coalesce(failed, 0) AS failed,
-                coalesce(unanswered, 0) AS unanswered)
+            SELECT * REPLACE (coalesce(requests, 0) AS requests, coalesce(errors, 0) AS errors)
             FROM addresses LEFT JOIN sums USING (place) LEFT JOIN percentiles(keyed) ON key = place ORDER BY place""")
 
-    def clients(self, replication: bool) -> list[Row]:
+    def clients(self) -> list[Row]:
         """Returns the clients of findings and the busiest ones. The last row may stand for several (`members`).
 
-        `cells` has the bytes in both directions by the place of the broker, and `peak` their maximum. `writes` and
-        `reads` have the busiest topics, of `writes_count` and `reads_count`. A row without an address has the responses
-        whose request was not captured.
+        `cells` has the bytes in both directions by the place of the broker, and `peak` their maximum.
         """
-        topics = ", ".join(
-            f"max_by(topic_name, (bytes, topic_name), 2) FILTER ({test}) AS {name}, "
-            f"count(*) FILTER ({test}) AS {name}_count"
-            for name, test in (("writes", "produces"), ("reads", "NOT produces"))
-        )
         return self._rows(f"""
             WITH links AS (
-                SELECT (if(request_key IS NULL, NULL, client_address), client_id) AS client, place,
-                    sum(bytes) AS bytes, count(request_key) AS requests, count(error) AS failed
-                FROM exchanges JOIN brokers ON broker_name = name WHERE replication = {replication} GROUP BY ALL
+                SELECT (client_address, client_id) AS client, place, count(*) AS requests, sum(error_count) AS errors,
+                    sum(request_bytes + coalesce(response_bytes, 0)) AS bytes
+                FROM exchanges JOIN brokers ON broker_name = name WHERE is_request GROUP BY ALL
             ), ranked AS (
                 SELECT client, least({MAX_ROWS + 1}, row_number() OVER (
-                    ORDER BY is_suspect DESC, bytes DESC, client)) AS position
-                FROM (SELECT client, sum(bytes) AS bytes,
-                    (client[2] IN (SELECT client_id FROM findings)) IS TRUE AS is_suspect FROM links GROUP BY client)
+                    ORDER BY place_of('client ' || client[2]), bytes DESC, client)) AS position
+                FROM (SELECT client, sum(bytes) AS bytes FROM links GROUP BY client)
             ), names AS (
                 SELECT position, count(*) AS members, min(client)[1] AS address, min(client)[2] AS client_id
                 FROM ranked GROUP BY position
             ), sums AS (
                 SELECT position, map(list(place), list(bytes)) AS cells, max(bytes) AS peak,
-                    sum(requests) AS requests, sum(failed) AS failed
-                FROM (SELECT position, place, sum(bytes) AS bytes, sum(requests) AS requests, sum(failed) AS failed
+                    sum(requests) AS requests, sum(errors) AS errors
+                FROM (SELECT position, place, sum(bytes) AS bytes, sum(requests) AS requests, sum(errors) AS errors
                     FROM links JOIN ranked USING (client) GROUP BY ALL)
                 GROUP BY position
-            ), topics AS (
-                SELECT position, {topics}
-                FROM (SELECT position, api = 'Produce' AS produces, topic_name, coalesce(sum(bytes), 0) AS bytes
-                    FROM transfers JOIN ranked ON client = (client_address, client_id)
-                    WHERE (flow = 'replicated') = {replication} AND topic_name IS NOT NULL GROUP BY ALL)
-                GROUP BY position
             )
-            FROM names JOIN sums USING (position) LEFT JOIN topics USING (position) ORDER BY position""")
-
-    def topics(self) -> list[Row]:
-        """Returns the records and bytes of the busiest topics by flow. The last row may stand for several (`members`).
-
-        FLOW_unknown is true if FLOW_records omits unreadable batches.
-        """
-        flows = ", ".join(
-            f"sum(records) FILTER (flow = '{flow}') AS {flow}_records, sum(bytes) FILTER (flow = '{flow}') AS {flow}, "
-            f"bool_or(unknown) FILTER (flow = '{flow}') AS {flow}_unknown"
-            for flow in ("produced", "fetched", "replicated")
-        )
-        return self._rows(f"""
-            WITH sums AS (
-                SELECT coalesce(topic_name, '(unknown)') AS name, partition, flow, sum(records) AS records,
-                    sum(bytes) AS bytes, bool_or(records IS NULL AND bytes > 0) AS unknown
-                FROM transfers GROUP BY ALL
-            ), ranked AS (
-                SELECT name, least({MAX_ROWS + 1}, row_number() OVER (
-                    ORDER BY sum(bytes) FILTER (flow != 'replicated') DESC, sum(bytes) DESC, name)) AS position
-                FROM sums GROUP BY name
-            )
-            SELECT min(name) AS name, count(DISTINCT name) AS members, count(DISTINCT (name, partition)) AS partitions,
-                {flows}
-            FROM sums JOIN ranked USING (name) GROUP BY position ORDER BY position""")
+            FROM names JOIN sums USING (position) ORDER BY position""")
 
     def failures(self) -> Top:
-        """Returns the failed responses by API and first error, with the first of each."""
+        """Returns the errors by API and code, with the first of each. Routine ones come last."""
         query = """
-            SELECT api, error, replication, count(*) AS responses,
-                count(DISTINCT (client_address, client_id)) AS clients,
-                min({time: epoch(time), file: file, frame: frame, client_id: client_id}) AS first
-            FROM exchanges WHERE error IS NOT NULL GROUP BY ALL"""
-        return self._top(query, "replication, responses DESC, api, error")
+            SELECT api, error, is_routine, sum(count) AS count, count(DISTINCT (client_address, client_id)) AS clients,
+                unnest(min({time: epoch(time), file: file, frame: frame, client_id: client_id}))
+            FROM errors GROUP BY api, error, is_routine"""
+        return self._top(query, "is_routine, count DESC, api, error")

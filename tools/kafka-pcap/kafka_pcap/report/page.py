@@ -70,24 +70,31 @@ def _verdict(severities: Counter[str], is_readable: bool, is_checked: bool, is_c
 
 
 def _figures(tables: Tables, period: Row, findings: list[Row], events: list[Row]) -> dict[str, Figure]:
+    """Returns the charts that have something to show, in their order on the page."""
     if period["start"] is None:
         return {}
-    charts = Charts(period, findings)
+    charts = Charts(period, findings, tables.subjects())
+    lag = charts.lag(tables.lag(), is_committed=True)
     figures = {
         "timeline": charts.timeline(tables.lanes(), events),
-        "throughput": charts.throughput(tables.throughput()),
-        "latency": charts.latency(tables.latency()),
+        "lag": lag
+        if any("lag-growing" in (finding["kind"], *finding["effect_kinds"]) for finding in findings)
+        else None,
         "errors": charts.errors(tables.errors()),
-        "lag": charts.lag(tables.committed_lag(), tables.fetch_lag()),
+        "produced": charts.records(tables.records("produced"), is_fetched=False),
+        "consumed": charts.records(tables.records("consumed"), is_fetched=True),
+        "durations": charts.durations(tables.durations()),
     }
+    figures = {name: figure for name, figure in figures.items() if figure}
+    figures |= {"lag": lag} if lag else {"fetch-lag": charts.lag(tables.fetch_lag(), is_committed=False)}
     return {name: figure for name, figure in figures.items() if figure}
 
 
-def render(tables: Tables, problems: list[str], remarks: list[str]) -> str:
+def render(tables: Tables, problems: list[str], notes: list[str], unknowns: list[str]) -> str:
     """Returns the HTML document. Raises duckdb.Error.
 
-    `problems` say what could not be read, so the capture is not called healthy. `remarks` say which values are unknown,
-    as some are in any capture.
+    `problems` say what could not be read, so the capture is not called healthy. `notes` say how it was read. `unknowns`
+    count the values that are unknown, as some are in any capture.
     """
     files, period, totals, windows = tables.files(), tables.period(), tables.totals(), tables.windows()
     findings, counts = tables.findings(), Counter(tables.finding_counts())
@@ -95,7 +102,7 @@ def render(tables: Tables, problems: list[str], remarks: list[str]) -> str:
     severities = Counter()
     for (severity, _), count in counts.items():
         severities[severity] += count
-    is_readable = totals["requests"] + totals["responses"] > 0
+    is_readable = totals["messages"] > 0
     is_checked = any(window["any_measured"] for window in windows.rows)
     is_complete = not problems and any(window["all_whole"] for window in windows.rows)
     scripts = [get_plotlyjs(), (TEMPLATES / "page.js").read_text(encoding="utf-8")]
@@ -115,12 +122,17 @@ def render(tables: Tables, problems: list[str], remarks: list[str]) -> str:
         event_count=event_count,
         figures=_figures(tables, period, findings, events),
         brokers=tables.brokers(),
-        clients=tables.clients(replication=False),
-        followers=tables.clients(replication=True),
+        subjects=tables.subjects(),
+        producers=tables.clients_by_topic("producer"),
+        consumers=tables.clients_by_topic("consumer"),
+        groups=tables.groups(),
+        slowest=tables.slowest(),
+        clients=tables.clients(),
         topics=tables.topics(),
         failures=tables.failures(),
         problems=problems,
-        remarks=remarks,
+        notes=notes,
+        unknowns=unknowns,
         scripts=[Markup(script) for script in scripts],
         script_hashes=[base64.b64encode(hashlib.sha256(script.encode()).digest()).decode() for script in scripts],
     )

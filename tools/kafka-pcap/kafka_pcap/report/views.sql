@@ -49,39 +49,91 @@ CREATE TABLE broker_ids AS SELECT broker_address, min(broker) AS broker_id
 FROM (SELECT broker_address, broker FROM messages UNION SELECT broker_address, broker FROM timeline)
 GROUP BY ALL HAVING min(broker) = max(broker);
 
+CREATE MACRO named(topic, topic_id) AS coalesce(topic, 'ID ' || topic_id);
+CREATE MACRO count_of(code) AS split_part(code, ' ', 2)::BIGINT;
+
 CREATE VIEW exchanges AS
 SELECT *, bucket_of(time) AS bucket, coalesce('broker ' || coalesce(broker, broker_id), broker_address) AS broker_name,
-    follower IS TRUE AS replication, response_key IS NOT NULL AS responded,
-    coalesce(request_bytes, 0) + coalesce(response_bytes, 0) AS bytes
+    coalesce(list_sum([count_of(code) FOR code IN error_codes]), 0) AS error_count,
+    request_key IS NOT NULL AND NOT interrupted AS is_request,
+    latency - waiting AS duration  -- As in kafka,slow.
 FROM messages LEFT JOIN broker_ids USING (broker_address);
+
+CREATE VIEW errors AS
+SELECT * EXCLUDE (error), split_part(code, ' ', 1) AS error, count_of(code) AS count FROM (
+    SELECT *, unnest(error_codes) AS code, false AS is_routine FROM exchanges
+    UNION ALL SELECT *, unnest(routine_codes), true FROM exchanges);
 
 CREATE VIEW events AS
 SELECT *, bucket_of(time) AS bucket, coalesce('broker ' || coalesce(broker, broker_id), broker_address) AS broker_name,
-    coalesce('group ' || "group", coalesce(topic, 'ID ' || topic_id) || coalesce('-' || partition, ''),
-        broker_name) AS subject
+    coalesce('group ' || "group", named(topic, topic_id) || coalesce('-' || partition, ''), broker_name) AS subject
 FROM timeline LEFT JOIN broker_ids USING (broker_address) WHERE finding IS NULL;
+
+CREATE VIEW summarized_brokers AS
+SELECT DISTINCT coalesce('broker ' || coalesce(broker, broker_id), address) AS broker_name, address AS broker_address
+FROM summary LEFT JOIN broker_ids ON address = broker_address WHERE section = 'broker';
+
+-- What the findings are about, by labels such as "group billing". `place` ascends from the first finding.
+CREATE TABLE subjects AS WITH own AS (
+    SELECT rank, 0 AS turn, unnest(['client ' || client_id, 'group ' || "group", 'topic ' || named(topic, topic_id),
+        'broker ' || broker]) AS label
+    FROM findings
+), others AS (
+    SELECT rank, 1 AS turn, regexp_replace(part, '(_id)?=', ' ') AS label
+    FROM (SELECT rank, unnest(flatten([string_split(each, chr(9)) FOR each IN subjects])) AS part FROM findings)
+    WHERE regexp_matches(part, '^(client_id|group|topic|broker|host)=')
+)
+SELECT label, row_number() OVER (ORDER BY min(rank * 2 + turn), label) AS place
+FROM (FROM own UNION ALL FROM others) WHERE label IS NOT NULL GROUP BY label;
+CREATE MACRO place_of(name) AS (SELECT min(place) FROM subjects WHERE label = name);
 
 -- As in kafka,topics, a Fetch response whose request was not captured is replication if its connection is.
 CREATE TABLE replica_connections AS
 SELECT DISTINCT client_address, client_port, broker_address, true AS is_replica FROM messages WHERE follower;
 
-CREATE VIEW transfers AS
-SELECT *, bucket_of(time) AS bucket, coalesce(topic, 'ID ' || topic_id) AS topic_name,
-    CASE WHEN api = 'Produce' THEN 'produced' WHEN coalesce(follower, is_replica) THEN 'replicated' ELSE 'fetched' END
-        AS flow
-FROM partitions LEFT JOIN replica_connections USING (client_address, client_port, broker_address)
-WHERE api = 'Produce' AND direction = 'request' OR api IN ('Fetch', 'ShareFetch');
+-- The records produced, failed and consumed in each interval. A produced record has the time of its request.
+CREATE TABLE flows AS WITH sent AS (
+    SELECT *, hash(client_address, client_port, broker_address, message_key) AS message,
+        hash(coalesce(topic_id, topic), partition) AS target
+    FROM raw_partitions WHERE api = 'Produce'
+), outcomes AS (
+    SELECT message, target, bool_or(status = 'acknowledged') AS is_stored, bool_or(status = 'failed') AS is_failed
+    FROM sent WHERE direction = 'response' GROUP BY ALL
+), requests AS (
+    SELECT hash(client_address, client_port, broker_address, request_key) AS message,
+        hash(client_address, client_port, broker_address, response_key) AS response,
+        status = 'no_response_expected' AS is_without_acks
+    FROM raw_messages WHERE api = 'Produce'
+), moved AS (
+    SELECT time, client_address, client_id, broker, broker_address, topic, topic_id,
+        if(is_stored OR is_without_acks, counted, 0) AS produced, if(is_failed, counted, 0) AS failed
+    FROM sent JOIN requests USING (message)
+    LEFT JOIN outcomes ON outcomes.message = response AND outcomes.target = sent.target WHERE direction = 'request'
+    UNION ALL BY NAME
+    SELECT time, client_address, client_id, broker, broker_address, topic, topic_id, counted AS consumed
+    FROM raw_partitions LEFT JOIN replica_connections USING (client_address, client_port, broker_address)
+    WHERE counted IS NOT NULL AND api != 'Produce' AND coalesce(follower, is_replica) IS NOT TRUE
+), sums AS (
+    SELECT bucket_of(time) AS bucket, client_address, client_id, broker, broker_address, topic, topic_id,
+        sum(produced) AS produced, sum(failed) AS failed, sum(consumed) AS consumed
+    FROM moved GROUP BY ALL
+), readers AS (
+    SELECT address, client_id, named(topic, topic_id) AS topic_name, min("group") AS group_id
+    FROM consumers GROUP BY ALL HAVING min("group") = max("group")
+)
+SELECT t.*, if(consumed IS NULL, NULL, group_id) AS group_id
+FROM (SELECT bucket, client_address AS address, shown(client_id) AS client_id, produced, failed, consumed,
+        named(shown(topic), shown(topic_id)) AS topic_name,
+        coalesce('broker ' || coalesce(broker, broker_id), broker_address) AS broker_name
+    FROM sums LEFT JOIN broker_ids USING (broker_address)) t
+LEFT JOIN readers USING (address, client_id, topic_name);
 
--- Only a Produce request counts in full. Others may wait by design, or be queued behind one that does.
-CREATE VIEW delays AS
-SELECT *, if(api = 'Produce', latency, latency - waiting - queued) AS delay FROM exchanges WHERE NOT replication;
-
--- The percentiles of a table with the columns key and delay. Counting values with three significant digits, as the
+-- The percentiles of a table with the columns key and latency. Counting values with three significant digits, as the
 -- page shows them, bounds the memory, which quantile_disc does not.
 CREATE MACRO percentiles(source) AS TABLE
 WITH counts AS (
-    SELECT key, printf('%.2e', round(delay, 9))::DOUBLE AS value, count(*) AS size
-    FROM query_table(source) WHERE delay IS NOT NULL GROUP BY ALL
+    SELECT key, printf('%.2e', round(latency, 9))::DOUBLE AS value, count(*) AS size
+    FROM query_table(source) WHERE latency IS NOT NULL GROUP BY ALL
 ), shares AS (
     SELECT *, sum(size) OVER (PARTITION BY key ORDER BY value) / sum(size) OVER (PARTITION BY key) AS share FROM counts
 )

@@ -4,6 +4,7 @@
 
 const figures = JSON.parse(document.getElementById("figures").textContent);
 const charts = Object.keys(figures).map((name) => document.getElementById(`chart-${name}`));
+const heights = Object.values(figures).map(({ layout }) => layout.height - layout.margin.t);
 const config = { displayModeBar: false, doubleClick: "reset", showTips: false, typesetMath: false };
 
 function follow(leader) {
@@ -13,10 +14,16 @@ function follow(leader) {
   }
 }
 
+// A narrow chart has its caption above it and fewer time labels. A legend gets as many lines as it needs.
 function fit() {
-  for (const chart of charts) {
-    Plotly.relayout(chart, { width: chart.clientWidth });
-  }
+  charts.forEach((chart, index) => {
+    const narrow = chart.clientWidth < 640;
+    const left = !narrow ? 184 : chart.id === "chart-timeline" ? 150 : 52;
+    const width = chart.clientWidth;
+    Plotly.relayout(chart, { width, "margin.l": left, "xaxis.nticks": Math.floor((width - left) / 90) });
+    const top = Math.max(28, (chart.querySelector(".legend .bg")?.getBBox().height ?? 0) + 2);
+    Plotly.relayout(chart, { "margin.t": top, height: heights[index] + top });
+  });
 }
 
 Object.values(figures).forEach((figure, index) => {
@@ -24,12 +31,13 @@ Object.values(figures).forEach((figure, index) => {
   Plotly.newPlot(chart, figure.data, figure.layout, config);
   chart.on("plotly_relayout", () => follow(chart));
 });
+fit();
 addEventListener("resize", fit);
 
 // Paper has its own width, and cannot be unfolded.
 let folded = [];
 addEventListener("beforeprint", () => {
-  folded = [...document.querySelectorAll("details:not([open])")];
+  folded = [...document.querySelectorAll("#findings details:not([open])")];
   folded.forEach((details) => (details.open = true));
   document.body.classList.add("printing");
   fit();
