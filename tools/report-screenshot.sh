@@ -22,7 +22,7 @@ fi
 
 "${user[@]}" env HOME="$scratch" WIRESHARK_PLUGIN_DIR="$PWD/build/plugins" PYTHONPATH=tools/kafka-pcap \
     build/venv/bin/python -B -m kafka_pcap report captures/findings/lost-records.pcap.gz -o "$scratch/report.html"
-"${chromium[@]}" --window-size=1440,786 --screenshot="$scratch/picture.png" "file://$scratch/report.html" \
+"${chromium[@]}" --window-size=1440,744 --screenshot="$scratch/picture.png" "file://$scratch/report.html" \
     2>"$scratch/log" || fail "Chromium failed: $(cat "$scratch/log")"
 pngquant --force --nofs --output docs/report.png 128 "$scratch/picture.png"
 optipng -quiet -strip all docs/report.png
