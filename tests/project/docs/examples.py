@@ -21,7 +21,7 @@ EXPECTED_OUTPUT = Path(__file__).with_name("expected_output.txt")
 INDENT = "    "
 
 # These programs need a cluster, a live interface or a display. A pipeline is run only up to the first of them.
-UNAVAILABLE = {"docker", "kafka-topics.sh", "kcat", "python3", "ssh", "sudo", "wireshark"}
+UNAVAILABLE = {"docker", "env/bin/python", "kafka-topics.sh", "kcat", "python3", "ssh", "sudo", "wireshark"}
 
 
 @dataclass

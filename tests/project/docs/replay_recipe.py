@@ -11,6 +11,7 @@ import json
 import shlex
 import subprocess
 import sys
+from collections.abc import Callable
 from pathlib import Path
 
 from tests.common.broker import Broker, capture, cluster, isolate
@@ -30,18 +31,21 @@ RECORDS = 2 * [
 ]
 
 
-def write() -> None:
+def write() -> Callable[[], None]:
+    """Leaves the last transaction open, and returns the function that aborts it."""
     from confluent_kafka import Producer
 
     producer = Producer(CLIENT | {"transactional.id": "shop", "compression.type": "lz4"})
     producer.init_transactions()
     commit, abort = producer.commit_transaction, producer.abort_transaction
-    for records, end in (RECORDS[:30], commit), (RECORDS[5:20], abort), (RECORDS[30:], commit):
+    for records, end in (RECORDS[:30], commit), (RECORDS[5:20], abort), (RECORDS[30:], commit), (RECORDS[:4], None):
         producer.begin_transaction()
         for partition, timestamp, key, value, headers in records:
             producer.produce("orders", value, key, partition=partition, timestamp=timestamp, headers=headers)
         producer.flush()
-        end()
+        if end:
+            end()
+    return abort
 
 
 def read(topic: str, isolation: str = "read_committed") -> list[tuple]:
@@ -90,22 +94,21 @@ def main() -> None:
         create("orders", PARTITIONS)
         with capture(both):
             with capture(produced):
-                write()
+                abort = write()
+            abort()
             with capture(fetched):
                 assert read("orders") == expected
-                assert len(read("orders", "read_uncommitted")) == len(expected) + 15
+                assert len(read("orders", "read_uncommitted")) == len(expected) + 19
         for path in produced, fetched, both:
             result = replay(path)
-            assert (result.returncode, result.stdout) == (0, b"100 records produced\n"), (
-                path.name,
-                result.stderr,
-            )
+            assert (result.returncode, result.stdout) == (0, b"100 records produced, 19 uncommitted omitted\n"), result
             assert read("orders", "read_uncommitted") == expected, path.name
 
         replay(sample("err-4.4-duplicate-batch").path, "prox-dup")  # 400 records, of which a proxy sent 22 twice
         ids = [value and json.loads(value)["id"] for _, _, _, value, _ in read("prox-dup")]
         assert ids == [None if number % 7 == 6 else number for number in range(400)], ids
 
+        assert b"no records" in replay(both, "misspelled").stderr
         result = replay(both, partitions=1)
         assert result.returncode == 1 and b"Unknown partition" in result.stderr, result.stderr
     print("The replayed records equal the originals")

@@ -74,7 +74,11 @@ def xxd(data: bytes) -> str:
 
 @pytest.mark.parametrize("count", [1, 2], ids=["request", "exchange"])
 @pytest.mark.parametrize("start", [0, 4], ids=["prefix", "no prefix"])
-@pytest.mark.parametrize("dump", [bytes.hex, lambda data: data.hex(" ").upper(), xxd], ids=["plain", "spaces", "xxd"])
+@pytest.mark.parametrize(
+    "dump",
+    [bytes.hex, lambda data: data.hex(" ").upper(), lambda data: data.hex(":"), xxd],
+    ids=["plain", "spaces", "colons", "xxd"],
+)
 def test_hex_dump(dump, start: int, count: int, tmp_path: Path) -> None:
     topics = ["cafe" * 20]  # It has repeated lines, and its text looks like hex.
     files = [tmp_path / "request.hex", tmp_path / "response.hex"][:count]
@@ -88,3 +92,12 @@ def test_hex_dump(dump, start: int, count: int, tmp_path: Path) -> None:
     assert titles == ["Kafka (Metadata v1 Request)", "Kafka (Metadata v1 Response)"][:count]
     assert result.stdout.count(f"Topic Name: {topics[0]}\n") == count
     assert "Expert Info" not in result.stdout
+
+
+@pytest.mark.parametrize("content", [None, "", "00000000  00 00 00 0e  |....|\n"], ids=["missing", "empty", "hexdump"])
+def test_other_text_is_rejected(content: str | None, tmp_path: Path) -> None:
+    path = tmp_path / "request.hex"
+    if content is not None:
+        path.write_text(content)
+    result = subprocess.run(["sh", "-c", recipe("sh"), "decode.sh", path], capture_output=True, text=True, check=False)
+    assert (result.returncode, result.stdout) == (1, "") and "not a hex dump" in result.stderr
