@@ -50,7 +50,7 @@ struct kafka_show {
     bool is_inner;                            /* the message is nested in another message */
     bool has_failed;           /* the parse of the body fails (kafka_body_valid_end()), so values are only displayed */
     bool is_snapshot;          /* the records come from a snapshot file */
-    bool has_expanded_records; /* the way to the first records is open */
+    bool has_expanded_records; /* the subtrees above the first records are expanded */
     bool checksum_verified;    /* the checksum of the batch at offset 0 is known to be valid */
     struct kafka_group_protocol group; /* group protocol of the current message */
     /*

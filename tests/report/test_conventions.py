@@ -63,6 +63,25 @@ def test_finding_about_a_group_belongs_to_its_topics(option: str, is_listed: boo
     ]
 
 
+@pytest.mark.parametrize("name", ["findings", "timeline"])
+@pytest.mark.parametrize("option", ["topic=lab-blood", "group=assay-results"])
+def test_misspelled_name_is_reported(name: str, option: str) -> None:
+    path = case("measured/range-assignor")
+    assert "check its name" not in run_table(path, f"{name},{option}", check_stderr=False).stderr
+    assert f"this {option[:5]} was seen" in run_table(path, f"{name},{option}x", check_stderr=False).stderr
+
+
+def test_change_belongs_to_its_topics() -> None:
+    def frames(option: str) -> set[int]:
+        rows = table(capture("java-4.4-admin").path, f"timeline,{option}", check_stderr=False)
+        return {row["frame"] for row in rows}
+
+    both, config, first, cluster, offsets, second = changes = 18, 50, 54, 134, 88, 148
+    assert frames("topic=adm-a").intersection(changes) == {both, config, first, cluster, offsets}
+    assert frames("topic=adm-b").intersection(changes) == {both, cluster, second}
+    assert offsets in frames("group=g-jp-none")
+
+
 def test_outage_concerns_every_topic_and_group() -> None:
     path = case("incidents/broker-killed")
     for option in "topic=other", "group=other":

@@ -56,7 +56,7 @@ def test_no_overview_without_findings_or_a_menu(tshark: Tshark) -> None:
 def test_expert_light() -> None:
     assert state(LOST, "Light") == ["Error"]
     assert state(LOST, "Light", "-o", "kafka.detect_findings:off") in (["Chat"], ["Note"])
-    assert state(HEALTHY, "Light") == ["Warning"]  # a D-SACK
+    assert state(capture("java-4.4-classic-two-members").path, "Light") in (["Chat"], ["Note"])
 
 
 def test_expert_summary_is_the_kind() -> None:

@@ -64,7 +64,7 @@ def run_tables(path: Path, options: list[str]) -> Report:
     tables = ["-z", "kafka,batches", *(word for spec in specs for word in z_option(spec))]
     actual = Report(tables={name: [] for name in TABLE_BY_COLUMN.values()})
     for line in PLUGIN.read(path, ["-2", "-q", *options, *tables], check_stderr=False).text.splitlines():
-        if line.startswith("topic: "):
+        if line.startswith(("topic: ", "topicId: ")):
             actual.batches[line.removesuffix(" assumed: true")] += 1
         elif "tstype" in (row := json.loads(line)):
             actual.records[record_row(row)] += 1

@@ -439,16 +439,14 @@ static void warn(struct kafka_report *report, const struct kafka_history *histor
     const struct findings *state = report->state;
 
     if (state->errors > 0 && !report->is_part) {
-        kafka_warn(&report->warnings,
-                   KAFKA_NOTE_PREFIX
-                   "brokers returned %" PRIu64
-                   " error%s of warning severity; kafka,errors also lists those too rare for a finding",
+        kafka_warn(&report->warnings, KAFKA_NOTE_PREFIX "brokers returned %" PRIu64 " error%s; kafka,errors lists them",
                    state->errors, state->errors == 1 ? "" : "s");
     }
     if (state->hidden > 0) {
         kafka_warn(&report->warnings, KAFKA_NOTE_PREFIX "the filter hides %" PRIu64 " finding%s", state->hidden,
                    state->hidden == 1 ? "" : "s");
     }
+    kafka_focus_warn(state->result.focus, &report->warnings);
     kafka_warn_about_unchecked(&history->findings_unchecked, &report->warnings);
     uint32_t late_names = kafka_backlogs_count_late_names(history);
     if (late_names > 0) {

@@ -19,6 +19,8 @@ struct kafka_focus {
     wmem_map_t *topics_of_group;
     wmem_map_t *clients_of_group;
     bool group_reads_unnamed; /* a topic that is known only by ID, which may be any other */
+    bool may_have_topic;
+    bool may_have_group;
 };
 
 static enum relation find_relation(wmem_map_t *map, const char *name)
@@ -40,6 +42,8 @@ static void add_row(struct kafka_focus *focus, const struct kafka_topic_row *row
     bool is_topic = topic == NULL || kafka_topic_selection_may_include(focus->topic, row->key.topic);
     bool is_group = row->is_group_unknown || g_strcmp0(group, focus->group) == 0;
 
+    focus->may_have_topic |= is_topic;
+    focus->may_have_group |= is_group;
     relate(focus->groups_of_topic, group, is_topic);
     relate(focus->clients_of_topic, row->key.client->id, is_topic);
     relate(focus->clients_of_group, row->key.client->id, is_group);
@@ -117,4 +121,14 @@ bool kafka_focus_includes_finding(const struct kafka_focus *focus, const struct 
         }
     }
     return kafka_focus_includes(focus, (struct kafka_focus_subject){topic, finding->group, finding->client_id});
+}
+
+void kafka_focus_warn(const struct kafka_focus *focus, struct kafka_warnings *warnings)
+{
+    if (focus != NULL && focus->topic->text != NULL && !focus->may_have_topic) {
+        kafka_warn(warnings, KAFKA_NOTE_PREFIX "no producer or consumer of this topic was seen; check its name");
+    }
+    if (focus != NULL && focus->group != NULL && !focus->may_have_group) {
+        kafka_warn(warnings, KAFKA_NOTE_PREFIX "no consumer of this group was seen; check its name");
+    }
 }

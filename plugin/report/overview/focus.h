@@ -28,9 +28,11 @@ struct kafka_focus_subject {
 struct kafka_focus *kafka_focus_new(wmem_allocator_t *scope, const struct kafka_measurements *measured,
                                     struct kafka_topic_selection *topic, const char *group);
 
-/* These return whether something is listed. `focus` may be NULL. A finding is if one of its effects or similar ones is.
- */
+/* These return whether something is listed. `focus` may be NULL. An effect or similar finding lists its finding. */
 bool kafka_focus_includes(const struct kafka_focus *focus, struct kafka_focus_subject subject);
 bool kafka_focus_includes_finding(const struct kafka_focus *focus, const struct kafka_finding *finding);
+
+/* Adds a note if the topic or group is not in use, as when it is misspelled. `focus` may be NULL. */
+void kafka_focus_warn(const struct kafka_focus *focus, struct kafka_warnings *warnings);
 
 #endif

@@ -373,10 +373,8 @@ static void describe_groups(const struct context *context, wmem_strbuf_t *line)
         add(&idle, row->idle, row->key.group->id);
         silent = silent == NULL && kafka_has_silent_members(row) ? row : silent;
     }
-    uint32_t count = kafka_list_count(context->measured->groups);
-    if (count > 0) {
-        wmem_strbuf_append_printf(line, "%u seen, %" PRId64 " member%s at the end", count, members,
-                                  kafka_plural(members));
+    if (kafka_list_count(context->measured->groups) > 0) {
+        wmem_strbuf_append_printf(line, "%" PRId64 " member%s at the end", members, kafka_plural(members));
         append_count(line, &idle, "without partitions");
         append_count(line, &rebalances, rebalances.total == 1 ? "rebalance" : "rebalances");
     }

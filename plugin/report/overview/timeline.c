@@ -2,6 +2,7 @@
 /* kafka,timeline: the journal of the detectors, the administrative changes and the findings, in order of time. */
 #include "compat.h"
 
+#include "report/tables/resources.h"
 #include "report/tables/tables.h"
 
 #include "containers/hash.h"
@@ -225,8 +226,24 @@ static bool is_copy(const struct kafka_report *report, const char *change, bool 
     return is_forwarded ? balance > 0 : balance < 0;
 }
 
+/* Only topic= hides a change: a group whose offsets are reset need not read that topic in the capture. */
+static bool changes_only_other_topics(struct kafka_report *report, struct kafka_cell resources)
+{
+    bool has_topic = false;
+
+    for (uint32_t i = 0; resources.type == KAFKA_CELL_STRINGS && i < resources.length; i++) {
+        const struct kafka_topic *topic = kafka_resource_topic(&resources.elements[i]);
+        if (topic != NULL && kafka_topic_selection_may_include(&report->topic, topic)) {
+            return false;
+        }
+        has_topic |= topic != NULL;
+    }
+    return has_topic;
+}
+
 static void add_change(struct kafka_report *report, const struct kafka_cell *change)
 {
+    struct timeline *timeline = report->state;
     const struct kafka_report *part = report->parts[PART_CHANGES];
     GString *text = g_string_new(NULL);
 
@@ -250,7 +267,10 @@ static void add_change(struct kafka_report *report, const struct kafka_cell *cha
         [COLUMN_IDENTITY] = kafka_cell_string(identity->str),
         [COLUMN_STATE] = kafka_part_cell(part, change, "result"),
     };
-    if (!is_copy(report, identity->str, kafka_part_cell(part, change, "forwarded").integer != 0)) {
+    bool is_first = !is_copy(report, identity->str, kafka_part_cell(part, change, "forwarded").integer != 0);
+    if (is_first && changes_only_other_topics(report, kafka_part_cell(part, change, "resources"))) {
+        timeline->hidden++;
+    } else if (is_first) {
         kafka_report_add_row(report, row);
     }
     g_string_free(identity, TRUE);

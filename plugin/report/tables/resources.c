@@ -166,6 +166,17 @@ bool kafka_resources_list(struct kafka_elements *list, const struct kafka_tapped
     return !walk.is_validate_only;
 }
 
+const struct kafka_topic *kafka_resource_topic(const struct kafka_element *element)
+{
+    static const char prefix[] = "topic "; /* the type of a config resource */
+
+    if (element->topic != NULL || !g_str_has_prefix(element->text, prefix)) {
+        return element->topic;
+    }
+    const char *name = element->text + strlen(prefix);
+    return kafka_report_topic_of(&(struct kafka_topic_ref){(const uint8_t *)name, strlen(name), false});
+}
+
 void kafka_resources_set_previous(struct kafka_elements *list, wmem_array_t *offsets)
 {
     GHashTable *by_text = g_hash_table_new_full(kafka_str_hash, g_str_equal, g_free, NULL);

@@ -100,7 +100,7 @@ def test_a_clean_result_says_what_was_measured() -> None:
         "processing time up to 779 ms (Produce from basket-api)",
         "writes": "290 records acknowledged, 4 failed (basket-api); median age up to 9 ms (basket-api)",
         "reads": "290 delivered; median age up to 24 ms (basket-view)",
-        "groups": "1 seen, 1 member at the end",
+        "groups": "1 member at the end",
         "path": "1560 TCP segments with data",
     }
 

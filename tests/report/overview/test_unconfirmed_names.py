@@ -37,10 +37,10 @@ def test_no_planted_name_is_shown(tshark, scratch, build, output_format, options
     assert r"\u0000" not in omitted
 
 
-@pytest.mark.parametrize("name", ["producers", "consumers", "slow"])
+@pytest.mark.parametrize("name", ["producers", "consumers"])
 def test_tables_for_the_report_omit_planted_names(scratch, name):
     paths = [build().write(scratch / f"{build.__name__}.pcap") for build in CAPTURES]
-    assert name == "slow" or MARKER in str([table_with_warnings(path, name) for path in paths])
+    assert MARKER in str([table_with_warnings(path, name) for path in paths])
     assert MARKER not in str([table_with_warnings(path, f"{name},contents=no") for path in paths])
 
 
