@@ -213,5 +213,6 @@ def test_unusable_captures(scratch: Path, monkeypatch) -> None:
     shop = BEFORE
     result = kafka_pcap("compare", shop, Traffic().write(scratch / "empty.pcap"))
     assert (result.status, result.stdout) == (1, "") and "empty.pcap has no Kafka traffic to compare" in result.stderr
+    assert "is a folder" in kafka_pcap("compare", shop, scratch).stderr
     monkeypatch.setattr(workers, "available_memory", lambda: 1 << 20)
     assert "compare needs a capture that fits in memory" in kafka_pcap("compare", shop, shop).stderr

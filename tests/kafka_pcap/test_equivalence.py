@@ -22,9 +22,14 @@ HISTORY = {"queued", "throttled", "waiting", "processing", "network", "transfer"
 def ingest(path: Path, *options: str) -> duckdb.DuckDBPyConnection:
     out, db = scratch_dir(), duckdb.connect()
     assert main(["ingest", str(path), "-o", str(out), "--workers=2", *options]) == 0
+    db.execute(f"CREATE VIEW chunks AS FROM glob('{out}/chunks/*/messages.parquet')")
     for table in out.glob("tables/*.parquet"):
         db.execute(f"CREATE VIEW {table.stem} AS FROM '{table}'")
     return db
+
+
+def count_chunks(db: duckdb.DuckDBPyConnection) -> int:
+    return db.execute("SELECT count(*) FROM chunks").fetchone()[0]
 
 
 def rows(db: duckdb.DuckDBPyConnection, table: str) -> list[dict[str, str | None]]:
@@ -37,9 +42,8 @@ def rows(db: duckdb.DuckDBPyConnection, table: str) -> list[dict[str, str | None
 def test_rings_of_four_hosts_count_each_record_once(capsys):
     """Three brokers and a client each ran tcpdump -C 1. The client produced 600 records and fetched 11 twice."""
     db = ingest(CASES / "incidents" / "ring", "--chunk-size=12M", "--overlap=2M")
-    stderr = capsys.readouterr().err
-    assert "files: 26, chunks: 7," in stderr
-    assert "not read" not in stderr
+    assert count_chunks(db) == 7
+    assert "not read" not in capsys.readouterr().err
     for table in "batches", "partitions":
         db.execute(
             f"SELECT api, sum(records) FROM {table} WHERE topic = 'documents' AND NOT follower AND records > 0 "
@@ -52,7 +56,7 @@ def test_translated_connections_count_once(capsys):
     path = REPO / "tests/report/translation/captures/dnat-masquerade.any.pcap.gz"
     db = ingest(path, "--chunk-size=400K", "--overlap=150K")
     stderr = capsys.readouterr().err
-    assert "chunks: 1," not in stderr
+    assert count_chunks(db) > 1
     assert stderr.count("note: connections were captured before and after address translation") == 1
     db.execute("SELECT api, client_address, broker_address, sum(records) FROM batches GROUP BY ALL ORDER BY api")
     assert db.fetchall() == [(api, "10.1.0.2", "10.96.0.10:9092", 90) for api in ("Fetch", "Produce")]
@@ -61,10 +65,10 @@ def test_translated_connections_count_once(capsys):
 @pytest.mark.parametrize(
     ("name", "size", "overlap"), [("hard-loss2pct", "150K", "60K"), ("incidents/not-enough-replicas", "2M", "1M")]
 )
-def test_many_chunks_equal_one(name, size, overlap, capsys):
+def test_many_chunks_equal_one(name, size, overlap):
     path = case(name) if "/" in name else REPO / "captures" / f"{name}.pcapng"
     divided = ingest(path, "--records", f"--chunk-size={size}", f"--overlap={overlap}")
-    assert "chunks: 1," not in capsys.readouterr().err
+    assert count_chunks(divided) > 1
     whole = ingest(path, "--records")
     for table in "messages", "partitions", "batches", "records":
         found = rows(divided, table)

@@ -137,7 +137,7 @@ def test_each_window_is_measured_like_the_plugin(scratch, capsys) -> None:
     for name in "producers", "consumers":
         assert len(rows(out, f"SELECT DISTINCT start_time FROM {name}")) > 1
     rows(out, "findings")
-    assert "findings cover only what was measured; see the SQL table windows" in capsys.readouterr().err
+    assert "parts that were examined separately" in capsys.readouterr().err
 
 
 def test_without_measurements_no_findings_do_not_look_healthy(scratch, capsys) -> None:
@@ -153,9 +153,9 @@ def test_the_results_of_an_earlier_version_are_not_reused(scratch, capsys, monke
         patch.setattr("kafka_pcap.ingest.FORMAT", 2)
         out = ingest(path)
     expected = rows(out, "findings")
-    duckdb.sql("SELECT 'a' AS summary").write_parquet(str(out / "tables" / "findings.parquet"))
+    duckdb.sql("SELECT 'a' AS file").write_parquet(str(out / "tables" / "windows.parquet"))
     capsys.readouterr()
-    assert rows(out, "FROM findings") == [{"summary": "a"}]
+    assert rows(out, "FROM windows") == [{"file": "a"}]
     assert "from an earlier version" in capsys.readouterr().err
     assert main(["report", str(out), "-o", str(scratch / "report.html")]) == 1
     assert "outdated; run kafka-pcap ingest again" in capsys.readouterr().err

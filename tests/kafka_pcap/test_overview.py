@@ -3,6 +3,7 @@
 
 import lzma
 import re
+import shutil
 from pathlib import Path
 
 import pytest
@@ -52,6 +53,22 @@ def test_options_reach_the_table() -> None:
     for name in "findings", "timeline":
         assert kafka_pcap(name, LOST, IN_WINDOWS, "--format=json", "--topic=positions").rows
         assert not kafka_pcap(name, LOST, IN_WINDOWS, "--format=json", "--topic=other").rows
+    assert "--topic can be given only once" in kafka_pcap("findings", LOST, "--topic=a", "--topic=b").stderr
+    assert "--full needs one capture" in kafka_pcap("findings", LOST, IN_WINDOWS, "--full=0").stderr
+
+
+@pytest.mark.parametrize(
+    ("path", "options", "sentence"),
+    [
+        (REPO / "captures/deployment/before.pcap.xz", [], "No findings"),
+        (LOST, ["--topic=other"], "No findings match the filter"),
+        (case("tls-without-keys"), [], "No Kafka messages could be read"),
+    ],
+)
+def test_merged_tables_say_why_there_are_no_findings(scratch: Path, path: Path, options: list, sentence: str) -> None:
+    assert kafka_pcap("findings", path, *options).stdout.startswith(sentence)
+    copy = shutil.copy(path, scratch)
+    assert kafka_pcap("findings", path, copy, *options).stdout == sentence + "\n"
 
 
 @pytest.mark.parametrize(
@@ -96,6 +113,15 @@ def test_large_capture_and_ingested_folder(runs, scratch: Path) -> None:
         assert summary.status == 1 and f"run: kafka-pcap report {inputs[0]}" in summary.stderr
     assert not runs
     assert "need the captures" in kafka_pcap("findings", scratch / "out", "--topic=positions").stderr
+
+
+def test_advice_on_topic_names_works() -> None:
+    path = CASES / "deployments/shop-midstream.pcap.xz"
+    unnamed = kafka_pcap("summary", path)
+    advice = re.search(r"--pref '(uat:\S+)'", unnamed.stderr)[1]
+    topic_id = re.search(r"\bID ([\w-]{22})", unnamed.stdout)[1]
+    named = kafka_pcap("summary", path, "--pref", advice.replace('"ID"', f'"{topic_id}"'))
+    assert "NAME" in named.stdout and topic_id not in named.stdout
 
 
 def test_ingested_folder_repeats_its_warnings(scratch: Path) -> None:

@@ -368,6 +368,7 @@ def test_truncated_records_are_unknown(report, scratch) -> None:
     assert plugin(path, "summary")[0]["produced"] is None
     shown = report(path)
     assert "Produced" not in shown.table("topics")[0]
+    assert {shown.table("producers")[0][name] for name in ("Produced", "Failed", "Unanswered")} == {cell(None)}
     assert "Produced Readable records" in shown.text("#charts") and any(
         shown.values("produced", "client java-producer")
     )
@@ -722,6 +723,10 @@ def test_default_names(ingested, scratch, capsys, monkeypatch) -> None:
     ]:
         assert main(["report", *map(str, inputs)]) == 0
         assert f"wrote {name}\n" in capsys.readouterr().err and (scratch / name).is_file()
+    assert main(["report", str(LOST_RECORDS)]) == 0
+    (scratch / "lost-records.html").write_text("a postmortem")
+    assert main(["report", str(LOST_RECORDS)]) == 1 and "is not a report" in capsys.readouterr().err
+    assert (scratch / "lost-records.html").read_text() == "a postmortem"
 
 
 def test_rejected_arguments(ingested, scratch, capsys) -> None:

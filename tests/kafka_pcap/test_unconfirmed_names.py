@@ -47,7 +47,7 @@ def test_report_of_chunks_and_windows(scratch, capsys):
     for number in range(2, 40):
         connection.request(messages.produce_request(number, BATCH * 15, acks=0, topic="orders"))
     page = report(capture.write(scratch / "a.pcap"), "--chunk-size=30K", "--overlap=5K", "--window-size=30K")
-    assert "chunks: 1," not in capsys.readouterr().err
+    assert "overlapping windows" in capsys.readouterr().err
     assert MARKER not in page
     assert f"<li>9 unconfirmed messages {WARNING}</li>" in page
 

@@ -115,7 +115,7 @@ def state_limits(db: duckdb.DuckDBPyConnection) -> None:
     if not any(windows):
         log("nothing was measured, so findings may be missing")
     elif len(windows) > 1:
-        log("findings cover only what was measured; see the SQL table windows")
+        log(f"findings come from {len(windows)} parts that were examined separately")
     else:
         for line in windows[0]:
             log(f"measured {line}")

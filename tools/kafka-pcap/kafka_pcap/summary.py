@@ -10,6 +10,7 @@ COUNTED = re.compile(r"(?:at least |the records of )?(\d+) ")
 ADDITIVE = re.compile(r"(at least )?(\d+) (message|response|packet|byte)s? (?:was|were) ")
 # What varies between warnings of one kind.
 DETAILS = re.compile(r"\(first in frame .*\)| and others|\d+|\bwas\b|\bwere\b|e?s?\b")
+TOPIC_NAMES = """--pref 'uat:kafka_topic_ids:"ID","NAME"'"""
 # The plugin's remedies are written for tshark's command line.
 REMEDIES = {
     r"-o tls\.keylog_file:FILE": "--keylog FILE",
@@ -17,7 +18,8 @@ REMEDIES = {
     r"-d tcp\.port==(\d+),kafka": r"--ports \1",
     r"-d udp\.port==(\d+),vxlan": r"--pref vxlan.udp.port:\1",
     r" -o ": " --pref ",
-    r"(?<=may be wrong; )use -2": "add the names to the kafka.topic_ids preference",
+    r"(?<=may be wrong; )use -2": f"give the names with {TOPIC_NAMES}",
+    r"the preference kafka\.topic_ids": TOPIC_NAMES,
     r"; use -2\b.*": "",  # tshark cannot read a pipe twice.
     r"(?<=[ (])(?<!-w NEW )(?=-[Yz] )": "tshark ",
 }

@@ -73,6 +73,8 @@ def run(args: argparse.Namespace) -> int:
     """Returns 0, or tshark's status if it could not read all of a file. Raises Error or OSError."""
     captures = [whole.open_if_small(path, workers.available_memory()) for path in (args.before, args.after)]
     for path, capture in zip((args.before, args.after), captures, strict=True):
+        if path.is_dir():
+            raise Error(f"{path} is a folder; give one capture")
         if capture is None:
             raise Error(f"{path}: compare needs a capture that fits in memory; select a period with editcap -A and -B")
     with files.interruptible():

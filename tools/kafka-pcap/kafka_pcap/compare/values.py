@@ -65,7 +65,7 @@ class Level:
 
     value: float
     min_ratio: float
-    noise: float = 0  # The difference must exceed the lower of the two sides' values.
+    noise: float = 0  # A difference must exceed the smaller noise of the two sides.
     unit: str | None = None
 
     def change(self, other: "Level") -> float:

@@ -8,6 +8,8 @@ import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
+import duckdb
+
 from kafka_pcap import files, ingest, plugin, sql
 from kafka_pcap.console import Error, log
 from kafka_pcap.findings import SEVERITIES
@@ -23,6 +25,25 @@ def _options(args: argparse.Namespace, *names: str) -> str:
     return "".join(f",{name}={plugin.quote(value)}" for name, value in values.items() if value is not None)
 
 
+def _describe_absence(db: duckdb.DuckDBPyConnection, is_filtered: bool) -> str:
+    """Returns the plugin's sentence for merged tables without findings."""
+    is_readable, has_gaps = db.execute(
+        "SELECT EXISTS (FROM messages) OR EXISTS (FROM batches), EXISTS (FROM warnings WHERE severity <> 'note')"
+    ).fetchone()
+    if not is_readable:
+        return "No Kafka messages could be read"
+    return "No findings" + " match the filter" * is_filtered + " in what could be read" * has_gaps
+
+
+class _Once(argparse.Action):
+    """Rejects a repeated option, whose earlier value would be ignored."""
+
+    def __call__(self, parser: argparse.ArgumentParser, args: argparse.Namespace, value: str, option: str) -> None:
+        if getattr(args, self.dest) is not None:
+            parser.error(f"{option} can be given only once")
+        setattr(args, self.dest, value)
+
+
 @dataclass(frozen=True)
 class Command:
     table: str
@@ -34,11 +55,13 @@ class Command:
         add("--format", choices=sql.FORMATS, default="text", help="output format (default: text)")
         add("--fail", choices=SEVERITIES, help="exit with 20 for a finding this severe, or 21 if too little was read")
         for name in SELECTIONS if self.table != "summary" else ():
-            add(f"--{name}", metavar="NAME", help=f"hide what concerns only other {name}s")
+            add(f"--{name}", action=_Once, metavar="NAME", help=f"hide what concerns only other {name}s")
         if self.table == "findings":
             add("--full", type=int, metavar="N", help="findings to show in full (default: 5)")
             add("--merge", choices=("no", "yes"), help="list similar findings as one (default: yes)")
         ingest.add_options(parser)
+        if self.table == "summary":
+            parser.usage = parser.usage.removesuffix("...")
 
     def run(self, args: argparse.Namespace) -> int:
         """Returns tshark's exit status, or the equivalent for merged tables. Raises Error or OSError."""
@@ -48,6 +71,8 @@ class Command:
         if self.table == "summary":
             names = shlex.join(map(str, args.captures))
             raise Error(f"summary needs one capture that fits in memory; run: kafka-pcap report {names}")
+        if _options(args, "full"):
+            raise Error("--full needs one capture that fits in memory; --format json has every finding in full")
         selection = _options(args, *SELECTIONS, "merge")
         if directory and selection:
             raise Error("--topic, --group and --merge need the captures; query these tables with kafka-pcap sql")
@@ -81,7 +106,7 @@ class Command:
             elif severities or self.table != "findings":
                 sql.write(db.sql(sql.query_text(self.table)), args.format)
             else:
-                print("No findings")
+                print(_describe_absence(db, is_filtered=bool(_options(args, *SELECTIONS))))
             sys.stdout.flush()
             if self.table == "findings":
                 sql.state_limits(db)

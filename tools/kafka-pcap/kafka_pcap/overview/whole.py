@@ -92,7 +92,7 @@ def run(capture: Input, tshark: str, arguments: remedies.Arguments) -> Run:
     if any("Invalid -z argument" in line for line in lines):
         raise Error(plugin.MISSING.format(tshark=tshark))
     if status < 0:
-        raise Error(f"tshark ended with signal {-status}; if memory ran out, use a smaller --window-size")
+        raise Error(f"tshark ended with signal {-status}, as when memory runs out")
     warnings = dict.fromkeys(SOURCE.sub("", line) for line in lines if SOURCE.match(line))
     errors = [line.removeprefix("tshark: ") for line in lines if not SOURCE.match(line)]
     errors = [failure] if failure else [line.replace("The standard input", str(capture.path)) for line in errors]

@@ -20,6 +20,7 @@ from kafka_pcap.summary import EMPTY
 
 UNNAMED = "may be record contents, so names were omitted"  # Ends a warning of the plugin.
 EXAMPLE_NAME = re.compile(r" \(first: .* for topic ID .*\)")  # In the warning about inferred names that were withdrawn.
+SIGNATURE = b"Written by kafka-pcap"  # In the footer of a report.
 COMPRESSED = re.compile(r"\.(gz|xz|zst|lz4|bz2)$")
 
 
@@ -92,6 +93,8 @@ def run(args: argparse.Namespace) -> int:
     """Writes the report. Returns 1 if a part of the input could not be read, else 0. Raises Error or OSError."""
     name = args.output or _default_output(args.captures)
     output = _check_output(name)
+    if not args.output and output.exists() and SIGNATURE not in output.read_bytes():
+        raise Error(f"{name} exists and is not a report; choose a name with -o")
     ingested = ingest.find_ingested(args.captures)
     with files.interruptible(), tempfile.TemporaryDirectory(prefix="kafka-pcap-") as temporary:
         workspace = check_path(Path(temporary))

@@ -122,8 +122,7 @@ class Tables:
         """Returns the numbers of kafka,summary for all windows together, and counts of what is unknown."""
         return self._rows("""
             FROM (SELECT count(*) FILTER (is_request) AS requests, count(*) AS messages,
-                coalesce(sum(error_count), 0) AS errors, count(latency) - count(duration) AS unknown_durations
-                FROM exchanges),
+                coalesce(sum(error_count), 0) AS errors FROM exchanges),
             (SELECT count(DISTINCT (address, client_id)) FILTER (section IN ('producer', 'consumer', 'client'))
                     AS clients,
                 count(DISTINCT [named(topic, topic_id)]) FILTER (section = 'topic') AS topics,
