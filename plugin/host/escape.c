@@ -9,12 +9,14 @@
 const char *kafka_printable(wmem_allocator_t *scope, const char *text)
 {
     size_t length = strlen(text);
+    size_t plain = kafka_printable_length((const uint8_t *)text, length);
 
-    if (kafka_text_kind((const uint8_t *)text, length) == KAFKA_TEXT_PRINTABLE) {
+    /* Most labels that are not plain ASCII are shortened ones. */
+    if (plain == length || strcmp(text + plain, KAFKA_ELLIPSIS) == 0) {
         return text;
     }
-    GString *escaped = g_string_sized_new(2 * length);
-    kafka_append_escaped(escaped, text, length, KAFKA_QUOTE_NONE);
+    GString *escaped = g_string_new_len(text, (gssize)plain);
+    kafka_append_escaped(escaped, text + plain, length - plain, KAFKA_QUOTE_NONE);
     const char *result = strcmp(escaped->str, text) == 0 ? text : wmem_strdup(scope, escaped->str);
     g_string_free(escaped, TRUE);
     return result;

@@ -20,6 +20,7 @@
 
 static dissector_table_t topics;
 static dissector_handle_t json;
+static bool has_topic_dissectors;
 
 static void *offered_topic(packet_info *pinfo)
 {
@@ -38,6 +39,18 @@ static void write_prompt(packet_info *pinfo _U_, char *prompt)
     (void)g_strlcpy(prompt, "Record values of the topic as", MAX_DECODE_AS_PROMPT_LEN);
 }
 
+static void note_entry(const char *table _U_, ftenum_t type _U_, void *key _U_, void *entry _U_, void *data _U_)
+{
+    has_topic_dissectors = true;
+}
+
+/* Wireshark reads the capture again after a change in Decode As. */
+static void find_topic_dissectors(void)
+{
+    has_topic_dissectors = false;
+    dissector_table_foreach(TABLE_NAME, note_entry, NULL);
+}
+
 void kafka_subdissectors_register(void)
 {
     static build_valid_func builders[] = {offered_topic};
@@ -54,6 +67,7 @@ void kafka_subdissectors_register(void)
 
     topics = register_dissector_table(TABLE_NAME, "Kafka topic", proto_kafka, FT_STRING, CASE_SENSITIVE);
     register_decode_as(&decode_as);
+    register_init_routine(find_topic_dissectors);
 }
 
 void kafka_subdissectors_handoff(void)
@@ -80,17 +94,9 @@ dissector_handle_t kafka_json_dissector(proto_tree *tree)
                                                                                                             : NULL;
 }
 
-static void note_entry(const char *table _U_, ftenum_t type _U_, void *key _U_, void *entry _U_, void *found)
-{
-    *(bool *)found = true;
-}
-
 bool kafka_has_topic_dissectors(void)
 {
-    bool found = false;
-
-    dissector_table_foreach(TABLE_NAME, note_entry, &found);
-    return found;
+    return has_topic_dissectors;
 }
 
 dissector_handle_t kafka_topic_dissector(const char *topic)

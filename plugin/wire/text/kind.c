@@ -24,8 +24,7 @@ static bool all_lanes_set(lanes vector)
     return (halves[0] & halves[1]) == UINT64_MAX;
 }
 
-/* Returns the length of the printable ASCII prefix. */
-static size_t printable_length(const uint8_t *bytes, size_t length)
+size_t kafka_printable_length(const uint8_t *bytes, size_t length)
 {
     size_t i = 0;
 
@@ -79,7 +78,7 @@ static size_t character_length(const uint8_t *bytes, size_t length)
 
 enum kafka_text_kind kafka_text_kind(const uint8_t *bytes, size_t length)
 {
-    size_t i = printable_length(bytes, length);
+    size_t i = kafka_printable_length(bytes, length);
 
     if (i == length) {
         return KAFKA_TEXT_PRINTABLE;
@@ -96,7 +95,7 @@ enum kafka_text_kind kafka_text_kind(const uint8_t *bytes, size_t length)
             return KAFKA_NOT_TEXT;
         }
         i += size;
-        i += printable_length(bytes + i, length - i);
+        i += kafka_printable_length(bytes + i, length - i);
     }
     return KAFKA_TEXT;
 }

@@ -13,6 +13,9 @@ enum kafka_text_kind {
     KAFKA_TEXT_PRINTABLE, /* only printable ASCII, or empty */
 };
 
+/* Returns the length of the printable ASCII prefix. */
+size_t kafka_printable_length(const uint8_t *bytes, size_t length);
+
 /* Returns the most specific kind that applies to all `length` bytes. */
 enum kafka_text_kind kafka_text_kind(const uint8_t *bytes, size_t length);
 
