@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from kafka_pcap import __version__, plugin
 from kafka_pcap.cli import COMMANDS
 from tests.common.tshark import REPO
 from tests.kafka_pcap.command import kafka_pcap
@@ -20,6 +21,16 @@ CAPTURE = REPO / "captures/findings/lost-records.pcap.gz"
 def test_version_is_that_of_the_plugin() -> None:
     version = re.search(r"^ +VERSION (\S+)", (REPO / "CMakeLists.txt").read_text(encoding="utf-8"), re.M)[1]
     assert kafka_pcap("--version").stdout == f"kafka-pcap {version}\n"
+
+
+@pytest.mark.parametrize("command", ["findings", "compare {0}", "report -o out.html", "ingest -o out", "redact -o out"])
+def test_plugin_of_another_version_is_named_once(installed, worker_threads, scratch, monkeypatch, command: str) -> None:
+    monkeypatch.chdir(scratch)
+    monkeypatch.setattr(plugin, "__version__", "0.9.1")
+    plugin.check_version.cache_clear()
+    result = kafka_pcap(*command.format(CAPTURE).split(), CAPTURE)
+    warning = f"warning: the plugin is version {__version__}, but kafka-pcap is 0.9.1; install one version of both"
+    assert (result.status, result.stderr.count(warning)) == (0, 1)
 
 
 @pytest.mark.parametrize("name", [name for name in NAMES if name != "sql"])

@@ -132,6 +132,7 @@ def _job(args: argparse.Namespace, output: Path, selections: dict[str, str]) -> 
     names = [name for name in (*plugin.TABLES, *plugin.EXAMINATIONS) if name != "records" or args.records]
     with ThreadPoolExecutor() as threads:
         columns = threads.map(lambda name: plugin.columns(args.tshark, name, arguments), names)
+        plugin.check_version(args.tshark)
         for path in filter(Path.is_file, plugin.installed_files(args.tshark)):
             digest.update(path.read_bytes())
         tables = dict(zip(names, columns, strict=True))

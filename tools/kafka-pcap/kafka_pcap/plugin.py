@@ -10,7 +10,8 @@ import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
-from kafka_pcap.console import Error
+from kafka_pcap import __version__
+from kafka_pcap.console import Error, log
 
 # Each table with the options that make it complete.
 TABLES = {"messages": "", "partitions": "", "batches": "", "topic_ids": "", "records": ",followers=yes,source=yes"}
@@ -84,6 +85,14 @@ def ask(tshark: str, *arguments: str, capture: bytes = EMPTY_PCAP) -> str:
     if result.returncode != 0:
         raise Error(" ".join(diagnostics(result.stderr)[:3]) or f"{tshark} failed with status {result.returncode}")
     return result.stdout.decode(errors="replace")
+
+
+@functools.cache
+def check_version(tshark: str) -> None:
+    """Warns once if the plugin has another version. Raises Error if tshark is missing or fails."""
+    found = re.search(r"^kafka\.(?:so|dll)\s+(\S+)", ask(tshark, "-G", "plugins"), re.M)
+    if found and found[1] != __version__:
+        log(f"warning: the plugin is version {found[1]}, but kafka-pcap is {__version__}; install one version of both")
 
 
 def parse_columns(help_text: str) -> list[Column]:

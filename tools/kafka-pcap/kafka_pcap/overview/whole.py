@@ -80,6 +80,7 @@ def run(capture: Input, tshark: str, arguments: remedies.Arguments) -> Run:
     with tempfile.TemporaryFile() as stdout, tempfile.TemporaryFile() as stderr:
         process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=stdout, stderr=stderr)
         try:
+            plugin.check_version(tshark)  # While the other tshark starts.
             failure = None if capture.size is None else _feed(capture, process.stdin)
             with suppress(OSError):
                 process.stdin.close()

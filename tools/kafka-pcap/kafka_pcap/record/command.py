@@ -149,6 +149,7 @@ def _record(args: argparse.Namespace, stack: ExitStack) -> tuple[int, Connection
     with leaving_sudo(variables):
         dumpcap = Dumpcap(args.interface or default_interfaces(), args.ports)
         stack.callback(dumpcap.kill)
+    plugin.check_version(args.tshark)
     plugin.columns(args.tshark, "findings")  # Checks that the plugin is installed.
     if not shutil.which(args.command[0]):
         raise Error(f"{args.command[0]} was not found or is not executable")

@@ -96,6 +96,7 @@ def run(args: argparse.Namespace) -> int:
     key_log = ingest.find_keylog(args)
     keys = key_log.read_bytes() + b"\n" if key_log else b""
     arguments = ingest.tshark_arguments(args)
+    plugin.check_version(args.tshark)
     plugin.columns(args.tshark, "findings", arguments)  # Checks the installation and the preferences.
     tshark = [plugin.find_tshark(args.tshark), *arguments]
     available = workers.available_memory()
