@@ -21,7 +21,7 @@ for codec in none gzip snappy lz4 zstd; do
     expect user1@example.com "captures/java-4.4-produce-fetch-$codec.pcapng" -q -z kafka,records,key=key-1
 done
 expect 'Fetch v18 Response' captures/java-4.4-produce-fetch-gzip.pcapng -V
-expect '309 records acknowledged by broker 3' captures/findings/lost-records.pcap.gz -q -z kafka,findings
+expect '309 acknowledged records' captures/findings/lost-records.pcap.gz -q -z kafka,findings
 expect acked-records-lost captures/findings/lost-records.pcap.gz -2 -T fields -e kafka.finding
 expect 19.99 captures/payloads/shop.pcap.gz -o kafka.schema_path:captures/payloads/schemas -O kafka
 expect '"valid":true' tests/cases/transactions-in-files/payments-0/00000000000000000000.log -q -z kafka,batches,format=json

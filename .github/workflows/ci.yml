@@ -40,6 +40,19 @@ jobs:
       - run: echo 28 >/proc/sys/vm/mmap_rnd_bits
       - run: .ci/run
 
+  ubuntu:
+    name: Ubuntu 24.04, Wireshark 4.2
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+      - run: ./install.sh
+      - run: tshark --version | grep '^TShark (Wireshark) 4\.2\.'
+      - run: .github/smoke-test.sh
+      - run: kafka-pcap findings captures/findings/lost-records.pcap.gz
+      # The tests of kafka-pcap need root and Debian's Chromium.
+      - run: KAFKA_SKIP_PCAP=1 ./test.sh
+
   archives:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
