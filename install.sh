@@ -116,7 +116,7 @@ install_and_record() {
 install_dependencies() {
     local packages=("${BUILD_PACKAGES[@]}") missing
     check_system
-    [ $mode != package ] || packages+=(dpkg-dev file)
+    [ $mode != package ] || packages+=(dpkg-dev file python3-venv)
     # The distribution's development packages would not match a Wireshark from elsewhere.
     [ -z "$prefix" ] || mapfile -t packages < <(printf '%s\n' "${packages[@]}" | grep -v -e '^tshark$' -e wireshark)
     mapfile -t missing < <(missing_packages "${packages[@]}")
@@ -211,15 +211,15 @@ remove_file() {
     echo "Removed $1"
 }
 
-# kafka_pcap ACTION PREFIX [PYTHON]: installs or removes kafka-pcap, as root unless PREFIX is the user's.
+# kafka_pcap PREFIX ARGUMENT...: runs the installer of kafka-pcap, as root unless PREFIX is the user's.
 kafka_pcap() {
     local as=as_root
-    [ "$2" != "$user_prefix" ] || as='command'
-    ($as scripts/kafka-pcap-environment.sh "$@")
+    [ "$1" != "$user_prefix" ] || as='command'
+    ($as packaging/install-kafka-pcap.sh "${@:2}")
 }
 
 remove_kafka_pcap() {
-    if [ -d "$1/lib/kafka-pcap" ] && kafka_pcap remove "$1"; then
+    if [ -d "$1/lib/kafka-pcap" ] && kafka_pcap "$1" --remove "$1"; then
         echo "Removed kafka-pcap from $1"
     fi
 }
@@ -235,7 +235,7 @@ install_kafka_pcap() {
     if has_apt && ! $python -c 'import ensurepip' 2>/dev/null; then
         (step "Installing packages: python3-venv" install_and_record python3-venv) || true
     fi
-    if ! logged "Installing kafka-pcap into $target" kafka_pcap install "$target" $python; then
+    if ! logged "Installing kafka-pcap into $target" kafka_pcap "$target" "$target" $python; then
         printf 'kafka-pcap was not installed: %s.\n' "$(tail -n 1 "$log")" >&2
         echo "The plugin works without it. Full log: $log" >&2
         return
@@ -245,7 +245,7 @@ install_kafka_pcap() {
     if [ "$(command -v kafka-pcap)" -ef "$kafka_pcap_command" ]; then
         kafka_pcap_command=kafka-pcap
     else
-        echo "To run it as kafka-pcap, add $target/bin to the start of PATH."
+        echo "To run it as kafka-pcap: export PATH=\"$target/bin:\$PATH\""
     fi
 }
 
@@ -351,7 +351,8 @@ sed -n '/^CMake Warning at .*KafkaWireshark/,/^Call Stack/s/^  //p' "$log" >&2
         "install those for $series and remove build/."
 
 if [ $mode = package ]; then
-    rm -f build/*.deb
+    rm -rf build/*.deb build/kafka-pcap
+    step "Building kafka-pcap" scripts/release/bundle-kafka-pcap.sh build/kafka-pcap "${CC:-cc}"
     step "Building the package" cmake -E chdir build cpack
     package=$(ls "$PWD"/build/*.deb)
     cat <<END
@@ -408,9 +409,9 @@ elif has_apt; then
     echo "  - install the GUI:                apt-get install wireshark"
 fi
 capture_hint
-[ -z "$kafka_pcap_command" ] || echo "  - analyze large captures:         $kafka_pcap_command --help"
+findings="${kafka_pcap_command:+$kafka_pcap_command findings}"
 cat <<END
-  - find out what is wrong:         tshark -r captures/findings/lost-records.pcap.gz -q -z kafka,findings
+  - find out what is wrong:         ${findings:-tshark -q -z kafka,findings -r} captures/findings/lost-records.pcap.gz
   - see the errors in a capture:    tshark -r captures/java-4.4-errors.pcapng -Y 'kafka.error !== 0'
   - decode another port:            tshark -r captures/java-4.4-nonstd-port-19092.pcapng -d tcp.port==19092,kafka
   - uninstall:                      ./install.sh --remove

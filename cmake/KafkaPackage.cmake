@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CPack settings for a Debian package of the plugin and profile (./install.sh --package).
+# CPack settings for a Debian package of the plugin, the profile and the wheel of kafka-pcap (./install.sh --package).
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME wireshark-kafka)
@@ -21,13 +21,19 @@ string(
     CONCAT CPACK_DEBIAN_PACKAGE_DEPENDS
     "tshark | wireshark, libwireshark-data (>= ${KAFKA_WIRESHARK_SERIES}), "
     "libwireshark-data (<< ${Wireshark_MAJOR_VERSION}.${KAFKA_NEXT_MINOR}~)")
+set(CPACK_DEBIAN_PACKAGE_RECOMMENDS python3-venv)
+set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA "${CMAKE_SOURCE_DIR}/packaging/postinst" "${CMAKE_SOURCE_DIR}/packaging/prerm")
 
-# Only the package contains the license.
+# Only the package contains these. install.sh prepares the directory kafka-pcap.
+set(package_only COMPONENT package EXCLUDE_FROM_ALL)
+install(FILES LICENSE DESTINATION /usr/share/doc/${CPACK_PACKAGE_NAME} RENAME copyright ${package_only})
+install(FILES README.md CHANGELOG.md DESTINATION /usr/share/doc/${CPACK_PACKAGE_NAME} ${package_only})
+install(DIRECTORY docs DESTINATION /usr/share/doc/${CPACK_PACKAGE_NAME} ${package_only})
 install(
-    FILES LICENSE DESTINATION /usr/share/doc/${CPACK_PACKAGE_NAME} RENAME copyright
-    COMPONENT license EXCLUDE_FROM_ALL)
+    DIRECTORY "${CMAKE_BINARY_DIR}/kafka-pcap/" DESTINATION /usr/lib/${CPACK_PACKAGE_NAME} USE_SOURCE_PERMISSIONS
+    ${package_only})
 set(
     CPACK_INSTALL_CMAKE_PROJECTS
-    "${CMAKE_BINARY_DIR};${PROJECT_NAME};ALL;/" "${CMAKE_BINARY_DIR};${PROJECT_NAME};license;/")
+    "${CMAKE_BINARY_DIR};${PROJECT_NAME};ALL;/" "${CMAKE_BINARY_DIR};${PROJECT_NAME};package;/")
 
 include(CPack)

@@ -48,6 +48,7 @@ set "message=The plugin is installed, but its profile could not be copied."
 if not exist "%profile%" xcopy "%archive%profile\Kafka" "%profile%" /e /i /q >nul
 if not exist "%profile%" goto end
 echo Installed the Kafka plugin in "%plugins%"
+echo To add kafka-pcap, see README.txt.
 set "message=Restart Wireshark, open sample.pcapng and select Kafka under Edit, Configuration Profiles."
 set "status=0"
 goto end

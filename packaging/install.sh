@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Installs the prebuilt Kafka plugin and its profile for the current user, on Linux or macOS.
+# Installs the prebuilt Kafka plugin, its profile and kafka-pcap for the current user, on Linux or macOS.
 set -eu
 
 series='@SERIES@'
@@ -11,7 +11,8 @@ usage() {
     cat <<END
 Usage: ./install.sh [--remove]
 
-Installs the Kafka plugin for Wireshark $series ($target) for the current user, or removes it.
+Installs the Kafka plugin for Wireshark $series ($target) and kafka-pcap for the current user, or removes them.
+kafka-pcap needs Python 3.11 and access to PyPI; the plugin works without it. KAFKA_SKIP_PCAP=1 skips it.
 If Wireshark is not found, or you have several, set TSHARK to the path of its tshark.
 END
 }
@@ -34,11 +35,19 @@ remove_plugins() {
     rm -f "$plugins/epan/kafka.so" "$plugins/wiretap/kafka_segment.so"
 }
 
+kafka_pcap() {
+    bash "$archive/kafka-pcap/install-kafka-pcap.sh" "$@"
+}
+
 remove() {
     result="Removed the Kafka plugin from"
     [ -e "$plugins/epan/kafka.so" ] || result="The Kafka plugin is not installed in"
     remove_plugins
     echo "$result $plugins"
+    if [ -d "$HOME/.local/lib/kafka-pcap" ]; then
+        kafka_pcap --remove "$HOME/.local"
+        echo "Removed kafka-pcap from $HOME/.local"
+    fi
     if diff -r -x recent "$archive/profile/Kafka" "$profile" >/dev/null 2>&1; then
         rm -r "$profile"
     elif [ -d "$profile" ]; then
@@ -103,3 +112,14 @@ Installed the Kafka plugin in $plugins
 Restart Wireshark, open sample.pcapng and select "Kafka" under Edit > Configuration Profiles, or run:
     $program -r "$archive/sample.pcapng" -Y kafka
 END
+
+[ "${KAFKA_SKIP_PCAP:-}" != 1 ] || exit 0
+printf '\nInstalling kafka-pcap, which takes a minute\n'
+if ! output=$(kafka_pcap "$HOME/.local" 2>&1); then
+    printf 'kafka-pcap was not installed: %s.\n' "$(printf '%s\n' "$output" | tail -n 1)" >&2
+    echo "The plugin works without it." >&2
+elif [ "$(command -v kafka-pcap)" = "$HOME/.local/bin/kafka-pcap" ]; then
+    echo "Installed kafka-pcap in $HOME/.local/bin"
+else
+    echo "Installed kafka-pcap. To use it, run: export PATH=\"\$HOME/.local/bin:\$PATH\""
+fi

@@ -110,7 +110,7 @@ run_check() {
             install_packages "${BOOTSTRAP_PACKAGES[@]}"
             scripts/run-in-chroot.sh bookworm "KAFKA_SKIP_PCAP=0 ./install.sh && kafka-pcap --help" \
                 "./test.sh -L unit" "./install.sh --remove && ! find /usr -iname 'kafka*' | grep ." \
-                tests/project/install-with-sudo.sh
+                tests/project/installer/install-with-sudo.sh
             ;;
         trixie | forky)
             install_packages "${BOOTSTRAP_PACKAGES[@]}"

@@ -156,6 +156,11 @@ source_files() {
     done
 }
 
+# Prints the Unix time that release files carry, so that the same commit gives the same files.
+source_date() {
+    echo "${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || date +%s)}"
+}
+
 build() {
     cmake --build "$1" || fail "the build failed; see the output above."
 }

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Usage: scripts/release/archive.sh TARGET SERIES DIR
-# Packs the plugins that build.sh has built into an archive in DIR. The same files and commit give the same archive.
+# Packs the plugins that build.sh has built, and kafka-pcap, into an archive in DIR. The same files and commit give the
+# same archive.
 set -euo pipefail
 export LC_ALL=C TZ=UTC
 
@@ -53,11 +54,13 @@ add_licenses() (
 
 install_packages git zip
 mkdir "$contents"
-cp -r profile docs README.md CHANGELOG.md "$contents"
-cp LICENSE "$contents/LICENSE.txt"
+cp -r profile docs README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE "$contents"
 cp captures/java-4.4-produce-fetch-none.pcapng "$contents/sample.pcapng"
-# The captures of the quick start in README.md.
-grep -o 'tshark .*-r captures/[^ ]*' README.md | sed 's/.* //' | xargs cp --parents -t "$contents"
+# The captures that the guides use.
+grep -ohE 'captures/[[:alnum:]][[:alnum:]._/-]*' README.md docs/*.md | sort -u | xargs cp -r --parents -t "$contents"
+compiler=()
+[[ $target != linux-* ]] || compiler=(zig cc -target "$(grep -o '[^ ]*-linux-gnu[.0-9]*' "cmake/toolchains/$target.cmake")")
+scripts/release/bundle-kafka-pcap.sh "$contents/kafka-pcap" "${compiler[@]}"
 add_licenses
 if [[ $target = windows-* ]]; then
     suffix=dll
@@ -72,7 +75,7 @@ for file in "plugins/$series"/{epan/kafka,wiretap/kafka_segment}.$suffix; do
     install -D "$build_dir/$file" "$contents/$file"
 done
 
-timestamp=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || date +%s)}
+timestamp=$(source_date)
 cd "$staging"
 chmod -R u=rwX,go=rX "$name"
 find "$name" -exec touch --date "@$timestamp" {} +

@@ -48,6 +48,20 @@ check_decoding() {
     as_user capinfos -t tests/cases/transactions-in-files/ledger-0/*.log | grep 'File type:.*Kafka'
 }
 
+# check_kafka_pcap PREFIX CAPTURES: checks the command, its manual page, its completion and the preload library.
+check_kafka_pcap() {
+    local output words
+    output=$(as_user "$1/bin/kafka-pcap" findings "$2/findings/lost-records.pcap.gz" 2>&1)
+    [[ $output = "error: 309 acknowledged records"* ]] || fail "wrong findings: $output"
+    grep -q 'kafka-pcap redact' "$1/share/man/man1/kafka-pcap.1" || fail "the manual page lacks a command"
+    # shellcheck disable=SC2016  # the inner shell expands these
+    words=$(bash -c '. "$0"; COMP_WORDS=(kafka-pcap findings --fa) COMP_CWORD=2; _shtab_kafka_pcap; echo "$COMPREPLY"' \
+        "$1/share/bash-completion/completions/kafka-pcap")
+    [ "$words" = --fail ] || fail "--fa is completed to: $words"
+    ! command -v cc || fail "this check needs a system without a compiler"
+    ls "$1"/lib/kafka-pcap/share/kafka-pcap/preload-*.so
+}
+
 # unpack ARCHIVE: extracts the archive to /opt/archive.
 unpack() {
     rm -rf /opt/archive
@@ -63,13 +77,14 @@ expect_refusal() {
 }
 
 check_archive() {
-    local other
-    [[ $1 != *-arm64.tar.gz ]] || emulate_arm64
+    local other skip_pcap=0
+    [[ $1 != *-arm64.tar.gz ]] || { emulate_arm64 && skip_pcap=1; } # Python is not emulated.
     unpack "$1"
     expect_refusal "as root" env PATH="$user_path" /opt/archive/install.sh
-    as_user /opt/archive/install.sh
+    as_user KAFKA_SKIP_PCAP=$skip_pcap /opt/archive/install.sh
     diff -r profile/Kafka $home/.config/wireshark/profiles/Kafka
     check_decoding /opt/archive/sample.pcapng
+    [ $skip_pcap = 1 ] || check_kafka_pcap $home/.local /opt/archive/captures
     as_user /opt/archive/install.sh --remove
     for other in /mnt/*"-linux-${1##*-linux-}"; do
         [[ $other != *"-wireshark$series-"* ]] || continue
@@ -87,10 +102,12 @@ check_package() {
     DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends "$1" >/dev/null
     diff -r profile/Kafka /usr/share/wireshark/profiles/Kafka
     check_decoding captures/java-4.4-produce-fetch-none.pcapng
+    /usr/lib/wireshark-kafka/install-kafka-pcap.sh >/dev/null
+    check_kafka_pcap /usr/local captures
     dpkg --remove wireshark-kafka
 }
 
-install_packages tshark >/dev/null
+install_packages tshark python3-venv >/dev/null
 install -d -o nobody $home
 for file in "${@:2}"; do
     announce "${file##*/}"
@@ -98,6 +115,6 @@ for file in "${@:2}"; do
         *.deb) check_package "$file" ;;
         *) check_archive "$file" ;;
     esac
-    leftovers=$(find /usr $home -iname 'kafka*')
+    leftovers=$(find /usr $home -iname 'kafka*' -o -name '_kafka*')
     [ -z "$leftovers" ] || fail "not removed: $leftovers"
 done

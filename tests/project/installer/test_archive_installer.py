@@ -2,6 +2,7 @@
 """packaging/install.sh, in an archive assembled from the native build."""
 
 import platform
+import re
 import shutil
 from pathlib import Path
 
@@ -24,6 +25,7 @@ class Archive:
         self.environment = {"HOME": str(self.home), "XDG_CONFIG_HOME": str(self.home / ".config")}
         # The sanitizer runtime is also preloaded into the shell utilities, which leak.
         self.environment["ASAN_OPTIONS"] = "detect_leaks=0"
+        self.environment["KAFKA_SKIP_PCAP"] = "1"
         shutil.copytree(plugin_dir(), self.path / "plugins")
         shutil.copytree(REPO / "profile", self.path / "profile")
 
@@ -57,6 +59,22 @@ def test_install_decode_and_remove(archive: Archive) -> None:
     assert '"payload":' in archive.user().read(capture, ["-C", "Kafka", "-q", "-z", "kafka,records"]).text
     assert archive.install("--remove").returncode == 0
     assert archive.installed_files() == []
+
+
+def test_the_plugin_stays_if_kafka_pcap_cannot_be_installed(archive: Archive) -> None:
+    (archive.path / "kafka-pcap").mkdir()
+    shutil.copy(REPO / "packaging/install-kafka-pcap.sh", archive.path / "kafka-pcap")
+    archive.environment |= {"KAFKA_SKIP_PCAP": "0", "PIP_NO_INDEX": "1"}
+    result = archive.install()
+    assert result.returncode == 0
+    assert re.fullmatch(r"kafka-pcap was not installed: .+\.\nThe plugin works without it\.\n", result.stderr)
+    assert {path.name for path in archive.installed_files()} >= {"kafka.so", "kafka_segment.so"}
+    assert not list(archive.home.rglob("kafka-pcap"))
+
+
+def test_the_smoke_test_of_the_hosted_runners(archive: Archive) -> None:
+    assert archive.install().returncode == 0
+    assert archive.user().run([REPO / ".github/smoke-test.sh"], program="bash").text.endswith("Passed\n")
 
 
 def test_a_modified_profile_is_neither_replaced_nor_removed(archive: Archive) -> None:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The part of install.sh that manages kafka-pcap, without a network. The extended tests install it from PyPI."""
+"""packaging/install-kafka-pcap.sh, without a network. The extended tests install from PyPI."""
 
 import os
 import shlex
@@ -26,17 +26,17 @@ def script(path: Path, text: str) -> Path:
     return path
 
 
-def manage(action: str, prefix: Path, *python: Path) -> tuple[int, str]:
+def manage(prefix: Path, *python: Path, remove: bool = False) -> tuple[int, str]:
     """Returns the exit status and the last line of the diagnostics."""
     environment = {"PATH": os.environ["PATH"], "HOME": str(prefix.parent.parent)}
     environment |= {"PIP_NO_INDEX": "1", "PIP_CONFIG_FILE": os.devnull}
-    command = [REPO / "scripts/kafka-pcap-environment.sh", action, prefix, *python]
+    command = [REPO / "packaging/install-kafka-pcap.sh", *["--remove"] * remove, prefix, *python]
     result = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
     return result.returncode, "".join(result.stderr.splitlines()[-1:])
 
 
 def test_a_failed_installation_says_why_and_leaves_nothing(prefix: Path) -> None:
-    status, reason = manage("install", prefix)
+    status, reason = manage(prefix)
     assert status == 1
     assert "connection to PyPI" in reason or "python3-venv" in reason
     assert list(prefix.glob("*/*")) == []
@@ -47,17 +47,17 @@ def test_a_failed_upgrade_keeps_the_earlier_version_until_it_is_removed(prefix: 
     launcher.symlink_to(script(prefix / "lib/kafka-pcap/bin/kafka-pcap", "true"))
     old = f'exec {shlex.quote(sys.executable)} -c "import sys; sys.version_info = (3, 10, 4); $2"'
     python = script(tmp_path / "old/python3", f'[ "$1" = -c ] && {old}; echo Python 3.10.4')
-    assert manage("install", prefix, python) == (
+    assert manage(prefix, python) == (
         1,
         f"it needs Python 3.11 or later, and {python} is Python 3.10.4; the version installed earlier remains",
     )
     assert launcher.exists()
-    assert manage("remove", prefix) == (0, "")
+    assert manage(prefix, remove=True) == (0, "")
     assert list(prefix.glob("*/*")) == []
 
 
 def test_another_launcher_is_left_alone(prefix: Path) -> None:
     launcher = script(prefix / "bin/kafka-pcap", "echo pipx")
-    assert manage("install", prefix) == (1, f"{launcher} was installed in another way; remove it first")
-    assert manage("remove", prefix) == (0, "")
+    assert manage(prefix) == (1, f"{launcher} was installed in another way; remove it first")
+    assert manage(prefix, remove=True) == (0, "")
     assert "pipx" in launcher.read_text()

@@ -60,16 +60,20 @@ def _describe(error: Exception) -> str:
     return str(error)
 
 
-def main(argv: list[str] | None = None) -> int:
-    """Returns the exit status: 0, 1 after an error, 2 for invalid arguments, 130 after Ctrl-C, or the command's."""
+def create_parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(prog="kafka-pcap", description=__doc__, allow_abbrev=False)
     parser.add_argument("--version", action="version", version=f"%(prog)s {__version__}")
-    commands = parser.add_subparsers(required=True, metavar="COMMAND", parser_class=CommandParser)
+    commands = parser.add_subparsers(title="commands", required=True, metavar="COMMAND", parser_class=CommandParser)
     for name, module, summary in COMMANDS:
         command = commands.add_parser(name, help=summary, allow_abbrev=False)
         command.set_defaults(run=module.run)
         module.add_arguments(command)
-    args = parser.parse_args(argv)
+    return parser
+
+
+def main(argv: list[str] | None = None) -> int:
+    """Returns the exit status: 0, 1 after an error, 2 for invalid arguments, 130 after Ctrl-C, or the command's."""
+    args = create_parser().parse_args(argv)
     args.umask = os.umask(0o077)  # Copied packets, tables and DuckDB's spill files are as sensitive as the captures.
     try:
         status = args.run(args)

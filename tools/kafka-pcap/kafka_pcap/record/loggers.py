@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Provides the Java agent and the preload library, and the environment that makes an application log its TLS keys.
 
-Run as a script, it builds the library in the Python environment, so that users need no compiler.
+Run as a script, it puts the library into the Python environment, so that users need no compiler. The argument names a
+prebuilt library. If that does not exist, the library is compiled.
 """
 
 import hashlib
@@ -14,6 +15,7 @@ import sys
 import tempfile
 from collections.abc import Callable
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 
 from kafka_pcap.console import Error, log
@@ -36,7 +38,7 @@ def cache_folder() -> Path | None:
     return None
 
 
-def _provide(path: Path, cache: Path | None, create: Callable[[Path], None]) -> Path:
+def _provide(path: Path, cache: Path | None, create: Callable[[Path], object]) -> Path:
     """Returns the installed file of that name, or else `path`: a copy from the cache, or what `create` writes there.
 
     Nothing is loaded from the cache itself, where it could be replaced while the application runs.
@@ -76,7 +78,7 @@ def _compile(path: Path) -> None:
     _run(["cc", "-std=c17", "-O2", "-shared", "-fPIC", "-U_FORTIFY_SOURCE", "-o", path, SOURCE])
 
 
-def preload_library(folder: Path, cache: Path | None = None) -> Path:
+def preload_library(folder: Path, cache: Path | None = None, create: Callable[[Path], object] = _compile) -> Path:
     """Returns the library, which is compiled on first use. Raises Error or OSError if it is not available.
 
     Unless it is installed, it is put into `folder`, which other users must be unable to change.
@@ -84,7 +86,7 @@ def preload_library(folder: Path, cache: Path | None = None) -> Path:
     if platform.libc_ver()[0] != "glibc":
         raise Error("it needs Linux with glibc")
     version = hashlib.sha256(SOURCE.read_bytes()).hexdigest()[:12]
-    path = _provide(folder / f"preload-{platform.machine()}-{version}.so", cache, _compile)
+    path = _provide(folder / f"preload-{platform.machine()}-{version}.so", cache, create)
     # The loader would complain in every process, for example about a file system that is mounted with noexec.
     if complaint := _run(["/bin/sh", "-c", ":"], env={"LD_PRELOAD": str(path)}):
         raise Error(complaint.decode(errors="replace").strip())
@@ -132,6 +134,7 @@ def environment(original: dict[str, str], key_log: Path, library: Path | None, a
 if __name__ == "__main__":
     INSTALLED.mkdir(parents=True, exist_ok=True)
     try:
-        preload_library(INSTALLED)
+        prebuilt = Path(sys.argv[1])
+        preload_library(INSTALLED, create=partial(shutil.copyfile, prebuilt) if prebuilt.exists() else _compile)
     except (Error, OSError) as failure:
-        log(f"the preload library was not built: {failure}")
+        log(f"the preload library was not installed: {failure}")

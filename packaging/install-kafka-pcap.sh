@@ -1,0 +1,70 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Usage: install-kafka-pcap.sh [--remove] [PREFIX [PYTHON]]
+# Installs kafka-pcap in the virtual environment PREFIX/lib/kafka-pcap, from the wheel next to this script or else from
+# the source tree. PREFIX defaults to /usr/local. If that fails, the last line says why, and an earlier installation
+# that still works is kept. Must also suit macOS.
+set -euo pipefail
+umask 022
+
+action=install
+[ "${1:-}" != --remove ] || { action=remove && shift; }
+case ${1:-/} in
+    /*) ;;
+    *) echo "Usage: $0 [--remove] [PREFIX [PYTHON]]    (PREFIX is an absolute path; default: /usr/local)" >&2 && exit 2 ;;
+esac
+prefix=${1:-/usr/local}
+python=${2:-python3}
+environment=$prefix/lib/kafka-pcap
+program=$environment/bin/kafka-pcap
+# These files of the environment get a symbolic link in PREFIX.
+links=(bin/kafka-pcap share/man/man1/kafka-pcap.1 share/bash-completion/completions/kafka-pcap
+    share/zsh/site-functions/_kafka-pcap)
+
+cd "$(dirname "$0")"
+
+owns() {
+    [ "$(readlink "$prefix/$1")" = "$environment/$1" ]
+}
+
+remove() {
+    local link
+    for link in "${links[@]}"; do
+        ! owns "$link" || rm "$prefix/$link"
+    done
+    rm -rf "$environment"
+}
+
+give_up() {
+    if "$program" --help >/dev/null 2>&1; then
+        echo "$1; the version installed earlier remains" >&2
+    else
+        remove
+        echo "$1" >&2
+    fi
+    exit 1
+}
+
+install() {
+    local pip=("$environment/bin/python" -m pip --disable-pip-version-check) link sources=(./kafka_pcap-*.whl)
+    [ -e "${sources[0]}" ] || sources=(../tools/kafka-pcap)
+    if [ -e "$prefix/bin/kafka-pcap" ] && ! owns bin/kafka-pcap; then
+        give_up "$prefix/bin/kafka-pcap was installed in another way; remove it first"
+    fi
+    mkdir -p "$environment" || give_up "$prefix is not writable; use sudo"
+    "$python" -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null ||
+        give_up "it needs Python 3.11 or later, and $python is $("$python" --version 2>/dev/null || echo missing)"
+    # An upgrade of Python breaks the environment.
+    "${pip[@]}" --version >/dev/null 2>&1 || "$python" -m venv --clear "$environment" ||
+        give_up "Python could not create $environment; on Debian and Ubuntu, this needs the package python3-venv"
+    "${pip[@]}" install --retries 1 "${sources[0]}" ||
+        give_up "pip could not install its dependencies; check the network connection to PyPI"
+    "$program" --help >/dev/null || give_up "it does not start"
+    "$environment/bin/python" -m kafka_pcap.record.loggers "$PWD/preload.so"
+    for link in "${links[@]}"; do
+        { mkdir -p "$(dirname "$prefix/$link")" && ln -sf "$environment/$link" "$prefix/$link"; } ||
+            give_up "$prefix/$link could not be created"
+    done
+}
+
+$action
