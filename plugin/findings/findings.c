@@ -4,7 +4,7 @@
 #include "findings/consumers/explanations.h"
 #include "findings/detector.h"
 #include "findings/fold.h"
-#include "findings/timeline.h"
+#include "findings/timeline/timeline.h"
 #include "history/fetch/internal_topics.h"
 #include "measure/meter.h"
 #include "redact/serials.h"

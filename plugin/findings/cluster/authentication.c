@@ -3,7 +3,7 @@
 #include "containers/hash.h"
 #include "findings/detector.h"
 #include "findings/network/links.h"
-#include "findings/cluster/tally.h"
+#include "findings/tally.h"
 #include "history/authentications.h"
 #include "net/tls.h"
 #include "wire/schema/errors.h"

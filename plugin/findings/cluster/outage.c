@@ -5,7 +5,7 @@
  */
 #include "findings/detector.h"
 #include "findings/cluster/listeners.h"
-#include "findings/timeline.h"
+#include "findings/timeline/timeline.h"
 #include "history/close.h"
 #include "history/coverage.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* protocol-violation: a client or broker breaks a rule that its peer relies on. The tree marks the bytes. */
 #include "findings/detector.h"
-#include "findings/cluster/tally.h"
+#include "findings/tally.h"
 #include "history/close.h"
 #include "wire/record/batch_check.h"
 #include "wire/record/record_rules.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* not-enough-replicas: writes to a topic fail because its ISR is smaller than min.insync.replicas. */
 #include "findings/detector.h"
-#include "findings/cluster/tally.h"
+#include "findings/tally.h"
 #include "wire/schema/errors.h"
 
 /* Brokers also return NOT_ENOUGH_REPLICAS if they cannot verify a transaction while its coordinator moves (KIP-890). */

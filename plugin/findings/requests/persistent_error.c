@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* persistent-error and partition-offline: an error persists, whatever its code, or makes work fail permanently. */
 #include "findings/detector.h"
-#include "findings/cluster/tally.h"
+#include "findings/tally.h"
 #include "findings/network/links.h"
 #include "findings/requests/error_causes.h"
 #include "history/authentications.h"

@@ -5,7 +5,7 @@
  * waits of JoinGroup and SyncGroup.
  */
 #include "findings/detector.h"
-#include "findings/cluster/tally.h"
+#include "findings/tally.h"
 #include "history/close.h"
 
 /* Shorter delays are ignored. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* throttled: brokers delay a client because it exceeds a quota (KIP-13, KIP-124). */
 #include "findings/detector.h"
-#include "findings/cluster/tally.h"
+#include "findings/tally.h"
 #include "history/close.h"
 
 /* Less than this in total does not slow a client down noticeably. */

@@ -6,7 +6,7 @@
 #include "findings/findings.h"
 #include "findings/lru.h"
 #include "findings/network/links.h"
-#include "findings/timeline.h"
+#include "findings/timeline/timeline.h"
 #include "report/coverage.h"
 #include "report/names.h"
 #include "wire/text/escape.h"

@@ -8,7 +8,7 @@
 #include "findings/findings.h"
 #include "findings/lru.h"
 #include "findings/network/links.h"
-#include "findings/timeline.h"
+#include "findings/timeline/timeline.h"
 #include "model/clusters.h"
 #include "report/inferences.h"
 #include "report/metering.h"

@@ -7,7 +7,7 @@
 
 #include "containers/hash.h"
 #include "findings/findings.h"
-#include "findings/timeline.h"
+#include "findings/timeline/timeline.h"
 #include "report/output/cell.h"
 #include "report/overview/findings.h"
 

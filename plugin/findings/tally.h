@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Counts the responses that show one problem, and tracks which subjects they all share. */
-#ifndef KAFKA_FINDINGS_CLUSTER_TALLY_H
-#define KAFKA_FINDINGS_CLUSTER_TALLY_H
+#ifndef KAFKA_FINDINGS_TALLY_H
+#define KAFKA_FINDINGS_TALLY_H
 
 #include "findings/detector.h"
 

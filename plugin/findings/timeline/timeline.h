@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The events that an operator cares about, whether or not they did harm. */
-#ifndef KAFKA_FINDINGS_TIMELINE_H
-#define KAFKA_FINDINGS_TIMELINE_H
+#ifndef KAFKA_FINDINGS_TIMELINE_TIMELINE_H
+#define KAFKA_FINDINGS_TIMELINE_TIMELINE_H
 
 #include "findings/report.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "findings/timeline.h"
+#include "findings/timeline/timeline.h"
 
 #include "containers/list.h"
 #include "findings/lru.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "findings/cluster/moments.h"
+#include "findings/timeline/partition_changes.h"
 
 #include "containers/hash.h"
 #include "containers/list.h"
@@ -23,43 +23,44 @@ struct moment {
     const struct kafka_leadership *after; /* an ISR change */
 };
 
-struct kafka_moments {
+struct kafka_partition_changes {
     struct kafka_finding_report *report;
     wmem_array_t *all;         /* struct moment * */
     wmem_map_t *latest;        /* frame, kind and variant → struct moment */
-    struct kafka_lru *members; /* set of moments and their partitions */
+    struct kafka_lru *members; /* set of changes and their partitions */
 };
 
-struct kafka_moments *kafka_moments_new(struct kafka_finding_report *report)
+struct kafka_partition_changes *kafka_partition_changes_new(struct kafka_finding_report *report)
 {
-    const struct kafka_moments moments = {report, .latest = wmem_map_new(report->scope, kafka_str_hash, g_str_equal),
-                                          .members = kafka_lru_new_totals(report->scope, 0)};
+    const struct kafka_partition_changes changes = {report,
+                                                    .latest = wmem_map_new(report->scope, kafka_str_hash, g_str_equal),
+                                                    .members = kafka_lru_new_totals(report->scope, 0)};
 
-    return wmem_memdup(report->scope, &moments, sizeof moments);
+    return wmem_memdup(report->scope, &changes, sizeof changes);
 }
 
 /* Returns false if the moment already has the partition. */
-static bool join(const struct kafka_moments *moments, const struct moment *moment,
+static bool join(const struct kafka_partition_changes *changes, const struct moment *moment,
                  const struct kafka_partition *partition)
 {
-    return kafka_lru_add(moments->members, &(struct kafka_key){.object = moment, .partition = partition});
+    return kafka_lru_add(changes->members, &(struct kafka_key){.object = moment, .partition = partition});
 }
 
 /* Changes are alike if they have the same kind and `variant`. A partition that changes again starts another event. */
-static struct moment *add(struct kafka_moments *moments, enum kafka_timeline_kind kind, const char *variant,
+static struct moment *add(struct kafka_partition_changes *changes, enum kafka_timeline_kind kind, const char *variant,
                           const struct kafka_event *change, int32_t leader)
 {
-    wmem_allocator_t *scope = moments->report->scope;
+    wmem_allocator_t *scope = changes->report->scope;
     char *key = wmem_strdup_printf(scope, "%u %d %s", change->at.frame, (int)kind, variant);
-    struct moment *moment = wmem_map_lookup(moments->latest, key);
+    struct moment *moment = wmem_map_lookup(changes->latest, key);
     const struct kafka_timeline_partition member = {change->partition, leader};
 
-    if (moment == NULL || !join(moments, moment, change->partition)) {
+    if (moment == NULL || !join(changes, moment, change->partition)) {
         moment = wmem_new0(scope, struct moment);
-        moment->event = kafka_timeline_add(moments->report, kind, &change->at, "%s", "");
-        (void)join(moments, moment, change->partition);
-        wmem_map_insert(moments->latest, key, moment);
-        kafka_list_add(&moments->all, scope, (const void *)&moment, sizeof(struct moment *));
+        moment->event = kafka_timeline_add(changes->report, kind, &change->at, "%s", "");
+        (void)join(changes, moment, change->partition);
+        wmem_map_insert(changes->latest, key, moment);
+        kafka_list_add(&changes->all, scope, (const void *)&moment, sizeof(struct moment *));
     }
     kafka_list_add(&moment->event->partitions, scope, &member, sizeof member);
     return moment;
@@ -78,14 +79,14 @@ static void add_broker(struct brokers *set, int32_t id)
     }
 }
 
-void kafka_moments_add_leader(struct kafka_moments *moments, const struct kafka_event *change,
-                              const struct kafka_leadership *before, const struct kafka_leadership *after)
+void kafka_partition_changes_add_leader(struct kafka_partition_changes *changes, const struct kafka_event *change,
+                                        const struct kafka_leadership *before, const struct kafka_leadership *after)
 {
     bool is_older = after->epoch >= 0 && after->epoch < before->epoch;
     const char *variant = after->leader < 0 ? "offline" : before->leader < 0 ? "online" : "moved";
     const char *remark = is_older ? " (older epoch: stale metadata or a recreated topic)" : "";
     struct moment *moment =
-        add(moments, KAFKA_TIMELINE_LEADER_CHANGED, wmem_strdup_printf(moments->report->scope, "%s%s", variant, remark),
+        add(changes, KAFKA_TIMELINE_LEADER_CHANGED, wmem_strdup_printf(changes->report->scope, "%s%s", variant, remark),
             change, after->leader);
 
     moment->remark = remark;
@@ -93,11 +94,12 @@ void kafka_moments_add_leader(struct kafka_moments *moments, const struct kafka_
     add_broker(&moment->to, after->leader);
 }
 
-struct kafka_timeline_event *kafka_moments_add_inferred(struct kafka_moments *moments, const struct kafka_event *change,
-                                                        const char *from, const char *to, int32_t leader)
+struct kafka_timeline_event *kafka_partition_changes_add_inferred(struct kafka_partition_changes *changes,
+                                                                  const struct kafka_event *change, const char *from,
+                                                                  const char *to, int32_t leader)
 {
-    const char *move = wmem_strdup_printf(moments->report->scope, "from %s to %s", from, to);
-    struct moment *moment = add(moments, KAFKA_TIMELINE_LEADER_CHANGED, move, change, leader);
+    const char *move = wmem_strdup_printf(changes->report->scope, "from %s to %s", from, to);
+    struct moment *moment = add(changes, KAFKA_TIMELINE_LEADER_CHANGED, move, change, leader);
 
     moment->inferred = move;
     moment->remark = " (inferred from the traffic)";
@@ -105,8 +107,8 @@ struct kafka_timeline_event *kafka_moments_add_inferred(struct kafka_moments *mo
 }
 
 /* Adds a change for each replica that joined or left the ISR. */
-void kafka_moments_add_isr(struct kafka_moments *moments, const struct kafka_event *change,
-                           const struct kafka_leadership *before, const struct kafka_leadership *after)
+void kafka_partition_changes_add_isr(struct kafka_partition_changes *changes, const struct kafka_event *change,
+                                     const struct kafka_leadership *before, const struct kafka_leadership *after)
 {
     for (uint32_t i = 0, j = 0, count = 0;
          count < MAX_CHANGED_REPLICAS && (i < before->isr_count || j < after->isr_count);) {
@@ -119,8 +121,8 @@ void kafka_moments_add_isr(struct kafka_moments *moments, const struct kafka_eve
             continue;
         }
         count++;
-        const char *identity = wmem_strdup_printf(moments->report->scope, "replica %d", id);
-        struct moment *moment = add(moments, old_id < new_id ? KAFKA_TIMELINE_ISR_SHRUNK : KAFKA_TIMELINE_ISR_EXPANDED,
+        const char *identity = wmem_strdup_printf(changes->report->scope, "replica %d", id);
+        struct moment *moment = add(changes, old_id < new_id ? KAFKA_TIMELINE_ISR_SHRUNK : KAFKA_TIMELINE_ISR_EXPANDED,
                                     identity, change, -1);
         moment->after = after;
         moment->event->broker = id;
@@ -155,11 +157,11 @@ static const char *complete_leader(wmem_allocator_t *scope, const struct moment 
                               describe_brokers(scope, moment->to.ids, moment->to.count));
 }
 
-void kafka_moments_finish(const struct kafka_moments *moments)
+void kafka_partition_changes_finish(const struct kafka_partition_changes *changes)
 {
-    wmem_allocator_t *scope = moments->report->scope;
+    wmem_allocator_t *scope = changes->report->scope;
 
-    KAFKA_FOR_EACH (const struct moment, moment, moments->all) {
+    KAFKA_FOR_EACH (const struct moment, moment, changes->all) {
         struct kafka_timeline_event *event = moment->event;
         uint32_t count = kafka_list_count(event->partitions);
         const char *whose = count > 1 ? wmem_strdup_printf(scope, " of %u partitions", count) : "";

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "findings/cluster/tally.h"
+#include "findings/tally.h"
 
 void kafka_tally_add(struct kafka_tally *tally, const struct kafka_occurrence *response)
 {

@@ -2,8 +2,8 @@
 /* Keeps the model's events for the timeline, and describes them with the names that are known by then. */
 #include "findings/detector.h"
 
-#include "findings/cluster/moments.h"
-#include "findings/timeline.h"
+#include "findings/timeline/partition_changes.h"
+#include "findings/timeline/timeline.h"
 #include "history/close.h"
 #include "history/group/rebalances.h"
 #include "history/produce/transaction.h"
@@ -273,7 +273,8 @@ static void list_listing(struct kafka_finding_report *report, const struct kafka
     event->address = change->listing->address;
 }
 
-static void list_move(struct kafka_finding_report *report, struct kafka_moments *moments, const struct entry *entry)
+static void list_move(struct kafka_finding_report *report, struct kafka_partition_changes *changes,
+                      const struct entry *entry)
 {
     const struct kafka_broker_peer *peer = &entry->event.connection->broker;
     int32_t id = kafka_finding_broker_id(report, peer);
@@ -285,7 +286,7 @@ static void list_move(struct kafka_finding_report *report, struct kafka_moments 
     const char *to = kafka_describe_broker(report, peer);
     const struct kafka_group *group = entry->event.group;
     struct kafka_timeline_event *event =
-        group == NULL ? kafka_moments_add_inferred(moments, &entry->event, from, to, id)
+        group == NULL ? kafka_partition_changes_add_inferred(changes, &entry->event, from, to, id)
                       : kafka_timeline_add(report, KAFKA_TIMELINE_COORDINATOR_MOVED, &entry->event.at,
                                            "coordinator of group %s moved from %s to %s", group->id, from, to);
     event->group = group;
@@ -372,7 +373,7 @@ static void list_abort(struct kafka_finding_report *report, const struct kafka_t
 static void list_events(const void *state, struct kafka_finding_report *report)
 {
     const struct journal *journal = state;
-    struct kafka_moments *moments = kafka_moments_new(report);
+    struct kafka_partition_changes *changes = kafka_partition_changes_new(report);
 
     for (uint32_t i = 0; i < kafka_list_count(journal->entries); i++) {
         const struct entry *entry = wmem_array_index(journal->entries, i);
@@ -382,11 +383,11 @@ static void list_events(const void *state, struct kafka_finding_report *report)
         if (name != NULL && name->is_shared) {
             report->omitted_events++;
         } else if (entry->old_broker != NULL) {
-            list_move(report, moments, entry);
+            list_move(report, changes, entry);
         } else if (entry->event.kind == KAFKA_EVENT_LEADER_CHANGED) {
-            kafka_moments_add_leader(moments, &entry->event, &entry->before, &entry->after);
+            kafka_partition_changes_add_leader(changes, &entry->event, &entry->before, &entry->after);
         } else if (entry->event.kind == KAFKA_EVENT_ISR_CHANGED) {
-            kafka_moments_add_isr(moments, &entry->event, &entry->before, &entry->after);
+            kafka_partition_changes_add_isr(changes, &entry->event, &entry->before, &entry->after);
         } else if (entry->event.kind == KAFKA_EVENT_REBALANCE_COMPLETED) {
             list_rebalance(report, entry);
         } else if (entry->event.kind == KAFKA_EVENT_MEMBER_LEFT) {
@@ -395,7 +396,7 @@ static void list_events(const void *state, struct kafka_finding_report *report)
             list_listing(report, &entry->event);
         }
     }
-    kafka_moments_finish(moments);
+    kafka_partition_changes_finish(changes);
     for (uint32_t i = 0; i < kafka_list_count(journal->resumptions); i++) {
         const struct resumption *each = wmem_array_index(journal->resumptions, i);
         struct kafka_timeline_event *event = kafka_timeline_add(report, KAFKA_TIMELINE_BROKER_BACK, &each->at,
