@@ -8,7 +8,7 @@
 /*
  * KIND(constant, stable name, usual severity), followed by DETECTOR(x) for each kafka_x_detector that reports it.
  * Findings of equal severity are listed in this order. To add a kind, write its detector (detector.h), and add a row
- * here and a section to advice.ini.
+ * here and a section to advice.ini. The journal is listed like a detector, but adds only events to the timeline.
  */
 /* clang-format off */
 #define KAFKA_FINDING_LIST(KIND, DETECTOR)                                                                             \

@@ -3,7 +3,7 @@
  * cluster-mismatch: two clusters claim the same listener. Two cluster IDs alone prove nothing, because a client such as
  * MirrorMaker uses several clusters on purpose.
  */
-#include "findings/cluster/listeners.h"
+#include "findings/network/listeners.h"
 #include "history/close.h"
 
 /* Longer ago, the address may have been reassigned since. */

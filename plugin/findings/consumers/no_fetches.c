@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Finds groups whose members only send heartbeats, as when they began to hang before the capture. */
-#include "findings/cluster/listeners.h"
+#include "findings/network/listeners.h"
 #include "findings/detector.h"
 #include "net/connections.h"
 

@@ -3,7 +3,7 @@
  * Advertised addresses that fail without a failed connection: advertised-unreachable if a client never contacts them,
  * and advertised-shared if one address stands for several brokers.
  */
-#include "findings/cluster/listeners.h"
+#include "findings/network/listeners.h"
 #include "findings/network/links.h"
 
 /* A client that has work connects to a leader or coordinator well within this time. */

@@ -4,7 +4,7 @@
  * prove no outage, because a controlled shutdown moves the leadership first.
  */
 #include "findings/detector.h"
-#include "findings/cluster/listeners.h"
+#include "findings/network/listeners.h"
 #include "findings/timeline/timeline.h"
 #include "history/close.h"
 #include "history/coverage.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tracks when each broker listener sent no responses, and whether clients still needed it then. */
-#ifndef KAFKA_FINDINGS_CLUSTER_LISTENERS_H
-#define KAFKA_FINDINGS_CLUSTER_LISTENERS_H
+#ifndef KAFKA_FINDINGS_NETWORK_LISTENERS_H
+#define KAFKA_FINDINGS_NETWORK_LISTENERS_H
 
 #include "findings/detector.h"
 

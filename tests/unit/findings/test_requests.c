@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Thresholds of the cluster detectors. Those that need TCP or message bodies are in tests/report/findings/. */
+/* Thresholds of the request detectors. Those that need TCP or message bodies are in tests/report/findings/. */
 #include "findings/fixture.h"
 
 static void fail_produce(struct rig *rig, int16_t code, int64_t time_ms)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "findings/cluster/listeners.h"
+#include "findings/network/listeners.h"
 
 #include "containers/hash.h"
 
