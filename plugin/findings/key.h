@@ -16,11 +16,15 @@ struct kafka_key {
     const char *address; /* of a client's host */
     const char *user;
     const char *name;   /* any other, such as a client ID or a host name */
-    const void *object; /* anything else that is compared by pointer */
-    int64_t number;     /* such as an offset or a broker ID */
+    const void *object; /* anything else that is compared by pointer, such as a topic whose link is not followed */
+    int64_t number;     /* such as an offset, a broker ID or a fingerprint */
     struct kafka_endpoint endpoint;
     int16_t api_key;
     int16_t error;
+    uint8_t category;      /* a value of the map owner's enum, such as a cause */
+    bool is_client;        /* `endpoint` is a client's */
+    bool is_transactional; /* `name` is a transactional ID */
+    bool is_earlier;       /* an earlier incident than the one under the same key without this flag */
 };
 
 /* Returns the topic of the key or of its partition, or NULL. */

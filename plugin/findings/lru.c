@@ -27,13 +27,22 @@ struct kafka_lru {
 static unsigned hash_key(const void *data)
 {
     const struct kafka_key *key = data;
-    uint64_t words[] = {(uintptr_t)key->topic,      (uintptr_t)key->partition,
-                        (uintptr_t)key->client,     (uintptr_t)key->group,
-                        (uintptr_t)key->connection, (uintptr_t)key->address,
-                        (uintptr_t)key->user,       (uintptr_t)key->name,
-                        (uintptr_t)key->object,     (uint64_t)key->number,
-                        (uint16_t)key->api_key,     (uint16_t)key->error,
-                        key->endpoint.port,         key->endpoint.length > 0 ? kafka_endpoint_hash(&key->endpoint) : 0};
+    uint64_t small = (uint64_t)key->endpoint.port << 48 | (uint64_t)(uint16_t)key->api_key << 32 |
+                     (uint64_t)(uint16_t)key->error << 16 | (uint64_t)key->category << 8 |
+                     (uint64_t)key->is_client << 2 | (uint64_t)key->is_transactional << 1 | key->is_earlier;
+    uint64_t endpoint = key->endpoint.length > 0 ? kafka_endpoint_hash(&key->endpoint) : 0;
+    uint64_t words[] = {(uintptr_t)key->topic,
+                        (uintptr_t)key->partition,
+                        (uintptr_t)key->client,
+                        (uintptr_t)key->group,
+                        (uintptr_t)key->connection,
+                        (uintptr_t)key->address,
+                        (uintptr_t)key->user,
+                        (uintptr_t)key->name,
+                        (uintptr_t)key->object,
+                        (uint64_t)key->number,
+                        small,
+                        endpoint};
     size_t count = 0;
 
     for (size_t i = 0; i < G_N_ELEMENTS(words); i++) {
@@ -52,7 +61,8 @@ static gboolean keys_equal(const void *one, const void *other)
     return a->topic == b->topic && a->partition == b->partition && a->client == b->client && a->group == b->group &&
            a->connection == b->connection && a->address == b->address && a->user == b->user && a->name == b->name &&
            a->object == b->object && a->number == b->number && a->api_key == b->api_key && a->error == b->error &&
-           kafka_endpoints_equal(&a->endpoint, &b->endpoint);
+           a->category == b->category && a->is_client == b->is_client && a->is_transactional == b->is_transactional &&
+           a->is_earlier == b->is_earlier && kafka_endpoints_equal(&a->endpoint, &b->endpoint);
 }
 
 static struct entry *entry_of(const void *value)

@@ -3,9 +3,8 @@
 #include "findings/detector.h"
 #include "wire/schema/errors.h"
 
-/* Defects of a log file whose batches are readable. Each is reported separately. */
-static const char bad_offset[] = "an offset that is out of order or outside the segment's range";
-static const char bad_index[] = "a bad index";
+/* A log file can have defects although its batches are readable. Each is reported separately. */
+enum defect { BAD_BATCH, BAD_OFFSET, BAD_INDEX };
 
 /* The corrupt batches of a partition: either those of one producer, or those in the log. */
 struct corruption {
@@ -20,8 +19,8 @@ struct input {
     struct kafka_occurrence batch; /* without a client, unless it was produced */
     int64_t identity;              /* the checksum if it was produced, otherwise the offset */
     int64_t offset;                /* -1 if unknown */
-    const char *reason;            /* from kafka_entries_corruption() */
-    const char *defect;            /* or else bad_offset or bad_index */
+    const char *reason;            /* from kafka_entries_corruption(); only for BAD_BATCH */
+    enum defect defect;
 };
 
 struct state {
@@ -35,7 +34,7 @@ static void process(void *context, const void *data)
     const struct state *state = context;
     const struct input *input = data;
     struct kafka_key key = {
-        .partition = input->batch.partition, .client = input->batch.client, .object = input->defect};
+        .partition = input->batch.partition, .client = input->batch.client, .category = input->defect};
     struct corruption *corruption = kafka_lru_get(state->by_source, &key);
 
     if (corruption->count == 0) {
@@ -63,12 +62,12 @@ static void *create(struct kafka_history *history)
 static void on_set(void *context, const struct kafka_decoded *message, const struct kafka_record_set *set)
 {
     const struct state *state = context;
-    const char *const defects[] = {set->has_bad_offset ? bad_offset : NULL, set->has_corrupt_index ? bad_index : NULL};
+    const bool has_defect[] = {[BAD_OFFSET] = set->has_bad_offset, [BAD_INDEX] = set->has_corrupt_index};
 
-    for (size_t i = 0; i < G_N_ELEMENTS(defects); i++) {
-        if (defects[i] != NULL) {
+    for (enum defect defect = BAD_OFFSET; defect <= BAD_INDEX; defect++) {
+        if (has_defect[defect]) {
             struct input input = {kafka_occurrence_in(message, set->partition), message->info.at.frame, -1,
-                                  .defect = defects[i]};
+                                  .defect = defect};
             input.batch.client = NULL;
             kafka_backlog_add(state->backlog, &input);
         }
@@ -103,7 +102,9 @@ static void report_log_defect(struct kafka_finding_report *report, const struct 
         kafka_finding_add(report, KAFKA_FINDING_CORRUPT_BATCH, key, &corruption->evidence,
                           "The log file of %s is corrupt", kafka_describe_partition(report, key->partition));
 
-    kafka_finding_observe(report, finding, "It has %s in %s", (const char *)key->object,
+    kafka_finding_observe(report, finding, "It has %s in %s",
+                          key->category == BAD_INDEX ? "a bad index"
+                                                     : "an offset that is out of order or outside the segment's range",
                           kafka_describe_count(report, corruption->count, "frame"));
     finding->advice = KAFKA_ADVICE_CORRUPT_BATCH_FILE;
     finding->count = corruption->count;
@@ -116,7 +117,7 @@ static void report_corruption(const void *context, struct kafka_finding_report *
     for (const struct corruption *corruption = NULL;
          (corruption = kafka_lru_next(state->by_source, corruption)) != NULL;) {
         const struct kafka_key *key = kafka_lru_key(corruption);
-        if (key->object != NULL) {
+        if (key->category != BAD_BATCH) {
             report_log_defect(report, corruption);
             continue;
         }

@@ -72,13 +72,15 @@ static bool is_reset(const struct position *position, const struct input *fetch)
            (position->offset < fetch->offset && (position->offset < fetch->log_start_offset || is_start));
 }
 
+enum direction { BACKWARD, FORWARD };
+
 static void add_reset(const struct state *state, const struct input *fetch, struct kafka_key key,
                       const struct position *position)
 {
     int64_t from = position->offset;
     int64_t to = fetch->offset;
 
-    key.number = to > from ? 1 : -1;
+    key.category = to > from ? FORWARD : BACKWARD;
     struct reset *reset = kafka_lru_get(state->resets, &key);
     if (reset->times++ == 0) {
         *reset = (struct reset){position->group, from, to, .times = 1, .successor = position->successor};

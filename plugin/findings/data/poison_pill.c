@@ -203,7 +203,7 @@ static void check_part(struct state *state, const struct kafka_decoded *message,
     if (sample->unframed[part] > 0 && sample->has_format[part]) {
         struct mix *mix = kafka_lru_get(
             state->mixes,
-            &(struct kafka_key){.topic = set->partition->topic, .client = message->sender->client, .number = part});
+            &(struct kafka_key){.topic = set->partition->topic, .client = message->sender->client, .category = part});
         mix->unframed += !is_framed;
         mix->framed += is_framed && mix->unframed > 0;
     }
@@ -266,9 +266,9 @@ static void check_schema(const struct state *state, const struct kafka_finding_r
 
 static bool is_mixed(const struct state *state, const struct pills *pills)
 {
-    const struct mix *mix = kafka_lru_find(
-        state->mixes,
-        &(struct kafka_key){.topic = pills->record.wire->topic, .client = pills->record.client, .number = pills->part});
+    const struct mix *mix = kafka_lru_find(state->mixes, &(struct kafka_key){.topic = pills->record.wire->topic,
+                                                                             .client = pills->record.client,
+                                                                             .category = pills->part});
 
     return mix != NULL &&
            MIN(mix->framed, mix->unframed) >= MAX(MIN_MIXED_COUNT, (mix->framed + mix->unframed) / MIN_MIXED_SHARE);

@@ -71,7 +71,7 @@ static void process(void *context, const void *data)
         enum split split = classify(key, now);
         if (split != NONE && (key->counted & 1U << split) == 0) {
             struct splits *splits =
-                kafka_lru_get(state->splits, &(struct kafka_key){.topic = partition->topic, .number = split});
+                kafka_lru_get(state->splits, &(struct kafka_key){.topic = partition->topic, .category = split});
             if (splits->count++ == 0) {
                 splits->clients[0] = key->latest.client;
                 splits->clients[1] = now.client;
@@ -129,7 +129,7 @@ static enum split find_strongest(const struct state *state, const struct kafka_t
 
     for (enum split split = NONE; split < SPLITS; split++) {
         const struct splits *splits =
-            kafka_lru_find(state->splits, &(struct kafka_key){.topic = topic, .number = split});
+            kafka_lru_find(state->splits, &(struct kafka_key){.topic = topic, .category = split});
         counts[split] = splits != NULL ? splits->count : 0;
     }
     return counts[DISPUTED] >= MAX(MIN_KEYS, 2 * counts[SCATTERED]) ? DISPUTED
@@ -144,7 +144,7 @@ static void report_findings(const void *context, struct kafka_finding_report *re
 
     for (const struct splits *each = NULL; (each = kafka_lru_next(state->splits, each)) != NULL;) {
         const struct kafka_key *key = kafka_lru_key(each);
-        if (key->number != find_strongest(state, key->topic)) {
+        if (key->category != find_strongest(state, key->topic)) {
             continue;
         }
         bool is_one_client = each->clients[0] == each->clients[1];
@@ -155,13 +155,13 @@ static void report_findings(const void *context, struct kafka_finding_report *re
         kafka_finding_observe(report, finding, "%s%s%s sent them", kafka_describe_client(report, each->clients[0]),
                               is_one_client ? "" : " and ",
                               is_one_client ? "" : kafka_describe_client(report, each->clients[1]));
-        if (key->number != MOVED) {
+        if (key->category != MOVED) {
             kafka_finding_observe(report, finding, "%s",
-                                  key->number == DISPUTED ? "Each producer is consistent" : "The keys keep moving");
+                                  key->category == DISPUTED ? "Each producer is consistent" : "The keys keep moving");
         }
-        finding->advice = key->number != SCATTERED && !is_one_client ? finding->advice : KAFKA_ADVICE_KEY_SPLIT_MOVED;
+        finding->advice = key->category != SCATTERED && !is_one_client ? finding->advice : KAFKA_ADVICE_KEY_SPLIT_MOVED;
         finding->count = each->count;
-        finding->severity = key->number == DISPUTED ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
+        finding->severity = key->category == DISPUTED ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
     }
 }
 

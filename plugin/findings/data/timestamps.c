@@ -60,7 +60,7 @@ static void process(void *context, const void *data)
     const struct input *input = data;
     const struct kafka_key key = {.topic = input->batch.partition->topic,
                                   .client = input->problem == LATE ? input->batch.client : NULL,
-                                  .number = input->problem};
+                                  .category = input->problem};
     struct batches *batches = kafka_lru_get(state->batches, &key);
 
     if (batches->count == 0 || (input->is_produced && !batches->is_produced)) {
@@ -130,7 +130,7 @@ static void describe_problem(const struct kafka_finding_report *report, struct k
     int64_t hours = (batches->max_distance_ms / (HOUR_MS / 2) + 1) / 2;
     int64_t now_seconds = batches->evidence.first.time.secs;
     int64_t scale = batches->timestamp / MAX(now_seconds, 1);
-    enum problem problem = (enum problem)kafka_lru_key(batches)->number;
+    enum problem problem = kafka_lru_key(batches)->category;
     bool is_in_seconds = problem == ANCIENT && batches->timestamp > now_seconds / 2 && scale < 2;
 
     if (problem == LATE) {
@@ -158,14 +158,14 @@ static void report_batches(struct kafka_finding_report *report, const struct bat
     const struct kafka_key subject = {.topic = key->topic, .client = batches->first.client};
     const char *topic = kafka_describe_topic(report, key->topic);
     struct kafka_finding *finding =
-        key->number == LATE
+        key->category == LATE
             ? kafka_finding_add(report, KAFKA_FINDING_LATE_WRITES, &subject, &batches->evidence,
                                 "%s sent records of %s up to %s after their timestamps",
                                 kafka_name_client(subject.client), topic,
                                 kafka_describe_duration(report, batches->max_distance_ms * KAFKA_MILLISECOND))
             : kafka_finding_add(report, KAFKA_FINDING_IMPLAUSIBLE_TIMESTAMP, &subject, &batches->evidence,
                                 "Records of %s have timestamps far in the %s", topic,
-                                key->number == FUTURE ? "future" : "past");
+                                key->category == FUTURE ? "future" : "past");
 
     kafka_finding_observe(report, finding, "%s %s %" PRId64 " such batch%s",
                           kafka_describe_client(report, subject.client), batches->is_produced ? "sent" : "received",
@@ -182,7 +182,7 @@ static void report_findings(const void *context, struct kafka_finding_report *re
         const struct kafka_produce_outcome outcome =
             each->is_produced ? kafka_outcome_find(report->history, each->first.exchange, each->first.wire)
                               : (struct kafka_produce_outcome){.append_time = -1};
-        enum problem problem = (enum problem)kafka_lru_key(each)->number;
+        enum problem problem = kafka_lru_key(each)->category;
         bool is_deleted = outcome.base_offset >= 0 && kafka_partition_log_start(each->first.wire) > outcome.base_offset;
         /* The broker may replace the timestamp, or reject it. */
         bool is_stored = outcome.append_time < 0 && outcome.error != KAFKA_ERROR_INVALID_TIMESTAMP;

@@ -88,7 +88,7 @@ static void track_metadata(struct client *client, const struct kafka_decoded *me
     for (uint32_t i = 0; i < kafka_advertised_count(message); i++) {
         const struct kafka_advertised broker = kafka_advertised_at(message, i);
         uint32_t *count =
-            kafka_lru_get(listeners, &(struct kafka_key){.name = broker.host, .number = broker.endpoint.port});
+            kafka_lru_get(listeners, &(struct kafka_key){.name = broker.host, .endpoint.port = broker.endpoint.port});
         if (broker.host != NULL && ++*count > MAX(client->shared_count, 1)) {
             client->shared = broker;
             client->shared_count = *count;

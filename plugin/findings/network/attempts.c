@@ -167,7 +167,7 @@ static void end_run(const struct scan *scan, const struct route *route, bool has
         return;
     }
     struct route *total = kafka_lru_get(
-        scan->totals, &(struct kafka_key){.endpoint = run->links.first->server->sender, .number = diagnosis});
+        scan->totals, &(struct kafka_key){.endpoint = run->links.first->server->sender, .category = diagnosis});
     kafka_link_tally_merge(&total->run.links, &run->links);
     for (enum failure failure = 0; failure < FAILURE_KINDS; failure++) {
         total->run.attempts[failure] += run->attempts[failure];
@@ -275,7 +275,7 @@ static void report_findings(const void *state G_GNUC_UNUSED, struct kafka_findin
         end_run(&scan, route, false);
     }
     for (const struct route *total = NULL; (total = kafka_lru_next(scan.totals, total)) != NULL;) {
-        report_total(report, total, (enum diagnosis)kafka_lru_key(total)->number);
+        report_total(report, total, kafka_lru_key(total)->category);
     }
 }
 

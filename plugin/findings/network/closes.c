@@ -474,7 +474,7 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
             /* Undelivered data usually concerns one broker, and the other causes one client. */
             key.endpoint =
                 drop.cause == UNDELIVERED ? key.endpoint : (struct kafka_endpoint){.port = key.endpoint.port};
-            key.number = drop.cause;
+            key.category = drop.cause;
             add_drop(kafka_lru_get(all, &key), route, link, &drop);
         }
     }

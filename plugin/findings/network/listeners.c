@@ -111,12 +111,12 @@ static void track_advertised(struct kafka_listener *listener, const struct kafka
     }
 }
 
+enum entry_kind { LISTENER, ALIAS };
+
 /* Returns an entry of which only `peer` is used: it leads from a broker that has a host name to its address. */
 static struct kafka_listener *get_alias(struct kafka_lru *listeners, int32_t id, uint16_t port)
 {
-    static const char alias[] = "alias";
-
-    return kafka_lru_get(listeners, &(struct kafka_key){.name = alias, .number = id, .endpoint.port = port});
+    return kafka_lru_get(listeners, &(struct kafka_key){.category = ALIAS, .number = id, .endpoint.port = port});
 }
 
 uint32_t kafka_advertised_count(const struct kafka_decoded *message)

@@ -194,15 +194,15 @@ static void report_delays(const struct scan *scan, struct kafka_links links)
             if (is_bad(paths, problem)) {
                 bool is_client = is_at_client(scan, link, problem);
                 struct kafka_key key = kafka_host_key(is_client ? link->client : link->server);
-                key.number = problem;
-                key.error = is_client;
+                key.category = problem;
+                key.is_client = is_client;
                 add_link(kafka_lru_get(totals, &key), link, problem);
             }
         }
     }
     for (struct path *total = NULL; (total = kafka_lru_next(totals, total)) != NULL;) {
         const struct kafka_key *key = kafka_lru_key(total);
-        report_path(scan->report, total, (enum problem)key->number, key->error != 0);
+        report_path(scan->report, total, key->category, key->is_client);
     }
 }
 

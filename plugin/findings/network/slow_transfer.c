@@ -14,6 +14,8 @@
 #define MIN_BUFFER     (32 * 1024)
 #define MAX_BUFFER     (256 * 1024)
 
+enum direction { REQUESTS, RESPONSES };
+
 /* The slow requests on one connection, or its slow responses that left records to fetch. */
 struct transfers {
     const struct kafka_client *client;
@@ -46,7 +48,7 @@ static void on_message(void *state, const struct kafka_decoded *message)
         return;
     }
     struct transfers *transfers =
-        kafka_lru_get(state, &(struct kafka_key){.connection = message->connection, .number = 1});
+        kafka_lru_get(state, &(struct kafka_key){.connection = message->connection, .category = REQUESTS});
     transfers->client = message->sender->client;
     transfers->count++;
     transfers->seconds += (double)transfer / 1e9;
@@ -63,7 +65,8 @@ static void on_set(void *state, const struct kafka_decoded *message, const struc
         times == NULL || times->transfer - times->zero_window < MIN_TRANSFER) {
         return;
     }
-    struct transfers *transfers = kafka_lru_get(state, &(struct kafka_key){.connection = message->connection});
+    struct transfers *transfers =
+        kafka_lru_get(state, &(struct kafka_key){.connection = message->connection, .category = RESPONSES});
     if (transfers->count == 0) {
         *transfers = (struct transfers){
             .client = message->sender->client, .partition = set->partition, .first_lag = set->fetch_lag};

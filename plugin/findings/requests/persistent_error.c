@@ -185,7 +185,7 @@ static bool has_reached(const struct run *run, const struct threshold *threshold
 
 static struct kafka_key series_key(const struct input *input)
 {
-    struct kafka_key key = {.name = input->owner, .number = input->is_transactional};
+    struct kafka_key key = {.name = input->owner, .is_transactional = input->is_transactional};
 
     if (!input->is_transactional || !kafka_is_fencing_error(input->code)) {
         key.topic = input->response.partition->topic;
@@ -211,7 +211,7 @@ static void process(void *context, const void *data)
     const struct run run = is_by_partition ? track_run(state,
                                                        (struct kafka_key){.partition = response->partition,
                                                                           .name = key.name,
-                                                                          .number = key.number,
+                                                                          .is_transactional = key.is_transactional,
                                                                           .api_key = api_key,
                                                                           .error = key.error},
                                                        input)
@@ -432,9 +432,10 @@ static struct kafka_finding *report_series(struct kafka_finding_report *report, 
     const struct kafka_identity *sender = tally->exchange->identity;
     enum kafka_explanation_kind cause = series->explanation.kind;
     const char *error = type != NULL ? type->name : wmem_strdup_printf(report->scope, "error %d", series->code);
-    const char *owner = key->name != NULL ? wmem_strdup_printf(report->scope, "%s %s",
-                                                               key->number ? "transactional ID" : "group", key->name)
-                                          : NULL;
+    const char *owner = key->name != NULL
+                            ? wmem_strdup_printf(report->scope, "%s %s",
+                                                 key->is_transactional ? "transactional ID" : "group", key->name)
+                            : NULL;
     const char *where = key->topic != NULL
                             ? kafka_describe_partition(report, kafka_partition_get(report->history->model->topics,
                                                                                    key->topic, tally->partition))
@@ -460,7 +461,7 @@ static struct kafka_finding *report_series(struct kafka_finding_report *report, 
                           series->has_other_errors ? " or a similar one" : "");
     kafka_tally_describe(report, tally, finding);
     finding->error = series->code;
-    finding->group = key->number ? NULL : key->name;
+    finding->group = key->is_transactional ? NULL : key->name;
     kafka_explanation_describe(report, &series->explanation, series->api_key, finding);
     if (series->code == KAFKA_ERROR_MESSAGE_TOO_LARGE || series->code == KAFKA_ERROR_RECORD_LIST_TOO_LARGE) {
         kafka_finding_observe(report, finding, "The largest had %" PRId64 " bytes", series->size);

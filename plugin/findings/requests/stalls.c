@@ -27,9 +27,10 @@
 
 enum cause { UNKNOWN, FROZEN, SILENT, REPLICATION, FOLLOWER, CONTROLLER, NETWORK, LONG_POLL };
 
-/* The late requests with one cause at one broker. Instead of the broker, FOLLOWER has the follower and LONG_POLL the
- * client, and REPLICATION is one for all. The key holds the cause as `api_key`, and has a nonzero `error` for the
- * delays before the first long stall. */
+/*
+ * The late requests with one cause at one broker. Instead of the broker, FOLLOWER has the follower and LONG_POLL the
+ * client, and REPLICATION is one for all. The delays before the first long stall are an earlier incident.
+ */
 struct stalls {
     struct kafka_tally tally;
     struct kafka_sole_topic topic;
@@ -130,7 +131,7 @@ static bool is_reportable(const struct stalls *stalls, enum cause cause)
 
 static struct kafka_key make_key(const struct request_wait *wait, enum cause cause)
 {
-    struct kafka_key key = {.api_key = (int16_t)cause};
+    struct kafka_key key = {.category = cause};
 
     if (cause == LONG_POLL) {
         key.client = wait->exchange->identity->client;
@@ -146,7 +147,7 @@ static struct stalls *add_wait(struct kafka_lru *map, const struct kafka_key *ke
     struct stalls *stalls = kafka_lru_get(map, key);
     bool is_write = exchange->api_key == KAFKA_API_PRODUCE;
 
-    if (!is_reportable(stalls, key->api_key) &&
+    if (!is_reportable(stalls, key->category) &&
         ABS(kafka_time_between(&stalls->tally.evidence.last.time, &wait->end.time)) > SERIES_PAUSE) {
         *stalls = (struct stalls){0};
     }
@@ -154,7 +155,7 @@ static struct stalls *add_wait(struct kafka_lru *map, const struct kafka_key *ke
     if (wait->delay >= KAFKA_MIN_STALL && stalls->longest < KAFKA_MIN_STALL && stalls->tally.count > 0 &&
         kafka_time_between(&stalls->tally.evidence.first.time, &exchange->request_time) > SERIES_PAUSE) {
         struct kafka_key earlier = *key;
-        earlier.error = 1;
+        earlier.is_earlier = true;
         *(struct stalls *)kafka_lru_get(map, &earlier) = *stalls;
         *stalls = (struct stalls){0};
     }
@@ -175,8 +176,8 @@ static struct stalls *add_wait(struct kafka_lru *map, const struct kafka_key *ke
     stalls->has_writes |= is_write;
     stalls->has_partial |= exchange->partial_response != NULL;
     stalls->unanswered +=
-        (exchange->response_frame == 0 || exchange->partial_response != NULL) && key->api_key != LONG_POLL;
-    stalls->timed_out += wait->delay >= KAFKA_MIN_STALL && key->api_key != LONG_POLL &&
+        (exchange->response_frame == 0 || exchange->partial_response != NULL) && key->category != LONG_POLL;
+    stalls->timed_out += wait->delay >= KAFKA_MIN_STALL && key->category != LONG_POLL &&
                          (wait->is_abandoned || (is_write && exchange->timeout_ms > 0 &&
                                                  wait->delay > exchange->timeout_ms * KAFKA_MILLISECOND));
     return stalls;
@@ -200,7 +201,7 @@ static struct kafka_key classify(const struct request_wait *wait)
     const struct kafka_tcp *tcp = wait->connection->tcp;
 
     if (times.replication.kind != KAFKA_CAUSE_NONE && times.waiting > (wait->delay - times.queued) / 2) {
-        return (struct kafka_key){.api_key = FOLLOWER, .number = times.replication.follower};
+        return (struct kafka_key){.category = FOLLOWER, .number = times.replication.follower};
     }
     if (times.network > wait->delay / 2) {
         return make_key(wait, NETWORK);
@@ -251,14 +252,14 @@ static void track_delay(const struct state *state, struct connection *connection
     const struct kafka_times times = kafka_times_get(wait->exchange);
 
     if (times.queued <= wait->delay / 2 || times.queued_cause.kind != KAFKA_CAUSE_NONE ||
-        connection->blocker.api_key == UNKNOWN) {
+        connection->blocker.category == UNKNOWN) {
         connection->blocker = classify(wait);
     }
     if (times.queued > wait->delay / 2 && times.queued_cause.kind >= KAFKA_CAUSE_FOLLOWER) {
-        connection->blocker = (struct kafka_key){.api_key = FOLLOWER, .number = times.queued_cause.follower};
+        connection->blocker = (struct kafka_key){.category = FOLLOWER, .number = times.queued_cause.follower};
     }
     struct stalls *stalls = add_wait(state->stalls, &connection->blocker, wait);
-    if (connection->blocker.api_key == FOLLOWER) {
+    if (connection->blocker.category == FOLLOWER) {
         kafka_evidence_add_frame(&stalls->tally.evidence, times.replication.frame);
         stalls->has_follower_stopped |=
             times.replication.kind == KAFKA_CAUSE_STALLED_FOLLOWER && times.waiting > stalls->longest / 2;
@@ -365,6 +366,8 @@ static const struct kafka_exchange *find_unanswered(const struct kafka_connectio
                                                                                                                : NULL;
 }
 
+enum abandonment { AT_SAME_AGE, DURING_RESPONSE };
+
 /* Successive requests of one client and API that it abandoned at about the same age, or during the response. */
 struct timeouts {
     struct kafka_tally tally;
@@ -376,8 +379,9 @@ static void add_timeout(struct kafka_lru *map, const struct request_wait *wait, 
 {
     const struct kafka_exchange *exchange = wait->exchange;
     const struct kafka_client *client = exchange->identity->client;
-    struct timeouts *timeouts =
-        kafka_lru_get(map, &(struct kafka_key){.client = client, .number = age == 0, .api_key = exchange->api_key});
+    struct timeouts *timeouts = kafka_lru_get(
+        map, &(struct kafka_key){
+                 .client = client, .category = age == 0 ? DURING_RESPONSE : AT_SAME_AGE, .api_key = exchange->api_key});
     /* A client that exits abandons the requests on all its connections at once. */
     bool is_retry = timeouts->latest != NULL &&
                     ABS(kafka_time_between(&timeouts->latest->request_time, &exchange->request_time)) >= age / 10 * 9;
@@ -510,17 +514,17 @@ static struct kafka_finding *add_finding(struct kafka_finding_report *report, co
                                                                        kafka_api_find(stalls->worst->api_key)->name);
 
     requests = kafka_describe_count(report, tally->count, requests);
-    if (key->api_key == FOLLOWER) {
+    if (key->category == FOLLOWER) {
         return kafka_finding_add(report, KAFKA_FINDING_FOLLOWER_STALLED, &subject, &tally->evidence,
                                  "%s waited up to %s for the follower on broker %" PRId64, requests, longest,
                                  key->number);
     }
-    if (key->api_key == FROZEN) {
+    if (key->category == FROZEN) {
         return kafka_finding_add(report, KAFKA_FINDING_BROKER_FROZEN, &subject, &tally->evidence,
                                  "%s was frozen for about %s", kafka_capitalize(report, broker), longest);
     }
     /* As an effect, a finding has only its title to explain why several brokers are affected. */
-    if (key->api_key == REPLICATION && tally->broker == NULL) {
+    if (key->category == REPLICATION && tally->broker == NULL) {
         return kafka_finding_add(report, KAFKA_FINDING_REQUEST_STALLED, &subject, &tally->evidence,
                                  "%s that wait for replication were up to %s late", requests, longest);
     }
@@ -534,7 +538,7 @@ static void report_stalls(struct kafka_finding_report *report, const struct stal
     const struct kafka_key *key = kafka_lru_key(stalls);
     const struct kafka_tally *tally = &stalls->tally;
     const struct kafka_topic *topic = stalls->worst->topic;
-    enum cause cause = (enum cause)key->api_key;
+    enum cause cause = key->category;
     struct kafka_finding *finding = add_finding(report, stalls);
 
     kafka_finding_observe(report, finding, "%s was %s%s%s from %s to %s",
@@ -586,7 +590,7 @@ static void report_findings(const void *context, struct kafka_finding_report *re
         add_unanswered(stalls, timeouts, each);
     }
     for (const struct stalls *each = NULL; (each = kafka_lru_next(stalls, each)) != NULL;) {
-        if (is_reportable(each, kafka_lru_key(each)->api_key)) {
+        if (is_reportable(each, kafka_lru_key(each)->category)) {
             report_stalls(report, each);
         }
     }

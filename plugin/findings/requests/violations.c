@@ -11,10 +11,14 @@
     (KAFKA_BATCH_TRANSACTIONAL_WITHOUT_PRODUCER | KAFKA_BATCH_MULTIPLE_MARKERS | KAFKA_BATCH_CONTROL_COMPRESSED)
 #define INVALID_IN_PRODUCE (KAFKA_BATCH_COUNT_LAST_DELTA_MISMATCH | KAFKA_BATCH_PRODUCER_WITHOUT_SEQUENCE)
 
-static const char malformed[] = "malformed";
-static const char out_of_order[] = "out of order";
-static const char invalid_header[] = "with an invalid batch header";
-static const char wrong_format[] = "with a record format or codec that the API version does not allow";
+enum violation { MALFORMED, OUT_OF_ORDER, INVALID_HEADER, WRONG_FORMAT };
+
+static const char *const descriptions[] = {
+    [MALFORMED] = "malformed",
+    [OUT_OF_ORDER] = "out of order",
+    [INVALID_HEADER] = "with an invalid batch header",
+    [WRONG_FORMAT] = "with a record format or codec that the API version does not allow",
+};
 
 static void *create(struct kafka_history *history)
 {
@@ -22,10 +26,10 @@ static void *create(struct kafka_history *history)
 }
 
 /* Violations are counted by their sender: the client of a request, or the broker of a response. */
-static void add(struct kafka_lru *tallies, const struct kafka_decoded *message, const char *violation)
+static void add(struct kafka_lru *tallies, const struct kafka_decoded *message, enum violation violation)
 {
-    struct kafka_key key = {.object = violation,
-                            .api_key = (int16_t)(violation != out_of_order ? message->info.api_key : -1)};
+    struct kafka_key key = {.category = violation,
+                            .api_key = (int16_t)(violation != OUT_OF_ORDER ? message->info.api_key : -1)};
     const struct kafka_occurrence occurrence = kafka_occurrence_in(message, NULL);
 
     if (message->info.is_request) {
@@ -42,10 +46,10 @@ static void on_message(void *state, const struct kafka_decoded *message)
     if (message->is_malformed && !message->exchange->is_suspect &&
         (message->info.is_request ||
          (message->exchange->is_consecutive && !kafka_has_drops_since(message->exchange, message->connection)))) {
-        add(state, message, malformed);
+        add(state, message, MALFORMED);
     }
     if (!message->info.is_request && message->exchange->overtaken_frame != 0) {
-        add(state, message, out_of_order);
+        add(state, message, OUT_OF_ORDER);
     }
 }
 
@@ -62,11 +66,11 @@ static void on_entry_end(void *state, const struct kafka_decoded *message, const
     if (rules != NULL &&
         (magic > rules->max_magic || (is_request && magic < rules->min_magic) ||
          (!rules->may_have_zstd && kafka_attributes_codec(kafka_entry_attributes(entry)) == KAFKA_CODEC_ZSTD))) {
-        add(state, message, wrong_format);
+        add(state, message, WRONG_FORMAT);
     }
     if (entry->kind == KAFKA_ENTRY_BATCH &&
         (kafka_batch_check_header(&entry->batch) & (INVALID_ANYWHERE | (is_request ? INVALID_IN_PRODUCE : 0U))) != 0) {
-        add(state, message, invalid_header);
+        add(state, message, INVALID_HEADER);
     }
 }
 
@@ -85,8 +89,8 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
                               key->api_key >= 0 ? kafka_api_find(key->api_key)->name : "", key->api_key >= 0 ? " " : "",
                               is_request ? "request" : "response", kafka_plural(tally->count),
                               is_request ? clients : broker, is_request ? broker : clients,
-                              key->object == malformed ? (tally->count == 1 ? "was" : "were") : "arrived",
-                              (const char *)key->object);
+                              key->category == MALFORMED ? (tally->count == 1 ? "was" : "were") : "arrived",
+                              descriptions[key->category]);
         kafka_tally_describe(report, tally, finding);
     }
 }

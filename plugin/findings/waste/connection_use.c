@@ -59,7 +59,7 @@ struct rate {
 static void report_usage(struct kafka_finding_report *report, const struct usage *usage)
 {
     const struct kafka_link_tally *links = &usage->links;
-    enum kafka_finding_kind kind = (enum kafka_finding_kind)kafka_lru_key(usage)->number;
+    enum kafka_finding_kind kind = kafka_lru_key(usage)->category;
     int64_t duration = kafka_evidence_duration(&links->evidence);
     const char *behavior = NULL;
 
@@ -93,7 +93,7 @@ static void report_findings(const void *state G_GNUC_UNUSED, struct kafka_findin
             continue;
         }
         struct kafka_key key = kafka_route_key(report, link, link->server->sender);
-        key.number = kind;
+        key.category = kind;
         struct rate *rate = kafka_lru_get(counts, &key);
         int64_t count = rate->seconds + (rate->latest != link->tcp->first.time.secs);
         *rate = (struct rate){count, link->tcp->first.time.secs};

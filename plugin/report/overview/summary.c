@@ -160,13 +160,12 @@ static void add_traffic(struct subject *subject, const struct traffic *traffic)
     add(subject, KAFKA_SUMMARY_ERRORS, kafka_cell_integer(traffic->errors));
 }
 
-/* Returns whether an item, which is a number and optionally an object, is new for the subject. */
-static bool is_first(const struct kafka_report *report, const struct subject *subject, const void *object,
-                     int64_t number)
+/* Returns whether an item is new. One that is counted for each subject has that subject as `object`. */
+static bool is_first(const struct kafka_report *report, struct kafka_key item)
 {
     const struct summary *summary = report->state;
 
-    return kafka_lru_add(summary->counted, &(struct kafka_key){.object = subject, .name = object, .number = number});
+    return kafka_lru_add(summary->counted, &item);
 }
 
 static struct subject *get_group(const struct kafka_report *report, const char *id)
@@ -237,7 +236,7 @@ static void collect_encrypted(const struct kafka_report *report, const struct ka
         add(get_broker(report, broker->id, broker->address, listing), KAFKA_SUMMARY_ENCRYPTED, kafka_cell_integer(1));
         add(get_client(report, client, (struct kafka_cell){0}), KAFKA_SUMMARY_ENCRYPTED, kafka_cell_integer(1));
         if (listing != NULL) {
-            (void)is_first(report, NULL, listing->cluster_id, broker->id);
+            (void)is_first(report, (struct kafka_key){.name = listing->cluster_id, .number = broker->id});
         }
     }
 }
@@ -253,7 +252,7 @@ static void collect_brokers(const struct kafka_report *report, const struct kafk
         add_traffic(get_broker(report, broker->id, broker->address, listing), each);
         add_traffic(capture, each);
         if (listing != NULL) {
-            (void)is_first(report, NULL, listing->cluster_id, broker->id);
+            (void)is_first(report, (struct kafka_key){.name = listing->cluster_id, .number = broker->id});
             (void)get_subject(report, CLUSTER, (struct kafka_key){.name = listing->cluster_id});
         }
     }
@@ -267,8 +266,9 @@ static void collect_brokers(const struct kafka_report *report, const struct kafk
         }
         struct subject *cluster = get_subject(report, CLUSTER, key);
         cluster->cells[KAFKA_SUMMARY_CLUSTER_ID] = kafka_cell_string(each->cluster_id);
-        add(cluster, KAFKA_SUMMARY_BROKERS, kafka_cell_integer(is_first(report, cluster, NULL, each->id)));
-        if (is_first(report, NULL, each->cluster_id, each->id)) {
+        add(cluster, KAFKA_SUMMARY_BROKERS,
+            kafka_cell_integer(is_first(report, (struct kafka_key){.object = cluster, .number = each->id})));
+        if (is_first(report, (struct kafka_key){.name = each->cluster_id, .number = each->id})) {
             add_traffic(get_broker(report, each->id, each->address, each), &(struct traffic){0});
         }
     }
@@ -289,7 +289,7 @@ static void add_topic_row(const struct kafka_report *report, enum section sectio
     const struct kafka_cell bytes = kafka_cell_if(row->records >= 0, kafka_cell_integer(row->totals.bytes));
 
     set_client(cells, row->key.client);
-    (void)is_first(report, NULL, row->key.client, 0);
+    (void)is_first(report, (struct kafka_key){.client = row->key.client});
     cells[KAFKA_SUMMARY_TOPIC] = kafka_cell_topic(row->shown);
     cells[KAFKA_SUMMARY_AGE] = kafka_cell_median_age(row);
     if (section == PRODUCER) {
@@ -353,7 +353,7 @@ static void collect_clients(const struct kafka_report *report)
     }
     KAFKA_FOR_EACH (const struct kafka_client_row, row, measured->clients) {
         const struct kafka_client *client = row->key.client;
-        if (is_first(report, NULL, client, 0)) {
+        if (is_first(report, (struct kafka_key){.client = client})) {
             struct subject *subject =
                 get_client(report, kafka_cell_string(kafka_client_address(client)), kafka_cell_string(client->id));
             set_client(subject->cells, client);
@@ -407,7 +407,8 @@ static void collect_records(const struct kafka_report *report, struct subject *c
         int64_t partition = kafka_part_cell(topics, row, "partition").integer;
         struct subject *topic = get_subject(report, TOPIC, (struct kafka_key){.object = named});
         topic->cells[KAFKA_SUMMARY_TOPIC] = name;
-        add(topic, KAFKA_SUMMARY_PARTITIONS, kafka_cell_integer(is_first(report, topic, NULL, partition)));
+        add(topic, KAFKA_SUMMARY_PARTITIONS,
+            kafka_cell_integer(is_first(report, (struct kafka_key){.object = topic, .number = partition})));
         add_records(topic, topics, row);
         add_records(capture, topics, row);
     }
