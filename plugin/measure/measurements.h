@@ -16,7 +16,8 @@ struct kafka_row_key {
     const struct kafka_group *group;     /* a share group, or the group of a commit */
     const struct kafka_topic *topic;
     int32_t partition;
-    int32_t api_key;
+    int16_t api_key;
+    int16_t role; /* of a sum for a producer or a consumer; private to readout.c */
 };
 
 /* The range of the values that requests had in one field. */

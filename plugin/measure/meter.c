@@ -205,7 +205,7 @@ static void count_partitions(const struct kafka_meter *meter, const struct kafka
         const struct kafka_topic *topic = contents->items[start].partition->topic;
         if (end == contents->item_count || contents->items[end].partition->topic != topic) {
             struct kafka_metered_log *log = kafka_rows_get(&meter->logs, (struct kafka_row_key){.topic = topic});
-            log->partition_count = (struct kafka_sample){end - start, response->info.at.frame};
+            log->partition_count = (struct kafka_partition_count){end - start, response->info.at.frame};
             start = end;
         }
     }

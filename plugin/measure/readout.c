@@ -48,8 +48,8 @@ struct holder {
 struct builder {
     const struct kafka_meter *meter;
     struct kafka_rows written;
-    struct kafka_rows sums;        /* struct topic_sum; the API key is the role */
-    struct kafka_rows clients;     /* struct client_sum; the API key is the role */
+    struct kafka_rows sums;        /* struct topic_sum, by client, topic and role */
+    struct kafka_rows clients;     /* struct client_sum, by client and role */
     struct kafka_rows memberships; /* by client and group */
     struct kafka_rows holders;     /* by partition, and group or client */
     struct kafka_rows assigned;    /* set of clients and partitions */
@@ -57,17 +57,17 @@ struct builder {
     struct kafka_rows groups;
 };
 
-enum role { PRODUCER = KAFKA_API_PRODUCE, CONSUMER = KAFKA_API_FETCH };
+enum role { PRODUCER, CONSUMER };
 
 static struct client_sum *get_client(const struct builder *builder, const struct kafka_client *client, enum role role)
 {
-    return kafka_rows_get(&builder->clients, (struct kafka_row_key){.client = client, .api_key = role});
+    return kafka_rows_get(&builder->clients, (struct kafka_row_key){.client = client, .role = (int16_t)role});
 }
 
 static struct topic_sum *find_sum(const struct builder *builder, struct kafka_row_key key, enum role role)
 {
     return kafka_rows_find(&builder->sums,
-                           (struct kafka_row_key){.client = key.client, .topic = key.topic, .api_key = role});
+                           (struct kafka_row_key){.client = key.client, .topic = key.topic, .role = (int16_t)role});
 }
 
 /* `key` is resolved. `form` is its topic as a message has named it. */
@@ -75,7 +75,7 @@ static struct topic_sum *get_sum(const struct builder *builder, struct kafka_row
                                  const struct kafka_topic *form)
 {
     struct topic_sum *sum = kafka_rows_get(
-        &builder->sums, (struct kafka_row_key){.client = key.client, .topic = key.topic, .api_key = role});
+        &builder->sums, (struct kafka_row_key){.client = key.client, .topic = key.topic, .role = (int16_t)role});
 
     if (sum->row.totals.scope == NULL) {
         sum->row = (struct kafka_topic_row){sum->row.key, .shown = key.topic, .members = -1, .assigned = -1};
@@ -356,14 +356,14 @@ static void add_lags(const struct builder *builder, const struct holder *holder)
 static int64_t find_partition_count(const struct kafka_meter *meter, const struct kafka_topic *topic)
 {
     const struct kafka_topic_forms forms = kafka_topic_forms(topic);
-    struct kafka_sample latest = {-1, 0};
+    struct kafka_partition_count latest = {-1, 0};
 
     for (unsigned i = 0; i < forms.count; i++) {
         const struct kafka_metered_log *log =
             kafka_rows_find(&meter->logs, (struct kafka_row_key){.topic = forms.all[i]});
         latest = log != NULL && log->partition_count.frame > latest.frame ? log->partition_count : latest;
     }
-    return latest.offset;
+    return latest.count;
 }
 
 static void complete_producer(const struct builder *builder, struct kafka_topic_row *row)
@@ -449,7 +449,7 @@ static wmem_array_t *list_rows(const struct builder *builder, enum role role)
     KAFKA_FOR_EACH (struct topic_sum, sum, builder->sums.list) {
         struct kafka_topic_row *row = &sum->row;
         const struct client_sum *client = get_client(builder, row->key.client, role);
-        if (row->key.api_key != (int32_t)role || (row->key.topic == NULL && client->has_named_row && row->used == 0)) {
+        if (row->key.role != (int16_t)role || (row->key.topic == NULL && client->has_named_row && row->used == 0)) {
             continue;
         }
         row->activity.lacks_records |=
@@ -520,7 +520,7 @@ const struct kafka_measurements *kafka_meter_read(const struct kafka_meter *mete
         }
     }
     KAFKA_FOR_EACH (struct topic_sum, sum, builder.sums.list) {
-        if (sum->row.key.api_key == CONSUMER) {
+        if (sum->row.key.role == CONSUMER) {
             choose_group(&builder, sum);
         }
     }

@@ -37,13 +37,19 @@ struct kafka_sample {
     uint32_t frame;
 };
 
+/* The size of a topic, and the frame that showed it; frame 0 if it is unknown. */
+struct kafka_partition_count {
+    int64_t count;
+    uint32_t frame;
+};
+
 /* The high watermarks of a partition. */
 struct kafka_metered_log {
     struct kafka_row_key key;
     struct kafka_sample first; /* high watermark */
     struct kafka_sample latest;
-    const struct kafka_connection *source; /* of the latest */
-    struct kafka_sample partition_count;   /* of the topic; only in partition 0 */
+    const struct kafka_connection *source;        /* of the latest */
+    struct kafka_partition_count partition_count; /* of the topic; only in partition 0 */
 };
 
 /* A committed offset, and the high watermark at that time or -1. */

@@ -32,8 +32,8 @@ static struct kafka_explanation explain_fencing(const struct kafka_decoded *resp
     int64_t age = kafka_time_between(&transaction->first_time, &response->info.at.time);
     int64_t timeout = transaction->history->timeout_ms * KAFKA_MILLISECOND;
     if (timeout > 0 && age >= timeout) {
-        return (struct kafka_explanation){KAFKA_EXPLAINED_TRANSACTION_TIMEOUT, transaction->first_frame, .amount = age,
-                                          .limit = timeout};
+        return (struct kafka_explanation){KAFKA_EXPLAINED_TRANSACTION_TIMEOUT, transaction->first_frame, .age = age,
+                                          .timeout = timeout};
     }
     bool is_young = !transaction->is_partial && age < MAX(timeout, MIN_TRANSACTION_TIMEOUT);
     return (struct kafka_explanation){.kind = is_young ? KAFKA_EXPLAINED_DUPLICATE_PRODUCER : KAFKA_EXPLAINED_FENCED};
@@ -109,7 +109,7 @@ struct kafka_explanation kafka_explain_error(const struct kafka_decoded *respons
     /* Any other request has been sent to a coordinator, so its topic exists. */
     if (error->code == KAFKA_ERROR_COORDINATOR_NOT_AVAILABLE && error->api_key == KAFKA_API_FIND_COORDINATOR &&
         broker_count > 0 && broker_count < INTERNAL_REPLICAS) {
-        return (struct kafka_explanation){.kind = KAFKA_EXPLAINED_FEW_BROKERS, .amount = broker_count};
+        return (struct kafka_explanation){.kind = KAFKA_EXPLAINED_FEW_BROKERS, .broker_count = broker_count};
     }
     return (struct kafka_explanation){0};
 }
@@ -141,13 +141,13 @@ void kafka_explanation_describe(const struct kafka_finding_report *report, const
         break;
     case KAFKA_EXPLAINED_FEW_BROKERS:
         kafka_finding_observe(report, finding, "The cluster has %s",
-                              kafka_describe_count(report, explanation->amount, "running broker"));
+                              kafka_describe_count(report, explanation->broker_count, "running broker"));
         finding->advice = KAFKA_ADVICE_PERSISTENT_ERROR_FEW_BROKERS;
         break;
     case KAFKA_EXPLAINED_TRANSACTION_TIMEOUT:
         kafka_finding_explain(report, finding, "The transaction was %s old and had exceeded its timeout of %s",
-                              kafka_describe_duration(report, explanation->amount),
-                              kafka_describe_duration(report, explanation->limit));
+                              kafka_describe_duration(report, explanation->age),
+                              kafka_describe_duration(report, explanation->timeout));
         finding->advice = KAFKA_ADVICE_PERSISTENT_ERROR_TRANSACTION_TIMEOUT;
         break;
     case KAFKA_EXPLAINED_NON_MEMBER:

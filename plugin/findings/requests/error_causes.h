@@ -10,8 +10,8 @@ enum kafka_explanation_kind {
     KAFKA_EXPLAINED_OFFLINE_BROKER,      /* `broker` has a replica, and is not in the cluster */
     KAFKA_EXPLAINED_OFFLINE_DISK,        /* `broker` has an offline replica, but is in the cluster */
     KAFKA_EXPLAINED_STALE_LEADER,        /* the leader is `broker` */
-    KAFKA_EXPLAINED_FEW_BROKERS,         /* the cluster has `amount` brokers */
-    KAFKA_EXPLAINED_TRANSACTION_TIMEOUT, /* the transaction's age was `amount` nanoseconds, and `limit` its timeout */
+    KAFKA_EXPLAINED_FEW_BROKERS,         /* the cluster has `broker_count` brokers */
+    KAFKA_EXPLAINED_TRANSACTION_TIMEOUT, /* the transaction's `age` exceeded its `timeout` */
     KAFKA_EXPLAINED_NON_MEMBER,          /* a commit has no member ID */
     KAFKA_EXPLAINED_DUPLICATE_PRODUCER,
     KAFKA_EXPLAINED_FENCED,          /* a timeout or a duplicate producer */
@@ -23,8 +23,9 @@ struct kafka_explanation {
     enum kafka_explanation_kind kind;
     uint32_t frame; /* that shows the cause, or 0 */
     int32_t broker;
-    int64_t amount;
-    int64_t limit;
+    int64_t broker_count;
+    int64_t age;        /* nanoseconds */
+    int64_t timeout;    /* nanoseconds */
     const char *defect; /* a static clause */
 };
 

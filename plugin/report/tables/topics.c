@@ -114,7 +114,7 @@ static const struct kafka_option options[] = {
 
 static const char *api_of(const struct kafka_partition_row *row)
 {
-    return row->key.client != NULL ? kafka_api_text((int16_t)row->key.api_key) : NULL;
+    return row->key.client != NULL ? kafka_api_text(row->key.api_key) : NULL;
 }
 
 static int compare_rows(const void *a, const void *b)
