@@ -35,7 +35,7 @@ static void check_value(const struct kafka_avro_schema *schema, const uint8_t *d
         REQUIRE(json != NULL || json_error_code(&error) == json_error_null_byte_in_key);
         json_decref(json);
     } else {
-        REQUIRE(walk.error[0] != '\0' && g_utf8_validate(walk.error, -1, NULL) && walk.error_offset <= size);
+        REQUIRE(walk.error[0] != '\0' && g_utf8_validate(walk.error, -1, NULL));
     }
     g_string_free(writer.out, true);
 }

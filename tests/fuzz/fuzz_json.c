@@ -38,7 +38,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         REQUIRE(kafka_json_decode(NULL, (const uint8_t *)writer.out->str, writer.out->len, &check, NULL) ==
                 KAFKA_VALUE_OK);
     } else {
-        REQUIRE(walk.error[0] != '\0' && walk.error_offset <= size);
+        REQUIRE(walk.error[0] != '\0');
     }
     g_string_free(writer.out, TRUE);
     return 0;

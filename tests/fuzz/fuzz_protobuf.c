@@ -40,7 +40,7 @@ static void check_value(const struct kafka_protobuf_message *type, const uint8_t
     enum kafka_value_status status = kafka_protobuf_decode(type, data, size, &walk);
 
     REQUIRE(kafka_protobuf_decode(type, data, size, &silent) == status && silent.budget == walk.budget);
-    REQUIRE(status == KAFKA_VALUE_OK ? state.depth == 0 : walk.error[0] != '\0' && walk.error_offset <= size);
+    REQUIRE(status == KAFKA_VALUE_OK ? state.depth == 0 : walk.error[0] != '\0');
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -72,7 +72,6 @@ struct kafka_value_walk {
     /* Results. */
     unsigned unknown_fields;            /* Protobuf fields that the schema lacks; they are named by number */
     const char *note;                   /* static text if a part of the value remains raw, otherwise unchanged */
-    size_t error_offset;                /* in the input, in bytes */
     char error[KAFKA_VALUE_ERROR_SIZE]; /* set unless the status is KAFKA_VALUE_OK */
 };
 

@@ -274,7 +274,6 @@ enum kafka_value_status kafka_json_scan(const uint8_t *bytes, size_t size, struc
     if (is_valid) {
         return KAFKA_VALUE_OK;
     }
-    walk->error_offset = (size_t)(scanner.at - bytes);
     g_strlcpy(walk->error, scanner.limit != NULL ? scanner.limit : "invalid JSON", sizeof walk->error);
     return scanner.limit != NULL ? KAFKA_VALUE_LIMIT : KAFKA_VALUE_MISMATCH;
 }

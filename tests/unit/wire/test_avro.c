@@ -43,8 +43,7 @@ static void check(kafka_value_cb *callback, const char *text, const char *data, 
     } else {
         enum kafka_value_status status = kafka_avro_decode(schema, (const uint8_t *)data, size, &walk);
         if (status != KAFKA_VALUE_OK) {
-            g_string_printf(writer.out, "%s%zu: %s", status == KAFKA_VALUE_LIMIT ? "limit " : "", walk.error_offset,
-                            walk.error);
+            g_string_printf(writer.out, "%s%s", status == KAFKA_VALUE_LIMIT ? "limit: " : "", walk.error);
         }
     }
     assert_string_equal(g_strdelimit(writer.out->str, "\"", '\''), expected);
@@ -56,23 +55,23 @@ static void check(kafka_value_cb *callback, const char *text, const char *data, 
 static void test_mismatches(void **state)
 {
     (void)state;
-    CHECK("'int'", "", "0: unexpected end of data");
-    CHECK("'int'", "\2\2", "1: bytes left over after the value");
-    CHECK("'int'", TWO_TO_THE_40, "0: int out of range");
-    CHECK("'long'", "\xff" LONG_MINIMUM, "0: invalid varint");
-    CHECK("'float'", "abc", "0: unexpected end of data");
-    CHECK("'bytes'", "\1", "0: negative length");
-    CHECK("'string'", "\4\0\xff", "0: invalid UTF-8");
-    CHECK("['null','int']", "\4", "0: invalid union index");
-    CHECK("{'type':'enum','name':'E','symbols':['A']}", "\1", "0: invalid enum index");
-    CHECK(RECORD("R", ARRAY("'boolean'")), "\4\1\2\0", "2: invalid boolean in field f");
+    CHECK("'int'", "", "unexpected end of data");
+    CHECK("'int'", "\2\2", "bytes left over after the value");
+    CHECK("'int'", TWO_TO_THE_40, "int out of range");
+    CHECK("'long'", "\xff" LONG_MINIMUM, "invalid varint");
+    CHECK("'float'", "abc", "unexpected end of data");
+    CHECK("'bytes'", "\1", "negative length");
+    CHECK("'string'", "\4\0\xff", "invalid UTF-8");
+    CHECK("['null','int']", "\4", "invalid union index");
+    CHECK("{'type':'enum','name':'E','symbols':['A']}", "\1", "invalid enum index");
+    CHECK(RECORD("R", ARRAY("'boolean'")), "\4\1\2\0", "invalid boolean in field f");
 }
 
 static void test_blocks(void **state)
 {
     (void)state;
     CHECK(ARRAY("'int'"), "\3\4\2\4\2\6\0", "[1,2,3]");
-    CHECK(ARRAY("'int'"), "\3\6\2\4\0", "3: wrong block size");
+    CHECK(ARRAY("'int'"), "\3\6\2\4\0", "wrong block size");
 }
 
 static void test_floats(void **state)
@@ -150,17 +149,17 @@ static void test_bombs(void **state)
     GString *text = g_string_new(RECORD("R0", "'null'"));
 
     (void)state;
-    CHECK(ARRAY("'null'"), TWO_TO_THE_40, "limit 6: too much data to decode");
-    CHECK(ARRAY("'null'"), LONG_MINIMUM "\0", "limit 11: too much data to decode");
-    CHECK(ARRAY("'int'"), TWO_TO_THE_40, "6: unexpected end of data");
-    CHECK("'string'", TWO_TO_THE_40, "0: unexpected end of data");
-    CHECK(RECORD("R", "'R'"), "", "limit 0: nested too deeply in field f");
+    CHECK(ARRAY("'null'"), TWO_TO_THE_40, "limit: too much data to decode");
+    CHECK(ARRAY("'null'"), LONG_MINIMUM "\0", "limit: too much data to decode");
+    CHECK(ARRAY("'int'"), TWO_TO_THE_40, "unexpected end of data");
+    CHECK("'string'", TWO_TO_THE_40, "unexpected end of data");
+    CHECK(RECORD("R", "'R'"), "", "limit: nested too deeply in field f");
     /* Each level doubles the number of values. */
     for (int i = 1; i <= 200; i++) {
         g_string_prepend(text, "{'type':'record','fields':[{'name':'f','type':");
         g_string_append_printf(text, "},{'name':'f','type':'R%d'}],'name':'R%d'}", i - 1, i);
         if (i == 40) {
-            CHECK(text->str, "", "limit 0: too much data to decode in field f");
+            CHECK(text->str, "", "limit: too much data to decode in field f");
         }
     }
     CHECK(text->str, "", "the schema is too deep");

@@ -100,7 +100,6 @@ static void test_failures(void **state)
     }
     walk = (struct kafka_value_walk){.budget = 10};
     assert_int_equal(kafka_protobuf_decode(type, value, 6, &walk), KAFKA_VALUE_MISMATCH);
-    assert_int_equal(walk.error_offset, 2);
     assert_int_equal(kafka_protobuf_decode(type, value, sizeof value, &walk), KAFKA_VALUE_LIMIT);
 }
 

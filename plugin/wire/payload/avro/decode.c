@@ -23,7 +23,6 @@ struct decoder {
     enum kafka_value_status status;
     unsigned depth;
     uint64_t events;
-    size_t start;                          /* offset of what is being read, for errors */
     const struct kafka_avro_member *field; /* innermost record field, for errors; may be NULL */
 };
 
@@ -41,7 +40,6 @@ static bool fail(struct decoder *decoder, enum kafka_value_status status, const 
         kafka_text_string(&text, " in field ");
         kafka_text_put(&text, field->name, kafka_utf8_prefix(field->name, field->name_length, MAX_FIELD_IN_ERROR));
     }
-    decoder->walk->error_offset = decoder->start;
     decoder->status = status;
     return false;
 }
@@ -217,8 +215,8 @@ static bool read_fields(struct decoder *decoder, const struct kafka_avro_type *t
 static bool read_element(struct decoder *decoder, const struct kafka_avro_type *type)
 {
     struct kafka_avro_member element = type->members[0];
+    size_t start = decoder->cursor.offset;
 
-    decoder->start = decoder->cursor.offset;
     if (type->encoding == KAFKA_AVRO_MAP) {
         struct kafka_value_event key = {.kind = KAFKA_VALUE_STRING};
         if (!read_string(decoder, &key)) {
@@ -227,7 +225,7 @@ static bool read_element(struct decoder *decoder, const struct kafka_avro_type *
         element.name = (const char *)key.bytes;
         element.name_length = key.size;
     }
-    return read_value(decoder, &element, decoder->start);
+    return read_value(decoder, &element, start);
 }
 
 /* Arrays and maps are blocks of elements, ending with an empty one. A negative count is followed by a size in bytes. */
@@ -237,7 +235,6 @@ static bool read_blocks(struct decoder *decoder, const struct kafka_avro_type *t
 
     do {
         int64_t size = 0;
-        decoder->start = decoder->cursor.offset;
         if (!read_long(decoder, &count) || (count < 0 && !read_long(decoder, &size))) {
             return false;
         }
@@ -334,7 +331,6 @@ static bool read_value(struct decoder *decoder, const struct kafka_avro_member *
 {
     struct kafka_value_event event = {.name = member->name, .name_length = member->name_length, .offset = start};
 
-    decoder->start = start;
     if (!read_type(decoder, member->type, &event)) {
         return false;
     }
@@ -363,8 +359,7 @@ static enum kafka_value_status decode(const struct kafka_avro_type *type, const 
     const struct kafka_avro_member root = {.type = type};
 
     if (count != NULL ? read_values(&decoder, &root, *count) : read_value(&decoder, &root, 0)) {
-        decoder.start = decoder.cursor.offset;
-        require(&decoder, decoder.start == size, "bytes left over after the value");
+        require(&decoder, decoder.cursor.offset == size, "bytes left over after the value");
     }
     return decoder.status;
 }

@@ -32,7 +32,7 @@ static bool emit(struct kafka_pb_decoder *decoder, struct kafka_value_event *eve
     event->length =
         event->kind == KAFKA_VALUE_OBJECT || event->kind == KAFKA_VALUE_ARRAY ? 0 : kafka_pb_size(slot->bytes);
     event->is_default = slot->is_default;
-    if (!kafka_pb_spend(decoder, 1 + (event->name_length + event->size) / 16, slot->bytes.at)) {
+    if (!kafka_pb_spend(decoder, 1 + (event->name_length + event->size) / 16)) {
         return false;
     }
     if (decoder->walk->callback != NULL) {
@@ -45,7 +45,7 @@ static bool open_container(struct kafka_pb_decoder *decoder, enum kafka_value_ki
                            const struct slot *slot)
 {
     if (++decoder->depth > KAFKA_VALUE_MAX_DEPTH) {
-        return kafka_pb_stop(decoder, KAFKA_VALUE_LIMIT, slot->bytes.at, "nested too deeply");
+        return kafka_pb_stop(decoder, KAFKA_VALUE_LIMIT, "nested too deeply");
     }
     return emit(decoder, &(struct kafka_value_event){.kind = kind, .type = type}, slot);
 }
@@ -63,7 +63,7 @@ static bool emit_scalar(struct kafka_pb_decoder *decoder, const struct kafka_pb_
 
     kafka_pb_scalar(field, item, &event);
     if (field->type == KAFKA_PB_STRING && field->requires_utf8 && event.kind != KAFKA_VALUE_STRING) {
-        return kafka_pb_stop(decoder, KAFKA_VALUE_MISMATCH, slot->bytes.at, "field %s is not valid UTF-8", field->name);
+        return kafka_pb_stop(decoder, KAFKA_VALUE_MISMATCH, "field %s is not valid UTF-8", field->name);
     }
     return emit(decoder, &event, slot);
 }
@@ -95,7 +95,7 @@ static bool emit_packed(struct kafka_pb_decoder *decoder, const struct kafka_pb_
     while (input.at < input.end) {
         const uint8_t *at = input.at;
         if (!kafka_pb_read_number(&input, item.wire, &item.value)) {
-            return kafka_pb_stop(decoder, KAFKA_VALUE_MISMATCH, at, "malformed element in field %s", field->name);
+            return kafka_pb_stop(decoder, KAFKA_VALUE_MISMATCH, "malformed element in field %s", field->name);
         }
         if (!emit_scalar(decoder, field, &item, &(struct slot){.bytes = {at, input.at}})) {
             return false;
@@ -195,7 +195,7 @@ static bool emit_entry(struct kafka_pb_decoder *decoder, const struct kafka_prot
         return false;
     }
     if (!name_entry(&type->fields[0], last_item(decoder, kafka_pb_take(decoder, &items, 1)), &slot, text)) {
-        return kafka_pb_stop(decoder, KAFKA_VALUE_MISMATCH, slot.bytes.at, "a map key is not valid UTF-8");
+        return kafka_pb_stop(decoder, KAFKA_VALUE_MISMATCH, "a map key is not valid UTF-8");
     }
     bool ok = emit_single(decoder, &type->fields[1], items, &slot);
     decoder->count = top;
@@ -247,7 +247,7 @@ static bool emit_member(struct kafka_pb_decoder *decoder, const struct kafka_pb_
             slot.bytes.at = decoder->items[items.first].whole.at;
         }
     } else if (field->presence == KAFKA_PB_REQUIRED) {
-        return kafka_pb_stop(decoder, KAFKA_VALUE_MISMATCH, start, "required field %s is missing", field->name);
+        return kafka_pb_stop(decoder, KAFKA_VALUE_MISMATCH, "required field %s is missing", field->name);
     } else if (!has_default(field)) {
         return true;
     }
@@ -275,7 +275,7 @@ static bool emit_object(struct kafka_pb_decoder *decoder, const struct kafka_pro
 {
     const uint8_t *start = slot->bytes.at;
     /* Absent fields take time even if they have no event. */
-    bool ok = kafka_pb_spend(decoder, message->field_count / 16, start) &&
+    bool ok = kafka_pb_spend(decoder, message->field_count / 16) &&
               open_container(decoder, KAFKA_VALUE_OBJECT, message->full_name, slot);
 
     for (size_t i = 0; ok && (i < message->field_count || items.first < items.end);) {
@@ -330,7 +330,7 @@ static enum kafka_value_status try_message(struct kafka_pb_decoder *decoder, con
     decoder->status = KAFKA_VALUE_OK;
     walk->budget = trial.budget;
     if (status == KAFKA_VALUE_LIMIT) {
-        kafka_pb_stop(decoder, status, slot->bytes.at, "%s", trial.error);
+        kafka_pb_stop(decoder, status, "%s", trial.error);
     }
     return status;
 }
@@ -398,7 +398,7 @@ static bool emit_message(struct kafka_pb_decoder *decoder, const struct kafka_pr
     struct kafka_pb_range items;
 
     if (++decoder->nesting > MAX_NESTING) {
-        return kafka_pb_stop(decoder, KAFKA_VALUE_LIMIT, slot->bytes.at, "nested too deeply");
+        return kafka_pb_stop(decoder, KAFKA_VALUE_LIMIT, "nested too deeply");
     }
     bool ok = kafka_pb_scan(decoder, message, parts, &items) &&
               (message->form == KAFKA_PB_PLAIN ? emit_object(decoder, message, items, slot)

@@ -6,24 +6,22 @@
 
 #define MAX_ITEMS ((size_t)1 << 20)
 
-bool kafka_pb_stop(struct kafka_pb_decoder *decoder, enum kafka_value_status status, const uint8_t *at,
-                   const char *format, ...)
+bool kafka_pb_stop(struct kafka_pb_decoder *decoder, enum kafka_value_status status, const char *format, ...)
 {
     va_list arguments;
 
     va_start(arguments, format);
     g_vsnprintf(decoder->walk->error, sizeof decoder->walk->error, format, arguments);
     va_end(arguments);
-    decoder->walk->error_offset = (size_t)(at - decoder->data);
     decoder->status = status;
     return false;
 }
 
-bool kafka_pb_spend(struct kafka_pb_decoder *decoder, size_t units, const uint8_t *at)
+bool kafka_pb_spend(struct kafka_pb_decoder *decoder, size_t units)
 {
     if (units > decoder->walk->budget) {
         decoder->walk->budget = 0;
-        return kafka_pb_stop(decoder, KAFKA_VALUE_LIMIT, at, "too much data to decode");
+        return kafka_pb_stop(decoder, KAFKA_VALUE_LIMIT, "too much data to decode");
     }
     decoder->walk->budget -= units;
     return true;
@@ -32,7 +30,7 @@ bool kafka_pb_spend(struct kafka_pb_decoder *decoder, size_t units, const uint8_
 bool kafka_pb_push(struct kafka_pb_decoder *decoder, const struct kafka_pb_item *item)
 {
     if (decoder->count == MAX_ITEMS) {
-        return kafka_pb_stop(decoder, KAFKA_VALUE_LIMIT, item->whole.at, "too many fields");
+        return kafka_pb_stop(decoder, KAFKA_VALUE_LIMIT, "too many fields");
     }
     if (decoder->count == decoder->capacity) {
         decoder->capacity = MAX(2 * decoder->capacity, 16);
@@ -77,18 +75,18 @@ static bool scan_part(struct kafka_pb_decoder *decoder, const struct kafka_proto
         enum kafka_value_status status = kafka_pb_read_item(&input, &item);
         const uint8_t *at = item.whole.at;
         /* Finding the end of a group reads all of it. */
-        if (!kafka_pb_spend(decoder, item.wire == KAFKA_PB_SGROUP ? 1 + (size_t)(input.at - at) / 16 : 1, at)) {
+        if (!kafka_pb_spend(decoder, item.wire == KAFKA_PB_SGROUP ? 1 + (size_t)(input.at - at) / 16 : 1)) {
             return false;
         }
         if (status != KAFKA_VALUE_OK) {
-            return kafka_pb_stop(decoder, status, at, "%s in %s",
+            return kafka_pb_stop(decoder, status, "%s in %s",
                                  status == KAFKA_VALUE_LIMIT ? "groups nested too deeply"
                                                              : "malformed or truncated field",
                                  message->full_name);
         }
         const struct kafka_pb_field *field = kafka_pb_find_field(message, item.number);
         if (field != NULL ? !fits(field, item.wire) : message->is_map_entry) {
-            return kafka_pb_stop(decoder, KAFKA_VALUE_MISMATCH, at, "field %d (%s) has unexpected wire type %d",
+            return kafka_pb_stop(decoder, KAFKA_VALUE_MISMATCH, "field %d (%s) has unexpected wire type %d",
                                  item.number, field != NULL ? field->name : "in a map entry", (int)item.wire);
         }
         if (!kafka_pb_push(decoder, &item)) {

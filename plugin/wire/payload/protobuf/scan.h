@@ -25,11 +25,11 @@ struct kafka_pb_range {
     size_t end;
 };
 
-/* Records a failure at a position in the input and returns false. The other functions also fail in this way. */
-bool kafka_pb_stop(struct kafka_pb_decoder *decoder, enum kafka_value_status status, const uint8_t *at,
-                   const char *format, ...) G_GNUC_PRINTF(4, 5);
+/* Records a failure and returns false. The other functions also fail in this way. */
+bool kafka_pb_stop(struct kafka_pb_decoder *decoder, enum kafka_value_status status, const char *format, ...)
+    G_GNUC_PRINTF(3, 4);
 
-bool kafka_pb_spend(struct kafka_pb_decoder *decoder, size_t units, const uint8_t *at);
+bool kafka_pb_spend(struct kafka_pb_decoder *decoder, size_t units);
 bool kafka_pb_push(struct kafka_pb_decoder *decoder, const struct kafka_pb_item *item);
 
 /* The wire type of a single value of the type. */
