@@ -2,11 +2,35 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # Runs each fuzz target for a fixed time: run.sh [SECONDS [BUILD_DIR]]
-# Reproducible mode, with a fixed seed and run count and only the committed corpus: run.sh --runs COUNT [BUILD_DIR]
+# Reproducible mode, with a fixed seed and run count and only the committed seeds: run.sh --runs COUNT [BUILD_DIR]
+# Adds files to the seeds of fuzz_NAME in seeds/NAME.tar.gz, replacing those of the same name: run.sh --add NAME FILE...
 #
-# Without BUILD_DIR, configures and builds build-fuzz first. The committed corpus is never modified: new inputs go to
-# BUILD_DIR/corpus and crashes to BUILD_DIR/crashes. Exits with a nonzero status if any target fails.
+# Without BUILD_DIR, configures and builds build-fuzz first. Fuzzing never modifies the seeds: they are extracted to
+# BUILD_DIR/seeds, new inputs go to BUILD_DIR/corpus, and crashes to BUILD_DIR/crashes. Exits with a nonzero status if
+# any target fails.
 set -eu
+
+top=$(cd "$(dirname "$0")/../.." && pwd)
+archives=$top/tests/fuzz/seeds
+
+if [ "${1:-}" = --add ]; then
+    if [ $# -lt 3 ] || [ ! -f "$top/tests/fuzz/fuzz_$2.c" ]; then
+        echo "usage: run.sh --add NAME FILE..., where fuzz_NAME.c is a fuzz target" >&2
+        exit 2
+    fi
+    archive=$archives/$2.tar.gz
+    shift 2
+    work=$(mktemp -d)
+    trap 'rm -rf "$work"' EXIT
+    mkdir "$work/seeds"
+    [ ! -f "$archive" ] || tar -xzf "$archive" -C "$work/seeds"
+    cp -- "$@" "$work/seeds"
+    # The same files always give the same archive.
+    tar -cf "$work/seeds.tar" -C "$work/seeds" --format=ustar --sort=name --mtime=@0 \
+        --owner=0 --group=0 --numeric-owner --mode=a=rX,u+w .
+    gzip -9n <"$work/seeds.tar" >"$archive"
+    exit
+fi
 
 mode=
 if [ "${1:-}" = --runs ]; then
@@ -15,7 +39,6 @@ if [ "${1:-}" = --runs ]; then
     : "${1:?--runs needs a count}"
 fi
 limit=${1:-10}
-top=$(cd "$(dirname "$0")/../.." && pwd)
 build=${2:-$top/build-fuzz}
 
 if [ $# -lt 2 ]; then
@@ -27,21 +50,19 @@ fi
 fuzz() {
     target=$(basename "$1" .c)
     module=${target#fuzz_}
-    mkdir -p "$build/corpus/$module" "$build/crashes"
-    committed=$top/tests/fuzz/corpus/$module
-    [ "$module" != redact ] || committed=$top/tests/fuzz/corpus/record_set
-    [ -d "$committed" ] || committed=
+    seeds=$build/seeds/$module
+    rm -rf "$seeds"
+    mkdir -p "$seeds" "$build/corpus/$module" "$build/crashes"
+    [ ! -f "$archives/$module.tar.gz" ] || tar -xzmf "$archives/$module.tar.gz" --no-same-owner -C "$seeds"
     if [ "$mode" ]; then
         # Exclude what varies between runs: directory order, compared values (they include addresses) and the
         # thread that monitors RSS (its allocations trigger extra leak checks).
         inputs=$build/$target.inputs
         set -- -seed=1 -runs="$limit" -use_cmp=0 -rss_limit_mb=0 -malloc_limit_mb=2048
-        if [ "$committed" ]; then
-            find "$committed" -type f | LC_ALL=C sort | paste -sd, | tr -d '\n' >"$inputs"
-            set -- "$@" -seed_inputs="@$inputs"
-        fi
+        find "$seeds" -type f | LC_ALL=C sort | paste -sd, | tr -d '\n' >"$inputs"
+        [ ! -s "$inputs" ] || set -- "$@" -seed_inputs="@$inputs"
     else
-        set -- -max_total_time="$limit" -rss_limit_mb=2048 "$build/corpus/$module" ${committed:+"$committed"}
+        set -- -max_total_time="$limit" -rss_limit_mb=2048 "$build/corpus/$module" "$seeds"
     fi
     status=0
     "$build/tests/$target" -timeout=30 -print_final_stats=1 \
