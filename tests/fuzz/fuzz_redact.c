@@ -28,6 +28,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (!open_input(data, size, &records) || records.captured == 0) {
         return 0;
     }
+    g_random_set_seed(1); /* The redactor has a random key, but an input must always take the same path. */
     kafka_redactor_init(&redactor, &options);
     for (size_t i = 0; i <= kafka_record_topic_count; i++) {
         struct kafka_copy copy = {records.data, memset(g_malloc(records.captured), KAFKA_FILLER, records.captured), 0};

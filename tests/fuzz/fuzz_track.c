@@ -519,6 +519,7 @@ static void redact(const struct capture *capture, const struct kafka_received_pd
     uint8_t *out = g_malloc(message.bytes.captured);
     struct kafka_redactor redactor;
 
+    g_random_set_seed(1); /* The redactor has a random key, but an input must always take the same path. */
     kafka_redactor_init(&redactor,
                         &(struct kafka_options){.max_decompressed_batch = 1 << 16, .max_decompressed_packet = 1 << 18});
     fuzz_sink = (unsigned)kafka_redact_message(&redactor, &message, out);
