@@ -336,7 +336,7 @@ def test_the_chart_has_the_lag_of_the_finding(report, name: str) -> None:
 
 def test_the_subject_and_each_client_have_a_line(report) -> None:
     """Broker 2 becomes unreachable, so one of two producers stops. A consumer begins with a backlog."""
-    shown = report(case("misleading/firewall-reject"))
+    shown = report(case("setups/firewall-reject"))
     for name in "<b>broker 2</b>", "client fraud-tagger":
         values = shown.values("produced", name)
         assert any(values[:5]) and not any(values[8:])

@@ -34,12 +34,6 @@ def test_long_checkpoints_are_a_note() -> None:
     assert (row["kind"], row["severity"], row["cause"]) == ("open-transaction", "note", None)
 
 
-def test_a_firewall_is_not_a_dead_broker() -> None:
-    (row,) = findings("firewall-reject")
-    assert (row["kind"], row["effect_kinds"], row["broker"]) == ("connection-dropped", ["connection-failing"], 2)
-    assert "packet filter" in row["cause"] and "administratively prohibited" in row["observed"]
-
-
 def test_a_cause_does_not_begin_after_its_effect() -> None:
     (row,) = findings("visiting-members")
     assert (row["kind"], row["count"], row["client_id"]) == ("rebalance-storm", 12, "queue-dashboard")

@@ -58,7 +58,7 @@ def test_client_that_adapts_to_the_mtu(tshark: Tshark, name: str) -> None:
 def test_firewall_is_not_a_broker_outage() -> None:
     path = case("setups/firewall-reject")
     (row,) = findings(path)
-    assert pick(row, "kind", "count", "effect_kinds") == ("connection-dropped", 5, ["connection-failing"])
+    assert pick(row, "kind", "count", "broker", "effect_kinds") == ("connection-dropped", 5, 2, ["connection-failing"])
     assert "10.88.4.52 sent ICMP administratively prohibited" in row["observed"]
     assert row["cause"] == "A packet filter rejects the packets."
     assert "broker-lost" not in {event["event"] for event in table(path, "timeline", check_stderr=False)}
