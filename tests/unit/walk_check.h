@@ -24,7 +24,7 @@
 #define MAKE_FIELD(name_, type_, array_, nullable_, tagged_, tag_, members_)                                           \
     {.name = (name_), .type = KAFKA_TYPE_##type_, .is_array = (array_), .versions = ANY_VERSION,                       \
      .nullable = {0, (nullable_)}, .tagged = {0, (tagged_)}, .tag = (tag_), .members = (members_)}
-#define LAYOUT(fields_) {.name = "Structure", .fields = (fields_), .count = COUNT_OF(fields_)}
+#define LAYOUT(fields_) {.fields = (fields_), .count = COUNT_OF(fields_)}
 /* clang-format on */
 
 #define FIELD(name, type)                 MAKE_FIELD(name, type, false, IN_NONE, IN_NONE, -1, NULL)
@@ -92,7 +92,7 @@ static inline void check_walk(const struct kafka_struct *body, int16_t version, 
 static inline void check_field(struct kafka_field field, int16_t version, const char *hex,
                                enum kafka_walk_result result, const char *expected)
 {
-    const struct kafka_struct body = {.name = "Message", .fields = &field, .count = 1};
+    const struct kafka_struct body = {.fields = &field, .count = 1};
 
     check_walk(&body, version, hex, result, expected);
 }

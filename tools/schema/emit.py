@@ -106,7 +106,7 @@ class SchemaWriter:
         if keys:
             self.lines.append(f"static const uint8_t {c_name}_keys[] = {{{', '.join(keys)}}};")
         self.lines += [
-            f"static const struct kafka_struct {c_name} = {{{c_string(name)}, {array}, {len(rows)}, "
+            f"static const struct kafka_struct {c_name} = {{{array}, {len(rows)}, "
             f"{c_name + '_keys' if keys else 'NULL'}, {len(keys)}}};",
             "",
         ]

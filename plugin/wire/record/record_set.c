@@ -7,7 +7,6 @@ static void fill_from_batch(struct kafka_record_set_entry *entry)
 {
     entry->status = entry->batch.status;
     entry->error = entry->batch.error;
-    entry->error_offset = entry->batch.offset + KAFKA_BATCH_LENGTH;
     entry->size = entry->batch.size;
     entry->present = entry->batch.present;
     entry->captured = entry->batch.captured;
@@ -17,7 +16,6 @@ static void fill_from_legacy_record(struct kafka_record_set_entry *entry)
 {
     entry->status = entry->legacy_record.status;
     entry->error = entry->legacy_record.error;
-    entry->error_offset = entry->legacy_record.error_offset;
     entry->size = entry->legacy_record.total_size;
     entry->present = entry->legacy_record.present;
     entry->captured = entry->legacy_record.captured;
@@ -41,7 +39,6 @@ static void fill_from_unknown(struct kafka_record_set_entry *entry)
     if (batch->captured > KAFKA_BATCH_MAGIC) {
         entry->status = KAFKA_ITEM_MALFORMED;
         entry->error = KAFKA_RECORD_ERROR_UNKNOWN_MAGIC;
-        entry->error_offset = entry->offset + KAFKA_BATCH_MAGIC;
     }
 }
 

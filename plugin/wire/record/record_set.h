@@ -25,7 +25,6 @@ struct kafka_record_set_entry {
     enum kafka_entry_kind kind;
     enum kafka_item_status status;
     enum kafka_record_error error;
-    size_t error_offset;
     size_t offset;   /* start of the entry in the cursor's data */
     size_t size;     /* declared total size in bytes; 0 if the length is missing or invalid */
     size_t present;  /* bytes within the record set */

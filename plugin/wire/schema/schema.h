@@ -59,7 +59,6 @@ struct kafka_field {
 };
 
 struct kafka_struct {
-    const char *name; /* Kafka's name, "MetadataResponseTopic" */
     const struct kafka_field *fields;
     size_t count;
     const uint8_t *keys; /* indexes of the fields that identify an instance, in order of preference */

@@ -125,7 +125,6 @@ static void test_unknown_magic(void **state)
         assert_int_equal(kafka_record_set_next(&cursor, &entry), KAFKA_ITEM_MALFORMED);
         assert_int_equal(entry.kind, KAFKA_ENTRY_OTHER);
         assert_int_equal(entry.error, KAFKA_RECORD_ERROR_UNKNOWN_MAGIC);
-        assert_int_equal(entry.error_offset, 16);
         assert_int_equal(entry.batch.magic, magics[i]);
         assert_int_equal(entry.size, second);
         /* The length is still valid, so iteration continues with the next entry. */
@@ -147,7 +146,6 @@ static void test_bad_length_stops_iteration(void **state)
     struct kafka_cursor cursor = open_complete(&builder);
     assert_int_equal(kafka_record_set_next(&cursor, &entry), KAFKA_ITEM_MALFORMED);
     assert_int_equal(entry.error, KAFKA_RECORD_ERROR_LENGTH_TOO_SMALL);
-    assert_int_equal(entry.error_offset, 8);
     assert_int_equal(entry.present, builder.size);
     assert_int_equal(kafka_record_set_next(&cursor, &entry), KAFKA_ITEM_END);
     close_cursor(&cursor);

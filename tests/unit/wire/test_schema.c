@@ -14,11 +14,10 @@
 static const struct kafka_message *current_message;
 static int current_version;
 
-#define CHECK(condition, layout, field)                                                                                \
+#define CHECK(condition, field)                                                                                        \
     do {                                                                                                               \
         if (!(condition)) {                                                                                            \
-            fail_msg("%s version %d, %s.%s: %s", current_message->name, current_version, (layout)->name,               \
-                     (field)->name, #condition);                                                                       \
+            fail_msg("%s version %d, %s: %s", current_message->name, current_version, (field)->name, #condition);      \
         }                                                                                                              \
     } while (0)
 
@@ -37,18 +36,18 @@ static bool is_within(struct kafka_versions inner, struct kafka_versions outer)
     return is_empty(inner) || (inner.first >= outer.first && inner.last <= outer.last);
 }
 
-static void check_field(const struct kafka_struct *layout, const struct kafka_field *field)
+static void check_field(const struct kafka_field *field)
 {
-    CHECK(field->name != NULL && isalpha((unsigned char)field->name[0]), layout, field);
-    CHECK(field->label != NULL && field->label[0] != '\0', layout, field);
-    CHECK(field->type <= KAFKA_TYPE_STRUCT, layout, field);
-    CHECK(!is_empty(field->versions) && field->versions.first >= 0, layout, field);
-    CHECK(is_sane(field->nullable) && is_sane(field->tagged), layout, field);
-    CHECK(is_within(field->nullable, field->versions), layout, field);
-    CHECK(is_within(field->tagged, field->versions), layout, field);
-    CHECK((field->tag >= 0) == !is_empty(field->tagged), layout, field);
-    CHECK((field->type == KAFKA_TYPE_STRUCT) == (field->members != NULL), layout, field);
-    CHECK((field->type == KAFKA_TYPE_STRUCT && field->is_array) == (field->element_label != NULL), layout, field);
+    CHECK(field->name != NULL && isalpha((unsigned char)field->name[0]), field);
+    CHECK(field->label != NULL && field->label[0] != '\0', field);
+    CHECK(field->type <= KAFKA_TYPE_STRUCT, field);
+    CHECK(!is_empty(field->versions) && field->versions.first >= 0, field);
+    CHECK(is_sane(field->nullable) && is_sane(field->tagged), field);
+    CHECK(is_within(field->nullable, field->versions), field);
+    CHECK(is_within(field->tagged, field->versions), field);
+    CHECK((field->tag >= 0) == !is_empty(field->tagged), field);
+    CHECK((field->type == KAFKA_TYPE_STRUCT) == (field->members != NULL), field);
+    CHECK((field->type == KAFKA_TYPE_STRUCT && field->is_array) == (field->element_label != NULL), field);
     switch (field->type) {
     case KAFKA_TYPE_STRING:
     case KAFKA_TYPE_BYTES:
@@ -57,7 +56,7 @@ static void check_field(const struct kafka_struct *layout, const struct kafka_fi
         break;
     default:
         /* Fixed-size types cannot encode null. */
-        CHECK(field->is_array || is_empty(field->nullable), layout, field);
+        CHECK(field->is_array || is_empty(field->nullable), field);
         break;
     }
 }
@@ -86,8 +85,8 @@ static void check_names_and_tags(const struct kafka_struct *layout)
         }
         for (size_t j = 0; j < i; j++) {
             const struct kafka_field *other = &layout->fields[j];
-            CHECK(!is_present(other) || strcmp(field->name, other->name) != 0, layout, field);
-            CHECK(!is_tagged(field) || !is_tagged(other) || field->tag != other->tag, layout, field);
+            CHECK(!is_present(other) || strcmp(field->name, other->name) != 0, field);
+            CHECK(!is_tagged(field) || !is_tagged(other) || field->tag != other->tag, field);
         }
         if (is_tagged(field)) {
             count++;
@@ -95,7 +94,7 @@ static void check_names_and_tags(const struct kafka_struct *layout)
         }
     }
     if (highest != count - 1) {
-        fail_msg("%s version %d: the tags of %s have a gap", current_message->name, current_version, layout->name);
+        fail_msg("%s version %d: the tags of a structure have a gap", current_message->name, current_version);
     }
 }
 
@@ -106,16 +105,15 @@ static unsigned check_layout(const struct kafka_struct *layout, unsigned depth)
     unsigned max_depth = depth;
 
     assert_non_null(layout);
-    assert_non_null(layout->name);
     assert_true(depth <= MAX_DEPTH);
     check_names_and_tags(layout);
     for (size_t i = 0; i < layout->count; i++) {
         const struct kafka_field *field = &layout->fields[i];
-        check_field(layout, field);
+        check_field(field);
         if (!is_present(field)) {
             continue;
         }
-        CHECK(is_flexible || !is_tagged(field), layout, field);
+        CHECK(is_flexible || !is_tagged(field), field);
         if (field->members != NULL) {
             unsigned child_depth = check_layout(field->members, depth + 1);
             max_depth = child_depth > max_depth ? child_depth : max_depth;
@@ -149,7 +147,7 @@ static void check_elements(const struct kafka_struct *layout)
         if (!is_present(field) || field->members == NULL) {
             continue;
         }
-        CHECK(!field->is_array || min_size(field->members) > 0, layout, field);
+        CHECK(!field->is_array || min_size(field->members) > 0, field);
         check_elements(field->members);
     }
 }
@@ -292,7 +290,7 @@ static const struct kafka_field *find_field(const struct kafka_struct *layout, c
             return &layout->fields[i];
         }
     }
-    fail_msg("%s has no field %s", layout->name, name);
+    fail_msg("no field %s", name);
     return NULL;
 }
 

@@ -475,7 +475,7 @@ static void test_array_of_structs(void **state)
 /* Zero-size elements are rejected because the message size would no longer bound the work. */
 static void test_array_without_progress(void **state)
 {
-    static const struct kafka_struct empty = {.name = "Empty"};
+    static const struct kafka_struct empty = {0};
     static const struct kafka_field field = STRUCT_ARRAY("A", &empty);
 
     (void)state;

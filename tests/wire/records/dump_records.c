@@ -41,11 +41,11 @@ static void print_hex(const char *name, const uint8_t *data, const struct kafka_
     putchar('"');
 }
 
-static void print_error(enum kafka_item_status status, enum kafka_record_error error, size_t error_offset)
+static void print_error(enum kafka_item_status status, enum kafka_record_error error)
 {
     printf(", \"status\": \"%s\"", status_name(status));
     if (status == KAFKA_ITEM_MALFORMED) {
-        printf(", \"error\": \"%s\", \"error_offset\": %zu", kafka_record_error_text(error), error_offset);
+        printf(", \"error\": \"%s\"", kafka_record_error_text(error));
     }
 }
 
@@ -85,7 +85,7 @@ static void print_record(const uint8_t *data, const struct kafka_batch *batch, c
     const char *separator = "";
 
     printf("{\"what\": \"record\", \"start\": %zu, \"end\": %zu", record->bounds[0], record->end);
-    print_error(record->status, record->error, record->error_offset);
+    print_error(record->status, record->error);
     printf(", \"offset\": %" PRId64 ", \"timestamp\": %" PRId64 ", \"sequence\": %" PRId32, record->offset,
            record->timestamp, record->sequence);
     print_hex("key", data, &record->key);
@@ -128,7 +128,7 @@ static void print_batch(const struct kafka_cursor *set, const struct kafka_batch
 
     printf("{\"what\": \"batch\", \"position\": %zu, \"size\": %zu, \"present\": %zu", batch->offset, batch->size,
            batch->present);
-    print_error(batch->status, batch->error, batch->offset);
+    print_error(batch->status, batch->error);
     printf(", \"base_offset\": %" PRId64 ", \"last_offset\": %" PRId64 ", \"length\": %" PRId32
            ", \"leader_epoch\": %" PRId32 ", \"magic\": %d, \"crc\": %" PRIu32 ", \"attributes\": %u",
            batch->base_offset, kafka_batch_last_offset(batch), batch->length, batch->leader_epoch, batch->magic,
@@ -166,7 +166,7 @@ static void print_message(const char *what, const uint8_t *data, const struct ka
 {
     printf("{\"what\": \"%s\", \"position\": %zu, \"size\": %zu, \"present\": %zu", what, message->bounds[0],
            message->total_size, message->present);
-    print_error(message->status, message->error, message->error_offset);
+    print_error(message->status, message->error);
     printf(", \"offset\": %" PRId64 ", \"magic\": %d, \"crc\": %" PRIu32 ", \"attributes\": %u, \"timestamp\": %" PRId64
            ", \"codec\": \"%s\"",
            offset, message->magic, message->crc, message->attributes, timestamp,
@@ -210,7 +210,7 @@ static void print_legacy_record(const struct kafka_cursor *set, const struct kaf
             printf("}\n");
         } else {
             printf("{\"what\": \"inner other\", \"position\": %zu", entry.offset);
-            print_error(entry.status, entry.error, entry.error_offset);
+            print_error(entry.status, entry.error);
             printf("}\n");
         }
     }
@@ -233,7 +233,7 @@ static void print_set(const uint8_t *data, size_t size)
         case KAFKA_ENTRY_OTHER:
             printf("{\"what\": \"other\", \"position\": %zu, \"size\": %zu, \"present\": %zu", entry.offset, entry.size,
                    entry.present);
-            print_error(entry.status, entry.error, entry.error_offset);
+            print_error(entry.status, entry.error);
             printf("}\n");
             break;
         }
