@@ -141,7 +141,9 @@ void kafka_topic_ids_show_id(struct kafka_topic_ids_walk *walk, struct kafka_sho
 void kafka_topic_ids_show_name(struct kafka_topic_ids_walk *walk, struct kafka_show *show, proto_item *item,
                                const struct kafka_leaf *leaf)
 {
-    kafka_topic_ids_set_last_name(walk, leaf);
+    /* An ID later in the structure is paired with this name. */
+    walk->last_name = leaf->field;
+    walk->last_value = leaf->value;
     if (walk->pending_name != leaf->field) {
         return;
     }

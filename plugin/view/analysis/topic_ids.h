@@ -21,13 +21,6 @@ struct kafka_topic_ids_walk {
 struct kafka_history;
 struct kafka_show;
 
-/* Stores a topic name so that an ID later in the structure can be paired with it. */
-static inline void kafka_topic_ids_set_last_name(struct kafka_topic_ids_walk *walk, const struct kafka_leaf *leaf)
-{
-    walk->last_name = leaf->field;
-    walk->last_value = leaf->value;
-}
-
 /*
  * Returns the name for the topic ID in `leaf`, owned by the capture history. Returns NULL if the name is unknown or the
  * enclosing structure contains it.

@@ -43,7 +43,7 @@ expert_field ei_kafka_other_protocol = EI_INIT;
 expert_field ei_kafka_continuation = EI_INIT;
 expert_field ei_kafka_items_omitted = EI_INIT;
 expert_field ei_kafka_records_omitted = EI_INIT;
-expert_field ei_kafka_experts_omitted = EI_INIT;
+static expert_field ei_kafka_experts_omitted = EI_INIT;
 
 void kafka_expert_register(int proto)
 {

@@ -34,7 +34,6 @@ extern expert_field ei_kafka_other_protocol;
 extern expert_field ei_kafka_continuation;
 extern expert_field ei_kafka_items_omitted;
 extern expert_field ei_kafka_records_omitted;
-extern expert_field ei_kafka_experts_omitted;
 
 /* Registers the expert infos above. Call once. */
 void kafka_expert_register(int proto);
