@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "containers/list.h"
-#include "wire/schema/schema.h"
 
 /* An effect may begin this long after the last evidence of its cause. Similar findings may be as far apart. */
 #define SLACK (10000 * KAFKA_MILLISECOND)

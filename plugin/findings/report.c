@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "findings/report.h"
 
-#include "containers/list.h"
-
 struct kafka_finding *kafka_finding_add(struct kafka_finding_report *report, enum kafka_finding_kind kind,
                                         const struct kafka_key *subject, const struct kafka_evidence *evidence,
                                         const char *format, ...)

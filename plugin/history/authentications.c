@@ -7,7 +7,6 @@
 
 #include "containers/list.h"
 #include "wire/key_fields.h"
-#include "wire/header.h"
 #include "wire/iam.h"
 
 struct kafka_authentications {

@@ -28,9 +28,7 @@
 #include "containers/hash.h"
 #include "containers/list.h"
 #include "net/copies.h"
-#include "wire/header.h"
 #include "wire/key_fields.h"
-#include "wire/record/topic_records.h"
 #include "wire/schema/errors.h"
 
 struct kafka_history *kafka_history_new(wmem_allocator_t *scope)

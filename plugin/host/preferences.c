@@ -13,7 +13,6 @@
 #include "host/registration.h"
 #include "wire/codec/codec.h"
 #include "wire/topic_names.h"
-#include "wire/text/uuid.h"
 
 /* Wireshark uses int for sizes, which must also cover the 4-byte length prefix. */
 #define MAX_SIZE ((uint32_t)INT32_MAX - 4)

@@ -5,7 +5,6 @@
 #include "history/exchange_state.h"
 #include "history/group/offsets.h"
 #include "measure/rows.h"
-#include "model/partitions.h"
 #include "wire/schema/errors.h"
 
 /* Bounds the time for one incremental Fetch request, which need not list the partitions that it covers. */

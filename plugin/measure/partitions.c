@@ -3,7 +3,6 @@
 #include "measure/rows.h"
 
 #include "model/partitions.h"
-#include "wire/schema/errors.h"
 
 /* Under another topic ID, the same offsets are different records. */
 static void merge_offsets(struct kafka_partition_row *sum, struct kafka_metered_partition *part)

@@ -4,7 +4,6 @@
 
 #include "measure/rows.h"
 #include "net/connections.h"
-#include "wire/schema/errors.h"
 
 /* A row under construction. */
 struct topic_sum {

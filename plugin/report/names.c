@@ -4,7 +4,6 @@
 #include "report/names.h"
 
 #include "wire/schema/errors.h"
-#include "wire/topic_names.h"
 
 static struct kafka_history *const *current_history;
 

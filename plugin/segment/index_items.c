@@ -5,7 +5,6 @@
 
 #include "view/item/expert.h"
 #include "view/item/fields.h"
-#include "host/value_names.h"
 #include "host/value_items.h"
 
 static int hf_offset_index = -1;

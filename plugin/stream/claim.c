@@ -4,10 +4,8 @@
 #include "stream/claim.h"
 
 #include "wire/fit.h"
-#include "wire/guess.h"
 #include "wire/header.h"
 #include "wire/sasl.h"
-#include "stream/roles.h"
 #include "stream/foreign.h"
 #include "stream/search.h"
 #include "host/tcp.h"

@@ -4,7 +4,6 @@
 #include "stream/decide.h"
 
 #include "wire/fit.h"
-#include "wire/guess.h"
 #include "wire/header.h"
 #include "stream/foreign.h"
 #include "stream/probe.h"

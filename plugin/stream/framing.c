@@ -15,7 +15,6 @@
 #include "wire/header.h"
 #include "wire/sasl.h"
 #include "wire/text/kind.h"
-#include "wire/walk.h"
 #include "view/analysis/findings.h"
 #include "view/capture.h"
 #include "view/item/expert.h"

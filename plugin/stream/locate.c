@@ -4,7 +4,6 @@
 #include "stream/locate.h"
 
 #include "wire/fit.h"
-#include "wire/guess.h"
 #include "wire/header.h"
 #include "history/coverage.h"
 #include "view/capture.h"

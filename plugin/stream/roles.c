@@ -7,7 +7,6 @@
 #include "wire/guess.h"
 #include "wire/header.h"
 #include "stream/probe.h"
-#include "view/capture.h"
 #include "host/tcp.h"
 #include "host/tcp_hook.h"
 

@@ -7,7 +7,6 @@
 #include "view/analysis/sessions.h"
 #include "view/errors.h"
 #include "view/item/fields.h"
-#include "view/item/string_fields.h"
 #include "host/value_items.h"
 #include "host/value_names.h"
 #include "view/nested.h"

@@ -6,7 +6,6 @@
 #include "view/analysis/isolation.h"
 #include <string.h>
 
-#include "wire/header.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
 #include "host/label.h"

@@ -8,7 +8,6 @@
 #include <wsutil/str_util.h>
 
 #include "wire/fit.h"
-#include "wire/header.h"
 #include "wire/nested.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"

@@ -5,7 +5,6 @@
 
 #include <string.h>
 
-#include "wire/header.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
 #include "view/packet.h"

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "wire/header.h"
-#include "wire/partitions.h"
 #include "wire/walk.h"
 
 struct search {

@@ -2,7 +2,6 @@
 /* Checks that consumers move forward: they read all partitions, once, and keep up with the log. */
 #include "findings/consumers/stalls.h"
 #include "model/partitions.h"
-#include "net/connections.h"
 
 #define MIN_REREAD        20 /* offsets */
 #define MIN_REPEATED_LAST 4  /* a restart may happen to interrupt the last record of a partition */

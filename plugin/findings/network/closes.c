@@ -4,7 +4,6 @@
  * only if it recurs on new connections, or is abrupt although the broker keeps running. Two causes have other kinds.
  */
 #include "findings/network/links.h"
-#include "history/authentications.h"
 #include "wire/partitions.h"
 #include "wire/schema/removed.h"
 

@@ -10,7 +10,6 @@
 #include "history/produce/transactions.h"
 #include "model/topic_ids.h"
 #include "wire/record/internal.h"
-#include "wire/record/record_set.h"
 #include "wire/record/topic_records.h"
 #include "model/partitions.h"
 

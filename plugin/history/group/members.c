@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "wire/partitions.h"
 #include "wire/walk.h"
 
 /* Bounds the search through a group's events, since a group may rebalance indefinitely. */

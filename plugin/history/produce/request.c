@@ -3,7 +3,6 @@
 
 #include "history/produce/producers.h"
 #include "history/produce/transactions.h"
-#include "wire/partitions.h"
 #include "wire/record/record_set.h"
 #include "history/produce/outcome.h"
 #include "history/fetch/topic_inference.h"

@@ -2,7 +2,6 @@
 #include "history/produce/transaction_log.h"
 
 #include "containers/list.h"
-#include "wire/header.h"
 #include "wire/record/control.h"
 #include "wire/record/record_set.h"
 

@@ -7,8 +7,6 @@
 #include "model/strings.h"
 #include "containers/list.h"
 #include "model/identity.h"
-#include "model/topics.h"
-#include "wire/fit.h"
 #include "wire/partitions.h"
 
 /* From this EndTxn version on, every transaction bumps the epoch, and its markers carry the new one (KIP-890). */

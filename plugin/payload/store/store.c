@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "containers/hash.h"
-#include "model/topics.h"
 #include "wire/payload/avro/schema.h"
 #include "wire/payload/json_scan.h"
 #include "wire/payload/protobuf/schema.h"

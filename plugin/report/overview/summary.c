@@ -4,7 +4,6 @@
 
 #include "report/overview/summary.h"
 
-#include "containers/hash.h"
 #include "findings/findings.h"
 #include "findings/lru.h"
 #include "findings/network/links.h"

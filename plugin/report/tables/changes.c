@@ -8,7 +8,6 @@
 #include "findings/lru.h"
 #include "history/doubts.h"
 #include "history/forwarded.h"
-#include "history/group/members.h"
 #include "history/group/offsets.h"
 #include "containers/list.h"
 #include "history/exchange_state.h"

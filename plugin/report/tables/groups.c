@@ -4,7 +4,6 @@
 #include "report/tables/tables.h"
 
 #include "containers/hash.h"
-#include "history/group/members.h"
 #include "history/group/rebalances.h"
 #include "containers/list.h"
 #include "wire/text/builder.h"

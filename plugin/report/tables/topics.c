@@ -6,7 +6,6 @@
 
 #include "model/clients.h"
 #include "report/metering.h"
-#include "wire/schema/errors.h"
 
 enum {
     COLUMN_TOPIC,

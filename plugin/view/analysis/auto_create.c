@@ -6,7 +6,6 @@
 #include "history/auto_create.h"
 #include "view/generated.h"
 #include "view/record/fields.h"
-#include "view/item/fields.h"
 #include "view/show.h"
 #include "view/summary/summary.h"
 #include "view/analysis/topic_ids.h"

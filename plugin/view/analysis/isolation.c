@@ -8,7 +8,6 @@
 #include "history/records/sets.h"
 #include "view/generated.h"
 #include "view/item/expert.h"
-#include "view/item/fields.h"
 #include "view/record/status.h"
 #include "view/summary/summary.h"
 

@@ -9,9 +9,7 @@
 #include "history/exchange_state.h"
 #include "view/generated.h"
 #include "view/item/fields.h"
-#include "host/value_items.h"
 #include "view/show.h"
-#include "view/capture.h"
 #include "containers/list.h"
 
 static int hf_fetch_lag = -1;

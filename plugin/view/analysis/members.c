@@ -7,7 +7,6 @@
 
 #include "history/group/members.h"
 #include "history/exchange_state.h"
-#include "view/capture.h"
 #include "view/item/string_fields.h"
 #include "view/packet.h"
 #include "wire/text/builder.h"

@@ -11,7 +11,6 @@
 #include "view/capture.h"
 #include "view/item/expert.h"
 #include "view/generated.h"
-#include "view/item/fields.h"
 #include "host/value_items.h"
 #include "view/record/fields.h"
 #include "view/show.h"

@@ -8,12 +8,10 @@
 #include "view/capture.h"
 #include "view/item/expert.h"
 #include "view/generated.h"
-#include "view/item/fields.h"
 #include "host/value_items.h"
 #include "view/item/field_group.h"
 #include "view/show.h"
 #include "view/analysis/topic_ids.h"
-#include "wire/session.h"
 
 /* Maximum number of session partitions listed per message in a visible tree. */
 #define MAX_LISTED_PARTITIONS 100

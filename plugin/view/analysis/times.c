@@ -12,7 +12,6 @@
 #include "view/item/fields.h"
 #include "wire/text/builder.h"
 #include "host/value_items.h"
-#include "host/value_names.h"
 #include "host/preferences.h"
 #include "view/show.h"
 

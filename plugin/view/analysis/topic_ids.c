@@ -11,7 +11,6 @@
 #include "view/item/expert.h"
 #include "view/item/fields.h"
 #include "view/item/string_fields.h"
-#include "host/value_names.h"
 #include "view/show.h"
 #include "host/preferences.h"
 #include "view/short_names.h"

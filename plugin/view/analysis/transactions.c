@@ -11,7 +11,6 @@
 #include "history/produce/transaction_log.h"
 #include "view/capture.h"
 #include "view/generated.h"
-#include "view/item/fields.h"
 #include "view/record/fields.h"
 #include "host/value_names.h"
 #include "view/show.h"

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "host/label.h"
-#include "host/value_names.h"
 #include "wire/text/builder.h"
 
 void kafka_node_init(struct kafka_node *node, proto_tree *tree, proto_item *item, const char *label)

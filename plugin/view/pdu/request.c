@@ -8,7 +8,6 @@
 #include "view/item/fields.h"
 #include "view/item/string_fields.h"
 #include "host/value_items.h"
-#include "host/value_names.h"
 #include "view/analysis/unanswered.h"
 #include "view/analysis/identity.h"
 #include "view/message.h"

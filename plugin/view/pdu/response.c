@@ -3,7 +3,6 @@
 
 #include "view/pdu/response.h"
 
-#include "wire/body.h"
 #include "net/time.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"

@@ -5,8 +5,6 @@
 
 #include "view/generated.h"
 #include "view/item/expert.h"
-#include "view/item/fields.h"
-#include "host/value_names.h"
 #include "wire/record/record_set.h"
 #include "host/value_items.h"
 

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "compat.h"
 
-#include "wire/codec/decompress.h"
 #include "view/item/expert.h"
 #include "view/packet.h"
-#include "view/item/fields.h"
 #include "host/preferences.h"
 #include "view/record/context.h"
 #include "host/work_counts.h"

@@ -10,7 +10,6 @@
 #include "view/item/expert.h"
 #include "view/item/fields.h"
 #include "host/printed_fields.h"
-#include "view/show.h"
 #include "host/value_names.h"
 #include "host/tree.h"
 

@@ -9,7 +9,6 @@
 #include "wire/header.h"
 #include "wire/record/internal.h"
 #include "view/item/expert.h"
-#include "view/item/fields.h"
 #include "host/value_items.h"
 #include "host/tree.h"
 #include "view/record/internal.h"

@@ -11,7 +11,6 @@
 #include "view/item/fields.h"
 #include "host/label.h"
 #include "view/item/string_fields.h"
-#include "host/value_items.h"
 #include "host/preferences.h"
 #include "view/record/summary.h"
 #include "wire/text/builder.h"

@@ -6,9 +6,7 @@
 
 #include "wire/header.h"
 #include "wire/nested.h"
-#include "wire/text/kind.h"
 #include "view/item/expert.h"
-#include "view/item/fields.h"
 #include "host/label.h"
 #include "host/preferences.h"
 #include "view/payload/decode.h"
@@ -18,7 +16,6 @@
 #include "view/item/string_fields.h"
 #include "wire/text/builder.h"
 #include "host/value_items.h"
-#include "host/value_names.h"
 #include "view/record/record.h"
 #include "view/record/internal.h"
 #include "view/record/status.h"

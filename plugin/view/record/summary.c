@@ -6,9 +6,7 @@
 #include <string.h>
 
 #include "wire/record/reader.h"
-#include "wire/header.h"
 #include "wire/record/internal.h"
-#include "wire/record/record.h"
 #include "wire/record/record_set.h"
 #include "wire/walk.h"
 #include "view/capture.h"

@@ -8,7 +8,6 @@
 
 #include <string.h>
 
-#include "wire/header.h"
 #include "view/packet.h"
 
 static int tap = -1;

@@ -9,17 +9,14 @@
 
 #include <string.h>
 
-#include "wire/header.h"
 #include "history/authentications.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
 #include "view/generated.h"
 #include "view/packet.h"
-#include "host/preferences.h"
 #include "view/summary/summary.h"
 #include "view/sasl/messages.h"
 #include "view/item/string_fields.h"
-#include "host/value_names.h"
 #include "host/value_items.h"
 
 static int hf_mechanism = -1;

@@ -5,7 +5,6 @@
 
 #include <stdio.h>
 
-#include "wire/topic_names.h"
 #include "model/topic_ids.h"
 #include "view/capture.h"
 #include "wire/text/builder.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "wire/record/topic_records.h"
 
-#include "wire/record/record.h"
 #include "wire/record/record_set.h"
 
 /* A metadata record starts with the frame version, the record type and the record version. */
