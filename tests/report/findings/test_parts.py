@@ -4,16 +4,13 @@
 import re
 from pathlib import Path
 
-import pytest
-
-from tests.common.cases import CASES, case
+from tests.common.cases import case
 from tests.common.tables import run_table, table
 from tests.common.traffic import Client, Topic, Traffic
 from tests.common.tshark import REPO, Tshark
 from tools import advice
 
 LOST_RECORDS = REPO / "captures/findings/lost-records.pcap.gz"
-INCIDENTS = [line.split("\t")[0] for line in (CASES / "drills/incidents.tsv").read_text("utf-8").splitlines()[1:]]
 
 
 def text(path: Path, options: str = "") -> str:
@@ -40,16 +37,6 @@ def test_the_tree_has_the_same_parts(tshark: Tshark) -> None:
     fields = [f"kafka.finding.{name}" for name in expected]
     shown = tshark.fields(path, fields, ["-2", "-Y", f"frame.number == {row['frames'][0]}"])[0]
     assert [shown[field] for field in fields] == list(expected.values())
-
-
-@pytest.mark.parametrize("name", INCIDENTS)
-@pytest.mark.sweep
-def test_every_finding_is_complete(name: str) -> None:
-    path = case(f"drills/{name}")
-    for row in table(path, "findings", check_stderr=False):
-        assert row["observed"].endswith(".") and row["remedy"] and not row["title"].endswith(".")
-        assert (row["cause"] is None) == bool(row["possible_causes"])
-    assert max(map(len, text(path).splitlines())) <= 100
 
 
 def test_five_findings_are_shown_in_full(scratch: Path) -> None:

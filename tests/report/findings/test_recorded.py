@@ -2,8 +2,13 @@
 """
 Real clients on real clusters: everyday incidents, and healthy traffic that resembles them.
 
-What happened is known from the logs of the applications and brokers. An incident must give a finding of the listed kind
-that names the subject and, in its text or effects, the cause.
+What happened is known from the logs of the applications and brokers. tests/cases/recorded.tsv has a row for each
+finding that a capture must give, or one with the kind "-" if it is healthy.
+
+listed    "all": the rows are all findings, in order. "unmerged": likewise, with merge=no.
+          "alarms": the first row is the incident, and the rest are all other kinds of errors and warnings.
+expected  "text" is in the finding's text, "cause" in its text or effects, and "effect" among the kinds of its effects.
+          Any other name is a column of the table, and "|" separates its accepted values.
 """
 
 import csv
@@ -13,67 +18,71 @@ from pathlib import Path
 import pytest
 
 from tests.common.cases import CASES, case
-from tests.common.tables import measured, table, text_of
+from tests.common.tables import measured, run_table, table, text_of
 from tests.common.tshark import Tshark
 from tests.report.findings.slices import slices
 
-
-def read(name: str) -> dict[str, dict]:
-    lines = (CASES / "drills" / name).read_text(encoding="utf-8").splitlines()
-    return {row["file"]: row for row in csv.DictReader(lines, delimiter="\t")}
-
-
-INCIDENTS, HEALTHY = read("incidents.tsv"), read("healthy.tsv")
-
-# Errors and warnings of other kinds that are also true.
-OTHER_KINDS = {
-    "broker-frozen": {"acked-records-lost"},
-    "broker-killed-below-min-isr": {"retry-duplicates"},
-    "broker-vanishes": {"acked-records-lost"},
-    "disk-full": {"request-stalled"},
-    "no-controller-at-broker": {"request-stalled"},
-    "offsets-topic-below-min-isr": {"request-stalled", "member-evicted"},
-    "retry-on-same-connection": {"packet-loss"},
-}
-
-# Kinds that must be among the effects.
-EFFECTS = {
-    "broker-killed-below-min-isr": {"not-enough-replicas"},
-    "member-crash-loop-at-member": {"restart-loop"},
-    "streams-internal-topics-missing": {"persistent-error"},
-}
+ROWS = list(csv.DictReader((CASES / "recorded.tsv").read_text(encoding="utf-8").splitlines(), delimiter="\t"))
+LISTED = {row["capture"]: row["listed"] for row in ROWS}
+HEALTHY = [row["capture"] for row in ROWS if row["kind"] == "-"]
 
 
-def findings(path: Path) -> list[dict]:
-    return table(path, "findings", check_stderr=False)
+def findings(path: Path, options: str = "") -> list[dict]:
+    return table(path, f"findings{options}", check_stderr=False)
 
 
 def alarms(rows: list[dict]) -> set[str]:
     return {row["kind"] for row in rows if row["severity"] != "note"}
 
 
-@pytest.mark.parametrize("name", INCIDENTS)
-def test_incident(name: str) -> None:
-    truth, rows = INCIDENTS[name], findings(case(f"drills/{name}"))
-    matches = [row for row in rows if row["kind"] == truth["kind"] and truth["subject"] in text_of(row)]
-    assert matches, rows
-    assert truth["cause"] == "-" or truth["cause"] in " ".join([text_of(matches[0]), *matches[0]["effects"]])
-    assert alarms(rows) - {truth["kind"]} == OTHER_KINDS.get(name, set())
-    assert set(matches[0]["effect_kinds"]) >= EFFECTS.get(name, set())
+def has(row: dict, name: str, value: str) -> bool:
+    if name in ("text", "cause"):
+        return value in " ".join([text_of(row), *(row["effects"] if name == "cause" else [])])
+    if name == "effect":
+        return value in row["effect_kinds"]
+    return str(row["topic"] or row["topic_id"] if name == "topic" else row[name]) in value.split("|")
 
 
-@pytest.mark.parametrize("name", HEALTHY)
-def test_healthy(name: str) -> None:
-    rows = findings(case(f"drills/{name}"))
-    assert [row for row in rows if row["severity"] != HEALTHY[name]["allowed"]] == []
+def test_every_capture_is_listed() -> None:
+    paths = [path for folder in ("drills", "incidents", "staged") for path in CASES.glob(f"{folder}/*.pcap*")]
+    assert {f"{path.parent.name}/{path.name.split('.')[0]}" for path in paths} == set(LISTED)
+
+
+@pytest.mark.parametrize("name", LISTED)
+def test_findings(name: str) -> None:
+    truths = [row for row in ROWS if row["capture"] == name and row["kind"] != "-"]
+    kinds = [truth["kind"] for truth in truths]
+    rows = findings(case(name), ",merge=no" if LISTED[name] == "unmerged" else "")
+    if LISTED[name] == "alarms":
+        assert alarms(rows) - set(kinds[:1]) == set(kinds[1:])
+    else:
+        assert [row["kind"] for row in rows] == kinds
+    for truth in truths:
+        expected = dict(each.split("=", 1) for each in truth["expected"].split("; ") if each != "-")
+        # The text or the group selects among findings of one kind.
+        subject = {"kind": truth["kind"]} | {key: expected[key] for key in ("text", "group") if key in expected}
+        matches = [row for row in rows if all(has(row, *each) for each in subject.items())]
+        assert matches, (subject, rows)
+        assert [each for each in expected.items() if not has(matches[0], *each)] == [], matches[0]
+
+
+@pytest.mark.parametrize("name", [name for name in LISTED if name not in HEALTHY])
+@pytest.mark.sweep
+def test_every_finding_is_complete(name: str) -> None:
+    for row in findings(case(name)):
+        assert row["observed"].endswith(".") and row["remedy"] and not row["title"].endswith(".")
+        assert (row["cause"] is None) == bool(row["possible_causes"])
+    text = run_table(case(name), "findings", [], "text", check_stderr=False).text.partition("\nMeasured in")[0]
+    assert max(map(len, text.splitlines())) <= 100
 
 
 @pytest.mark.parametrize("name", HEALTHY)
 @pytest.mark.sweep
 def test_healthy_slices(name: str) -> None:
-    for period, path in slices(case(f"drills/{name}")):
-        # The lag does grow during the burst.
-        assert alarms(findings(path)) <= ({"lag-growing"} if name == "healthy-burst" else set()), period
+    for period, path in slices(case(name)):
+        # The staged captures have traffic in every period, and the lag does grow during the burst.
+        assert path.stat().st_size > 1000 or not name.startswith("staged/"), period
+        assert alarms(findings(path)) <= ({"lag-growing"} if name == "drills/healthy-burst" else set()), period
 
 
 def test_the_ack_of_a_fin_does_not_blame_the_network_for_a_frozen_broker() -> None:
