@@ -22,9 +22,9 @@ import pytest
 
 from kafka_pcap.console import Error
 from kafka_pcap.record import loggers, trial
+from kafka_pcap.record.blocks import secrets_block
 from kafka_pcap.record.dumpcap import Dumpcap
 from kafka_pcap.record.output import PipeOutput
-from kafka_pcap.record.packets import secrets_block
 from tests.common.broker import wait_until
 from tests.common.coverage import OUT_OF_ORDER
 from tests.common.sudo import OWN_NETWORK, USER, as_sudoer

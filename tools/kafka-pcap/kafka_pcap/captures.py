@@ -37,6 +37,7 @@ PCAP = {
 PCAPNG = b"\n\r\r\n"
 INTERFACE, OLD_PACKET, SIMPLE_PACKET, NAMES, STATISTICS, PACKET, SECRETS = 1, 2, 3, 4, 5, 6, 10
 SECTION = 0x0A0D0D0A
+TLS_KEY_LOG = 0x544C534B  # A type of secrets.
 TIME_RESOLUTION = 9  # The option if_tsresol.
 COMPRESSED_SUFFIX = r"(\.(gz|xz|bz2|zst|lz4))?$"
 CAPTURE_NAME = re.compile(r"\.(pcap|pcapng|cap|snoop|erf)[-_.\d]*" + COMPRESSED_SUFFIX, re.IGNORECASE)

@@ -20,11 +20,11 @@ import psutil
 
 from kafka_pcap import plugin
 from kafka_pcap.console import Error, log, plural
+from kafka_pcap.key_log import KeyLogs
 from kafka_pcap.record import loggers, results
 from kafka_pcap.record.application import Application, count_processes, handling_signals, leaving_sudo
 from kafka_pcap.record.connections import Connections
 from kafka_pcap.record.dumpcap import Dumpcap, default_interfaces
-from kafka_pcap.record.key_log import KeyLogs
 from kafka_pcap.record.output import FileOutput, PipeOutput
 from kafka_pcap.record.results import Monitor
 

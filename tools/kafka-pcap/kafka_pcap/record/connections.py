@@ -3,6 +3,7 @@
 
 import math
 import re
+import struct
 import time
 from collections import Counter, OrderedDict
 from collections.abc import Callable
@@ -11,11 +12,18 @@ from enum import Enum
 
 from kafka_pcap.captures import INTERFACE, PACKET, PCAPNG, time_unit
 from kafka_pcap.console import Error, log
-from kafka_pcap.record import packets, trial
-from kafka_pcap.record.key_log import MASTER_SECRET, KeyLogs, Keys, format_keys
+from kafka_pcap.key_log import MASTER_SECRET, KeyLogs, Keys, format_keys
+from kafka_pcap.packets import ACK, FIN, LINK_TYPES, RST, SYN, Endpoint, Headers, Segment, port_of
+from kafka_pcap.record import trial
 from kafka_pcap.record.output import Output
-from kafka_pcap.record.packets import ACK, FIN, RST, SYN, Endpoint, Segment
 from kafka_pcap.record.trial import Trial, Verdict
+
+# Of an Enhanced Packet Block: the interface, the timestamp's high and low half, and the captured size.
+PACKET_HEADER = struct.Struct("=8xIIII")
+FRAME_START = 28
+PACKET_TYPE, INTERFACE_TYPE = (struct.pack("=I", kind) for kind in (PACKET, INTERFACE))
+HEAD_SIZE = 80  # The bytes of a payload that suffice for the identifiers in a TLS hello message.
+PARSED_SIZE = 400  # The bytes of a frame that suffice for its headers and the head of its payload.
 
 # The start of a TLS record with a hello message: headers, version, random and session ID (RFC 8446, 4.1.2 and 4.1.3).
 CLIENT_HELLO = re.compile(rb"\x16\x03...\x01...\x03.(.{32})", re.S)
@@ -32,6 +40,9 @@ MAX_TRIALS = 300  # In one run of tshark.
 MAX_OVERDUE, MAX_WAITING = 2000, 20_000  # Connections that keep their samples.
 MAX_RESUMABLE, MAX_GUESSES = 8, 64
 MAX_CONNECTIONS = 200_000
+
+# Blocks by sender, sequence number, flags and head. That omits the copies that another interface captured.
+Sample = dict[tuple[Endpoint, int, int, bytes], bytes]
 
 
 class Outcome(Enum):
@@ -61,13 +72,18 @@ class Connection:
     client_random: bytes = b""
     session_id: bytes = b""
     is_tls13: bool = False
-    # The first packets, until they are no longer needed. The key omits copies that another interface captured.
-    sample: dict[Segment, bytes] | None = field(default_factory=dict)
+    sample: Sample | None = field(default_factory=dict)  # The first packets, until they are no longer needed.
     sample_ended: float = math.inf  # When the sample became full or the connection was closed.
     first_encrypted: float = math.inf  # When the client first showed that it has its keys.
     keys: Keys = field(default_factory=dict)  # As logged so far.
     untried: list[Keys] = field(default_factory=list)  # What has not been tried on the current sample.
     is_sample_new: bool = False
+
+
+def _key(segment: Segment) -> bytes:
+    """Is the same for both directions of a connection."""
+    source, destination = segment.source, segment.destination
+    return source + destination if source < destination else destination + source
 
 
 class Connections:
@@ -95,43 +111,49 @@ class Connections:
         self._header = b""
         self._link_types: list[int] = []
         self._time_units: list[float] = []
-        self._connections: OrderedDict[frozenset[Endpoint], Connection] = OrderedDict()
+        self._connections: OrderedDict[bytes, Connection] = OrderedDict()
         self._waiting: dict[Connection, None] = {}  # Those with space reserved for keys, oldest first.
         self._resumable: dict[Endpoint, list[Keys]] = {}  # The latest TLS 1.2 sessions with each broker.
 
     def add(self, block: bytes) -> None:
         """Raises OSError if the output fails, or Error for an unsupported interface."""
-        kind, connection = packets.block_type(block), None
-        if kind == PACKET:
-            self.latest_time = packets.timestamp(block, self._time_units)
-            segment = packets.parse_segment(block, self._link_types)
-            if segment and not segment.is_quoted:
+        kind = block[:4]
+        connection: Connection | None = None
+        if kind == PACKET_TYPE:
+            interface, high, low, captured = PACKET_HEADER.unpack_from(block)
+            self.latest_time = (high << 32 | low) * self._time_units[interface]
+            frame = block[FRAME_START : FRAME_START + (captured if captured < PARSED_SIZE else PARSED_SIZE)]
+            headers = Headers(self._link_types[interface], frame, captured, True)  # A keyword would be slower.
+            if segment := headers.segment:
                 connection = self._connection(segment)
                 if connection.sample is not None:
-                    self._track(connection, segment, block)
-            elif segment and any(segment.source[1] in span or segment.destination[1] in span for span in self._ports):
-                connection = self._track_error(segment)
+                    self._track(connection, connection.sample, segment, block)
+            elif (quoted := headers.quoted) and (self._is_wanted(quoted.source) or self._is_wanted(quoted.destination)):
+                connection = self._track_error(quoted)
             else:
                 return
-        elif kind == INTERFACE or block.startswith(PCAPNG):
+        elif kind in (INTERFACE_TYPE, PCAPNG):
             self._header += block
-            if kind == INTERFACE:
-                self._link_types.append(packets.link_type(block))
+            if kind == INTERFACE_TYPE:
+                self._link_types += struct.unpack_from("=H", block, 8)
                 self._time_units.append(time_unit(block, "="))
-                if self._link_types[-1] not in packets.LINK_HEADER_SIZES:
+                if self._link_types[-1] not in LINK_TYPES:
                     raise Error(f"link type {self._link_types[-1]} is not supported; choose another --interface")
         self._output.write(block, connection)
-        self.packet_count += kind == PACKET
+        self.packet_count += kind == PACKET_TYPE
+
+    def _is_wanted(self, endpoint: Endpoint) -> bool:
+        return any(port_of(endpoint) in span for span in self._ports)
 
     def _connection(self, segment: Segment) -> Connection:
-        key = frozenset((segment.source, segment.destination))
+        key = _key(segment)
         connection = self._connections.get(key)
         sequence = segment.sequence if segment.flags & (SYN | ACK) == SYN else None
         if connection is None or sequence not in (None, connection.initial_sequence):
             outcome = Outcome.ALREADY_OPEN if sequence is None else Outcome.UNANSWERED
             connection = self._connections[key] = Connection(segment.source, segment.destination, sequence, outcome)
             self.outcomes[outcome] += 1
-            self.server_ports.add(connection.server[1])
+            self.server_ports.add(port_of(connection.server))
             if len(self._connections) > MAX_CONNECTIONS:
                 self._connections.popitem(last=False)
         return connection
@@ -145,18 +167,19 @@ class Connections:
         """If a local firewall rejects a SYN, the error has the only copy of it."""
         if quoted.flags & (SYN | ACK) == SYN:
             self._connection(quoted)
-        connection = self._connections.get(frozenset((quoted.source, quoted.destination)))
+        connection = self._connections.get(_key(quoted))
         if connection and connection.outcome is Outcome.UNANSWERED:
             self._set_outcome(connection, Outcome.UNREACHABLE)
             self._on_unreadable(connection)
         return connection
 
-    def _track(self, connection: Connection, segment: Segment, block: bytes) -> None:
-        sample, head, now = connection.sample, segment.head, time.monotonic()
+    def _track(self, connection: Connection, sample: Sample, segment: Segment, block: bytes) -> None:
+        head, now = segment.payload[:HEAD_SIZE], time.monotonic()
         if len(sample) >= MAX_SAMPLE_PACKETS or sum(map(len, sample.values())) >= MAX_SAMPLE_SIZE:
             connection.sample_ended = min(connection.sample_ended, now)
         elif head or segment.flags & SYN:
-            sample[segment] = max(sample.get(segment, b""), block, key=len)
+            key = segment.source, segment.sequence, segment.flags, head
+            sample[key] = max(sample.get(key, b""), block, key=len)
             connection.is_sample_new = True
         if segment.flags & (FIN | RST):
             connection.sample_ended = min(connection.sample_ended, now)
@@ -167,7 +190,7 @@ class Connections:
                 self._on_unreadable(connection)
 
         if connection.client_random:
-            self._track_tls(connection, segment)
+            self._track_tls(connection, segment.source, head)
         elif hello := CLIENT_HELLO.match(head):
             connection.client, connection.server = segment.source, segment.destination
             connection.client_random = hello[1]
@@ -179,12 +202,12 @@ class Connections:
         if connection not in self._waiting and (connection.sample_ended <= now or len(connection.senders) == 2):
             connection.sample = None
 
-    def _track_tls(self, connection: Connection, segment: Segment) -> None:
-        if segment.source == connection.client:
-            if segment.head.startswith(USES_KEYS):
+    def _track_tls(self, connection: Connection, source: Endpoint, head: bytes) -> None:
+        if source == connection.client:
+            if head.startswith(USES_KEYS):
                 connection.first_encrypted = min(connection.first_encrypted, time.monotonic())
-        elif segment.head:
-            if hello := SERVER_HELLO.match(segment.head):
+        elif head:
+            if hello := SERVER_HELLO.match(head):
                 size, rest = ord(hello[1]), hello[2]
                 connection.session_id, connection.is_tls13 = rest[:size], rest.startswith(TLS13_CIPHER_SUITES, size)
             if connection not in self._waiting:
@@ -237,7 +260,7 @@ class Connections:
 
     def _try_keys(self, candidates: dict[Connection, Keys]) -> None:
         """Tries the oldest candidates that fit in one run of tshark."""
-        by_ports = {(each.client[1], each.server[1]): each for each in reversed(candidates)}
+        by_ports = {(port_of(each.client), port_of(each.server)): each for each in reversed(candidates)}
         batch = {connection: candidates[connection] for connection in list(by_ports.values())[-MAX_TRIALS:]}
         if not batch:
             return

@@ -18,7 +18,7 @@ import psutil
 
 from kafka_pcap.console import Error
 from kafka_pcap.plugin import INSTALL_FOLDER
-from kafka_pcap.record.packets import split_blocks
+from kafka_pcap.record.blocks import split_blocks
 
 KERNEL_BUFFER = 64  # MiB
 READ_SIZE = 1 << 16  # The capacity of a pipe.

@@ -19,7 +19,7 @@ from collections import deque
 from collections.abc import Hashable
 from weakref import WeakKeyDictionary
 
-from kafka_pcap.record.packets import secrets_block
+from kafka_pcap.record.blocks import secrets_block
 
 KEYS_SIZE = 800  # Bytes. The four lines of TLS 1.3 with SHA-384 take 760.
 MAX_DELAY = 3  # Seconds for which one connection may hold up the others.

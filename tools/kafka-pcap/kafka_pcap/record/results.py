@@ -13,9 +13,9 @@ from pathlib import Path
 from kafka_pcap import plugin, remedies, workers
 from kafka_pcap.captures import PACKET_COST
 from kafka_pcap.console import Error, log, plural
+from kafka_pcap.packets import Endpoint, describe
 from kafka_pcap.record.application import Application
 from kafka_pcap.record.connections import Connection, Connections, Outcome
-from kafka_pcap.record.packets import Endpoint, describe
 
 REMEDIES = {
     Outcome.NO_KEYS: (

@@ -12,7 +12,8 @@ from enum import Enum, auto
 from typing import NamedTuple
 
 from kafka_pcap import plugin
-from kafka_pcap.record.packets import Endpoint, describe, secrets_block
+from kafka_pcap.packets import Endpoint, describe, port_of
+from kafka_pcap.record.blocks import secrets_block
 
 # Length, API key, API version, correlation ID and the length of the client ID (kafka.apache.org/protocol).
 REQUEST_HEADER = struct.Struct("!IHHIh")
@@ -57,7 +58,7 @@ def run(tshark: str, header: bytes, trials: list[Trial]) -> list[Verdict | None]
     options = ["-n", "-r", "-", "--disable-protocol", "kafka", "-Y", FATAL_ALERT, "-T", "fields", "-e", "frame.number"]
     for preference in "tcp.reassemble_out_of_order:TRUE", "tls.keylog_file:", "tls.ignore_ssl_mac_failed:FALSE":
         options += ["-o", preference]
-    for port in {trial.server[1] for trial in trials}:
+    for port in {port_of(trial.server) for trial in trials}:
         options += ["-d", f"tcp.port=={port},tls"]
     for trial in trials:
         options += ["-z", f"follow,tls,raw,{describe(trial.client)},{describe(trial.server)}"]
@@ -71,7 +72,7 @@ def run(tshark: str, header: bytes, trials: list[Trial]) -> list[Verdict | None]
         streams[int(client_port), int(server_port)] = bytes.fromhex(data)
     verdicts = []
     for index, trial in enumerate(trials):
-        data = streams[trial.client[1], trial.server[1]]
+        data = streams[port_of(trial.client), port_of(trial.server)]
         if not data and index in with_alert:
             verdicts.append(Verdict.FAILED_HANDSHAKE)
         else:

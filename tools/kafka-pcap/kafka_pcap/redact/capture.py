@@ -16,10 +16,10 @@ from kafka_pcap.captures import (
     SECTION,
     SIMPLE_PACKET,
     TIME_RESOLUTION,
+    TLS_KEY_LOG,
 )
 from kafka_pcap.console import Error
-from kafka_pcap.record.packets import TLS_KEY_LOG
-from kafka_pcap.redact.headers import FILLER, LINK_TYPES, TCP_CHECKSUM, Headers, checksum
+from kafka_pcap.packets import FILLER, LINK_TYPES, TCP_CHECKSUM, Headers, checksum
 from kafka_pcap.redact.streams import Connections, Stream
 
 COMMENT, DESCRIPTION, FCS_LENGTH, TIME_OFFSET = 1, 3, 13, 14  # Option codes.

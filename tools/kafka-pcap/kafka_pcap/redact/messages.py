@@ -18,8 +18,8 @@ from typing import BinaryIO
 
 from kafka_pcap import plugin
 from kafka_pcap.console import Error
+from kafka_pcap.packets import ACK, SYN
 from kafka_pcap.redact.boundaries import Message, confirmed
-from kafka_pcap.redact.headers import ACK, SYN
 from kafka_pcap.redact.streams import Connection, Flow, Stream, distance
 
 FORMAT_VERSION = 1  # Of the plugin's output, which plugin/stream/redaction.h describes.

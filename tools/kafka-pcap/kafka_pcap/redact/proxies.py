@@ -7,7 +7,7 @@ are from the original, or None if there is none.
 
 import re
 
-from kafka_pcap.redact.headers import FILLER
+from kafka_pcap.packets import FILLER
 from kafka_pcap.redact.streams import Connection, Stream
 
 MAX_SIZE = 32768

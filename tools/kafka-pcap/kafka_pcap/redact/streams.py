@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from operator import itemgetter
 
-from kafka_pcap.redact.headers import ACK, FILLER, RST, SYN, Segment
+from kafka_pcap.packets import ACK, FILLER, RST, SYN, Endpoint, Segment, port_of
 
 # A segment without its retransmitted bytes: its stream offset, its end on the wire, its frame, and the captured bytes.
 Piece = tuple[int, int, int, bytes]
@@ -102,8 +102,8 @@ class Stream:
 class Flow:
     """One direction of a connection."""
 
-    source: bytes  # An address, followed by a port.
-    destination: bytes
+    source: Endpoint
+    destination: Endpoint
     stream: Stream = field(default_factory=Stream)
     origin: int | None = None  # The sequence number of offset 0.
     latest: int = 0  # The offset of the latest segment.
@@ -122,7 +122,7 @@ class Connection:
     def server_ports(self) -> list[int]:
         """The server's port if the handshake was captured. Otherwise both ports, the lower one first."""
         targets = [flow.destination for flow in self.flows if flow.is_client] or [f.destination for f in self.flows]
-        return sorted(int.from_bytes(target[-2:]) for target in targets)
+        return sorted(map(port_of, targets))
 
 
 class Connections:

@@ -19,8 +19,8 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.ciphers.aead import AESCCM, AESGCM, ChaCha20Poly1305
 from cryptography.hazmat.primitives.kdf.hkdf import HKDFExpand
 
-from kafka_pcap.record.key_log import BY_RANDOM, BY_SESSION, MASTER_SECRET
-from kafka_pcap.redact.headers import FILLER
+from kafka_pcap.key_log import BY_RANDOM, BY_SESSION, MASTER_SECRET
+from kafka_pcap.packets import FILLER
 from kafka_pcap.redact.streams import Connection, Stream
 
 CHANGE_CIPHER, ALERT, HANDSHAKE, DATA = 20, 21, 22, 23  # Record types.

@@ -1,17 +1,18 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Copies the headers of a packet, from the link layer through any tunnels to TCP, and overwrites all that follows.
+"""Parses the headers of a packet, from the link layer through any tunnels to TCP, and makes a copy that may be shared.
 
 Checksums that cover the payload would confirm a guess about it, so they are cleared. So are unknown options.
 """
 
+import ipaddress
 import struct
 from collections.abc import Callable
 from typing import NamedTuple
 
 FILLER = b"x"  # As in the plugin.
-SYN, RST, ACK = 0x02, 0x04, 0x10
+FIN, SYN, RST, ACK = 0x01, 0x02, 0x04, 0x10
 MAX_LAYERS = 24
-TCP_HEADER = struct.Struct("!4sI4xBB")
+TCP_HEADER = struct.Struct("!2s2sI4xBB")
 TCP_CHECKSUM = 16
 # The valid sizes of MSS, window scale, SACK permitted, SACK and timestamps (RFC 9293, 7323 and 2018).
 TCP_OPTIONS = {2: (4,), 3: (3,), 4: (2,), 5: (10, 18, 26, 34), 8: (10,)}
@@ -19,15 +20,26 @@ TIMESTAMPS_ONLY = b"\x01\x01\x08\x0a"
 ICMPV6 = 58
 ICMP_ERRORS = {4: (3, 11), 16: (1, 2, 3)}  # By address size: unreachable, packet too big and time exceeded.
 
+Endpoint = bytes  # An address, followed by a port.
+
 
 class Segment(NamedTuple):
-    source: bytes  # An address, followed by a port.
-    destination: bytes
+    source: Endpoint
+    destination: Endpoint
     sequence: int
     flags: int
     header: int  # The offset of the TCP header in the frame.
     payload: bytes  # As far as it was captured.
     size: int  # Of the payload on the wire.
+
+
+def port_of(endpoint: Endpoint) -> int:
+    return int.from_bytes(endpoint[-2:])
+
+
+def describe(endpoint: Endpoint) -> str:
+    address = ipaddress.ip_address(endpoint[:-2])
+    return f"{address}:{port_of(endpoint)}" if address.version == 4 else f"[{address}]:{port_of(endpoint)}"
 
 
 def checksum(data: bytes, total: int = 0) -> int:
@@ -47,24 +59,26 @@ def _clean_tcp_options(options: bytes) -> bytes:
 
 
 class Headers:
-    """Parses one frame. Each layer's method copies its header, and returns the next layer's method or None."""
+    """Parses one frame. Each layer's method copies its header, and returns the next layer's method or None.
 
-    __slots__ = ("_addresses", "_end", "_frame", "_icmp", "_is_quoted", "clean", "segment")
+    With `is_filtered`, a capture filter has selected the frame as TCP or ICMP. Then a first fragment or a suspicious
+    header does not end the parsing, but a tunnel does, and `clean` must not be shared.
+    """
 
-    def __init__(self, link_type: int, frame: bytes, wire_size: int) -> None:
+    def __init__(self, link_type: int, frame: bytes, wire_size: int, is_filtered: bool = False) -> None:
         self.clean = b""  # The start of the frame that may be shared.
         self.segment: Segment | None = None
+        self.quoted: Segment | None = None  # In an ICMP error. It has no payload, and its flags may be missing.
         self._frame = frame
-        self._end = max(wire_size, len(frame))  # Of the innermost IP packet.
-        self._addresses = b""
+        self._is_filtered = is_filtered
+        self._end = wire_size if wire_size > len(frame) else len(frame)  # Of the innermost IP packet.
+        self._source = self._destination = b""  # The addresses of that packet.
         self._is_quoted = False  # Inside an ICMP error.
         self._icmp: tuple[int, bytes] | None = None  # The offset of an ICMP header, and the addresses before it.
-        layer = LINK_TYPES.get(link_type)
+        layer, depth = LINK_TYPES.get(link_type), 0
         try:
-            for _ in range(MAX_LAYERS):
-                if layer is None:
-                    break
-                layer = layer(self)
+            while layer is not None and depth < MAX_LAYERS:
+                layer, depth = layer(self), depth + 1
         except (EOFError, IndexError):
             pass
         if self._icmp and self._end <= len(frame):
@@ -105,8 +119,9 @@ class Headers:
     def _keep_cooked(self, size: int, address: int, address_size: int) -> bytes:
         """What follows a short address can be left over from another packet."""
         header = self._peek(size)
-        used = min(header[address_size], 8)
-        self.clean += header[: address + used] + bytes(8 - used) + header[address + 8 :]
+        end = address + 8
+        used = address + header[address_size]
+        self.clean += header[:used].ljust(end, b"\0") + header[end:] if used < end else header
         return header
 
     def loopback(self) -> "Layer":
@@ -123,21 +138,23 @@ class Headers:
         return {4: Headers.ipv4, 6: Headers.ipv6}.get(self._peek(1)[0] >> 4)
 
     def _limit(self, start: int, size: int) -> None:
-        if size and not self._is_quoted:  # With segmentation offload, the size can be 0.
-            self._end = min(self._end, start + size)
+        if size and start + size < self._end and not self._is_quoted:  # With segmentation offload, the size can be 0.
+            self._end = start + size
 
     def ipv4(self) -> "Layer":
         start, header = len(self.clean), self._peek(20)
         if header[0] != 0x45:
             size = (header[0] & 15) * 4
             # A corrupt header length would put the TCP header into the payload.
-            if header[0] >> 4 != 4 or size < 20 or checksum(self._peek(size)) != 0:
+            if header[0] >> 4 != 4 or size < 20 or (checksum(self._peek(size)) != 0 and not self._is_filtered):
                 return None
             header = (header[:10] + bytes(2) + header[12:]).ljust(size, b"\x01")
             header = header[:10] + checksum(header).to_bytes(2) + header[12:]
         self.clean += header
-        self._addresses = header[12:20]
+        self._source, self._destination = header[12:16], header[16:20]
         self._limit(start, header[2] << 8 | header[3])
+        if self._is_filtered:
+            return None if header[6] & 0x1F or header[7] else FILTERED_PROTOCOLS.get(header[9])
         is_fragment = header[6] & 0x3F or header[7]
         return None if is_fragment else PROTOCOLS.get(header[9])
 
@@ -145,9 +162,9 @@ class Headers:
         if self._peek(1)[0] >> 4 != 6:
             return None
         header = self._keep(40)
-        self._addresses = header[8:]
+        self._source, self._destination = header[8:24], header[24:]
         self._limit(len(self.clean), header[4] << 8 | header[5])
-        return PROTOCOLS.get(header[6])
+        return (FILTERED_PROTOCOLS if self._is_filtered else PROTOCOLS).get(header[6])
 
     def ipv6_options(self) -> "Layer":
         protocol, size = self._keep(2)
@@ -192,37 +209,38 @@ class Headers:
     def icmp(self) -> "Layer":
         kind = self._keep(2)[0]
         self._clear(2)
-        if self._is_quoted or kind not in ICMP_ERRORS[len(self._addresses) // 2]:
+        if self._is_quoted or kind not in ICMP_ERRORS[len(self._source)]:
             return None
         self._keep(4)  # It has the MTU.
-        self._icmp, self._is_quoted = (len(self.clean) - 8, self._addresses), True
+        self._icmp, self._is_quoted = (len(self.clean) - 8, self._source + self._destination), True
         return Headers.ip
 
     def tcp(self) -> "Layer":
         start = len(self.clean)
-        if self._is_quoted and start + 20 > min(self._end, len(self._frame)):
+        is_partial = self._is_quoted and start + 20 > min(self._end, len(self._frame))
+        if is_partial:
             self._keep(8)  # A quote has at least the ports and the sequence number (RFC 792).
-            return None
-        header = self._peek(20)
-        ports, sequence, offset, flags = TCP_HEADER.unpack_from(header)
+        header = self._frame[start : self._end].ljust(20, b"\0") if is_partial else self._peek(20)
+        source, destination, sequence, offset, flags = TCP_HEADER.unpack_from(header)
         size = (offset >> 4) * 4
-        if size < 20 or offset & 0x0E or (start + size > self._end and not self._is_quoted):
-            return None
-        options = self._frame[start + 20 : min(start + size, self._end)]
-        if options and (size != 32 or not options.startswith(TIMESTAMPS_ONLY)):
-            options = _clean_tcp_options(options)
-        self.clean += header[:TCP_CHECKSUM] + b"\0\0" + header[TCP_CHECKSUM + 2 :] + options
+        if not (is_partial or self._is_filtered):
+            if size < 20 or offset & 0x0E or (start + size > self._end and not self._is_quoted):
+                return None
+            options = self._frame[start + 20 : min(start + size, self._end)]
+            if options and (size != 32 or not options.startswith(TIMESTAMPS_ONLY)):
+                options = _clean_tcp_options(options)
+            self.clean += header[:TCP_CHECKSUM] + b"\0\0" + header[TCP_CHECKSUM + 2 :] + options
+        source, destination = self._source + source, self._destination + destination
         if self._is_quoted:
-            return None
-        half = len(self._addresses) // 2
-        source, destination = self._addresses[:half] + ports[:2], self._addresses[half:] + ports[2:]
-        payload = self._frame[start + size : self._end]
-        self.segment = Segment(source, destination, sequence, flags, start, payload, self._end - start - size)
+            self.quoted = Segment(source, destination, sequence, flags, start, b"", 0)
+        else:
+            payload = self._frame[start + size : self._end]
+            self.segment = Segment(source, destination, sequence, flags, start, payload, self._end - start - size)
         return None
 
 
 Layer = Callable[[Headers], "Layer"] | None
-LINK_TYPES = {1: Headers.ethernet, 113: Headers.cooked, 276: Headers.cooked2}
+LINK_TYPES: dict[int, Layer] = {1: Headers.ethernet, 113: Headers.cooked, 276: Headers.cooked2}
 LINK_TYPES |= dict.fromkeys((0, 108), Headers.loopback) | dict.fromkeys((12, 14, 101, 228, 229), Headers.ip)
 ETHER_TYPES = {
     b"\x08\x00": Headers.ipv4,
@@ -233,15 +251,13 @@ ETHER_TYPES = {
     b"\x88\x64": Headers.pppoe,
     b"\x65\x58": Headers.ethernet,
 }
-PROTOCOLS = {
+FILTERED_PROTOCOLS = {1: Headers.icmp, 6: Headers.tcp, ICMPV6: Headers.icmp}
+PROTOCOLS = FILTERED_PROTOCOLS | {
     0: Headers.ipv6_options,
-    1: Headers.icmp,
     4: Headers.ip,
-    6: Headers.tcp,
     17: Headers.udp,
     41: Headers.ip,
     47: Headers.gre,
-    ICMPV6: Headers.icmp,
     60: Headers.ipv6_options,
 }
 UDP_PORTS = {4789: Headers.vxlan, 8472: Headers.vxlan, 6081: Headers.geneve}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Follows TLS key logs (RFC 9850) while they are written."""
+"""Parses TLS key logs (RFC 9850), and follows them while they are written."""
 
 import os
 import re
