@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import argparse
-import itertools
 import re
 import sys
 from pathlib import Path
@@ -31,11 +30,12 @@ def find(jars: list[str]) -> list[Removal]:
         found = re.search(r"-(\d+\.\d+)[.\d]*\.jar$", jar)
         if found is None:
             raise SchemaError(f"{jar}: the jar name must end with a version")
-        requests = {message.api_key: message.versions for message in read_jar(jar) if message.kind == "request"}
+        definitions = (each for each in read_jar(jar) if each.kind == "request")
+        requests = {each.api_key: each.versions for each in definitions if each.api_key is not None}
         releases.append((found.group(1), requests))
     newest = releases[-1][1]
     removals = []
-    for (_, before), (release, after) in itertools.pairwise(releases):
+    for (_, before), (release, after) in zip(releases, releases[1:]):
         for key, versions in before.items():
             if key in newest and key in after and after[key].first > versions.first:
                 removals.append((key, Versions(versions.first, after[key].first - 1), release))
