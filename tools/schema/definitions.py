@@ -49,7 +49,8 @@ class Definition:
 def parse_json(text: str) -> dict[str, Any]:
     """Parses JSON with comments, ignoring text after the object (one file in Kafka 2.8 has some)."""
     plain = TOKEN.sub(lambda match: match.group(1) or " ", text)
-    return json.JSONDecoder().raw_decode(plain.lstrip())[0]
+    definition: dict[str, Any] = json.JSONDecoder().raw_decode(plain.lstrip())[0]
+    return definition
 
 
 def default_text(value: Any) -> str | None:
@@ -58,7 +59,7 @@ def default_text(value: Any) -> str | None:
     return str(value).lower() if isinstance(value, bool) else str(value)
 
 
-def read_field(raw: dict[str, Any], structs: dict[str, list], parents: tuple[str, ...]) -> Field:
+def read_field(raw: dict[str, Any], structs: dict[str, list[dict[str, Any]]], parents: tuple[str, ...]) -> Field:
     is_array = raw["type"].startswith("[]")
     kind = raw["type"][2:] if is_array else raw["type"]
     members = None

@@ -30,6 +30,7 @@ def defaults(schema: Schema) -> dict[str, str]:
     for message in all_messages(schema.apis, schema.data, schema.topics):
         for _, field in walk(message.fields, message.name):
             resolved = schema.fields[id(field)]
+            assert resolved.filter
             if resolved.count_filter:
                 subjects[resolved.count_filter] = f"Length of the {resolved.label} array"
             for name in filter(None, (resolved.filter, resolved.count_filter, schema.displays[resolved.filter].alias)):

@@ -6,7 +6,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from tools.schema.definitions import Definition
-from tools.schema.model import Message, SchemaError, layout
+from tools.schema.model import Layout, Message, SchemaError, layout
 
 
 class KnownDifferences:
@@ -40,21 +40,20 @@ class KnownDifferences:
             raise SchemaError("unused rows in differences.tsv: " + "; ".join(" ".join(row) for row in unused))
 
 
-def compare_layouts(merged: tuple, released: tuple, path: str, known: KnownDifferences) -> list[str]:
+def compare_layouts(merged: Layout, released: Layout, path: str, known: KnownDifferences) -> list[str]:
     problems = []
     rest = list(released)
     for field in merged:
-        field_path = f"{path}.{field[0]}"
+        field_path = f"{path}.{field.name}"
         if not rest or rest[0][1:5] != field[1:5]:
-            if field[4] is None or not known.has("tag", field_path, "-"):
+            if field.tag is None or not known.has("tag", field_path, "-"):
                 problems.append(f"{field_path}: {field[:5]} and {rest[0][:5] if rest else None}")
             continue
         other = rest.pop(0)
-        if other[0] != field[0] and not known.has("renamed", field_path, other[0]):
-            problems.append(f"{field_path} is called {other[0]}")
-        if field[5] is not None:
-            problems += compare_layouts(field[5], other[5], field_path, known)
-    return problems + [f"{path}.{field[0]}: missing" for field in rest]
+        if other.name != field.name and not known.has("renamed", field_path, other.name):
+            problems.append(f"{field_path} is called {other.name}")
+        problems += compare_layouts(field.members or (), other.members or (), field_path, known)
+    return problems + [f"{path}.{field.name}: missing" for field in rest]
 
 
 def compare(message: Message, definition: Definition, version: int, known: KnownDifferences) -> list[str]:

@@ -85,8 +85,7 @@ def check(directory: Path, jars: list[str], known: KnownDifferences) -> None:
     apis, data = notation.read_directory(directory)
     messages: dict[tuple[str, object], Message] = {("data", message.name): message for message in data}
     for api in apis:
-        for kind, message in api.messages.items():
-            messages[kind, api.key] = message
+        messages |= {(kind, api.key): message for kind, message in api.messages.items()}
     problems = []
     compared = 0
     for jar in jars:

@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 from tools.schema.definitions import Definition
-from tools.schema.model import NONE, OPEN_END, Field, Message, SchemaError, Versions, in_version, layout
+from tools.schema.model import NONE, OPEN_END, Field, Layout, Message, SchemaError, Versions, in_version, layout
 
 
 def as_range(versions: list[int], last_version: int, context: str) -> Versions:
@@ -67,14 +67,13 @@ def merge_fields(versions: dict[int, list[Field]], last_version: int, context: s
     return merged
 
 
-def is_compatible(newer: tuple, older: tuple) -> bool:
+def is_compatible(newer: Layout, older: Layout) -> bool:
     """Returns whether `newer` can parse `older`, which may use different names and lack tagged fields."""
     rest = list(older)
     for field in newer:
-        same = rest and rest[0][1:5] == field[1:5] and (field[5] is None or is_compatible(field[5], rest[0][5]))
-        if same:
+        if rest and rest[0][1:5] == field[1:5] and is_compatible(field.members or (), rest[0].members or ()):
             rest.pop(0)
-        elif field[4] is None:
+        elif field.tag is None:
             return False
     return not rest
 

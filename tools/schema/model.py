@@ -6,6 +6,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 from dataclasses import field as dataclass_field
+from typing import NamedTuple
 
 SCALARS = (
     "bool",
@@ -145,15 +146,26 @@ def in_version(fields: list[Field], version: int) -> list[Field]:
     return found
 
 
-def layout(fields: list[Field], version: int) -> tuple:
-    """Returns the wire layout of a version for comparison: untagged fields in order, then tagged fields by tag.
+class Entry(NamedTuple):
+    """A field in one version."""
 
-    Each entry is (name, type, is array, is nullable, tag, layout of the members).
-    """
+    name: str
+    type: str
+    is_array: bool
+    is_nullable: bool
+    tag: int | None
+    members: Layout | None
+
+
+Layout = tuple[Entry, ...]
+
+
+def layout(fields: list[Field], version: int) -> Layout:
+    """Returns the wire layout of a version for comparison: untagged fields in order, then tagged fields by tag."""
     present = [field for field in fields if version in field.versions]
     present.sort(key=lambda field: field.tag if version in field.tagged and field.tag is not None else -1)
     return tuple(
-        (
+        Entry(
             field.name,
             "struct" if field.members is not None else field.type,
             field.is_array,

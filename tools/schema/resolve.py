@@ -200,7 +200,7 @@ def resolve(directory: Path, meaning_header: Path) -> Schema:
         for message in all_messages(schema.apis, schema.data, schema.topics)
         for row in walk(message.fields, message.name)
     ]
-    problems = []
+    problems: list[str] = []
     for path, field in fields:
         try:
             schema.fields[id(field)] = resolve_field(schema, path, field, names, meanings, elements)
