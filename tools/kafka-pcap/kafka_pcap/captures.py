@@ -14,15 +14,16 @@ import uuid
 import zlib
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
+from io import BufferedIOBase, BufferedReader
 from pathlib import Path
-from typing import BinaryIO
+from types import ModuleType
 
 import lz4.frame
 
 if sys.version_info >= (3, 14):
-    from compression import zstd
+    from compression import zstd as zstd
 else:
-    from backports import zstd
+    from backports import zstd as zstd
 
 PACKET_COST = 1024  # Bytes that tshark keeps for a packet, in addition to its payload.
 MAX_BLOCK = 16 << 20
@@ -88,16 +89,16 @@ class UnknownFraming(Exception):
     """Only tshark can split this file into frames."""
 
 
-def _codec(path: Path):
+def _codec(path: Path) -> ModuleType | None:
     with path.open("rb") as file:
         start = file.read(8)
     return next((codec for magic, codec in CODECS.items() if start.startswith(magic)), None)
 
 
-def open_capture(path: Path) -> BinaryIO:
+def open_capture(path: Path) -> BufferedIOBase:
     """Opens the decompressed content of a file."""
     codec = _codec(path)
-    return codec.open(path, "rb") if codec else path.open("rb", buffering=1 << 20)
+    return codec.open(path, "rb") if codec else BufferedReader(path.open("rb", buffering=0), 1 << 20)
 
 
 def _is_capture(path: Path) -> bool:
@@ -117,7 +118,9 @@ def discover(inputs: Iterable[Path], exclude: Path | None = None) -> tuple[list[
 
     The folder `exclude` is not searched. Raises OSError if an input is missing or a folder is unreadable.
     """
-    found, skipped, visited = set(), set(), {exclude and Path(os.path.realpath(exclude))}
+    found: set[Path] = set()
+    skipped: set[Path] = set()
+    visited = {exclude and Path(os.path.realpath(exclude))}
 
     def search(folder: Path) -> None:
         visited.add(folder)
@@ -132,7 +135,7 @@ def discover(inputs: Iterable[Path], exclude: Path | None = None) -> tuple[list[
     return sorted(found), sorted(skipped - found)
 
 
-def _read(file: BinaryIO, size: int) -> bytes:
+def _read(file: BufferedIOBase, size: int) -> bytes:
     if not 0 <= size <= MAX_BLOCK:
         raise ValueError("invalid length")
     data = file.read(size)
@@ -141,7 +144,7 @@ def _read(file: BinaryIO, size: int) -> bytes:
     return data
 
 
-def pcap_records(file: BinaryIO, order: str) -> Iterator[tuple[int, int, bytes]]:
+def pcap_records(file: BufferedIOBase, order: str) -> Iterator[tuple[int, int, bytes]]:
     """Yields the seconds, their fraction, and the record with its 16-byte header. Raises one of READ_ERRORS."""
     unpack = struct.Struct(order + "IIII").unpack
     while head := file.read(16):
@@ -151,7 +154,7 @@ def pcap_records(file: BinaryIO, order: str) -> Iterator[tuple[int, int, bytes]]
         yield seconds, fraction, head + _read(file, size)
 
 
-def _pcap_blocks(file: BinaryIO, magic: bytes, capture: Capture) -> Iterator[Block]:
+def _pcap_blocks(file: BufferedIOBase, magic: bytes, capture: Capture) -> Iterator[Block]:
     order, unit = PCAP[magic]
     header, offset = magic + _read(file, 20), 24
     for seconds, fraction, data in pcap_records(file, order):
@@ -160,7 +163,7 @@ def _pcap_blocks(file: BinaryIO, magic: bytes, capture: Capture) -> Iterator[Blo
         offset += len(data)
 
 
-def pcapng_blocks(file: BinaryIO) -> Iterator[tuple[str, int, bytes]]:
+def pcapng_blocks(file: BufferedIOBase) -> Iterator[tuple[str, int, bytes]]:
     """Yields the byte order, type and bytes of each block. The magic has been read. Raises one of READ_ERRORS."""
     head = PCAPNG + _read(file, 8)
     while head:
@@ -188,8 +191,9 @@ def time_unit(interface: bytes, order: str) -> float:
     return 2.0 ** -(value & 127) if value & 128 else 10.0**-value
 
 
-def _pcapng_blocks(file: BinaryIO, capture: Capture) -> Iterator[Block]:
+def _pcapng_blocks(file: BufferedIOBase, capture: Capture) -> Iterator[Block]:
     offset = 0
+    units: list[float] = []
     for order, kind, data in pcapng_blocks(file):
         if kind == SECTION:
             header, units = b"", []
@@ -247,7 +251,8 @@ def measure(path: Path, limit: int) -> tuple[int | None, int]:
 
 def _runs(capture: Capture, cost: int) -> Iterator[tuple[bytes, int, bytearray, list[float]]]:
     """Joins adjacent blocks up to a cost. Yields the header, offset, content and the time of each packet."""
-    header, start, run, times, previous = b"", 0, bytearray(), [], math.inf
+    header, start, run, previous = b"", 0, bytearray(), math.inf
+    times: list[float] = []
     for block_header, offset, data, is_packet in _blocks(capture):
         if offset != start + len(run) or len(run) + len(times) * PACKET_COST >= cost:
             if run:

@@ -56,10 +56,10 @@ class Chunk:
         return self.is_window or (self.is_whole and not self.exceeds_window)
 
     @cached_property
-    def period(self) -> tuple[float, float] | tuple[None, None]:
-        """The earliest and the latest Unix time in the body. They are unknown if only tshark can read the file."""
+    def period(self) -> tuple[float, float] | None:
+        """The earliest and the latest Unix time in the body, or None if only tshark can read the file."""
         times = [time for span in self.body for time in span.times]
-        return (min(times), max(times)) if times else (None, None)
+        return (min(times), max(times)) if times else None
 
     @property
     def files(self) -> list[Path]:
@@ -84,7 +84,8 @@ class Chunk:
     @cached_property
     def frame_map(self) -> list[tuple[int, Path, int]]:
         """For each file, its first frame number in this chunk, its path, and that frame's number in the file."""
-        starts, frame = {}, 1
+        starts: dict[Path, tuple[int, Path, int]] = {}
+        frame = 1
         for span in self.overlap + self.body:
             starts.setdefault(span.path, (frame, span.path, span.first_frame))
             frame += span.packets

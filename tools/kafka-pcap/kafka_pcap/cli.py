@@ -6,8 +6,8 @@ import difflib
 import os
 import re
 import sys
-from collections.abc import Sequence
-from typing import NoReturn
+from collections.abc import Iterable
+from typing import Any, NoReturn
 
 import duckdb
 
@@ -35,11 +35,9 @@ COMMANDS = (
 class CommandParser(argparse.ArgumentParser):
     """Reports a misspelled option, rather than what is missing because of it."""
 
-    def parse_known_args(
-        self, args: Sequence[str] | None = None, namespace: argparse.Namespace | None = None
-    ) -> tuple[argparse.Namespace, list[str]]:
-        self.words = list(args)
-        namespace, extra = super().parse_known_args(args, namespace)
+    def parse_known_args(self, args: Iterable[str] | None = None, namespace: Any = None) -> tuple[Any, list[str]]:
+        self.words = list(sys.argv[1:] if args is None else args)
+        namespace, extra = super().parse_known_args(self.words, namespace)
         if extra:
             self.error(f"unexpected arguments: {' '.join(extra)}")
         return namespace, extra
@@ -76,7 +74,7 @@ def main(argv: list[str] | None = None) -> int:
     args = create_parser().parse_args(argv)
     args.umask = os.umask(0o077)  # Copied packets, tables and DuckDB's spill files are as sensitive as the captures.
     try:
-        status = args.run(args)
+        status: int = args.run(args)
         sys.stdout.flush()
         return status
     except BrokenPipeError:  # As after "| head". Python would flush again at exit.

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Messages for the user."""
 
+import io
 import sys
 from contextlib import suppress
 
@@ -17,6 +18,12 @@ def printable(text: str) -> str:
 def log(message: str) -> None:
     with suppress(OSError):  # The work continues if the terminal is gone.
         print(f"kafka-pcap: {printable(message)}", file=sys.stderr)
+
+
+def use_utf8_output() -> None:
+    """Makes the standard output the same on all platforms and in all locales."""
+    if isinstance(sys.stdout, io.TextIOWrapper):
+        sys.stdout.reconfigure(encoding="utf-8", newline="\n")
 
 
 def plural(number: int, one: str, several: str) -> str:

@@ -90,6 +90,7 @@ def _run_tshark(job: Job, chunk: Chunk, work: Path) -> tuple[int, list[str]]:
     log = work / "tshark.log"
     with log.open("wb") as file:
         process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=file, stderr=file)
+    assert process.stdin
     try:
         for data in () if by_path else chunk.read():
             try:
@@ -121,7 +122,7 @@ def to_parquet(source: Path, columns: list[plugin.Column], chunk: Chunk) -> None
         quoted = False
         for line in file:  # DuckDB's buffer must hold a row, and a quoted value may have line breaks.
             size = size * quoted + len(line)
-            quoted ^= line.count(b'"') % 2
+            quoted ^= line.count(b'"') % 2 == 1
             longest = max(longest, size)
     kinds = {column.name: column.type for column in columns}
     if not kinds.keys() >= set(names):
@@ -163,7 +164,9 @@ def _report(chunk: Chunk, status: int, lines: list[str]) -> dict[str, Any]:
         path, frame = chunk.locate(int(match[1]))
         return f"in frame {frame} of {path.name}"
 
-    warnings, notes, errors, measured = {}, {}, [], []
+    warnings: dict[str, None] = {}
+    notes: dict[str, None] = {}
+    errors, measured = [], []
     for line in lines:
         text = re.sub(r"^(kafka,\w+|tshark): ", "", line)
         if status != 0 and not line.startswith("kafka,"):

@@ -73,8 +73,8 @@ def _distance(finding: Finding, copies: list[Finding]) -> int | None:
     first, last = finding.row["first_time"] - MAX_GAP, finding.row["last_time"] + MAX_GAP
     if not any(copy.row["first_time"] <= last and first <= copy.row["last_time"] for copy in copies):
         return None
-    distances = [_subject_distance(finding, copy) for copy in copies]
-    return None if None in distances else min(distances)
+    distances = [distance for copy in copies if (distance := _subject_distance(finding, copy)) is not None]
+    return min(distances) if len(distances) == len(copies) else None
 
 
 def _subject_distance(one: Finding, other: Finding) -> int | None:
@@ -85,12 +85,13 @@ def _subject_distance(one: Finding, other: Finding) -> int | None:
 
 def _is_timed(finding: Finding) -> bool:
     """The times in log files are those of their records, so their findings are never copies."""
-    return None not in (finding.window.period[0], finding.row["first_time"], finding.row["last_time"])
+    return None not in (finding.window.period, finding.row["first_time"], finding.row["last_time"])
 
 
 def group_copies(windows: list[list[Finding]]) -> list[list[Finding]]:
     """Given the findings of each window in order of time, returns the copies of each distinct finding."""
-    groups, by_kind = [], defaultdict(list)
+    groups: list[list[Finding]] = []
+    by_kind: dict[str, list[int]] = defaultdict(list)
     for findings in windows:
         matches = sorted(
             (distance, index, group)
@@ -131,8 +132,9 @@ def combine(copies: list[Finding]) -> Row:
     """
     best, *others = copies = sorted(copies, key=lambda copy: copy.weight, reverse=True)
     (file, frames), *_ = best.evidence
-    row = best.row | {"file": file, "frames": frames or None, "filter": _filter(frames)}
-    row["window_length"] = None if best.window.is_whole else best.window.period[1] - best.window.period[0]
+    row: Row = best.row | {"file": file, "frames": frames or None, "filter": _filter(frames)}
+    period = best.window.period
+    row["window_length"] = period[1] - period[0] if period and not best.window.is_whole else None
     row["other_evidence"] = [
         {"file": path, "filter": _filter(found)} | {name: copy.row[name] for name in COPIED_COLUMNS}
         for copy in copies
@@ -163,7 +165,7 @@ def _read(db: duckdb.DuckDBPyConnection, job: Job, window: Chunk) -> list[Row]:
 
 
 def _window_row(job: Job, window: Chunk) -> Row:
-    start, end = (None if time is None else round(time * 1e6) for time in window.period)
+    start, end = (round(time * 1e6) for time in window.period) if window.period else (None, None)
     report = job.report(window) or {"measured": None, "unreadable": True}
     row = {"file": printable(str(window.files[0])), "start_time": start, "end_time": end, "whole": window.is_whole}
     return row | {"measured": report["measured"] or None, "unreadable": report["unreadable"]}
@@ -172,7 +174,7 @@ def _window_row(job: Job, window: Chunk) -> Row:
 def create_tables(db: duckdb.DuckDBPyConnection, job: Job, windows: list[Chunk], scratch: Path) -> None:
     """Creates what QUERIES read, given all windows, including failed ones. Needs merge.py's `names`."""
     names = dict(db.execute("SELECT 'topic=' || topic_id, 'topic=' || topic FROM names").fetchall())
-    examined = sorted(filter(job.report, windows), key=lambda window: window.period[0] or 0)
+    examined = sorted(filter(job.report, windows), key=lambda window: window.period[0] if window.period else 0)
     found = [[Finding(window, row, read_subjects(row, names)) for row in _read(db, job, window)] for window in examined]
     rows = sorted(map(combine, group_copies(found)), key=lambda row: (SEVERITIES.index(row["severity"]), row["rank"]))
     for rank, row in enumerate(rows, 1):

@@ -205,7 +205,7 @@ def _decode(job: Job, paths: list[Path], args: argparse.Namespace, count: int) -
 
 
 def _describe_windows(ring: list[Chunk], size: int) -> str:
-    shortest = min((end - start for start, end in (window.period for window in ring) if start is not None), default=0)
+    shortest = min((end - start for start, end in filter(None, (window.period for window in ring))), default=0)
     option = f"{size >> 10}K" if size % (1 << 20) else f"{size >> 20}M"
     return (
         f"{_name(ring)}: findings and events come from {len(ring)} overlapping windows of {shortest:.1f} s or more, so "

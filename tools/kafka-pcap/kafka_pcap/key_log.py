@@ -33,7 +33,8 @@ class KeyLogs:
 
     def __init__(self, paths: list[Path]) -> None:
         self.recent_sessions: deque[Keys] = deque(maxlen=MAX_RECENT_SESSIONS)  # Those logged by ID, newest first.
-        self._positions = dict.fromkeys(paths, (None, 0))  # The inode, and the offset after the last complete line.
+        # The inode, and the offset after the last complete line.
+        self._positions: dict[Path, tuple[int | None, int]] = dict.fromkeys(paths, (None, 0))
         self._sessions: OrderedDict[bytes, Keys] = OrderedDict()
 
     def update(self) -> list[Keys]:

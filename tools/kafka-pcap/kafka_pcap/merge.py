@@ -16,7 +16,7 @@ from kafka_pcap import findings, measurements, timeline
 from kafka_pcap.chunks import Chunk
 from kafka_pcap.console import Error
 from kafka_pcap.convert import Job
-from kafka_pcap.parquet import read_parquet
+from kafka_pcap.parquet import connect_limited, read_parquet
 
 UNFINISHED = ".unfinished"  # A file that exists from the start of an ingest until its tables are published.
 ERROR = "error: "  # Begins the errors in warnings.json.
@@ -163,7 +163,8 @@ def check_path(folder: Path) -> Path:
 def is_outdated(tables: Path) -> bool:
     """Returns whether an earlier version wrote this folder of tables."""
     try:
-        return "unreadable" not in duckdb.sql(f"FROM {read_parquet(tables / 'windows.parquet')}").columns
+        windows = duckdb.sql(f"FROM {read_parquet(tables / 'windows.parquet')}")
+        return windows is None or "unreadable" not in windows.columns
     except duckdb.Error:
         return True
 
@@ -200,7 +201,7 @@ def _write_tables(
 
 
 def _count(db: duckdb.DuckDBPyConnection, sentences: dict[str, str]) -> list[str]:
-    counts = {text: db.execute(f"SELECT count(*) FROM {rows}").fetchone()[0] for text, rows in sentences.items()}
+    counts = {text: db.execute(f"SELECT count(*) FROM {rows}").fetchall()[0][0] for text, rows in sentences.items()}
     return [f"{text}: {count}" for text, count in counts.items() if count]
 
 
@@ -216,9 +217,8 @@ def merge(job: Job, chunks: list[Chunk], problems: list[str]) -> tuple[list[str]
     with tempfile.TemporaryDirectory(dir=job.scratch) as work:
         output, tables = Path(work, "new"), job.directory / "tables"
         output.mkdir()
-        config = {"memory_limit": "900MB", "threads": 2, "temp_directory": str(Path(work, "spill"))}
         try:
-            with duckdb.connect(config=config) as db:
+            with connect_limited(Path(work, "spill")) as db:
                 db.execute("SET enable_progress_bar = false; SET preserve_insertion_order = false")
                 _write_tables(db, job, folders, [chunk for chunk in chunks if chunk.is_examined], output)
                 gaps, notes = _count(db, GAPS), _count(db, ROUTINE)

@@ -42,7 +42,7 @@ def describe(endpoint: Endpoint) -> str:
     return f"{address}:{port_of(endpoint)}" if address.version == 4 else f"[{address}]:{port_of(endpoint)}"
 
 
-def checksum(data: bytes, total: int = 0) -> int:
+def checksum(data: bytes | bytearray, total: int = 0) -> int:
     """Returns the Internet checksum (RFC 1071) of `data` and of further words whose sum is `total`."""
     return -(total + (int.from_bytes(data) % 0xFFFF << 8 * (len(data) & 1))) % 0xFFFF
 

@@ -12,6 +12,11 @@ import duckdb
 Row = dict[str, Any]  # Times are in microseconds since the Unix epoch.
 
 
+def connect_limited(spill: Path) -> duckdb.DuckDBPyConnection:
+    """Returns a database with little memory. What does not fit goes to the folder `spill`."""
+    return duckdb.connect(config={"memory_limit": "900MB", "threads": 2, "temp_directory": str(spill)})
+
+
 def read_parquet(*paths: Path) -> str:
     """Returns the SQL for reading files, whatever characters their paths contain."""
     quoted = ("'" + glob.escape(str(path.absolute())).replace("'", "''") + "'" for path in paths)

@@ -22,9 +22,10 @@ def _name_parts(capture: Capture) -> tuple[str, ...]:
 
 
 def _continues(before: Capture, after: Capture) -> bool:
+    assert before.start is not None and after.start is not None
     # Packets from different interfaces or processors are written slightly out of order.
     tolerance = min(1, abs(before.end - before.start) / 4, abs(after.end - after.start) / 4)
-    limit = MAX_PAUSE
+    limit: float = MAX_PAUSE
     if not RING_NAME.search(before.path.name) and not RING_NAME.search(after.path.name):
         # Separate captures are numbered too, so the pause must be normal for this traffic.
         limit = min(limit, 2 * max(before.longest_pause, after.longest_pause))
@@ -33,7 +34,8 @@ def _continues(before: Capture, after: Capture) -> bool:
 
 def _join(captures: list[Capture], host: slice) -> list[list[Capture]]:
     """Joins consecutive captures, assuming that the numbers at `host` in their names identify the host."""
-    rings, latest = [], {}
+    rings = []
+    latest: dict[tuple[str, ...], list[Capture]] = {}
     for capture in captures:
         key = _name_parts(capture)[1::2][host]
         if key not in latest or not _continues(latest[key][-1], capture):
@@ -61,7 +63,8 @@ def find_rings(captures: Iterable[Capture]) -> list[list[Capture]]:
         family.sort(key=lambda capture: (capture.start, capture.end, len(capture.path.name), capture.path))
         count = len(texts)
         hosts = [slice(at, at + width) for width in range(count, -1, -1) for at in range(count - width + 1)]
-        rings += min((_join(family, host) for host in hosts), key=len)
+        fewest = min((_join(family, host) for host in hosts), key=len)
+        rings += fewest
     return rings
 
 

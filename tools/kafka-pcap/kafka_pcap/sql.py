@@ -14,7 +14,7 @@ from pathlib import Path
 
 import duckdb
 
-from kafka_pcap.console import Error, log, printable
+from kafka_pcap.console import Error, log, printable, use_utf8_output
 from kafka_pcap.merge import ERROR, NOTE, UNFINISHED, check_path, is_outdated
 from kafka_pcap.parquet import read_parquet
 
@@ -98,7 +98,8 @@ def read_problems(directory: Path) -> list[str]:
         raise Error(f"{directory} has no tables; run kafka-pcap ingest to create them or to resume")
     if (directory / UNFINISHED).exists():
         log("warning: the latest ingest has not finished, so these tables are from an earlier one")
-    return json.loads(path.read_bytes())
+    problems: list[str] = json.loads(path.read_bytes())
+    return problems
 
 
 def _mention(problems: list[str], directory: Path) -> None:
@@ -142,7 +143,7 @@ def write(result: duckdb.DuckDBPyRelation, format_name: str) -> None:
             value = time.format(f"#{index}") if TIME_TYPE.fullmatch(str(kind)) else f"#{index}"
             columns.append(duckdb.SQLExpression(value).alias(name))
         result = result.project(*columns)
-    sys.stdout.reconfigure(encoding="utf-8", newline="\n")
+    use_utf8_output()
     sys.stdout.writelines(line + "\n" for line in FORMATS[format_name](result))
 
 

@@ -48,12 +48,12 @@ def summarize(chunks: list[list[str]]) -> list[str]:
                 continue
             text = next((warning for warning in warnings if "outside TLS" in warning), text)
         elif len(warnings) > 1 and ADDITIVE.match(text):
-            total = sum(int(ADDITIVE.match(warning)[2]) for warning in warnings)
+            total = sum(int(match[2]) for match in map(ADDITIVE.match, warnings) if match)
             text = ADDITIVE.sub(rf"\g<1>{total} \3s were ", text, count=1)
             text = text.replace("; increase --overlap", " (one that spans chunks counts in each); increase --overlap")
         elif len(warnings) > 1 and COUNTED.match(text):
             # Chunks overlap and share connections, so the sum would be too high.
-            text = max(warnings, key=lambda warning: int(COUNTED.match(warning)[1]))
+            text = max(filter(None, map(COUNTED.match, warnings)), key=lambda match: int(match[1])).string
             text = re.sub(r"(at least )?(?=\d)", "at least ", text, count=1)
         summary.append(reword(text))
     return summary

@@ -16,7 +16,7 @@ import duckdb
 from kafka_pcap.chunks import Chunk, by_ring
 from kafka_pcap.convert import Job
 from kafka_pcap.findings import MAX_GAP
-from kafka_pcap.parquet import create_table, read_parquet
+from kafka_pcap.parquet import Row, create_table, read_parquet
 
 # Events that change a state which lasts until the next one about the same subject.
 TRANSITIONS = ("leader-changed", "isr-shrunk", "isr-expanded", "coordinator-moved", "broker-lost", "broker-back")
@@ -129,7 +129,7 @@ def _is_copy(event: Event, copies: list[Event]) -> bool:
 
 def find_copies(events: Iterable[Event]) -> Iterator[int]:
     """Given the events about one subject in order of time, yields the IDs of those that another one stands for."""
-    copies, kept = [], None
+    copies: list[Event] = []
     for event in events:
         if not copies or not _is_copy(event, copies):
             copies, kept = [event], event
@@ -142,15 +142,15 @@ def find_copies(events: Iterable[Event]) -> Iterator[int]:
 
 
 def _source(ring: int, window: Chunk) -> Source:
-    start, end = window.period
-    return Source(ring, -math.inf, math.inf) if start is None else Source(ring, start * 1e6, end * 1e6)
+    start, end = window.period or (-math.inf, math.inf)
+    return Source(ring, start * 1e6, end * 1e6)
 
 
 def create_tables(db: duckdb.DuckDBPyConnection, job: Job, windows: list[Chunk], scratch: Path) -> None:
     """Creates what QUERY reads, after findings.create_tables()."""
     examined = [(ring, window) for ring, each in enumerate(by_ring(windows)) for window in each if job.report(window)]
     sources = [_source(ring, window) for ring, window in examined]
-    rows = [{"source": index, "is_whole": window.is_whole} for index, (_, window) in enumerate(examined)]
+    rows: list[Row] = [{"source": index, "is_whole": window.is_whole} for index, (_, window) in enumerate(examined)]
     for row, source, following in itertools.zip_longest(rows, sources, sources[1:]):
         if math.isfinite(source.end):
             row["window_end"] = source.end

@@ -27,7 +27,9 @@ WINDOWS_MAX = 61  # The limit of ProcessPoolExecutor.
 
 
 def _exit_with_parent() -> None:
-    multiprocessing.parent_process().join()
+    parent = multiprocessing.parent_process()
+    assert parent
+    parent.join()
     os._exit(1)
 
 

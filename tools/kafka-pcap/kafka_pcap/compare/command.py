@@ -14,7 +14,7 @@ from kafka_pcap import files, ingest, plugin, remedies, workers
 from kafka_pcap.compare import differences
 from kafka_pcap.compare.differences import Difference
 from kafka_pcap.compare.subjects import TABLES, Tables
-from kafka_pcap.console import Error, log, plural, printable
+from kafka_pcap.console import Error, log, plural, printable, use_utf8_output
 from kafka_pcap.overview import whole
 
 MAX_CATEGORY_LINES = 15
@@ -56,7 +56,7 @@ def _read(capture: whole.Input, args: argparse.Namespace) -> tuple[Tables, int]:
 
 def _text(found: list[Difference]) -> Iterator[str]:
     """Limits the lines, so that no category and no subject hides the others."""
-    counts, omitted = Counter(), 0
+    counts, omitted = Counter[str | tuple[str, str]](), 0
     for each in found:
         if counts[each.category] < MAX_CATEGORY_LINES and counts[each.category, each.subject] < MAX_SUBJECT_LINES:
             counts.update((each.category, (each.category, each.subject)))
@@ -71,16 +71,18 @@ def _text(found: list[Difference]) -> Iterator[str]:
 
 def run(args: argparse.Namespace) -> int:
     """Returns 0, or tshark's status if it could not read all of a file. Raises Error or OSError."""
-    captures = [whole.open_if_small(path, workers.available_memory()) for path in (args.before, args.after)]
-    for path, capture in zip((args.before, args.after), captures, strict=True):
+    opened = [whole.open_if_small(path, workers.available_memory()) for path in (args.before, args.after)]
+    captures = []
+    for path, capture in zip((args.before, args.after), opened, strict=True):
         if path.is_dir():
             raise Error(f"{path} is a folder; give one capture")
         if capture is None:
             raise Error(f"{path}: compare needs a capture that fits in memory; select a period with editcap -A and -B")
+        captures.append(capture)
     with files.interruptible():
         (before, old_status), (after, new_status) = (_read(capture, args) for capture in captures)
     found, unknown = differences.find(before, after)
-    sys.stdout.reconfigure(encoding="utf-8", newline="\n")
+    use_utf8_output()
     if args.format == "json":
         sys.stdout.writelines(json.dumps(asdict(each), separators=(",", ":")) + "\n" for each in found)
     else:

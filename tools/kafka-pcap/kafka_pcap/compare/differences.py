@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
 from kafka_pcap.compare.subjects import Names, Subject, Tables, Values, collect, pattern
-from kafka_pcap.compare.values import Setting, format_value
+from kafka_pcap.compare.values import Rate, Setting, format_value
 from kafka_pcap.findings import SEVERITIES
 
 CATEGORIES = ("finding", "presence", "setting", "measurement")  # The most important first.
@@ -26,7 +26,7 @@ class Difference:
     unit: str | None = None
 
     def __str__(self) -> str:
-        if self.before is None:
+        if self.before is None or self.after is None:
             return f"{self.change} {self.subject}"
         before, after = (format_value(value, self.unit) for value in (self.before, self.after))
         return f"{self.subject}: {self.change} {before} → {after}"
@@ -64,7 +64,7 @@ def _findings(before: Tables, after: Tables, names: Names) -> Iterator[Differenc
 
 def _find_renamed(before: dict[Subject, Values], after: dict[Subject, Values]) -> dict[str, str]:
     """Another library brings another default client ID. Pairs the clients that alone share topics and groups."""
-    uses = defaultdict(lambda: ([], []))
+    uses: dict[frozenset[object], tuple[list[str], list[str]]] = defaultdict(lambda: ([], []))
     for side, (own, other) in enumerate(((before, after), (after, before))):
         flows = defaultdict(set)
         for subject, values in own.items():
@@ -110,10 +110,9 @@ def _client_ids(*captures: Tables) -> dict[str, str]:
 def _add_missing_errors(subjects: dict[Subject, Values], other: dict[Subject, Values], tables: Tables) -> None:
     duration = tables["summary"][0]["duration"]
     for subject, values in other.items():
-        if subject.kind == "error":
-            subjects.setdefault(
-                subject, {name: replace(rate, count=0, duration=duration) for name, rate in values.items()}
-            )
+        if subject.kind == "error" and subject not in subjects:
+            rates = ((name, value) for name, value in values.items() if isinstance(value, Rate))
+            subjects[subject] = {name: replace(rate, count=0, duration=duration) for name, rate in rates}
 
 
 def find(old_tables: Tables, new_tables: Tables) -> tuple[list[Difference], Counter[str]]:
@@ -124,9 +123,9 @@ def find(old_tables: Tables, new_tables: Tables) -> tuple[list[Difference], Coun
     _add_missing_errors(after, before, new_tables)
     found = list(_findings(old_tables, new_tables, names))
     renamed = _find_renamed(before, after)
-    for old, new in renamed.items():
-        ids = [client_ids.get(old, old)], [client_ids.get(new, new)]
-        found.append(Difference("setting", _label(Subject("client", new), client_ids), "client ID", *ids))
+    for old_name, new_name in renamed.items():
+        ids = [client_ids.get(old_name, old_name)], [client_ids.get(new_name, new_name)]
+        found.append(Difference("setting", _label(Subject("client", new_name), client_ids), "client ID", *ids))
     before = {
         subject._replace(name=renamed.get(subject.name, subject.name))
         if subject.kind in ("client", *FLOWS)
@@ -135,7 +134,7 @@ def find(old_tables: Tables, new_tables: Tables) -> tuple[list[Difference], Coun
     }
     found += [*_presence("new", after, before, client_ids), *_presence("gone", before, after, client_ids)]
 
-    changed, unknown = [], Counter()
+    changed, unknown = [], Counter[str]()
     for subject in filter(after.__contains__, before):
         old, new = before[subject], after[subject]
         if changes := _changes(_label(subject, client_ids), old, new):

@@ -7,8 +7,8 @@ from collections.abc import Callable, Iterable
 from typing import Any, NamedTuple
 
 from kafka_pcap.compare.values import Level, Rate, Setting, Value
+from kafka_pcap.parquet import Row
 
-Row = dict[str, Any]
 Tables = dict[str, list[Row]]
 Values = dict[str, Value | None]  # None is unknown.
 
@@ -57,8 +57,8 @@ def _settings(rows: list[Row], **columns: str) -> Values:
     return {name: _setting(row[column] for row in rows) for column, name in columns.items()}
 
 
-def _total(rows: list[Row], column: str) -> int | None:
-    values = [row[column] for row in rows]
+def _total(rows: list[Row], *columns: str) -> int | None:
+    values = [row[column] for row in rows for column in columns]
     return None if None in values else sum(values)
 
 
@@ -77,9 +77,8 @@ def _time(rows: list[Row], column: str, samples: str, noise: float, needed: int 
 
 
 def _producer(rows: list[Row], duration: float) -> Values:
-    records, requests = _total(rows, "records"), _total(rows, "requests")
-    others = [_total(rows, column) for column in ("failed", "unanswered")]
-    sent = None if None in (records, *others) else records + sum(others)
+    records, requests = _total(rows, "records"), sum(row["requests"] for row in rows)
+    sent = _total(rows, "records", "failed", "unanswered")
     # Clients do not compress a batch that would grow.
     codecs = [sorted(set(row["codec"]) - {"none"}) or ["none"] if row["codec"] else [None] for row in rows]
     return {
@@ -100,7 +99,7 @@ def _lag(rows: list[Row]) -> Level | None:
     if not known or any(row["lag_unknown"] for row in rows):
         return None
     noise = sum((row["records"] or 0) / max(row["commits"] or 0, 1) for row in known)
-    return Level(_total(known, "end_lag"), 2, max(2 * noise, LAG_NOISE), "offsets")
+    return Level(sum(row["end_lag"] for row in known), 2, max(2 * noise, LAG_NOISE), "offsets")
 
 
 def _consumer(rows: list[Row], duration: float) -> Values:
@@ -126,12 +125,12 @@ def _client(rows: list[Row], duration: float) -> Values:
         **{name: _setting(used) for name, used in versions.items()},
         **_settings(rows, mechanism="SASL mechanism", user="user", rack="rack"),
         "instances": _setting([len(rows)]),
-        "requests/s": Rate(_total(rows, "requests"), duration, 10),  # A start or a rebalance takes several.
+        "requests/s": _rate(_total(rows, "requests"), duration, 10),  # A start or a rebalance takes several.
     }
 
 
 def _broker(rows: list[Row]) -> Values:
-    values = {}
+    values: Values = {}
     for api, same in _grouped(sorted(rows, key=lambda row: -row["requests"]), lambda row: row["api"]):
         values[f"median processing time of {api}"] = _time(same, "p50", "requests", TIME_NOISE)
         values[f"p99 processing time of {api}"] = _time(same, "p99", "requests", TAIL_NOISE, MIN_TAIL_SAMPLES)
@@ -161,7 +160,7 @@ def collect(tables: Tables, names: Names) -> dict[Subject, Values]:
     duration = sections["capture"][0]["duration"]
     listed = [row["broker"] for row in sections["broker"] if not row["not_in_metadata"]] if sections["cluster"] else []
     errors = Counter((row["error"], row["api"] or "") for row in tables["errors"] if not row["routine"])
-    subjects = {
+    subjects: dict[Subject, Values] = {
         Subject("cluster"): {
             "ID": _setting(row["cluster_id"] for row in sections["cluster"]),
             "brokers": _setting(listed),

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The kinds of values that are compared, and when a difference is clear.
 
-`change` returns 0 if there is no clear difference, and otherwise its size, by which the changes are ordered.
+`change` takes a value of the same kind. It returns 0 if there is no clear difference, and otherwise its size, by which
+the changes are ordered.
 """
 
 import math
@@ -35,7 +36,8 @@ class Setting:
     def value(self) -> list[str]:
         return sorted(self.values)
 
-    def change(self, other: "Setting") -> float:
+    def change(self, other: "Value") -> float:
+        assert isinstance(other, Setting)
         return float(any(a.values - b.values and not b.is_partial for a, b in ((self, other), (other, self))))
 
 
@@ -51,7 +53,8 @@ class Rate:
     def value(self) -> float:
         return self.count / self.duration
 
-    def change(self, other: "Rate") -> float:
+    def change(self, other: "Value") -> float:
+        assert isinstance(other, Rate)
         if self.value == other.value or (ratio := _ratio(self.value, other.value)) < MIN_RATE_RATIO:
             return 0
         variance = (self.count + other.count) * max(self.burst, other.burst, 1) / (self.duration * other.duration)
@@ -68,7 +71,8 @@ class Level:
     noise: float = 0  # A difference must exceed the smaller noise of the two sides.
     unit: str | None = None
 
-    def change(self, other: "Level") -> float:
+    def change(self, other: "Value") -> float:
+        assert isinstance(other, Level)
         ratio = _ratio(self.value, other.value)
         return ratio if ratio >= self.min_ratio and abs(self.value - other.value) > min(self.noise, other.noise) else 0
 

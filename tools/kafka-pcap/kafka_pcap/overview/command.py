@@ -29,16 +29,18 @@ def _describe_absence(db: duckdb.DuckDBPyConnection, is_filtered: bool) -> str:
     """Returns the plugin's sentence for merged tables without findings."""
     is_readable, has_gaps = db.execute(
         "SELECT EXISTS (FROM messages) OR EXISTS (FROM batches), EXISTS (FROM warnings WHERE severity <> 'note')"
-    ).fetchone()
+    ).fetchall()[0]
     if not is_readable:
         return "No Kafka messages could be read"
-    return "No findings" + " match the filter" * is_filtered + " in what could be read" * has_gaps
+    return "No findings" + " match the filter" * is_filtered + " in what could be read" * bool(has_gaps)
 
 
 class _Once(argparse.Action):
     """Rejects a repeated option, whose earlier value would be ignored."""
 
-    def __call__(self, parser: argparse.ArgumentParser, args: argparse.Namespace, value: str, option: str) -> None:
+    def __call__(
+        self, parser: argparse.ArgumentParser, args: argparse.Namespace, value: object, option: str | None = None
+    ) -> None:
         if getattr(args, self.dest) is not None:
             parser.error(f"{option} can be given only once")
         setattr(args, self.dest, value)
@@ -60,7 +62,7 @@ class Command:
             add("--full", type=int, metavar="N", help="findings to show in full (default: 5)")
             add("--merge", choices=("no", "yes"), help="list similar findings as one (default: yes)")
         ingest.add_options(parser)
-        if self.table == "summary":
+        if self.table == "summary" and parser.usage:
             parser.usage = parser.usage.removesuffix("...")
 
     def run(self, args: argparse.Namespace) -> int:
@@ -110,7 +112,7 @@ class Command:
             sys.stdout.flush()
             if self.table == "findings":
                 sql.state_limits(db)
-            (is_unreadable,) = db.execute("SELECT bool_or(unreadable) FROM windows").fetchone()
+            (is_unreadable,) = db.execute("SELECT bool_or(unreadable) FROM windows").fetchall()[0]
         if args.fail and severities & set(SEVERITIES[: SEVERITIES.index(args.fail) + 1]):
             return plugin.STATUS_FINDING
         if args.fail and is_unreadable:

@@ -3,14 +3,13 @@
 
 import argparse
 import re
-import shutil
 import subprocess
 import tempfile
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
-from typing import BinaryIO, TypeVar
+from typing import IO, TypeVar
 
 from tqdm import tqdm
 
@@ -22,6 +21,7 @@ from kafka_pcap.summary import reword
 Result = TypeVar("Result")
 Message = tuple[str, str]  # The severity and the text.
 
+READ_SIZE = 1 << 16  # The capacity of a pipe.
 STATUS_UNREADABLE_FILE = 2  # As in tshark.
 SOURCE = re.compile(r"^kafka,\w+: ")
 
@@ -57,13 +57,13 @@ def open_if_small(path: Path, limit: int) -> Input | None:
     return Input(path, size) if cost <= limit else None
 
 
-def _feed(capture: Input, pipe: BinaryIO) -> str | None:
+def _feed(capture: Input, pipe: IO[bytes]) -> str | None:
     """Returns why the rest of the file is unreadable, or None."""
-    progress = {"desc": "Reading", "total": capture.size, "delay": 1, "leave": False, "disable": None}
-    with captures.open_capture(capture.path) as file, tqdm.wrapattr(pipe, "write", **progress) as counted:
+    progress = tqdm.wrapattr(pipe, "write", desc="Reading", total=capture.size, delay=1, leave=False, disable=None)
+    with captures.open_capture(capture.path) as file, progress as counted:
         while True:
             try:
-                data = file.read1(shutil.COPY_BUFSIZE)
+                data = file.read1(READ_SIZE)
             except captures.READ_ERRORS as error:
                 return f"{capture.path}: {error}"
             try:
@@ -79,6 +79,7 @@ def run(capture: Input, tshark: str, arguments: remedies.Arguments) -> Run:
     command = [plugin.find_tshark(tshark), "-n", "-q", "-r", source, *arguments]
     with tempfile.TemporaryFile() as stdout, tempfile.TemporaryFile() as stderr:
         process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=stdout, stderr=stderr)
+        assert process.stdin
         try:
             plugin.check_version(tshark)  # While the other tshark starts.
             failure = None if capture.size is None else _feed(capture, process.stdin)

@@ -9,6 +9,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from subprocess import PIPE
+from types import FrameType
 from typing import Self
 
 import psutil
@@ -22,7 +23,7 @@ SENTINEL_DELAY = 0.3  # Seconds.
 
 
 @contextmanager
-def handling_signals(handler: Callable[[int, object], None]) -> Iterator[None]:
+def handling_signals(handler: Callable[[int, FrameType | None], None]) -> Iterator[None]:
     """Handles the signals that would end this process. Those that are ignored, as with nohup, stay ignored."""
     numbers = [getattr(signal, name) for name in FORWARDED]
     previous = {n: signal.signal(n, handler) for n in numbers if signal.getsignal(n) != signal.SIG_IGN}
@@ -89,7 +90,7 @@ class Application:
 
     def __init__(self, time_to_finish: float) -> None:
         self._time_to_finish = time_to_finish
-        self._process: subprocess.Popen | None = None
+        self._process: subprocess.Popen[bytes] | None = None
         self._early_signals: list[int] = []
         self._group_signals: Counter[int] = Counter()
         self._has_time = True
@@ -97,9 +98,11 @@ class Application:
 
     def __enter__(self) -> Self:
         command = ["/bin/sh", "-c", SENTINEL, "sh", *(str(getattr(signal, name).value) for name in FORWARDED)]
-        self._sentinel = self._stack.enter_context(subprocess.Popen(command, stdin=PIPE, stdout=PIPE, env={}))
-        self._sentinel.stdout.readline()
-        os.set_blocking(self._sentinel.stdout.fileno(), False)
+        sentinel = self._stack.enter_context(subprocess.Popen(command, stdin=PIPE, stdout=PIPE, env={}))
+        assert sentinel.stdout
+        sentinel.stdout.readline()
+        self._sentinel_output = sentinel.stdout.fileno()
+        os.set_blocking(self._sentinel_output, False)
         signal.signal(signal.SIGALRM, self._on_timer)
         self._stack.enter_context(handling_signals(self._on_signal))
         return self
@@ -119,7 +122,7 @@ class Application:
         while not self._group_signals[number] and time.monotonic() < deadline:
             time.sleep(0.01)
             with suppress(BlockingIOError):
-                self._group_signals.update(map(int, os.read(self._sentinel.stdout.fileno(), 4096).split()))
+                self._group_signals.update(map(int, os.read(self._sentinel_output, 4096).split()))
         count = self._group_signals[number]
         self._group_signals[number] = max(count - 1, 0)
         return count > 0
@@ -145,11 +148,13 @@ class Application:
     @property
     def status(self) -> int | None:
         """The exit status as a shell reports it, or None while the command runs."""
+        assert self._process
         code = self._process.poll()
         return 128 - code if code is not None and code < 0 else code
 
     def remote_ports(self) -> set[int]:
         """Returns the TCP ports to which the command and its children are connecting or connected now."""
+        assert self._process
         ports = set()
         with suppress(psutil.Error):
             process = psutil.Process(self._process.pid)

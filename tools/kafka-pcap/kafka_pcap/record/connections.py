@@ -186,7 +186,7 @@ class Connections:
 
         if connection.outcome in (Outcome.UNANSWERED, Outcome.UNREACHABLE) and segment.flags & ACK:
             self._set_outcome(connection, Outcome.REFUSED if segment.flags & RST else Outcome.NO_DATA)
-            if connection.outcome is Outcome.REFUSED:
+            if segment.flags & RST:
                 self._on_unreadable(connection)
 
         if connection.client_random:
@@ -267,7 +267,7 @@ class Connections:
         for connection, keys in batch.items():
             connection.untried.remove(keys)
         trials = [
-            Trial(each.client, each.server, format_keys(each.client_random, keys), list(each.sample.values()))
+            Trial(each.client, each.server, format_keys(each.client_random, keys), list((each.sample or {}).values()))
             for each, keys in batch.items()
         ]
         for _attempt in range(2):

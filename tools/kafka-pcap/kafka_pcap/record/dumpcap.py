@@ -56,8 +56,8 @@ def _find_dumpcap() -> str:
             if path.is_file() and all(map(_only_root_writes, (folder, path, *path.parents))):
                 return str(path)
         raise Error(f"under sudo, dumpcap must be in {' or '.join(SYSTEM_FOLDERS)}, and only root may modify it")
-    if path := shutil.which("dumpcap") or shutil.which("dumpcap", path=INSTALL_FOLDER):
-        return path
+    if found := shutil.which("dumpcap") or shutil.which("dumpcap", path=INSTALL_FOLDER):
+        return found
     # Debian's can be run only by the group wireshark.
     raise Error(PRIVILEGES if shutil.which("dumpcap", mode=0) else "dumpcap was not found; install Wireshark's tshark")
 
@@ -71,14 +71,16 @@ class Dumpcap:
         command += [word for name in interfaces for word in ("-i", name)]
         self.has_ended = False
         self._messages = ""
-        self._reads = queue.Queue(MAX_BACKLOG)
+        self._reads: queue.Queue[bytes] = queue.Queue(MAX_BACKLOG)
         self._rest = b""
         # In its own session, it continues after Ctrl+C and captures the shutdown of the application.
         self._process = subprocess.Popen(
             command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, start_new_session=True
         )
+        assert self._process.stdout and self._process.stderr
+        self._stdout, self._stderr = self._process.stdout, self._process.stderr
         threading.Thread(target=self._read, daemon=True).start()
-        for line in self._process.stderr:
+        for line in self._stderr:
             if line.startswith(b"File: "):
                 # If this process is killed, dumpcap would notice it only when it writes the next packet.
                 command = ["/bin/sh", "-c", WATCHDOG, str(self._process.pid)]
@@ -91,7 +93,7 @@ class Dumpcap:
         raise Error(PRIVILEGES if re.search("permission|not permitted", self._messages, re.I) else self.failure)
 
     def _read(self) -> None:
-        while data := self._process.stdout.read1(READ_SIZE):
+        while data := os.read(self._stdout.fileno(), READ_SIZE):
             self._reads.put(data)
         self._reads.put(b"")
 
@@ -103,7 +105,7 @@ class Dumpcap:
                 blocks, self._rest = split_blocks(self._rest + data)
                 yield from blocks
                 if not data:
-                    self._messages += self._process.stderr.read().decode(errors="replace")
+                    self._messages += self._stderr.read().decode(errors="replace")
                     self._process.wait()
                     self.has_ended = True
 
@@ -114,7 +116,7 @@ class Dumpcap:
         if sys.platform == "linux":
             with suppress(psutil.Error):
                 is_asleep = psutil.Process(self._process.pid).status() == psutil.STATUS_SLEEPING
-        return is_asleep and not select.select([self._process.stdout], [], [], 0)[0]
+        return is_asleep and not select.select([self._stdout], [], [], 0)[0]
 
     def stop(self) -> None:
         """Asks dumpcap to end. blocks() yields the rest, until `has_ended`."""
@@ -124,6 +126,7 @@ class Dumpcap:
         for process in self._process, self._watchdog:
             process.kill()
             process.wait()
+        assert self._watchdog.stdin
         self._watchdog.stdin.close()
 
     @property

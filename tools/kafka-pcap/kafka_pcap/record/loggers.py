@@ -61,10 +61,12 @@ def _provide(path: Path, cache: Path | None, create: Callable[[Path], object]) -
     return path
 
 
-def _run(command: list[str | Path], **options) -> bytes:
+def _run(command: list[str | Path], env: dict[str, str] | None = None, cwd: Path | None = None) -> bytes:
     """Returns the output of a command. Raises Error if it fails."""
     try:
-        result = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, timeout=TIMEOUT, **options)
+        result = subprocess.run(
+            command, stdin=subprocess.DEVNULL, capture_output=True, timeout=TIMEOUT, env=env, cwd=cwd
+        )
     except (OSError, subprocess.TimeoutExpired) as error:
         raise Error(f"{command[0]}: {getattr(error, 'strerror', 'timed out')}") from error
     output = result.stdout + result.stderr

@@ -115,7 +115,7 @@ def _warn_about_other_ports(summary: Path, ports: list[range]) -> None:
 def _run_findings(command: list[str], ports: list[range]) -> None:
     with tempfile.TemporaryDirectory(prefix="kafka-pcap-") as folder:
 
-        def attempt(more: remedies.Arguments) -> tuple[tuple[subprocess.CompletedProcess, Path], list[str]]:
+        def attempt(more: remedies.Arguments) -> tuple[tuple[subprocess.CompletedProcess[bytes], Path], list[str]]:
             summary = Path(tempfile.mkdtemp(dir=folder), "summary.json")
             table = f"kafka,summary,contents=no,format=json,output={plugin.quote(summary)}"
             result = subprocess.run([*command, *more, "-z", table], stdin=subprocess.DEVNULL, capture_output=True)

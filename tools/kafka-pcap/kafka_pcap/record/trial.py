@@ -30,6 +30,9 @@ class Verdict(Enum):
     FAILED_HANDSHAKE = auto()
 
 
+VERDICTS = {True: Verdict.KAFKA, False: Verdict.OTHER_PROTOCOL, None: None}  # By the result of starts_with_request().
+
+
 class Trial(NamedTuple):
     client: Endpoint
     server: Endpoint
@@ -70,11 +73,11 @@ def run(tshark: str, header: bytes, trials: list[Trial]) -> list[Verdict | None]
     streams = defaultdict(bytes)
     for client_port, server_port, _, data in FOLLOWED.findall(output):
         streams[int(client_port), int(server_port)] = bytes.fromhex(data)
-    verdicts = []
+    verdicts: list[Verdict | None] = []
     for index, trial in enumerate(trials):
         data = streams[port_of(trial.client), port_of(trial.server)]
         if not data and index in with_alert:
             verdicts.append(Verdict.FAILED_HANDSHAKE)
         else:
-            verdicts.append({True: Verdict.KAFKA, False: Verdict.OTHER_PROTOCOL}.get(starts_with_request(data)))
+            verdicts.append(VERDICTS[starts_with_request(data)])
     return verdicts

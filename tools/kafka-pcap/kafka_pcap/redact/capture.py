@@ -3,6 +3,7 @@
 
 import struct
 from collections.abc import Callable, Iterator
+from io import BufferedIOBase
 from pathlib import Path
 from typing import BinaryIO
 
@@ -65,7 +66,7 @@ class Capture:
         body = struct.pack("<HHI", link_type, 0, snapshot_length)
         self._interfaces.append(_block(INTERFACE, body, (DESCRIPTION, MARK), *options))
 
-    def _read_pcap(self, file: BinaryIO, order: str, unit: float) -> Iterator[tuple[Stamp, bytes]]:
+    def _read_pcap(self, file: BufferedIOBase, order: str, unit: float) -> Iterator[tuple[Stamp, bytes]]:
         snapshot_length, link_type = struct.unpack(order + "12xII", file.read(20))
         digits = 6 if unit == 1e-6 else 9
         self._add_interface(link_type & 0xFFFF, snapshot_length, (TIME_RESOLUTION, bytes([digits])))
@@ -83,7 +84,7 @@ class Capture:
         ]
         self._add_interface(link_type, snapshot_length, *options)
 
-    def _read_pcapng(self, file: BinaryIO) -> Iterator[tuple[Stamp | None, bytes]]:
+    def _read_pcapng(self, file: BufferedIOBase) -> Iterator[tuple[Stamp | None, bytes]]:
         """Yields the packets, and the other blocks without a stamp."""
         first = 0  # The index of the section's first interface.
         for order, kind, block in captures.pcapng_blocks(file):
@@ -149,7 +150,7 @@ class Capture:
         if self._link_types and not LINK_TYPES.keys() & self._link_types:
             raise Error(f"the link type of {path} ({self._link_types[0]}) is not supported")
 
-    def write(self, file: BinaryIO, key_log: bytes, on_progress: Callable[[int], None]) -> None:
+    def write(self, file: BinaryIO, key_log: bytes, on_progress: Callable[[int], object]) -> None:
         """Writes the packets with the redacted copies of their streams. Reports the number of further packets."""
         file.write(_block(SECTION, struct.pack("<IHHq", 0x1A2B3C4D, 1, 0, -1), (COMMENT, NOTICE)))
         file.writelines(self._interfaces)

@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 from kafka_pcap import plugin
 from kafka_pcap.console import Error, log
+from kafka_pcap.parquet import Row
 
 PARTS = {
     "observed": "Observed",
@@ -28,14 +29,14 @@ class Results(NamedTuple):
     totals: dict[str, int]  # By label.
 
 
-def _describe(row: dict) -> Iterator[str]:
+def _describe(row: Row) -> Iterator[str]:
     yield f"{row['severity']}: {row['title']} [{row['kind']}]"
     for name, label in PARTS.items():
         texts = row[name] if isinstance(row[name], list) else [row[name]]
         yield from (f"  {label:10}{text}" for text in texts if text)
 
 
-def _totals(rows: list[dict]) -> dict[str, int]:
+def _totals(rows: list[Row]) -> dict[str, int]:
     summary = next((row for row in rows if row.get("section") == "capture"), {})
     return {
         "requests": summary.get("requests") or 0,

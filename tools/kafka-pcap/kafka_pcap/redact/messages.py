@@ -14,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import dataclass, field
 from operator import itemgetter
-from typing import BinaryIO
+from typing import IO
 
 from kafka_pcap import plugin
 from kafka_pcap.console import Error
@@ -48,7 +48,7 @@ class Sender:
 
     flow: Flow
     stream: Stream  # Decrypted, if the flow is encrypted.
-    peer: "Sender | None" = None
+    peer: "Sender" = field(init=False)
     next: int = 0  # The sequence number after its latest segment, or 0.
     messages: dict[int, Message] = field(default_factory=dict)  # By offset.
     paired: set[int] = field(default_factory=set)  # The sequence numbers of those with a matching request or response.
@@ -87,9 +87,9 @@ def _packets(sender: Sender) -> Iterator[Packet]:
         yield min(frame, sender.flow.syn_frame or 0), sender, stream.start, 0, None
 
 
-def simplify(connections: list[tuple[Connection, tuple[Stream, Stream]]]) -> list[Packet]:
+def simplify(connections: list[tuple[Connection, list[Stream]]]) -> list[Packet]:
     """Takes each connection with the streams that may be Kafka, in the order of its flows."""
-    packets = []
+    packets: list[Packet] = []
     for connection, streams in connections:
         first, second = map(Sender, connection.flows, streams)
         first.peer, second.peer = second, first
@@ -99,7 +99,7 @@ def simplify(connections: list[tuple[Connection, tuple[Stream, Stream]]]) -> lis
     return packets
 
 
-def _send(pipe: BinaryIO, packets: list[Packet]) -> None:
+def _send(pipe: IO[bytes], packets: list[Packet]) -> None:
     with suppress(OSError), pipe:  # If tshark ends early, its status is reported.
         pipe.write(RAW_IP_PCAP)
         for number, (_, sender, offset, size, data) in enumerate(packets):
@@ -107,7 +107,7 @@ def _send(pipe: BinaryIO, packets: list[Packet]) -> None:
             pipe.write(data or b"")
 
 
-def _receive(pipe: BinaryIO, packets: list[Packet], on_progress: Callable[[int], None]) -> dict[str, int] | None:
+def _receive(pipe: IO[bytes], packets: list[Packet], on_progress: Callable[[int], object]) -> dict[str, int] | None:
     """Adds the messages to their senders. Returns the plugin's counters, or None if its output is incomplete."""
     reported = 0
     while len(header := pipe.read(ITEM_HEADER.size)) == ITEM_HEADER.size:
@@ -115,7 +115,8 @@ def _receive(pipe: BinaryIO, packets: list[Packet], on_progress: Callable[[int],
         if frame > len(packets) or len(data := pipe.read(captured)) < captured:
             break
         if frame == 0:
-            return json.loads(data)
+            counters: dict[str, int] = json.loads(data)
+            return counters
         _, sender, offset, _, _ = packets[frame - 1]
         offset += distance(sequence, sender.sequence(offset))
         sender.messages[offset] = Message(offset, offset + size, sequence, kept, data)  # It replaces its own start.
@@ -129,7 +130,7 @@ def _receive(pipe: BinaryIO, packets: list[Packet], on_progress: Callable[[int],
 
 
 def redact(
-    command: list[str], packets: list[Packet], ports: set[int], on_progress: Callable[[int], None]
+    command: list[str], packets: list[Packet], ports: set[int], on_progress: Callable[[int], object]
 ) -> dict[str, int]:
     """Writes the redacted messages to the streams, and returns the plugin's counters. Raises Error if tshark fails.
 
@@ -139,9 +140,12 @@ def redact(
     command = [command[0], "-o", BATCH_LIMIT, *command[1:], "-n", "-q", "-r", "-", "-z", "kafka,redaction"]
     command += [word for preference in PREFERENCES for word in ("-o", preference)]
     command += [word for port in sorted(ports)[:MAX_PORTS] for word in ("-d", f"tcp.port=={port},kafka")]
-    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "bufsize": 1 << 20}
     with tempfile.TemporaryFile() as errors:
-        with subprocess.Popen(command, stderr=errors, **pipes) as tshark, ThreadPoolExecutor(1) as thread:
+        tshark = subprocess.Popen(
+            command, bufsize=1 << 20, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors
+        )
+        assert tshark.stdin and tshark.stdout
+        with tshark, ThreadPoolExecutor(1) as thread:
             try:
                 sending = thread.submit(_send, tshark.stdin, packets)
                 counters = _receive(tshark.stdout, packets, on_progress)

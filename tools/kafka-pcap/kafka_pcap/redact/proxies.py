@@ -71,7 +71,7 @@ def _socks(data: bytes, is_client: bool) -> Redacted:
 
 def _handshakes(stream: Stream, is_client: bool) -> list[tuple[bytes, int]]:
     """Returns the consecutive handshakes with which a stream begins, redacted."""
-    found = []
+    found: list[tuple[bytes, int]] = []
     if stream.pieces and stream.start in (None, offset := stream.pieces[0][0]):
         while len(found) < MAX_HANDSHAKES:
             data = stream.original(offset, MAX_SIZE) if stream.original(offset, 1) in b"PCH\r\5" else b""

@@ -67,7 +67,7 @@ def _print_bytes(capture: Capture, sessions: dict[Connection, Session]) -> None:
 
 
 def _print_connections(capture: Capture, sessions: dict[Connection, Session], tshark: list[str]) -> None:
-    ports = defaultdict(Counter)
+    ports: dict[Outcome | None, Counter[int]] = defaultdict(Counter)
     setting = [DEFAULT_PORT, *(word for word in tshark if word.startswith("kafka.tcp.ports:"))][-1]
     spans = re.findall(r"(\d+)(?:-(\d+))?", setting)
     known = {port for low, high in spans for port in range(int(low), int(high or low) + 1)}

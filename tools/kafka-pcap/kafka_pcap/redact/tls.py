@@ -8,8 +8,8 @@ import hmac
 import os
 import struct
 from collections import defaultdict, deque
-from collections.abc import Iterator
-from dataclasses import dataclass, field
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import chain
 from typing import NamedTuple
@@ -35,7 +35,7 @@ RECENT_SESSIONS = 32  # For each pair of hosts.
 
 
 class Suite(NamedTuple):
-    cipher: type | partial
+    cipher: Callable[[bytes], AESCCM | AESGCM | ChaCha20Poly1305]
     key_size: int
     digest: hashes.HashAlgorithm
     tag_size: int = 16
@@ -189,7 +189,7 @@ class Decrypted(NamedTuple):
     alert: bytes
 
 
-def _public_ranges(messages: bytes) -> Iterator[tuple[int, int]]:
+def _public_ranges(messages: bytearray) -> Iterator[tuple[int, int]]:
     """Yields the parts of handshake messages to keep. Tickets and Finished are derived from the original secrets."""
     offset = 0
     while offset + 4 <= len(messages):
@@ -221,8 +221,9 @@ class Side:
         if kind == HANDSHAKE:
             self.handshake += plain[:size]
         elif kind == DATA and size:
-            frame = self.encrypted.piece_at(record.offset + HEADER_SIZE + len(record.body) - 1)[2]
-            self.plain.add(self.plain.pieces[-1][1] if self.plain.pieces else 0, size, frame, plain[:size])
+            last = self.encrypted.piece_at(record.offset + HEADER_SIZE + len(record.body) - 1)
+            assert last
+            self.plain.add(self.plain.pieces[-1][1] if self.plain.pieces else 0, size, last[2], plain[:size])
 
     def decrypt(self, candidates: list[Keys]) -> None:
         """Decrypts up to the first gap, after which Wireshark cannot continue either."""
@@ -251,10 +252,12 @@ class Side:
         for first, last in _public_ranges(self.handshake):
             handshake[first:last] = public = self.handshake[first:last]
             self.encrypted.kept += len(public)
-        cipher, original = None, None
+        cipher: Cipher | None = None
+        original = None
+        contents: bytes | bytearray
         for offset, header, keys, kind, size, suffix, alert in self.records:
-            if keys is not original:
-                fresh = cipher.keys.updated() if keys.updates else Keys(**vars(keys) | {"secret": secrets[keys.secret]})
+            if cipher is None or keys is not original:
+                fresh = cipher.keys.updated() if cipher and keys.updates else replace(keys, secret=secrets[keys.secret])
                 cipher, original = Cipher(fresh), keys
             if kind == HANDSHAKE:
                 contents, in_handshake = handshake[in_handshake : in_handshake + size], in_handshake + size
@@ -323,7 +326,7 @@ class Sessions:
             return
         client, server = by_type[CLIENT_HELLO], by_type.get(SERVER_HELLO, b"")
         recent = self._masters[frozenset(flow.source[:-2] for flow in connection.flows)]
-        sides = tuple(Side(flow.stream) for flow in connection.flows)
+        sides = Side(connection.flows[0].stream), Side(connection.flows[1].stream)
         for side, hello in zip(sides, hellos, strict=True):
             if hello:
                 side.decrypt(self._candidates(client, server, hello is client, recent))

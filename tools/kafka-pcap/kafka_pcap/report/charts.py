@@ -51,7 +51,7 @@ def _date(time: float) -> str:
     return text.timestamp(time, "microseconds")
 
 
-def _bars(spans: list[tuple[float, float, float]], color: str, width: int) -> Figure:
+def _bars(spans: list[tuple[int, float, float]], color: str, width: int) -> Figure:
     """Returns a trace of horizontal bars, each given by its lane, start and end."""
     return {
         "x": [value for _, start, end in spans for value in (_date(start), _date(end), None)],
@@ -80,9 +80,11 @@ class Charts:
     """The figures for a period that has a start. A method returns None if there is nothing to draw."""
 
     def __init__(self, period: Row, findings: list[Row], subjects: set[str]) -> None:
-        self._start, self._width, self._buckets = period["start"], period["width"], period["buckets"]
+        self._start: float = period["start"]
+        self._width: float = period["width"]
+        self._buckets: int = period["buckets"]
         self._span, self._subjects = period["span"], subjects
-        self._colors = {}  # by label
+        self._colors: dict[str, str] = {}  # by label
         self._findings = [
             (number, finding)
             for number, finding in enumerate(findings, 1)
@@ -176,7 +178,7 @@ class Charts:
 
     def _lines(self, lines: Lines, scale: float = 1) -> list[Figure]:
         """Returns bold lines for the subjects, and thin ones for the others, hidden if they dwarf the subjects."""
-        traces = []
+        traces: list[Figure] = []
         for label, series in _merge_equal(lines.subjects).items():
             style = {"color": self._color(label.partition(", ")[0], traces), "width": 2.8}
             traces.append(self._line(f"<b>{label}</b>", series, style, scale))
@@ -227,7 +229,7 @@ class Charts:
 
     def _lag_marks(self, lines: Lines) -> list[Figure]:
         """Returns markers for the lags that the first findings report, where their groups' lines reach them."""
-        marks = []
+        marks: list[Figure] = []
         for number, finding in self._findings:
             for match in filter(
                 None, map(LAG_TITLE.match, [finding["title"], *finding["similar"], *finding["effects"]])
@@ -254,7 +256,8 @@ class Charts:
     def lag(self, lines: Lines, is_committed: bool) -> Figure | None:
         """A lag of a few offsets is not worth a chart."""
         marks = self._lag_marks(lines) if is_committed else []
-        traces = [trace | {"connectgaps": is_committed} for trace in self._lines(lines)]  # Commits may be far apart.
+        # Commits may be far apart.
+        traces: list[Figure] = [trace | {"connectgaps": is_committed} for trace in self._lines(lines)]
         if not marks and all((value or 0) < MIN_LAG for trace in traces for value in trace["y"]):
             return None
         highest = max((mark["y"][0] for mark in marks), default=0)

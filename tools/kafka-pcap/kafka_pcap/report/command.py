@@ -8,11 +8,10 @@ import re
 import tempfile
 from pathlib import Path
 
-import duckdb
-
 from kafka_pcap import files, ingest
 from kafka_pcap.console import Error, log
 from kafka_pcap.merge import ERROR, NOTE, ROUTINE, UNFINISHED, check_path, is_outdated
+from kafka_pcap.parquet import connect_limited
 from kafka_pcap.report import page
 from kafka_pcap.report.data import TABLES, Tables
 from kafka_pcap.report.text import counted
@@ -70,7 +69,7 @@ def _check_tables(directory: Path) -> Path:
 
 def _ingest(args: argparse.Namespace, directory: Path) -> list[str]:
     """Returns the warnings and errors instead of logging them, so that a failure takes one line."""
-    lines = []
+    lines: list[str] = []
     try:
         ingest.ingest(args, directory, warn=lines.append)
     except Error as error:
@@ -112,8 +111,7 @@ def run(args: argparse.Namespace) -> int:
             for text in warnings
             if not text.startswith(NOTE) and text not in (earlier_report, *unnamed)
         ]
-        config = {"memory_limit": "900MB", "threads": 2, "temp_directory": str(workspace / "spill")}
-        with duckdb.connect(config=config) as db:
+        with connect_limited(workspace / "spill") as db:
             db.execute("SET enable_progress_bar = false; SET TimeZone = 'UTC'")
             tables = Tables(db, folder)
             _check_traffic(tables, problems)

@@ -82,7 +82,7 @@ class Tables:
 
     def _series(self, query: str) -> dict[Any, Series]:
         """Returns the series of a query for key, bucket and value, in the order of its rows."""
-        series = defaultdict(dict)
+        series: dict[Any, Series] = defaultdict(dict)
         for key, bucket, value in self._db.execute(query).fetchall():
             if bucket is not None and value is not None:
                 series[key][bucket] = value
@@ -140,7 +140,7 @@ class Tables:
     def unnamed_messages(self) -> int:
         """Returns the number of unconfirmed messages of which a name is omitted."""
         query = "SELECT count(DISTINCT message) AS total FROM doubts SEMI JOIN hidden USING (name)"
-        return self._rows(query)[0]["total"]
+        return int(self._rows(query)[0]["total"])
 
     def files(self) -> list[str]:
         query = "SELECT file FROM messages UNION SELECT file FROM windows UNION SELECT file FROM findings"

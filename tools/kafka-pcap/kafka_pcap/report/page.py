@@ -99,7 +99,7 @@ def render(tables: Tables, problems: list[str], notes: list[str], unknowns: list
     files, period, totals, windows = tables.files(), tables.period(), tables.totals(), tables.windows()
     findings, counts = tables.findings(), Counter(tables.finding_counts())
     events, event_count = tables.events()
-    severities = Counter()
+    severities: Counter[str] = Counter()
     for (severity, _), count in counts.items():
         severities[severity] += count
     is_readable = totals["messages"] > 0
