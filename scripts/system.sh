@@ -126,15 +126,21 @@ configure_tests() {
     configure "$@" -DCMAKE_BUILD_TYPE=RelWithDebInfo -DKAFKA_TESTS=ON -DKAFKA_WARNINGS_AS_ERRORS=ON
 }
 
-# Installs the dependencies of kafka-pcap and its tests in build/venv, unless that is up to date.
-create_venv() {
-    local requirements=tests/kafka_pcap/requirements.txt
-    ! cmp -s $requirements build/venv/requirements.txt || return 0
-    announce "Installing the dependencies of kafka-pcap"
+# install_venv DIR [PACKAGE]...: creates an environment with the dependencies of kafka-pcap and its tests, and with the
+# given packages, unless it is up to date.
+install_venv() {
+    local requirements=tests/kafka_pcap/requirements.txt wanted
+    wanted=$(cat $requirements && printf '%s\n' "${@:2}")
+    [ "$wanted" != "$(cat "$1/requirements.txt" 2>/dev/null)" ] || return 0
+    announce "Installing the dependencies of kafka-pcap in $1"
     python3 -c 'import ensurepip' 2>/dev/null || install_packages python3-venv
-    python3 -m venv --clear build/venv
-    build/venv/bin/pip install --quiet --disable-pip-version-check -r $requirements
-    cp $requirements build/venv/
+    python3 -m venv --clear "$1"
+    "$1/bin/pip" install --quiet --disable-pip-version-check -r $requirements "${@:2}"
+    echo "$wanted" >"$1/requirements.txt"
+}
+
+create_venv() {
+    install_venv build/venv
 }
 
 # source_files SCOPE: prints the files in the tree, one per line. With --changed as SCOPE, prints only those that differ
