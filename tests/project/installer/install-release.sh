@@ -53,7 +53,7 @@ check_kafka_pcap() {
     local output words
     output=$(as_user "$1/bin/kafka-pcap" findings "$2/findings/lost-records.pcap.gz" 2>&1)
     [[ $output = "error: 309 acknowledged records"* ]] || fail "wrong findings: $output"
-    grep -q 'kafka-pcap redact' "$1/share/man/man1/kafka-pcap.1" || fail "the manual page lacks a command"
+    grep -q 'pcap redact' "$1/share/man/man1/kafka-pcap.1" || fail "the manual page lacks a command"
     # shellcheck disable=SC2016  # the inner shell expands these
     words=$(bash -c '. "$0"; COMP_WORDS=(kafka-pcap findings --fa) COMP_CWORD=2; _shtab_kafka_pcap; echo "$COMPREPLY"' \
         "$1/share/bash-completion/completions/kafka-pcap")
