@@ -11,7 +11,7 @@ cd "$(dirname "$0")/.."
 RUFF_VERSION=0.17.8
 MYPY_VERSION=2.5.0
 # The dependencies of mypy, and stubs for those of kafka-pcap.
-MYPY_PACKAGES=(ast_serialize==0.13.1 librt==0.17.0 mypy_extensions==1.2.0 pathspec==1.1.1 typing_extensions==4.16.0
+MYPY_PACKAGES=(ast_serialize==0.13.1 librt==0.17.0 mypy_extensions==1.2.0 typing_extensions==4.16.0
     types-psutil==7.2.2.20261223 types-tqdm==4.70.0.20261217)
 
 case $* in

@@ -41,7 +41,7 @@ def generate(parser: argparse.ArgumentParser, version: str) -> dict[str, str]:
     return files | {"share/man/man1/kafka-pcap.1": str(page)}
 
 
-class Hook(BuildHookInterface):
+class Hook(BuildHookInterface):  # type: ignore[type-arg]  # The parameters vary between versions of Hatchling.
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:
         site.addsitedir(self.root)
         from kafka_pcap.cli import create_parser

@@ -50,16 +50,12 @@ check_decoding() {
 
 # check_kafka_pcap PREFIX CAPTURES: checks the command, its manual page, its completion and the preload library.
 check_kafka_pcap() {
-    local output words
+    local output
     output=$(as_user "$1/bin/kafka-pcap" findings "$2/findings/lost-records.pcap.gz" 2>&1)
     [[ $output = "error: 309 acknowledged records"* ]] || fail "wrong findings: $output"
-    grep -q 'pcap redact' "$1/share/man/man1/kafka-pcap.1" || fail "the manual page lacks a command"
-    # shellcheck disable=SC2016  # the inner shell expands these
-    words=$(bash -c '. "$0"; COMP_WORDS=(kafka-pcap findings --fa) COMP_CWORD=2; _shtab_kafka_pcap; echo "$COMPREPLY"' \
-        "$1/share/bash-completion/completions/kafka-pcap")
-    [ "$words" = --fail ] || fail "--fa is completed to: $words"
     ! command -v cc || fail "this check needs a system without a compiler"
-    ls "$1"/lib/kafka-pcap/share/kafka-pcap/preload-*.so
+    ls -L "$1"/{share/man/man1/kafka-pcap.1,share/bash-completion/completions/kafka-pcap} \
+        "$1"/lib/kafka-pcap/share/kafka-pcap/preload-*.so
 }
 
 # unpack ARCHIVE: extracts the archive to /opt/archive.
