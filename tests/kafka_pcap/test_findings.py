@@ -12,7 +12,6 @@ import re
 import subprocess
 from pathlib import Path
 
-import duckdb
 import pytest
 
 from kafka_pcap import workers
@@ -153,16 +152,10 @@ def test_the_results_of_an_earlier_version_are_not_reused(scratch, capsys, monke
         patch.setattr("kafka_pcap.ingest.FORMAT", 2)
         out = ingest(path)
     expected = rows(out, "findings")
-    duckdb.sql("SELECT 'a' AS file").write_parquet(str(out / "tables" / "windows.parquet"))
     capsys.readouterr()
-    assert rows(out, "FROM windows") == [{"file": "a"}]
-    assert "from an earlier version" in capsys.readouterr().err
-    assert main(["report", str(out), "-o", str(scratch / "report.html")]) == 1
-    assert "outdated; run kafka-pcap ingest again" in capsys.readouterr().err
     ingest(path, out=out)
     assert rows(out, "findings") == expected
-    stderr = capsys.readouterr().err
-    assert "reusing" not in stderr and "earlier version" not in stderr
+    assert "reusing" not in capsys.readouterr().err
 
 
 def test_record_contents_need_the_option(scratch) -> None:

@@ -160,15 +160,6 @@ def check_path(folder: Path) -> Path:
     return path
 
 
-def is_outdated(tables: Path) -> bool:
-    """Returns whether an earlier version wrote this folder of tables."""
-    try:
-        windows = duckdb.sql(f"FROM {read_parquet(tables / 'windows.parquet')}")
-        return windows is None or "unreadable" not in windows.columns
-    except duckdb.Error:
-        return True
-
-
 def certain_topic_names(job: Job, chunks: list[Chunk]) -> tuple[tuple[str, str], ...]:
     """Returns the topic IDs that have one valid name in the chunks, with that name, as far as a command line allows."""
     if not (paths := [job.folder(chunk) / "topic_ids.parquet" for chunk in chunks if job.folder(chunk).exists()]):

@@ -15,7 +15,7 @@ from pathlib import Path
 import duckdb
 
 from kafka_pcap.console import Error, log, printable, use_utf8_output
-from kafka_pcap.merge import ERROR, NOTE, UNFINISHED, check_path, is_outdated
+from kafka_pcap.merge import ERROR, NOTE, UNFINISHED, check_path
 from kafka_pcap.parquet import read_parquet
 
 QUERIES = {path.stem: path for path in sorted(Path(__file__).with_name("queries").glob("*.sql"))}
@@ -152,13 +152,11 @@ def run(args: argparse.Namespace) -> int:
     query = query_text(args.query)
     directory = check_path(args.directory)
     problems = read_problems(directory)
-    if outdated := is_outdated(directory / "tables"):
-        log("warning: these tables are from an earlier version and lack some data; run kafka-pcap ingest again")
     if args.query != "warnings":
         _mention(problems, args.directory)
     with connect(directory, problems) as db:
         try:
-            if args.query == "findings" and not outdated:
+            if args.query == "findings":
                 state_limits(db)
             if (result := db.sql(query)) is not None:
                 write(result, args.format)

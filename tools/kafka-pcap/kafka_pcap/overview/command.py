@@ -13,7 +13,7 @@ import duckdb
 from kafka_pcap import files, ingest, plugin, sql
 from kafka_pcap.console import Error, log
 from kafka_pcap.findings import SEVERITIES
-from kafka_pcap.merge import ERROR, check_path, is_outdated
+from kafka_pcap.merge import ERROR, check_path
 from kafka_pcap.overview import whole
 
 SELECTIONS = ("topic", "group")
@@ -97,8 +97,6 @@ class Command:
     def _print_merged(self, directory: Path, args: argparse.Namespace, is_new: bool) -> int:
         """If the tables are new, ingest has just logged their problems."""
         problems = sql.read_problems(directory)
-        if is_outdated(directory / "tables"):
-            raise Error(f"the tables in {directory} are outdated; run kafka-pcap ingest again")
         with sql.connect(directory, problems) as db:
             for severity, message in [] if is_new else db.execute("FROM warnings WHERE severity <> 'note'").fetchall():
                 log(f"{severity}: {message}")

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from kafka_pcap import files, ingest
 from kafka_pcap.console import Error, log
-from kafka_pcap.merge import ERROR, NOTE, ROUTINE, UNFINISHED, check_path, is_outdated
+from kafka_pcap.merge import ERROR, NOTE, ROUTINE, UNFINISHED, check_path
 from kafka_pcap.parquet import connect_limited
 from kafka_pcap.report import page
 from kafka_pcap.report.data import TABLES, Tables
@@ -56,12 +56,8 @@ def _check_output(output: Path) -> Path:
 def _check_tables(directory: Path) -> Path:
     """Returns the folder with the tables of an ingest. Raises Error unless they are current and without contents."""
     folder = directory / "tables"
-    if (
-        (directory / UNFINISHED).exists()
-        or not all((folder / f"{name}.parquet").is_file() for name in TABLES)
-        or is_outdated(folder)
-    ):
-        raise Error(f"the tables in {directory} are unfinished or outdated; run kafka-pcap ingest again")
+    if (directory / UNFINISHED).exists() or not all((folder / f"{name}.parquet").is_file() for name in TABLES):
+        raise Error(f"the tables in {directory} are unfinished; run kafka-pcap ingest again")
     if (folder / "records.parquet").exists():
         raise Error(f"{directory} was ingested with --records, so its findings may quote records; give the captures")
     return folder
