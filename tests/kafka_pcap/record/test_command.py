@@ -6,6 +6,7 @@ import hashlib
 import os
 import pty
 import re
+import runpy
 import shlex
 import shutil
 import signal
@@ -611,3 +612,12 @@ def test_missing_maven_is_a_warning(recorder) -> None:
     recorder.environment.update(PATH=str(recorder.folder), JAVA_HOME="/nonexistent")
     assert recorder.run(["/bin/echo", "started"], "--no-preload", java=True) == "started\n"
     assert "without --java-agent, Java clients cannot be decrypted: Maven is needed" in recorder.messages
+
+
+def test_a_prebuilt_library_is_usable_from_a_path_with_a_space(scratch: Path, monkeypatch) -> None:
+    prebuilt = loggers.preload_library(scratch_dir())
+    monkeypatch.setattr(sys, "prefix", str(scratch / "home directory"))
+    monkeypatch.setattr(sys, "argv", ["loggers", str(prebuilt)])
+    monkeypatch.setenv("PATH", str(scratch))  # It has no compiler.
+    module = runpy.run_path(loggers.__file__, run_name="__main__")
+    assert module["preload_library"](scratch_dir()).read_bytes() == prebuilt.read_bytes()

@@ -15,7 +15,6 @@ import sys
 import tempfile
 from collections.abc import Callable
 from contextlib import suppress
-from functools import partial
 from pathlib import Path
 
 from kafka_pcap.console import Error, log
@@ -38,13 +37,15 @@ def cache_folder() -> Path | None:
     return None
 
 
-def _provide(path: Path, cache: Path | None, create: Callable[[Path], object]) -> Path:
+def _provide(path: Path, cache: Path | None, create: Callable[[Path], None]) -> Path:
     """Returns the installed file of that name, or else `path`: a copy from the cache, or what `create` writes there.
 
     Nothing is loaded from the cache itself, where it could be replaced while the application runs.
     """
-    if os.access(INSTALLED / path.name, os.R_OK):
-        return INSTALLED / path.name
+    installed = INSTALLED / path.name
+    if os.access(installed, os.R_OK):
+        # LD_PRELOAD has no way to escape its separators.
+        return shutil.copyfile(installed, path) if re.search("[ :]", str(installed)) else installed
     if cache:
         flags = os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK
         with suppress(OSError), open(os.open(cache / path.name, flags), "rb") as cached:
@@ -80,15 +81,18 @@ def _compile(path: Path) -> None:
     _run(["cc", "-std=c17", "-O2", "-shared", "-fPIC", "-U_FORTIFY_SOURCE", "-o", path, SOURCE])
 
 
-def preload_library(folder: Path, cache: Path | None = None, create: Callable[[Path], object] = _compile) -> Path:
+def _library_name() -> str:
+    if platform.libc_ver()[0] != "glibc":
+        raise Error("it needs Linux with glibc")
+    return f"preload-{platform.machine()}-{hashlib.sha256(SOURCE.read_bytes()).hexdigest()[:12]}.so"
+
+
+def preload_library(folder: Path, cache: Path | None = None) -> Path:
     """Returns the library, which is compiled on first use. Raises Error or OSError if it is not available.
 
     Unless it is installed, it is put into `folder`, which other users must be unable to change.
     """
-    if platform.libc_ver()[0] != "glibc":
-        raise Error("it needs Linux with glibc")
-    version = hashlib.sha256(SOURCE.read_bytes()).hexdigest()[:12]
-    path = _provide(folder / f"preload-{platform.machine()}-{version}.so", cache, create)
+    path = _provide(folder / _library_name(), cache, _compile)
     # The loader would complain in every process, for example about a file system that is mounted with noexec.
     if complaint := _run(["/bin/sh", "-c", ":"], env={"LD_PRELOAD": str(path)}):
         raise Error(complaint.decode(errors="replace").strip())
@@ -136,7 +140,11 @@ def environment(original: dict[str, str], key_log: Path, library: Path | None, a
 if __name__ == "__main__":
     INSTALLED.mkdir(parents=True, exist_ok=True)
     try:
-        prebuilt = Path(sys.argv[1])
-        preload_library(INSTALLED, create=partial(shutil.copyfile, prebuilt) if prebuilt.exists() else _compile)
+        target = INSTALLED / _library_name()
+        target.unlink(missing_ok=True)  # Overwriting it would crash the applications that have loaded it.
+        if Path(sys.argv[1]).exists():
+            shutil.copyfile(sys.argv[1], target)
+        else:
+            _compile(target)
     except (Error, OSError) as failure:
         log(f"the preload library was not installed: {failure}")
