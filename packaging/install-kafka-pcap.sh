@@ -6,6 +6,7 @@
 # that still works is kept. Must also suit macOS.
 set -euo pipefail
 umask 022
+export PYTHONDONTWRITEBYTECODE=1 # Under sudo, the source tree would get files that its owner cannot delete.
 
 action=install
 [ "${1:-}" != --remove ] || { action=remove && shift; }
@@ -57,8 +58,10 @@ install() {
     # An upgrade of Python breaks the environment.
     "${pip[@]}" --version >/dev/null 2>&1 || "$python" -m venv --clear "$environment" ||
         give_up "Python could not create $environment; on Debian and Ubuntu, this needs the package python3-venv"
-    "${pip[@]}" install --retries 1 "${sources[0]}" ||
+    "${pip[@]}" install --retries 1 --prefer-binary "${sources[0]}" ||
         give_up "pip could not install its dependencies; check the network connection to PyPI"
+    # pip skips a wheel whose version is installed, even if it is another build.
+    [ -d "${sources[0]}" ] || "${pip[@]}" install --force-reinstall --no-deps "${sources[0]}" || give_up "pip failed"
     "$program" --help >/dev/null || give_up "it does not start"
     "$environment/bin/python" -m kafka_pcap.record.loggers "$PWD/preload.so"
     for link in "${links[@]}"; do

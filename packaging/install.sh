@@ -44,7 +44,8 @@ remove() {
     [ -e "$plugins/epan/kafka.so" ] || result="The Kafka plugin is not installed in"
     remove_plugins
     echo "$result $plugins"
-    if [ -d "$HOME/.local/lib/kafka-pcap" ]; then
+    # The plugin for another series of Wireshark also uses kafka-pcap.
+    if [ -d "$HOME/.local/lib/kafka-pcap" ] && ! ls "${plugins%/*}"/*/epan/kafka.so >/dev/null 2>&1; then
         kafka_pcap --remove "$HOME/.local"
         echo "Removed kafka-pcap from $HOME/.local"
     fi
@@ -116,6 +117,7 @@ END
 [ "${KAFKA_SKIP_PCAP:-}" != 1 ] || exit 0
 printf '\nInstalling kafka-pcap, which takes a minute\n'
 if ! output=$(kafka_pcap "$HOME/.local" 2>&1); then
+    printf '%s\n' "$output" | grep '^ERROR' | tail -n 2 >&2
     printf 'kafka-pcap was not installed: %s.\n' "$(printf '%s\n' "$output" | tail -n 1)" >&2
     echo "The plugin works without it." >&2
 elif [ "$(command -v kafka-pcap)" = "$HOME/.local/bin/kafka-pcap" ]; then

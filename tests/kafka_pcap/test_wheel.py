@@ -45,6 +45,7 @@ def test_the_manual_page_has_every_command_and_option(wheel: Path) -> None:
     page = (wheel / DATA / "share/man/man1/kafka-pcap.1").read_text().replace("\\-", "-")
     sections = dict(re.findall(r"^\.SS .*kafka-pcap (\w+).*\n((?:(?!\.S[SH] ).*\n)*)", page, re.M))
     assert list(sections) == [name for name, *_ in COMMANDS]
+    assert "\n.B top-producers\n" in page
     for name, section in sections.items():
         options = set(re.findall(r"--[\w-]+", kafka_pcap(name, "--help").stdout)) - {"--help"}
         assert set(re.findall(r"--[\w-]+", section)) == options

@@ -26,8 +26,8 @@ def _complete_paths(parser: argparse.ArgumentParser) -> None:
             vars(action)["complete"] = shtab.DIRECTORY if action.metavar == "DIR" else shtab.FILE
 
 
-def generate(parser: argparse.ArgumentParser, version: str) -> dict[str, str]:
-    """Returns the text of each file by its path in the installation prefix."""
+def generate(parser: argparse.ArgumentParser, version: str, queries: dict[str, str]) -> dict[str, str]:
+    """Returns the text of each file by its path in the installation prefix. `queries` describes the named queries."""
     _complete_paths(parser)
     files = {
         "share/bash-completion/completions/kafka-pcap": shtab.complete(parser, "bash"),
@@ -36,6 +36,7 @@ def generate(parser: argparse.ArgumentParser, version: str) -> dict[str, str]:
     page = Manpage(parser, format="single-commands-section")
     page.source, page.manual = f"kafka-pcap {version}", "User Commands"
     page.description = "analyze, record and redact captures of Kafka traffic"
+    page.add_section("named queries", "=", "\n".join(f".TP\n.B {name}\n{text}" for name, text in queries.items()))
     page.add_section("exit status", "=", EXIT_STATUS)
     page.add_section("see also", "=", ".BR tshark (1),\n.BR wireshark (1)")
     return files | {"share/man/man1/kafka-pcap.1": str(page)}
@@ -45,9 +46,11 @@ class Hook(BuildHookInterface):  # type: ignore[type-arg]  # The parameters vary
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:
         site.addsitedir(self.root)
         from kafka_pcap.cli import create_parser
+        from kafka_pcap.sql import QUERIES, summary
 
         self.folder = tempfile.TemporaryDirectory()  # Removed at exit.
-        for target, text in generate(create_parser(), self.metadata.version).items():
+        queries = {name: summary(name) for name in QUERIES}
+        for target, text in generate(create_parser(), self.metadata.version, queries).items():
             path = Path(self.folder.name, Path(target).name)
             path.write_text(text, encoding="utf-8")
             build_data["shared_data"][str(path)] = target

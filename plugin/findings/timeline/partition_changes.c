@@ -14,6 +14,7 @@ struct brokers {
     uint32_t count;
 };
 
+/* The changes of one kind in one frame, which share a row. */
 struct moment {
     struct kafka_timeline_event *event;
     const char *remark; /* ends the description of a change of leader */
@@ -27,7 +28,7 @@ struct kafka_partition_changes {
     struct kafka_finding_report *report;
     wmem_array_t *all;         /* struct moment * */
     wmem_map_t *latest;        /* frame, kind and variant → struct moment */
-    struct kafka_lru *members; /* set of changes and their partitions */
+    struct kafka_lru *members; /* set of moments and their partitions */
 };
 
 struct kafka_partition_changes *kafka_partition_changes_new(struct kafka_finding_report *report)

@@ -20,6 +20,7 @@ count_plugins() {
 
 as_tester 'sh install.sh; ./install.sh --remove >removal.txt; ./install.sh --user'
 grep 'Remove them?' removal.txt
+[ -z "$(find tools -user root)" ]
 [ "$(count_plugins /home)/$(count_plugins /usr/lib)" = 1/0 ]
 as_tester 'sudo ./install.sh'
 [ "$(count_plugins /home)/$(count_plugins /usr/lib)" = 0/1 ]

@@ -28,6 +28,8 @@ class Archive:
         self.environment["KAFKA_SKIP_PCAP"] = "1"
         shutil.copytree(plugin_dir(), self.path / "plugins")
         shutil.copytree(REPO / "profile", self.path / "profile")
+        (self.path / "kafka-pcap").mkdir()
+        shutil.copy(REPO / "packaging/install-kafka-pcap.sh", self.path / "kafka-pcap")
 
     def user(self) -> Tshark:
         return Tshark(plugin=False, extra_env=tuple(self.environment.items()))
@@ -62,14 +64,23 @@ def test_install_decode_and_remove(archive: Archive) -> None:
 
 
 def test_the_plugin_stays_if_kafka_pcap_cannot_be_installed(archive: Archive) -> None:
-    (archive.path / "kafka-pcap").mkdir()
-    shutil.copy(REPO / "packaging/install-kafka-pcap.sh", archive.path / "kafka-pcap")
     archive.environment |= {"KAFKA_SKIP_PCAP": "0", "PIP_NO_INDEX": "1"}
     result = archive.install()
     assert result.returncode == 0
-    assert re.fullmatch(r"kafka-pcap was not installed: .+\.\nThe plugin works without it\.\n", result.stderr)
+    assert re.fullmatch(
+        r"(ERROR.*\n)*kafka-pcap was not installed: .+\.\nThe plugin works without it\.\n", result.stderr
+    )
     assert {path.name for path in archive.installed_files()} >= {"kafka.so", "kafka_segment.so"}
     assert not list(archive.home.rglob("kafka-pcap"))
+
+
+def test_kafka_pcap_is_removed_with_the_last_plugin(archive: Archive) -> None:
+    script = 'mkdir -p "$HOME/.local/lib/kafka-pcap" "$HOME/$0" && touch "$HOME/$0/kafka.so"'
+    archive.user().run(["-c", script, ".local/lib/wireshark/plugins/3.6/epan"], program="sh")
+    assert archive.install().returncode == 0
+    assert "kafka-pcap" not in archive.install("--remove").text
+    assert "Removed kafka-pcap" in archive.install("--remove", series="3.6").text
+    assert not (archive.home / ".local/lib/kafka-pcap").exists()
 
 
 def test_the_smoke_test_of_the_hosted_runners(archive: Archive) -> None:
