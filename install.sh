@@ -53,7 +53,8 @@ user_plugins=$user_prefix/lib/wireshark/plugins
 user_config=${XDG_CONFIG_HOME:-$user_home/.config}/wireshark
 [ -d "$user_config" ] || [ ! -d "$user_home/.wireshark" ] || user_config=$user_home/.wireshark
 user_config=${WIRESHARK_CONFIG_DIR:-$user_config}
-remove_package="$([ "$(id -u)" = 0 ] || echo "sudo ")apt-get remove wireshark-kafka"
+apt_get="$([ "$(id -u)" = 0 ] || echo "sudo ")apt-get"
+remove_package="$apt_get remove wireshark-kafka"
 
 # Prints what the current step has logged.
 step_output() {
@@ -406,7 +407,7 @@ if command -v wireshark >/dev/null; then
     echo "  - open the sample:                wireshark -C Kafka $sample"
     echo "    (or select the \"Kafka\" profile under Edit → Configuration Profiles)"
 elif has_apt; then
-    echo "  - install the GUI:                apt-get install wireshark"
+    echo "  - install the GUI:                $apt_get install wireshark"
 fi
 capture_hint
 findings="${kafka_pcap_command:+$kafka_pcap_command findings}"

@@ -28,6 +28,7 @@ set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA "${CMAKE_SOURCE_DIR}/packaging/postinst" 
 set(package_only COMPONENT package EXCLUDE_FROM_ALL)
 install(FILES LICENSE DESTINATION /usr/share/doc/${CPACK_PACKAGE_NAME} RENAME copyright ${package_only})
 install(FILES README.md CHANGELOG.md DESTINATION /usr/share/doc/${CPACK_PACKAGE_NAME} ${package_only})
+install(DIRECTORY captures/findings DESTINATION /usr/share/doc/${CPACK_PACKAGE_NAME}/captures ${package_only})
 install(DIRECTORY docs DESTINATION /usr/share/doc/${CPACK_PACKAGE_NAME} ${package_only})
 install(
     DIRECTORY "${CMAKE_BINARY_DIR}/kafka-pcap/" DESTINATION /usr/lib/${CPACK_PACKAGE_NAME} USE_SOURCE_PERMISSIONS

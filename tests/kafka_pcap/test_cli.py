@@ -29,7 +29,7 @@ def test_plugin_of_another_version_is_named_once(installed, worker_threads, scra
     monkeypatch.setattr(plugin, "__version__", "0.9.1")
     plugin.check_version.cache_clear()
     result = kafka_pcap(*command.format(CAPTURE).split(), CAPTURE)
-    warning = f"warning: the plugin is version {__version__}, but kafka-pcap is 0.9.1; install one version of both"
+    warning = f"warning: the plugin is version {__version__}, but kafka-pcap is 0.9.1; install the same version"
     assert (result.status, result.stderr.count(warning)) == (0, 1)
 
 

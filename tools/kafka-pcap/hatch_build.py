@@ -12,8 +12,9 @@ from argparse_manpage.manpage import Manpage
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
 EXIT_STATUS = """\
-0 on success, 1 after an error, 2 for invalid arguments or an unreadable capture, and 130 after Ctrl+C.
+0 on success, and 130 after Ctrl+C.
 With \\fB\\-\\-fail\\fR, 20 for a finding of that severity or higher, and 21 if too little was read.
+Any other status is an error.
 \\fBrecord\\fR exits with the status of the application."""
 
 

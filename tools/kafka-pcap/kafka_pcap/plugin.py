@@ -92,7 +92,7 @@ def check_version(tshark: str) -> None:
     """Warns once if the plugin has another version. Raises Error if tshark is missing or fails."""
     found = re.search(r"^kafka\.(?:so|dll)\s+(\S+)", ask(tshark, "-G", "plugins"), re.M)
     if found and found[1] != __version__:
-        log(f"warning: the plugin is version {found[1]}, but kafka-pcap is {__version__}; install one version of both")
+        log(f"warning: the plugin is version {found[1]}, but kafka-pcap is {__version__}; install the same version")
 
 
 def parse_columns(help_text: str) -> list[Column]:

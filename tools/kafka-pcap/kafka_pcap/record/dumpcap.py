@@ -25,7 +25,7 @@ READ_SIZE = 1 << 16  # The capacity of a pipe.
 MAX_BACKLOG = 4096  # Reads that may wait for the caller.
 SYSTEM_FOLDERS = ("/usr/local/bin", "/usr/bin", "/usr/sbin", INSTALL_FOLDER)
 WATCHDOG = 'read line; kill -KILL "$0"'  # Ends a process when its own input is closed.
-PRIVILEGES = """dumpcap may not capture packets. Either:
+PRIVILEGES = """dumpcap has no permission to capture. Either:
 - run this command with sudo, which still runs the application as you: sudo "$(which kafka-pcap)" record ...
 - on Debian or Ubuntu, run `sudo dpkg-reconfigure wireshark-common`, join the group wireshark and log in again
 - on macOS, install Wireshark's ChmodBPF
