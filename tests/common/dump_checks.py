@@ -6,7 +6,7 @@ from collections.abc import Iterable
 import pytest
 
 from tests.common.kafka_dump import Dump, Line
-from tests.common.record_tree import Row, headers, number
+from tests.common.record_tree import Row, child, headers, number
 from tests.common.records import CONTROL, DELETE_HORIZON, LOG_APPEND_TIME, TRANSACTIONAL
 from tests.common.tshark import Item
 
@@ -140,7 +140,7 @@ def to_dump_row(row: Row, item: Item, position: int) -> Row:
     if "crc_status" in row:
         row["crc_good"] = row["crc_status"] == "good"
     if row["what"] == "batch":
-        row["attributes"] = number(item, "kafka.batch_attributes")
+        row["attributes"] = number(child(item, "kafka.batch_header"), "kafka.batch_attributes")
         row["base_timestamp"] = row["first_timestamp"]
         row["problems"] = 0
         return row
