@@ -46,6 +46,7 @@ for command in "$@"; do
     # A private mount namespace ensures that no mounts outlive the command.
     # kafka-pcap needs PyPI, so it is installed and tested only if the command sets KAFKA_SKIP_PCAP=0.
     unshare --mount bash -euc '
+        mount --bind "$1" "$1" # Otherwise unshare --mount fails inside.
         mount --rbind /proc "$1/proc"
         mount --rbind /dev "$1/dev"
         [ -z "${KAFKA_CHROOT_SHARE:-}" ] || mount --bind "$KAFKA_CHROOT_SHARE" "$1/mnt"

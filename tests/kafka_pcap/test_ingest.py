@@ -51,7 +51,7 @@ def query(out, capsys):
     return run
 
 
-@pytest.mark.parametrize("name", ["broker-on-irc-port", "vxlan-on-port-8472"])
+@pytest.mark.parametrize("name", ["broker-on-irc-port", "vxlan-on-port-14789"])
 def test_advice_about_hidden_traffic_works(ingest, query, name: str) -> None:
     capture = CASES / "setups" / f"{name}.pcap.gz"
     ingest(capture, *re.search(r"; use (--\w+) (\S+)", ingest(capture)).groups())

@@ -133,7 +133,7 @@ def test_ingested_folder_repeats_its_warnings(scratch: Path) -> None:
     ("name", "remedy"),
     [
         ("broker-on-irc-port", "read Kafka traffic on another protocol's port (-d tcp.port==6667,kafka)"),
-        ("vxlan-on-port-8472", "read the traffic in a VXLAN tunnel (-d udp.port==8472,vxlan)"),
+        ("vxlan-on-port-14789", "read the traffic in a VXLAN tunnel (-d udp.port==14789,vxlan)"),
         ("saturated-uplink", REASSEMBLED),
     ],
 )

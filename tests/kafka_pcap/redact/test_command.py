@@ -218,7 +218,7 @@ def test_the_input_is_never_the_output() -> None:
 
 def test_a_signal_leaves_no_output() -> None:
     folder = scratch_dir()
-    tshark = script('case $* in *,help) exit; esac; echo $$ >>"$0.pids"; exec sleep 600')
+    tshark = script('case $* in *,help | -G*) exit; esac; echo $$ >>"$0.pids"; exec sleep 600')
     pids = tshark.with_suffix(".pids")
     with subprocess.Popen([*COMMAND, SAMPLE, "-o", folder / "out.pcapng", "--tshark", tshark]) as process:
         wait_until(lambda: pids.exists() and len(pids.read_text().split()) == 2, "tshark")

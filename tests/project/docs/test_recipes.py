@@ -54,7 +54,8 @@ def test_latency() -> None:
     rows = [json.loads(line) for line in replace(command, text=command.text.partition("|")[0]).run()]
     times = {pdu.frame: pdu.time_ns for pdu in messages(name)}
     ages = [(times[row["frame"]] - row["ts"] * 10**6) / 1e9 for row in rows]
-    assert [json.loads(line)["age"] for line in command.output] == pytest.approx(ages, abs=1e-6)
+    assert [row["age"] for row in rows] == pytest.approx(ages, abs=1e-6)
+    assert [json.loads(line)["ms"] for line in command.output] == [round(age * 1000) for age in ages]
     assert all(f" {age * 1000:.0f} ms" in RECIPES.read_text(encoding="utf-8") for age in ages)
 
 

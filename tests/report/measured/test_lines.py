@@ -43,11 +43,16 @@ def measured(path: Path) -> dict[str, str]:
         ("measured/dead-thread", "reads", "no Fetch seen (location-in-0)"),
         ("measured/leaked-reader", "groups", "1 of 3 members committed in the last 42.2 s (tracking)"),
         ("measured/unrevoked", "reads", "no Fetch in the last 55.5 s (kyc-check-a)"),
-        ("setups/saturated-uplink", "writes", "median age up to 18.2 s (session-router)"),
     ],
 )
 def test_recorded_harm_is_visible(name: str, label: str, text: str) -> None:
     assert text in measured(case(name))[label]
+
+
+def test_a_saturated_uplink_shows_in_the_age_of_records() -> None:
+    """Without the option, the version of Wireshark determines which requests are reassembled."""
+    lines = tables.measured(case("setups/saturated-uplink"), ["-o", "tcp.reassemble_out_of_order:TRUE"])
+    assert lines["writes"].endswith("median age up to 22.3 s (session-router)")
 
 
 @pytest.mark.parametrize(

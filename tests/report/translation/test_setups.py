@@ -27,7 +27,7 @@ def test_mirror_truncates_frames(tshark: Tshark, passes: tuple[str, ...]) -> Non
 
 
 @pytest.mark.parametrize(
-    ("name", "rule"), [("vxlan-on-port-8472", "udp.port==8472,vxlan"), ("broker-on-irc-port", "tcp.port==6667,kafka")]
+    ("name", "rule"), [("vxlan-on-port-14789", "udp.port==14789,vxlan"), ("broker-on-irc-port", "tcp.port==6667,kafka")]
 )
 def test_advice_works(name: str, rule: str) -> None:
     rows, (warning,) = table_with_warnings(case(f"setups/{name}"), "topics")
@@ -36,7 +36,7 @@ def test_advice_works(name: str, rule: str) -> None:
 
 
 @pytest.mark.parametrize(
-    ("name", "advice"), [("vxlan-on-port-8472", "8472,vxlan"), ("broker-on-irc-port", "6667,kafka")]
+    ("name", "advice"), [("vxlan-on-port-14789", "14789,vxlan"), ("broker-on-irc-port", "6667,kafka")]
 )
 def test_hidden_traffic_beside_readable_traffic(scratch: Path, name: str, advice: str) -> None:
     traffic = Traffic()
@@ -48,7 +48,7 @@ def test_hidden_traffic_beside_readable_traffic(scratch: Path, name: str, advice
 
 
 def test_tunnel_whose_traffic_is_also_captured_outside(scratch: Path) -> None:
-    packets = read_packets(case("setups/vxlan-on-port-8472"))
+    packets = read_packets(case("setups/vxlan-on-port-14789"))
     both = [(time, frame) for time, data in packets for frame in (data, data[VXLAN_OVERHEAD:])]
     assert [row["records"] for row in table(Capture(frames=both).write(scratch / "node.pcap"), "topics")] == [20]
 
