@@ -58,7 +58,7 @@ run_check() {
             install_packages python3-pip
             local seed=${KAFKA_AVRO_SEED:-$SRANDOM}
             echo "To reproduce: KAFKA_AVRO_SEED=$seed scripts/extended-tests.sh avro"
-            python3 -m pip install --quiet --target "$corpus/fastavro" fastavro
+            python3 -m pip install --quiet --target "$corpus/fastavro" 'fastavro[snappy,zstandard]'
             PYTHONPATH=$corpus/fastavro python3 -m tests.wire.avro.regenerate \
                 --seed "$seed" --count 20000 --output "$corpus/avro.gz"
             KAFKA_AVRO_CORPUS=$corpus/avro.gz ./test.sh -R '^pytest-wire-avro$'
@@ -108,7 +108,7 @@ run_check() {
             ;;
         bookworm)
             install_packages "${BOOTSTRAP_PACKAGES[@]}"
-            scripts/run-in-chroot.sh bookworm "KAFKA_SKIP_PCAP=0 ./install.sh && kafka-pcap --help" \
+            scripts/run-in-chroot.sh bookworm "KAFKA_SKIP_PCAP=0 ./install.sh && /usr/local/bin/kafka-pcap --help" \
                 "./test.sh -L unit" "./install.sh --remove && ! find /usr -iname 'kafka*' | grep ." \
                 tests/project/installer/install-with-sudo.sh
             ;;

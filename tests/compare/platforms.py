@@ -129,8 +129,9 @@ def option_runs() -> Iterator[Run]:
 
 def redaction_runs() -> Iterator[Run]:
     """Yields the only runs in which the plugin compresses. Their binary output contains random serial numbers."""
+    counters = b'"without_serials": 0, "without_header_names": 0, "unreadable": 0'
     for codec in ("gzip", "lz4", "snappy", "zstd"):
-        path, counters = capture(f"java-4.4-produce-fetch-{codec}").path, b'"without_serials": 0, "unreadable": 0'
+        path = capture(f"java-4.4-produce-fetch-{codec}").path
         yield Run(f"redaction/{codec}", path, ["-q", "-zkafka,redaction"], counters, is_exact=True, is_random=True)
 
 
