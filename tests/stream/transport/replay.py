@@ -164,7 +164,8 @@ class LineNormalizer(dict[str, str]):
     # Fields that depend on timing or on the connection teardown, which some scenarios omit or hide.
     IGNORED = re.compile(
         r" *\[(Session Expiry|No Response|Connection Ended|Time to Connection End|Queued|Throttled|Waiting"
-        r"|Last Follower|Unknown|Broker Processing|Transfer|Client Zero Window|Request Transfer|(\w+ )?Age)\b"
+        r"|Last Follower|Unknown|Broker Processing|Transfer|Client Zero Window|Request Transfer|(\w+ )?Age"
+        r"|Processing Includes Replication)\b"
     )
     ENDING = re.compile(r"(The client closed the connection|No response by the end).*")
 
