@@ -523,9 +523,8 @@ def use_sudo(recorder: Recorder, defaults: str = "") -> tuple[Path, tuple[str, .
 def test_sudo_runs_the_application_as_the_user_with_the_original_environment(recorder) -> None:
     """The link makes SUDO_COMMAND look like that of a root shell."""
     launcher, sudo = use_sudo(recorder)
-    (link := recorder.folder / "su x" / launcher.name).parent.mkdir()
-    link.symlink_to(launcher)
-    recorder.program = [link]
+    (link := recorder.folder / "su x").symlink_to(launcher.parent)
+    recorder.program = [link / launcher.name]
     recorder.environment.update(JAVA_TOOL_OPTIONS="-Xmx1g", MAIL="/own/mail")
     script = 'echo $JAVA_TOOL_OPTIONS $MAIL $USER; umask; grep -E "^(Uid|Gid|CapEff)" /proc/self/status'
     output = recorder.run(["sh", "-c", script], prefix=sudo, umask=0o007).split()
