@@ -88,18 +88,19 @@ def test_exit_statuses(scratch: Path, name: str, statuses: list[int]) -> None:
         assert kafka_pcap(command, path).status == 0
 
 
-@pytest.mark.parametrize("options", [[], [IN_WINDOWS]])
+@pytest.mark.parametrize("options", [[], ["--window-size=200K"]])
 @pytest.mark.parametrize("compress", [bytes, lzma.compress])
-def test_truncated_file_is_read_up_to_the_error(scratch: Path, compress, options: list[str]) -> None:
+def test_truncated_file_is_read_up_to_the_error(runs, scratch: Path, compress, options: list[str]) -> None:
     path = scratch / "truncated.pcap"
     path.write_bytes(compress(case("measured/all-writes-fail").read_bytes())[:-41])
     result = kafka_pcap("findings", path, "--format=json", *options)
     assert result.status == 2 and f"error: {path}" in result.stderr and result.rows
+    assert bool(runs) != bool(options)
 
 
 def test_other_file_is_an_error() -> None:
     result = kafka_pcap("findings", REPO / "LICENSE")
-    assert result.status != 0 and not result.stdout and "isn't a capture file" in result.stderr
+    assert result.status == 2 and not result.stdout and "isn't a capture file" in result.stderr
 
 
 def test_large_capture_and_ingested_folder(runs, scratch: Path) -> None:
@@ -173,7 +174,7 @@ def test_reassembly_is_not_used_after_a_gap(scratch: Path) -> None:
     for number in range(20):
         if number == 5:
             connection.skip("client", 1000)
-        *_, first, last = connection.request(produce_request(number, bytes(Batch()), acks=0), 40)
+        first, *_, last = connection.request(produce_request(number, bytes(Batch()), acks=0), 40)
         if number == 2:
             (one, a), (other, b) = capture.frames[first - 1], capture.frames[last - 1]
             capture.frames[first - 1], capture.frames[last - 1] = (one, b), (other, a)

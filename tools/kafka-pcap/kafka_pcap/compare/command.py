@@ -35,7 +35,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 
 def _read(capture: whole.Input, args: argparse.Namespace) -> tuple[Tables, int]:
-    """Returns the tables and tshark's exit status. Logs the warnings."""
+    """Returns the tables and the exit status. Logs the warnings."""
 
     def attempt(arguments: remedies.Arguments) -> tuple[Tables, whole.Run]:
         with tempfile.TemporaryDirectory(prefix="kafka-pcap-") as folder:
@@ -70,7 +70,7 @@ def _text(found: list[Difference]) -> Iterator[str]:
 
 
 def run(args: argparse.Namespace) -> int:
-    """Returns 0, or tshark's status if it could not read all of a file. Raises Error or OSError."""
+    """Returns 0, or 2 if a part of a file could not be read. Raises Error or OSError."""
     opened = [whole.open_if_small(path, workers.available_memory()) for path in (args.before, args.after)]
     captures = []
     for path, capture in zip((args.before, args.after), opened, strict=True):

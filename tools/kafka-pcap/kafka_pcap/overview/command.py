@@ -66,7 +66,7 @@ class Command:
             parser.usage = parser.usage.removesuffix("...")
 
     def run(self, args: argparse.Namespace) -> int:
-        """Returns tshark's exit status, or the equivalent for merged tables. Raises Error or OSError."""
+        """Returns the exit status. Raises Error or OSError."""
         directory = ingest.find_ingested(args.captures)
         if len(args.captures) == 1 and (capture := whole.open_if_small(args.captures[0], ingest.window_size(args))):
             return self._print_whole(capture, args)

@@ -22,7 +22,7 @@ Result = TypeVar("Result")
 Message = tuple[str, str]  # The severity and the text.
 
 READ_SIZE = 1 << 16  # The capacity of a pipe.
-STATUS_UNREADABLE_FILE = 2  # As in tshark.
+STATUS_UNREADABLE_FILE = 2  # The status of tshark depends on its version.
 SOURCE = re.compile(r"^kafka,\w+: ")
 
 
@@ -98,7 +98,9 @@ def run(capture: Input, tshark: str, arguments: remedies.Arguments) -> Run:
     warnings = dict.fromkeys(SOURCE.sub("", line) for line in lines if SOURCE.match(line))
     errors = [line.removeprefix("tshark: ") for line in lines if not SOURCE.match(line)]
     errors = [failure] if failure else [line.replace("The standard input", str(capture.path)) for line in errors]
-    return Run(status or (STATUS_UNREADABLE_FILE if failure else 0), output, list(warnings), errors)
+    if (status or failure) and status not in (1, plugin.STATUS_FINDING, plugin.STATUS_UNREADABLE):
+        status = STATUS_UNREADABLE_FILE
+    return Run(status, output, list(warnings), errors)
 
 
 def read(
