@@ -44,7 +44,7 @@ SQL_WINDOWS = """\
 | `start_time` | timestamp | Time of the earliest packet; null unless the file is an ordinary pcap or pcapng file |
 | `end_time` | timestamp | Time of the latest packet |
 | `whole` | boolean | The window is a whole capture or ring |
-| `measured` | list of strings | The lines that end `kafka,findings`, such as `reads: 594 delivered`; null if none |
+| `measured` | list of strings | The lines that end `kafka,findings`, such as `reads: 594 consumed`; null if none |
 | `unreadable` | boolean | There is no error finding, but too little was read to rely on that (exit status 21) |
 """
 NOT_IN_SQL = re.compile(r"\(with (decode|interval)=|\(only in text output")

@@ -242,13 +242,13 @@ bool kafka_error_is_at_least(const struct kafka_response_error *error, enum kafk
     return type == NULL || kafka_error_severity(type, error->api_key) >= severity;
 }
 
-uint32_t kafka_count_errors(const struct kafka_decoded *message, enum kafka_severity severity)
+uint32_t kafka_count_errors(const struct kafka_decoded *message)
 {
     wmem_array_t *errors = kafka_response_errors(message)->list;
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < kafka_list_count(errors); i++) {
-        count += kafka_error_is_at_least(wmem_array_index(errors, i), severity);
+        count += kafka_error_is_at_least(wmem_array_index(errors, i), KAFKA_SEVERITY_NOTE);
     }
     return count;
 }

@@ -43,7 +43,7 @@ const struct kafka_response_errors *kafka_response_errors(const struct kafka_dec
 /* Returns whether an error has at least this severity, or is unknown. */
 bool kafka_error_is_at_least(const struct kafka_response_error *error, enum kafka_severity severity);
 
-/* Returns the number of such errors in a response. */
-uint32_t kafka_count_errors(const struct kafka_decoded *message, enum kafka_severity severity);
+/* Returns the number of errors in a response, without the routine ones. */
+uint32_t kafka_count_errors(const struct kafka_decoded *message);
 
 #endif

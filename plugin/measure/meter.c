@@ -334,7 +334,7 @@ static void count_for_client(struct kafka_meter *meter, const struct kafka_decod
     nstime_delta(&elapsed, &message->info.at.time, &message->exchange->request_time);
     int64_t processing = kafka_times_processing(&times, &elapsed);
     client->row.responses++;
-    client->row.errors += kafka_count_errors(message, KAFKA_SEVERITY_NOTE);
+    client->row.errors += kafka_count_errors(message);
     if (processing > client->row.slowest) {
         client->row.slowest = processing;
         client->row.slowest_api = message->exchange->api_key;

@@ -27,7 +27,7 @@ from tests.common.tables import table
 from tests.common.tshark import Tshark
 
 SECOND = 10**9
-UNDECIDED = "processing or replication (acks=all)"
+UNDECIDED = "processing or replication"
 
 
 def slow_rows(path: Path) -> list[dict]:

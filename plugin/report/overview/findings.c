@@ -103,7 +103,6 @@ struct findings {
     wmem_array_t *selected;      /* struct kafka_finding * that pass the filter */
     uint64_t tapped;
     uint64_t hidden; /* findings, by the filter */
-    uint64_t errors;
     bool is_log;
     bool has_rows;
     bool has_details; /* in the latest row */
@@ -252,9 +251,6 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
         kafka_finding_selection_add(state->selection, message->pinfo->num, message);
     }
     state->is_log = message->stored != NULL;
-    if (!state->is_log) {
-        state->errors += kafka_count_errors(message->decoded, KAFKA_SEVERITY_WARNING);
-    }
     state->tapped += state->is_log || message->pdu->kind != KAFKA_PDU_SASL_TOKEN;
 }
 
@@ -438,10 +434,6 @@ static void warn(struct kafka_report *report, const struct kafka_history *histor
 {
     const struct findings *state = report->state;
 
-    if (state->errors > 0 && !report->is_part) {
-        kafka_warn(&report->warnings, KAFKA_NOTE_PREFIX "brokers returned %" PRIu64 " error%s; kafka,errors lists them",
-                   state->errors, state->errors == 1 ? "" : "s");
-    }
     if (state->hidden > 0) {
         kafka_warn(&report->warnings, KAFKA_NOTE_PREFIX "the filter hides %" PRIu64 " finding%s", state->hidden,
                    state->hidden == 1 ? "" : "s");

@@ -323,7 +323,7 @@ static void append_pause(const struct context *context, wmem_strbuf_t *line)
 static void describe_reads(const struct context *context, wmem_strbuf_t *line)
 {
     struct kafka_lru *sums = new_sums(context);
-    struct standout again = {0};
+    struct standout redelivered = {0};
     struct standout lag = {0};
     int64_t delivered = 0;
     bool has_consumer = false;
@@ -333,15 +333,15 @@ static void describe_reads(const struct context *context, wmem_strbuf_t *line)
         delivered += kafka_totals_records(&row->totals);
         has_consumer |= !row->is_idle;
         is_incomplete |= row->records < 0;
-        add_to(&again, sums, row->redelivered, group_or_client(context, row));
+        add_to(&redelivered, sums, row->redelivered, group_or_client(context, row));
         add_to(&lag, sums, row->end_lag, group_or_client(context, row));
     }
     if (has_consumer) {
         wmem_strbuf_append(line, delivered == 0 && (is_incomplete || context->gap != NULL)
                                      ? "deliveries unknown"
-                                     : wmem_strdup_printf(context->report->scope, "%s%" PRId64 " delivered",
+                                     : wmem_strdup_printf(context->report->scope, "%s%" PRId64 " consumed",
                                                           is_incomplete ? "at least " : "", delivered));
-        append_count(line, &again, "again");
+        append_count(line, &redelivered, "redelivered");
         append_ages(context, line, context->measured->consumers);
         append_skew(context, line, context->measured->consumers);
         if (lag.largest >= MIN_LAG) {

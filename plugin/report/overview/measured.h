@@ -7,8 +7,8 @@
 #include "report/output/writer.h"
 
 /*
- * Returns a NULL-terminated array of lines such as "reads: 594 delivered, 117 again (log-shippers)", which the report
- * owns. They contain untrusted names. The report must come from kafka_findings_report().
+ * Returns a NULL-terminated array of lines such as "reads: 594 consumed, 117 redelivered (log-shippers)", which the
+ * report owns. They contain untrusted names. The report must come from kafka_findings_report().
  */
 const char *const *kafka_measured_lines(const struct kafka_finding_report *report);
 

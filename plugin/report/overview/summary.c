@@ -191,7 +191,7 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
         summary->brokers, &(struct kafka_key){.object = kafka_report_broker(&message->connection->broker)});
 
     broker->requests += message->pdu->kind == KAFKA_PDU_REQUEST && message->pdu->exchange != NULL;
-    broker->errors += kafka_count_errors(message->decoded, KAFKA_SEVERITY_NOTE);
+    broker->errors += kafka_count_errors(message->decoded);
     if (sender->group != NULL && sender->member != NULL) {
         get_group(report, sender->group->id)->group = sender->group;
     }

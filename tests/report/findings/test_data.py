@@ -296,7 +296,7 @@ def test_an_isolated_error_is_counted() -> None:
         writer.response(response(number, array([string("topic") + array([partition])]) + int32(0)))
     result = run_table(capture.write(scratch_dir() / "data.pcap"), "findings", (), "text", check_stderr=False)
     assert result.text.startswith("No findings")
-    assert "brokers returned 1 error;" in result.stderr
+    assert "2 answered, 2 errors" in result.text and "error" not in result.stderr
 
 
 def test_log_file() -> None:

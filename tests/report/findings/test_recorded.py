@@ -108,7 +108,7 @@ def test_a_clean_result_says_what_was_measured() -> None:
         "requests": "603 sent, 600 answered, 12 errors (basket-view: 8); "
         "processing time up to 779 ms (Produce from basket-api)",
         "writes": "290 records acknowledged, 4 failed (basket-api); median age up to 9 ms (basket-api)",
-        "reads": "290 delivered; median age up to 24 ms (basket-view)",
+        "reads": "290 consumed; median age up to 24 ms (basket-view)",
         "groups": "1 member at the end",
         "path": "1560 TCP segments with data",
     }
@@ -124,7 +124,7 @@ def test_only_connections_and_path_are_measured_in_encrypted_traffic() -> None:
 
 def test_reads_are_measured_for_a_topic_id_without_a_name() -> None:
     reads = measured(case("drills/poll-timeout"))["reads"]
-    assert reads == "at least 5941 delivered, 2964 again (mailer); median age up to 39.4 s (mailer)"
+    assert reads == "at least 5941 consumed, 2964 redelivered (mailer); median age up to 39.4 s (mailer)"
 
 
 def test_the_measurements_beside_an_error_show_it_too() -> None:

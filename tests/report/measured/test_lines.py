@@ -36,7 +36,7 @@ def measured(path: Path) -> dict[str, str]:
     [
         ("measured/all-writes-fail", "writes", "140 records sent, none acknowledged (app)"),
         ("measured/min-bytes", "reads", "median age up to 4.5 s (door-controller)"),
-        ("measured/scale-up", "reads", "117 again (log-shippers)"),
+        ("measured/scale-up", "reads", "117 redelivered (log-shippers)"),
         ("measured/inside-names", "requests", "web-orders looked up 54 times but not seen in use (my-app)"),
         ("measured/hot-key", "reads", "98 % in one partition (enricher-a)"),
         ("measured/range-assignor", "groups", "2 without partitions (assay-results)"),
@@ -76,7 +76,7 @@ def test_the_lines_agree_with_the_tables(name: str) -> None:
     totals = [sum(row[column] or 0 for row in consumers) for column in ("records", "redelivered")]
     acknowledged = sum(row["records"] for row in table(path, "producers") if row["acks"] != 0)
     lines = measured(path)
-    assert lines["reads"].startswith("{} delivered, {} again".format(*totals))
+    assert lines["reads"].startswith("{} consumed, {} redelivered".format(*totals))
     assert lines["writes"].startswith(f"{acknowledged} records acknowledged")
 
 
