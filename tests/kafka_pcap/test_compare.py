@@ -7,6 +7,7 @@ members of "billing" and one librdkafka member of "audit" read them. The expecte
 """
 
 import re
+import subprocess
 from collections.abc import Callable
 from pathlib import Path
 
@@ -82,9 +83,12 @@ def test_slower_broker() -> None:
     """All that it sends is delayed by 80 ms."""
     found = lines(compare_shop("slow-broker"))
     assert re.fullmatch(r"broker 1: median processing time of Fetch 1\.\d ms → 8\d ms", found[1])
-    assert re.fullmatch(r"producer checkout-\* \(orders\): median response time 0\.\d+ ms → 8\d ms", found[4])
-    omitted = len(compare_shop("slow-broker", "--format=json").rows) - len(found[:-1])
-    assert found[-1] == f"and {omitted} more; see --format json"
+    assert re.fullmatch(r"producer checkout-\* \(orders\): median response time 0\.\d+ ms → 8\d ms", found[2])
+
+
+def test_omitted_lines_are_counted(compare) -> None:
+    clients = [({"name": name}, produce) for name in "abcdefghijklmnopqrst"]
+    assert compare(clients[:1], clients)[15:] == ["and 4 more; see --format json"]
 
 
 @pytest.mark.parametrize(
@@ -95,6 +99,7 @@ def test_slower_broker() -> None:
         ("audit-f8b76e58-61ae-4e69-a4ff-0872fc932bfe", "audit-ac75843d-44f8-4226-9070-6d0ebaa8aaa6"),
         ("app@3f2a9c1be0d4 (github.com/segmentio/kafka-go)", "app@aa0b7c55e1f9 (github.com/segmentio/kafka-go)"),
         ("agent-x2k4q-StreamThread-1-producer", "agent-bqbsz-StreamThread-2-producer"),
+        ("console-12345-1", "console-24567-1"),
         ("worker-ip-10-0-1-17", "worker-ip-10-0-22-3"),
     ],
 )
@@ -182,6 +187,19 @@ def test_single_new_error(compare) -> None:
     ]
 
 
+def test_rare_requests_must_be_much_slower(compare) -> None:
+    def commits(delay: int) -> list:
+        return [({}, lambda client, second: client.commit(second, delay=delay))]
+
+    assert compare(commits(3), commits(50)) == ["No clear differences"]
+    assert compare(commits(3), commits(200))[0].endswith("median processing time of OffsetCommit 3 ms → 200 ms")
+
+
+def test_unmatched_broker_is_counted(scratch: Path) -> None:
+    paths = (capture(scratch / str(broker), 20, ({"broker": broker}, produce)) for broker in (1, 2))
+    assert "processing time of 1 broker" in kafka_pcap("compare", *paths).stderr
+
+
 def test_lag(compare) -> None:
     def consumer(lag: int) -> list:
         return [({}, lambda *step: consume(*step, lag))]
@@ -204,6 +222,27 @@ def test_findings_come_first() -> None:
     assert kafka_pcap("compare", incident, incident, "--format=json").rows == []
 
 
+def test_group_that_only_one_capture_shows(scratch: Path) -> None:
+    member = capture(scratch / "a", 20, ({}, consume))
+    reader = capture(scratch / "b", 20, ({}, lambda client, n: client.fetch(n * 5, batch(client, 5, n * 5), n * 5 + 5)))
+    for pair in (member, reader), (reader, member):
+        result = kafka_pcap("compare", *pair)
+        assert result.status == 0 and "committed lag at the end of 1 client" in result.stderr
+
+
+def test_truncation_removes_nothing(scratch: Path) -> None:
+    whole, truncated = case("deployments/shop-redeployed"), scratch / "truncated.pcapng"
+    subprocess.run(["editcap", "-s", "128", whole, truncated], check=True)
+    gaps, *rest = lines(kafka_pcap("compare", whole, truncated))
+    assert re.match(r"capture: gaps none → \d+ truncated packets", gaps)
+    assert rest and all(line.startswith("not seen: ") for line in rest)
+
+
+def test_response_without_its_request_is_no_client() -> None:
+    path = case("measured/leaked-reader")
+    assert lines(kafka_pcap("compare", path, path)) == ["No clear differences"]
+
+
 def test_hostile_names_are_escaped() -> None:
     result = kafka_pcap("compare", BEFORE, case("hostile-names"))
     assert result.status == 0 and "\\x1b" in result.stdout and result.stdout.replace("\n", "").isprintable()
@@ -212,7 +251,7 @@ def test_hostile_names_are_escaped() -> None:
 def test_unusable_captures(scratch: Path, monkeypatch) -> None:
     shop = BEFORE
     result = kafka_pcap("compare", shop, Traffic().write(scratch / "empty.pcap"))
-    assert (result.status, result.stdout) == (1, "") and "empty.pcap has no Kafka traffic to compare" in result.stderr
+    assert (result.status, result.stdout) == (1, "") and "empty.pcap has too little readable" in result.stderr
     assert "is a folder" in kafka_pcap("compare", shop, scratch).stderr
     monkeypatch.setattr(workers, "available_memory", lambda: 1 << 20)
     assert "compare needs a capture that fits in memory" in kafka_pcap("compare", shop, shop).stderr

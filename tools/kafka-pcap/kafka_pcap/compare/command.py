@@ -14,7 +14,7 @@ from kafka_pcap import files, ingest, plugin, remedies, workers
 from kafka_pcap.compare import differences
 from kafka_pcap.compare.differences import Difference
 from kafka_pcap.compare.subjects import TABLES, Tables
-from kafka_pcap.console import Error, log, plural, printable, use_utf8_output
+from kafka_pcap.console import Error, log, printable, use_utf8_output
 from kafka_pcap.overview import whole
 
 MAX_CATEGORY_LINES = 15
@@ -48,9 +48,9 @@ def _read(capture: whole.Input, args: argparse.Namespace) -> tuple[Tables, int]:
 
     tables, ran, notes = whole.read(args, attempt)
     for severity, text in notes + [(severity, text) for severity, text in ran.messages() if severity != "note"]:
-        log(f"{severity}: {capture.path.name}: {text}")
+        log(f"{severity}: {capture.path.name}: {text.removeprefix(f'{capture.path}: ')}")
     if not (tables["summary"] and tables["summary"][0]["duration"] and (tables["clients"] or tables["findings"])):
-        raise Error(f"{capture.path} has no Kafka traffic to compare")
+        raise Error(f"{capture.path} has too little readable Kafka traffic to compare")
     return tables, ran.status
 
 
@@ -91,6 +91,5 @@ def run(args: argparse.Namespace) -> int:
         sys.stdout.writelines(printable(line) + "\n" for line in (*_text(found), "", footer))
     sys.stdout.flush()
     if unknown:
-        names = (f"{name} of {plural(count, 'client', 'clients')}" for name, count in unknown.items())
-        log(f"note: not compared, because a capture does not show it: {', '.join(names)}")
+        log(f"note: not compared, because a capture does not show it: {', '.join(unknown)}")
     return old_status or new_status

@@ -7,9 +7,10 @@ from dataclasses import dataclass, replace
 
 from kafka_pcap.compare.subjects import Names, Subject, Tables, Values, collect, pattern
 from kafka_pcap.compare.values import Rate, Setting, format_value
+from kafka_pcap.console import plural
 from kafka_pcap.findings import SEVERITIES
 
-CATEGORIES = ("finding", "presence", "setting", "measurement")  # The most important first.
+CATEGORIES = ("coverage", "finding", "presence", "setting", "measurement")  # The most important first.
 KINDS = ("error", "cluster", "broker", "producer", "consumer", "client", "group", "topic")  # Likewise.
 FLOWS = ("producer", "consumer")
 # If one of these is unknown, the user would otherwise assume that it has not changed.
@@ -20,14 +21,14 @@ MAIN_PROPERTIES = ("library", "records/s", "committed lag at the end")
 class Difference:
     category: str
     subject: str
-    change: str  # "new", "gone", or the property that has changed
+    change: str  # "new", "gone", "not seen", or the property that has changed
     before: float | list[str] | None = None
     after: float | list[str] | None = None
     unit: str | None = None
 
     def __str__(self) -> str:
         if self.before is None or self.after is None:
-            return f"{self.change} {self.subject}"
+            return f"{self.change}{':' * (self.change == 'not seen')} {self.subject}"
         before, after = (format_value(value, self.unit) for value in (self.before, self.after))
         return f"{self.subject}: {self.change} {before} → {after}"
 
@@ -115,8 +116,28 @@ def _add_missing_errors(subjects: dict[Subject, Values], other: dict[Subject, Va
             subjects[subject] = {name: replace(rate, count=0, duration=duration) for name, rate in rates}
 
 
-def find(old_tables: Tables, new_tables: Tables) -> tuple[list[Difference], Counter[str]]:
-    """Returns the differences, the most important first, and how often each main property is unknown."""
+def _with_gaps(found: list[Difference], before: Tables, after: Tables) -> list[Difference]:
+    """What a capture with gaps does not show may still exist."""
+    old, new = (tables["summary"][0]["gaps"] for tables in (before, after))
+    gaps = [Difference("coverage", "capture", "gaps", [old or "none"], [new or "none"])] if old != new else []
+    return gaps + [replace(each, change="not seen") if new and each.change == "gone" else each for each in found]
+
+
+def _unknown(before: dict[Subject, Values], after: dict[Subject, Values]) -> list[str]:
+    """Describes the main properties that cannot be compared."""
+    pairs = [(values, after[subject]) for subject, values in before.items() if subject in after]
+    texts = [
+        f"{name} of {plural(count, 'client', 'clients')}"
+        for name in MAIN_PROPERTIES
+        if (count := sum(name in old | new and None in (old.get(name), new.get(name)) for old, new in pairs))
+    ]
+    if brokers := sum(subject.kind == "broker" for subject in after.keys() - before.keys()):
+        texts.append(f"processing time of {plural(brokers, 'broker', 'brokers')}")
+    return texts
+
+
+def find(old_tables: Tables, new_tables: Tables) -> tuple[list[Difference], list[str]]:
+    """Returns the differences, the most important first, and phrases for what could not be compared."""
     names, client_ids = Names(old_tables, new_tables), _client_ids(old_tables, new_tables)
     before, after = collect(old_tables, names), collect(new_tables, names)
     _add_missing_errors(before, after, old_tables)
@@ -134,11 +155,12 @@ def find(old_tables: Tables, new_tables: Tables) -> tuple[list[Difference], Coun
     }
     found += [*_presence("new", after, before, client_ids), *_presence("gone", before, after, client_ids)]
 
-    changed, unknown = [], Counter[str]()
+    changed = []
     for subject in filter(after.__contains__, before):
-        old, new = before[subject], after[subject]
-        if changes := _changes(_label(subject, client_ids), old, new):
+        if changes := _changes(_label(subject, client_ids), before[subject], after[subject]):
             changed.append((KINDS.index(subject.kind), -max(size for _, size in changes), subject, changes))
-        unknown.update(name for name in MAIN_PROPERTIES if name in old and None in (old[name], new[name]))
     found += [difference for *_, changes in sorted(changed) for difference, _ in changes]
-    return sorted(found, key=lambda difference: CATEGORIES.index(difference.category)), unknown
+    found = _with_gaps(found, old_tables, new_tables)
+    # Another library explains the other settings.
+    found.sort(key=lambda each: (CATEGORIES.index(each.category), each.change != "library"))
+    return found, _unknown(before, after)

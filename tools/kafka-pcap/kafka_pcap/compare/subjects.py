@@ -14,6 +14,7 @@ Values = dict[str, Value | None]  # None is unknown.
 
 TABLES = ("summary", "findings", "producers", "consumers", "clients", "latency", "errors", "topic_ids")
 MIN_SAMPLES = 10  # For a median or an average.
+MIN_STEADY_SAMPLES = 100  # Fewer requests may all be from the start of the clients.
 MIN_TAIL_SAMPLES = 500  # For a 99th percentile.
 # In seconds:
 TIME_NOISE = 0.01
@@ -24,7 +25,7 @@ GENERATED = re.compile(
     r"""(?<=-)(?: (?:[b-df-hj-np-tv-xz24-9]{5,10}-)? [b-df-hj-np-tv-xz24-9]{5} )(?![a-z\d])  # a Kubernetes pod
     | [\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}  # a UUID
     | (?<![a-z\d])(?=[a-f]*\d)[\da-f]{6,}(?![a-z\d])  # a hash or a container ID
-    | \d+(?:[-.]\d+)*""",
+    | \d+""",
     re.VERBOSE | re.IGNORECASE,
 )
 
@@ -37,7 +38,7 @@ class Subject(NamedTuple):
 
 def pattern(name: str | None) -> str:
     """Replaces the parts of a client ID that a deployment changes with asterisks."""
-    return GENERATED.sub("*", name) if name else "(no client ID)"
+    return re.sub(r"\*([-.]\*)+", "*", GENERATED.sub("*", name)) if name else "(no client ID)"
 
 
 def _grouped(rows: Iterable[Row], key: Callable[[Row], Any]) -> Iterable[tuple[Any, list[Row]]]:
@@ -121,7 +122,7 @@ def _client(rows: list[Row], duration: float) -> Values:
     for api, used, *_ in (text.split() for row in rows for text in row["apis"]):
         versions[f"{api} version"].append(used)
     return {
-        "library": _setting(row["software"] and f"{row['software']} {row['version']}" for row in rows),
+        "library": _setting(row["version"] and f"{row['software']} {row['version']}" for row in rows),
         **{name: _setting(used) for name, used in versions.items()},
         **_settings(rows, mechanism="SASL mechanism", user="user", rack="rack"),
         "instances": _setting([len(rows)]),
@@ -132,7 +133,8 @@ def _client(rows: list[Row], duration: float) -> Values:
 def _broker(rows: list[Row]) -> Values:
     values: Values = {}
     for api, same in _grouped(sorted(rows, key=lambda row: -row["requests"]), lambda row: row["api"]):
-        values[f"median processing time of {api}"] = _time(same, "p50", "requests", TIME_NOISE)
+        noise = TIME_NOISE if sum(row["requests"] for row in same) >= MIN_STEADY_SAMPLES else TAIL_NOISE
+        values[f"median processing time of {api}"] = _time(same, "p50", "requests", noise)
         values[f"p99 processing time of {api}"] = _time(same, "p99", "requests", TAIL_NOISE, MIN_TAIL_SAMPLES)
     return values
 
@@ -186,5 +188,6 @@ def collect(tables: Tables, names: Names) -> dict[Subject, Values]:
     ):
         rows = [row for row in rows if row["topic"] or row["topic_id"]]
         for key, same in _grouped(rows, lambda row: (pattern(row["client_id"]), names.topic(row))):
-            subjects[Subject(kind, *key)] = describe(same, duration)
+            if Subject("client", key[0]) in subjects:  # A response without its request has no client.
+                subjects[Subject(kind, *key)] = describe(same, duration)
     return subjects
