@@ -136,7 +136,7 @@ def test_each_window_is_measured_like_the_plugin(scratch, capsys) -> None:
     for name in "producers", "consumers":
         assert len(rows(out, f"SELECT DISTINCT start_time FROM {name}")) > 1
     rows(out, "findings")
-    assert "parts that were examined separately" in capsys.readouterr().err
+    assert "parts were examined separately" in capsys.readouterr().err
 
 
 def test_without_measurements_no_findings_do_not_look_healthy(scratch, capsys) -> None:

@@ -57,6 +57,20 @@ def test_options_reach_the_table() -> None:
     assert "--full needs one capture" in kafka_pcap("findings", LOST, IN_WINDOWS, "--full=0").stderr
 
 
+def test_merged_tables_explain_a_selection() -> None:
+    inputs = LOST, REPO / "captures/deployment/before.pcap.xz"
+    misspelled = kafka_pcap("findings", *inputs, "--topic=position").stderr
+    assert "check its name" in misspelled and "note: the filter hides at least 1 finding\n" in misspelled
+    in_one_capture = kafka_pcap("timeline", *inputs, "--topic=orders").stderr
+    assert "check its name" not in in_one_capture and "hides at least 1 event\n" in in_one_capture
+
+
+def test_invalid_options_are_named() -> None:
+    for option, error in ("--ports=x", "--ports: expected TCP ports"), ("--keylog=/none", "/none: No such file"):
+        result = kafka_pcap("findings", LOST, option)
+        assert result.status != 0 and error in result.stderr
+
+
 @pytest.mark.parametrize(
     ("path", "options", "sentence"),
     [
@@ -113,7 +127,8 @@ def test_large_capture_and_ingested_folder(runs, scratch: Path) -> None:
         summary = kafka_pcap("summary", *inputs)
         assert summary.status == 1 and f"run: kafka-pcap report {inputs[0]}" in summary.stderr
     assert not runs
-    assert "need the captures" in kafka_pcap("findings", scratch / "out", "--topic=positions").stderr
+    for option in "--topic=positions", "--ports=6667":
+        assert "need the captures" in kafka_pcap("findings", scratch / "out", option).stderr
 
 
 def test_advice_on_topic_names_works() -> None:

@@ -24,8 +24,10 @@ from kafka_pcap.rings import describe
 # Status 2 has other causes too, such as a full disk. These do not go away in a second attempt.
 BAD_CAPTURE = re.compile(r"cut short|damaged or corrupt|isn't a capture file|doesn't support|from a pipe")
 MEASURED = re.compile(r"kafka,findings: note: measured (.*)")
-# The only note of the plugin that describes the capture rather than one table.
-COPIES = re.compile(r"note: (.* address translation.*)")
+UNKNOWN_NAME = "check its name"  # Ends the note on a selected topic or group that was not seen.
+HIDDEN = "the filter hides"  # Begins the note that counts what a selection omits.
+# The notes of the plugin that describe the capture or the selection.
+KEPT_NOTE = re.compile(rf"note: (.* address translation.*|.* {UNKNOWN_NAME}|{HIDDEN} .*)")
 # A cheap table. What it warns about in a window concerns the packets, so the chunks have reported it.
 BASELINE = "topic_ids"
 
@@ -173,7 +175,7 @@ def _report(chunk: Chunk, status: int, lines: list[str]) -> dict[str, Any]:
             errors.append(f"{describe(chunk.files)}: {text.replace('The standard input', 'the file')}")
         elif match := MEASURED.fullmatch(line):
             measured.append(match[1])
-        elif match := COPIES.fullmatch(text):
+        elif match := KEPT_NOTE.fullmatch(text):
             notes[match[1]] = None
         elif chunk.is_window and f"kafka,{BASELINE}: {text}" in lines:
             continue

@@ -21,7 +21,7 @@ import filelock
 from kafka_pcap import captures, plugin, remedies, workers
 from kafka_pcap.chunks import CHUNK_SIZE, OVERLAP, Chunk, by_ring, plan, plan_windows
 from kafka_pcap.console import Error, log
-from kafka_pcap.convert import Job, convert
+from kafka_pcap.convert import UNKNOWN_NAME, Job, convert
 from kafka_pcap.merge import ERROR, NOTE, UNFINISHED, certain_topic_names, check_path, merge
 from kafka_pcap.rings import describe
 from kafka_pcap.summary import summarize
@@ -50,6 +50,12 @@ def _size(text: str) -> int:
     return int(match[1]) << 10 * " KMG".index(match[2])
 
 
+def _ports(text: str) -> str:
+    if not re.fullmatch(r"[\d, -]+", text) or any(int(port) > 65535 for port in re.findall(r"\d+", text)):
+        raise argparse.ArgumentTypeError("expected TCP ports, such as 9093 or 9093,19092-19094")
+    return text
+
+
 def _count(text: str) -> int:
     if not text.isdecimal() or int(text) == 0:
         raise argparse.ArgumentTypeError("expected a positive number")
@@ -66,12 +72,13 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.set_defaults(uses_remedies=False)  # A later run must find the same chunks.
 
 
-def add_options(parser: argparse.ArgumentParser) -> None:
+def add_options(parser: argparse.ArgumentParser, takes_several: bool = True) -> None:
     """Adds the arguments that ingest() needs. Record contents are omitted unless the caller sets `records`."""
     parser.set_defaults(records=False, uses_remedies=True)
-    parser.usage = "%(prog)s [OPTION]... CAPTURE..."
+    parser.usage = "%(prog)s [OPTION]... CAPTURE" + "..." * takes_several
     add = parser.add_argument
-    add("captures", nargs="+", type=Path, metavar="CAPTURE", help="a capture, possibly compressed, or a folder of them")
+    inputs = "a capture, possibly compressed" + ", or a folder of them" * takes_several
+    add("captures", nargs="+", type=Path, metavar="CAPTURE", help=inputs)
     add_tshark_options(parser, "TLS key log; each capture or ring is then processed whole")
     group = parser.add_argument_group("tuning for large captures")
     size = partial(group.add_argument, type=_size, metavar="SIZE")
@@ -85,7 +92,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
 
 def add_tshark_options(parser: argparse.ArgumentParser, keylog_help: str) -> None:
     add = parser.add_argument
-    add("--ports", help="the brokers' TCP ports, such as 9092,19092-19094")
+    add("--ports", type=_ports, help="the brokers' TCP ports, such as 9092,19092-19094")
     add("--keylog", type=Path, metavar="FILE", help=keylog_help)
     add("--pref", action="append", default=[], metavar="NAME:VALUE", help="a Wireshark preference, like tshark -o")
     add("--tshark", default="tshark", metavar="PATH", help="the tshark program")
@@ -97,11 +104,12 @@ def find_keylog(args: argparse.Namespace) -> Path | None:
 
 
 def tshark_arguments(args: argparse.Namespace) -> tuple[str, ...]:
-    """Returns the -o arguments for the options of add_tshark_options()."""
+    """Returns the -o arguments for the options of add_tshark_options(). Raises OSError for the key log."""
     preferences = list(args.pref)
     if args.ports:
         preferences.append(f"kafka.tcp.ports:{args.ports}")
     if keylog := find_keylog(args):
+        keylog.stat()
         preferences.append(f"tls.keylog_file:{keylog}")
     return tuple(word for preference in preferences for word in ("-o", preference))
 
@@ -116,10 +124,12 @@ def window_size(args: argparse.Namespace) -> int:
     return args.window_size or workers.window_size(_worker_count(args), args.chunk_size + args.overlap)
 
 
-def find_ingested(paths: list[Path]) -> Path | None:
-    """Returns the folder of an ingest if that is the input. Raises Error if there are other inputs too."""
-    ingested = [path for path in paths if (path / MARKER).exists()]
-    if ingested and len(paths) > 1:
+def find_ingested(args: argparse.Namespace) -> Path | None:
+    """Returns the folder of an ingest if that is the input. Raises Error for other inputs or tshark's options."""
+    ingested = [path for path in args.captures if (path / MARKER).exists()]
+    if ingested and tshark_arguments(args):
+        raise Error("--ports, --keylog and --pref need the captures; run kafka-pcap ingest again with them")
+    if ingested and len(args.captures) > 1:
         raise Error(f"{ingested[0]} was written by kafka-pcap ingest, so it must be the only input")
     return check_path(ingested[0]) if ingested else None
 
@@ -238,6 +248,10 @@ def _stored_problems(job: Job, chunks: list[Chunk]) -> Problems:
         problems.warnings += [f"{_name(ring)}: {text}" for text in summarize([each["warnings"] for each in reports])]
         problems.errors += [text for report in reports for text in report["errors"]]
         problems.notes = list(dict.fromkeys(problems.notes + [text for report in reports for text in report["notes"]]))
+    examined = [report["notes"] for chunk in chunks if chunk.is_examined and (report := job.report(chunk))]
+    problems.notes = [
+        text for text in problems.notes if not text.endswith(UNKNOWN_NAME) or all(text in notes for notes in examined)
+    ]
     return problems
 
 

@@ -116,7 +116,7 @@ def state_limits(db: duckdb.DuckDBPyConnection) -> None:
     if not any(windows):
         log("nothing was measured, so findings may be missing")
     elif len(windows) > 1:
-        log(f"findings come from {len(windows)} parts that were examined separately")
+        log(f"{len(windows)} parts were examined separately; kafka-pcap report has their measurements")
     else:
         for line in windows[0]:
             log(f"measured {line}")

@@ -2,6 +2,7 @@
 """The commands summary, findings and timeline, which print the plugin's tables of the same names."""
 
 import argparse
+import re
 import shlex
 import sys
 import tempfile
@@ -11,9 +12,10 @@ from pathlib import Path
 import duckdb
 
 from kafka_pcap import files, ingest, plugin, sql
-from kafka_pcap.console import Error, log
+from kafka_pcap.console import Error, log, plural
+from kafka_pcap.convert import HIDDEN, UNKNOWN_NAME
 from kafka_pcap.findings import SEVERITIES
-from kafka_pcap.merge import ERROR, check_path
+from kafka_pcap.merge import ERROR, NOTE, check_path
 from kafka_pcap.overview import whole
 
 SELECTIONS = ("topic", "group")
@@ -33,6 +35,15 @@ def _describe_absence(db: duckdb.DuckDBPyConnection, is_filtered: bool) -> str:
     if not is_readable:
         return "No Kafka messages could be read"
     return "No findings" + " match the filter" * is_filtered + " in what could be read" * bool(has_gaps)
+
+
+def _selection_notes(problems: list[str], noun: str) -> list[str]:
+    """Returns the notes on --topic and --group. Windows overlap, so their counts cannot be added."""
+    notes = [text for text in problems if text.endswith(UNKNOWN_NAME)]
+    counts = [int(match[1]) for text in problems if (match := re.match(rf"{NOTE}{HIDDEN} (\d+) {noun}", text))]
+    if counts:
+        notes.append(f"{NOTE}{HIDDEN} at least {plural(max(counts), noun, noun + 's')}")
+    return notes
 
 
 class _Once(argparse.Action):
@@ -61,18 +72,16 @@ class Command:
         if self.table == "findings":
             add("--full", type=int, metavar="N", help="findings to show in full (default: 5)")
             add("--merge", choices=("no", "yes"), help="list similar findings as one (default: yes)")
-        ingest.add_options(parser)
-        if self.table == "summary" and parser.usage:
-            parser.usage = parser.usage.removesuffix("...")
+        ingest.add_options(parser, takes_several=self.table != "summary")
 
     def run(self, args: argparse.Namespace) -> int:
         """Returns the exit status. Raises Error or OSError."""
-        directory = ingest.find_ingested(args.captures)
+        directory = ingest.find_ingested(args)
         if len(args.captures) == 1 and (capture := whole.open_if_small(args.captures[0], ingest.window_size(args))):
             return self._print_whole(capture, args)
         if self.table == "summary":
             names = shlex.join(map(str, args.captures))
-            raise Error(f"summary needs one capture that fits in memory; run: kafka-pcap report {names}")
+            raise Error(f"summary needs one capture file that fits in memory; run: kafka-pcap report {names}")
         if _options(args, "full"):
             raise Error("--full needs one capture that fits in memory; --format json has every finding in full")
         selection = _options(args, *SELECTIONS, "merge")
@@ -110,6 +119,8 @@ class Command:
             sys.stdout.flush()
             if self.table == "findings":
                 sql.state_limits(db)
+            for note in _selection_notes(problems, "finding" if self.table == "findings" else "event"):
+                log(note)
             (is_unreadable,) = db.execute("SELECT bool_or(unreadable) FROM windows").fetchall()[0]
         if args.fail and severities & set(SEVERITIES[: SEVERITIES.index(args.fail) + 1]):
             return plugin.STATUS_FINDING

@@ -90,7 +90,7 @@ def run(args: argparse.Namespace) -> int:
     output = _check_output(name)
     if not args.output and output.exists() and SIGNATURE not in output.read_bytes():
         raise Error(f"{name} exists and is not a report; choose a name with -o")
-    ingested = ingest.find_ingested(args.captures)
+    ingested = ingest.find_ingested(args)
     with files.interruptible(), tempfile.TemporaryDirectory(prefix="kafka-pcap-") as temporary:
         workspace = check_path(Path(temporary))
         directory = ingested or workspace / "ingest"
