@@ -23,7 +23,8 @@ import pytest
 from playwright.sync_api import Page
 
 from kafka_pcap.cli import main
-from kafka_pcap.report.charts import EVENTS, GRAY
+from kafka_pcap.report.charts import EVENTS, GRAY, Charts
+from kafka_pcap.report.data import Lines
 from kafka_pcap.report.text import duration
 from tests.common.cases import CASES, case
 from tests.common.fetch import fetch_request, fetch_response
@@ -254,7 +255,7 @@ def test_numbers_equal_those_of_the_plugin(report, name: str) -> None:
 
     columns = counts(Produced="produced", Failed="failed", Consumed="consumed")
     assert_table("topics", section("topic"), {"Topic": topic_name, **columns})
-    lag = counts(**{"Lag at the end": "end_lag"})
+    lag = counts(**{"Committed lag at the end": "end_lag"})
     assert_table(
         "groups", section("group"), {"Group": lambda row: row["group"], **lag, **counts(Rebalances="rebalances")}
     )
@@ -372,6 +373,19 @@ def test_truncated_records_are_unknown(report, scratch) -> None:
     assert "Produced Readable records" in shown.text("#charts") and any(
         shown.values("produced", "client java-producer")
     )
+
+
+def test_unreadable_records_are_not_drawn_as_zero(report, scratch) -> None:
+    path = scratch / "truncated.pcapng"
+    subprocess.run(["editcap", "-s", "200", case("deployments/shop-redeployed"), path], check=True)
+    shown = report(path)
+    assert "deliveries unknown" in shown.text("#measured") and "Consumed" not in shown.text("#charts")
+
+
+def test_an_unrelated_finding_does_not_hide_the_worst_lag() -> None:
+    charts = Charts({"start": 0, "span": 2, "width": 1, "buckets": 2}, [], set())
+    figure = charts.lag(Lines({"group a": {0: 5, 1: 5}}, {"group b": {0: 900, 1: 900}}), is_committed=True)
+    assert [trace["visible"] for trace in figure["data"]] == [True, True]
 
 
 def test_a_healthy_capture_has_no_clutter(report) -> None:

@@ -206,7 +206,10 @@ class Charts:
         clipped = [trace | {"cliponaxis": True} for trace in traces]
         return self._figure(clipped, y_axis | {"range": [0, 1.3 * steady]}, annotations=[note])
 
-    def records(self, lines: Lines, is_fetched: bool) -> Figure | None:
+    def records(self, lines: Lines, is_fetched: bool, is_partial: bool) -> Figure | None:
+        """If some records are unreadable, a line at zero would deny them."""
+        if is_partial and not any(any(series.values()) for series in (lines.subjects | lines.others).values()):
+            return None
         draw = self._without_spike if is_fetched else self._figure
         return draw(self._lines(lines, 1 / self._width), _axis(1, tickformat="~s", hoverformat=",.4~r"))
 
@@ -258,6 +261,8 @@ class Charts:
         marks = self._lag_marks(lines) if is_committed else []
         # Commits may be far apart.
         traces: list[Figure] = [trace | {"connectgaps": is_committed} for trace in self._lines(lines)]
+        if not marks:  # No finding is about lag, so the worst group matters more than the subjects.
+            traces = [trace | {"visible": True} for trace in traces]
         if not marks and all((value or 0) < MIN_LAG for trace in traces for value in trace["y"]):
             return None
         highest = max((mark["y"][0] for mark in marks), default=0)

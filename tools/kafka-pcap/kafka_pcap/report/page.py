@@ -69,7 +69,7 @@ def _verdict(severities: Counter[str], is_readable: bool, is_checked: bool, is_c
     return "note" if counts else "healthy", headline
 
 
-def _figures(tables: Tables, period: Row, findings: list[Row], events: list[Row]) -> dict[str, Figure]:
+def _figures(tables: Tables, period: Row, totals: Row, findings: list[Row], events: list[Row]) -> dict[str, Figure]:
     """Returns the charts that have something to show, in their order on the page."""
     if period["start"] is None:
         return {}
@@ -81,8 +81,8 @@ def _figures(tables: Tables, period: Row, findings: list[Row], events: list[Row]
         if any("lag-growing" in (finding["kind"], *finding["effect_kinds"]) for finding in findings)
         else None,
         "errors": charts.errors(tables.errors()),
-        "produced": charts.records(tables.records("produced"), is_fetched=False),
-        "consumed": charts.records(tables.records("consumed"), is_fetched=True),
+        "produced": charts.records(tables.records("produced"), is_fetched=False, is_partial=totals["lacks_produced"]),
+        "consumed": charts.records(tables.records("consumed"), is_fetched=True, is_partial=totals["lacks_consumed"]),
         "durations": charts.durations(tables.durations()),
     }
     figures = {name: figure for name, figure in figures.items() if figure}
@@ -120,7 +120,7 @@ def render(tables: Tables, problems: list[str], notes: list[str], unknowns: list
         omitted_findings=counts - Counter((finding["severity"], finding["kind"]) for finding in findings),
         events=events,
         event_count=event_count,
-        figures=_figures(tables, period, findings, events),
+        figures=_figures(tables, period, totals, findings, events),
         brokers=tables.brokers(),
         subjects=tables.subjects(),
         producers=tables.clients_by_topic("producer"),
