@@ -16,12 +16,13 @@ from pathlib import Path
 
 from tests.common.broker import Broker, capture, cluster, isolate
 from tests.common.manifest import capture as sample
-from tests.common.tshark import Tshark, scratch_dir
+from tests.common.tshark import REPO, Tshark, scratch_dir
 from tests.kafka_pcap.record_clients.check import CONFLUENT_KAFKA
 from tests.project.docs.examples import commands, recipe
 
 CLIENT = {"bootstrap.servers": Broker().address()}
 PARTITIONS = 3
+COUNTS = b"%d records produced, %d uncommitted and %d unacknowledged omitted\n"
 CONTENTS = [None, b"", b"text", 'ä "\\\n'.encode(), b"\0\xff\xfe"]
 HEADERS = [[], [("a", b"1"), ("null", None), ("a", b"2"), ("binary", b"\xff\0"), ("empty", b"")]]
 # Partition, timestamp, key, value and headers. Each record occurs twice, because equal contents are not a retry.
@@ -101,12 +102,17 @@ def main() -> None:
                 assert len(read("orders", "read_uncommitted")) == len(expected) + 19
         for path in produced, fetched, both:
             result = replay(path)
-            assert (result.returncode, result.stdout) == (0, b"100 records produced, 19 uncommitted omitted\n"), result
+            assert (result.returncode, result.stdout) == (0, COUNTS % (100, 19, 0)), result
             assert read("orders", "read_uncommitted") == expected, path.name
 
         replay(sample("err-4.4-duplicate-batch").path, "prox-dup")  # 400 records, of which a proxy sent 22 twice
         ids = [value and json.loads(value)["id"] for _, _, _, value, _ in read("prox-dup")]
         assert ids == [None if number % 7 == 6 else number for number in range(400)], ids
+
+        result = replay(REPO / "captures/findings/lost-records.pcap.gz", "positions")  # 309 offsets are reused
+        assert result.stdout == COUNTS % (712, 0, 0) and len(read("positions")) == 712, result
+        result = replay(sample("java-4.4-acks0-acks1-pipelined").path, "acks0-t")
+        assert result.stdout == COUNTS % (60, 0, 60), result
 
         assert b"no records" in replay(both, "misspelled").stderr
         result = replay(both, partitions=1)

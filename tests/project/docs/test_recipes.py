@@ -73,6 +73,13 @@ def xxd(data: bytes) -> str:
     return subprocess.run(["xxd"], input=data, capture_output=True, check=True).stdout.decode()
 
 
+def decode(folder: Path, *files: Path) -> subprocess.CompletedProcess[str]:
+    script(folder / "bin/tshark", f'exec {shlex.join(Tshark().command([]))} "$@"')
+    command = ["sh", "-c", recipe("sh"), "decode.sh", *files]
+    environment = {"PATH": f"{folder}/bin:{os.environ['PATH']}"}
+    return subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
+
+
 @pytest.mark.parametrize("count", [1, 2], ids=["request", "exchange"])
 @pytest.mark.parametrize("start", [0, 4], ids=["prefix", "no prefix"])
 @pytest.mark.parametrize(
@@ -85,20 +92,33 @@ def test_hex_dump(dump, start: int, count: int, tmp_path: Path) -> None:
     files = [tmp_path / "request.hex", tmp_path / "response.hex"][:count]
     for path, data in zip(files, (metadata_request(7, topics), metadata_response(7, topics)), strict=False):
         path.write_text(dump(data[start:]))
-    script(tmp_path / "bin/tshark", f'exec {shlex.join(Tshark().command([]))} "$@"')
-    environment = {"PATH": f"{tmp_path}/bin:{os.environ['PATH']}"}
-    command = ["sh", "-c", recipe("sh"), "decode.sh", *files]
-    result = subprocess.run(command, env=environment, capture_output=True, text=True, check=True)
+    result = decode(tmp_path, *files)
+    assert result.returncode == 0
     titles = [line for line in result.stdout.splitlines() if line.startswith("Kafka")]
     assert titles == ["Kafka (Metadata v1 Request)", "Kafka (Metadata v1 Response)"][:count]
     assert result.stdout.count(f"Topic Name: {topics[0]}\n") == count
     assert "Expert Info" not in result.stdout
 
 
-@pytest.mark.parametrize("content", [None, "", "00000000  00 00 00 0e  |....|\n"], ids=["missing", "empty", "hexdump"])
+def test_request_larger_than_a_packet(tmp_path: Path) -> None:
+    (path := tmp_path / "request.hex").write_text(metadata_request(7, [f"{n:0100}" for n in range(3000)]).hex())
+    assert decode(tmp_path, path).stdout.count("Topic Name: ") == 3000
+
+
+def test_truncated_request_is_rejected(tmp_path: Path) -> None:
+    (path := tmp_path / "request.hex").write_text(metadata_request(7, ["orders"] * 5)[:20].hex())
+    result = decode(tmp_path, path)
+    assert (result.returncode, result.stdout) == (1, "") and "not a whole request" in result.stderr
+
+
+@pytest.mark.parametrize(
+    "content",
+    [None, "", "00000000  00 00 00 0e  |....|\n", "000000 00 0e\n"],
+    ids=["missing", "empty", "hexdump", "od"],
+)
 def test_other_text_is_rejected(content: str | None, tmp_path: Path) -> None:
     path = tmp_path / "request.hex"
     if content is not None:
         path.write_text(content)
-    result = subprocess.run(["sh", "-c", recipe("sh"), "decode.sh", path], capture_output=True, text=True, check=False)
+    result = decode(tmp_path, path)
     assert (result.returncode, result.stdout) == (1, "") and "not a hex dump" in result.stderr
