@@ -187,7 +187,7 @@ def test_setup_errors(ingest, builtin, scratch, out) -> None:
     plain.chmod(0o755)
     assert "plugin is missing" in ingest(CAPTURE, "--tshark", plain, status=1)
     assert "no-tshark was not found" in ingest(CAPTURE, "--tshark=no-tshark", status=1)
-    assert "kafka.tcp.ports:many" in ingest(CAPTURE, "--ports=many", status=1)
+    assert "kafka.tcp.ports:many" in ingest(CAPTURE, "--pref=kafka.tcp.ports:many", status=1)
     assert "absent.keys" in ingest(CAPTURE, "--keylog=absent.keys", status=1)
     assert "absent.pcap" in ingest("absent.pcap", status=1)
     assert "no captures" in ingest(scratch, status=1)

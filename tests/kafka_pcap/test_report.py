@@ -392,7 +392,7 @@ def test_a_healthy_capture_has_no_clutter(report) -> None:
     shown = report(REPO / "captures" / "java-4.4-produce-fetch-gzip.pcapng")
     charts = shown.page.locator("[id^=chart-]").evaluate_all("charts => charts.map(chart => chart.id.slice(6))")
     assert charts == ["timeline", "produced", "consumed", "durations"]
-    assert shown.text("header").endswith(" 0 errors") and "MEMBER_ID_REQUIRED" in shown.text("#errors .routine")
+    assert shown.text("header").endswith(" 0 broker errors") and "MEMBER_ID_REQUIRED" in shown.text("#errors .routine")
     assert shown.page.locator("#unread, #notes, .bad").count() == 0
     assert shown.page.locator("#unknown li").count() > shown.page.locator("#unknown li:visible").count() == 0
     assert re.fullmatch(r"2026-11-29 23:04:4\d\.\d{3} UTC", shown.table("slow")[0]["Time"])
