@@ -48,6 +48,10 @@ class Report:
             self.page.remove_listener(event, listener)
         self.page.mouse.move(0, 0)
 
+    def wait_until(self, expression: str) -> None:
+        """Playwright would call eval() for each retry of a bare expression, which the page's policy forbids."""
+        self.page.wait_for_function(f"() => {expression}")
+
     def text(self, selector: str) -> str:
         return " ".join(" ".join(self.page.locator(selector).all_text_contents()).split())
 

@@ -627,9 +627,9 @@ def test_zooming_and_printing(report, ingested) -> None:
     shown.page.mouse.down()
     shown.page.mouse.move(box["x"] + 300, box["y"] + 30, steps=3)
     shown.page.mouse.up()
-    shown.page.wait_for_function(f"new Set({ranges}).size == 1 && {ranges}[0] != '{whole}'")
+    shown.wait_until(f"new Set({ranges}).size == 1 && {ranges}[0] != '{whole}'")
     shown.page.locator("#chart-produced .nsewdrag").dblclick(force=True)
-    shown.page.wait_for_function(f"{ranges}.every(range => range == '{whole}')")
+    shown.wait_until(f"{ranges}.every(range => range == '{whole}')")
     assert shown.page.pdf().startswith(b"%PDF")
 
 
@@ -638,7 +638,7 @@ def test_narrow_windows_and_paper_are_readable(report) -> None:
     boxes = "nodes => nodes.map(node => node.getBoundingClientRect().toJSON())"
     try:
         shown.page.set_viewport_size({"width": 500, "height": 900})
-        shown.page.wait_for_function("[...document.querySelectorAll('[id^=chart-]')].every(c => c.layout.width < 500)")
+        shown.wait_until("[...document.querySelectorAll('[id^=chart-]')].every(c => c.layout.width < 500)")
         shown.check()
         for chart in shown.page.locator("[id^=chart-]").all():
             ticks = chart.locator(".xtick text").evaluate_all(boxes)
@@ -653,7 +653,7 @@ def test_narrow_windows_and_paper_are_readable(report) -> None:
     finally:
         shown.page.emulate_media(media="null")
         shown.page.set_viewport_size({"width": 1440, "height": 900})
-    shown.page.wait_for_function("document.getElementById('chart-timeline').layout.width > 500")
+    shown.wait_until("document.getElementById('chart-timeline').layout.width > 500")
 
 
 def test_the_policy_forbids_requests(report, ingested) -> None:
