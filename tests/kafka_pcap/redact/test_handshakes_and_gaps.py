@@ -153,7 +153,9 @@ def test_the_summary_advises_only_on_unknown_ports_and_counts_what_remains() -> 
     assert "could be part of a record" in lines[lines.index(f"the copy has {counts}") + 1]
 
 
-@pytest.mark.parametrize("option", [("--ports", "49092"), ("--pref", "kafka.tcp.ports:49090-49099")])
+@pytest.mark.parametrize(
+    "option", [("--ports", "49092"), ("--ports=49090-49099", "--ports=1"), ("--pref", "kafka.tcp.ports:49090-49099")]
+)
 def test_the_summary_does_not_advise_a_port_that_was_given(option: tuple[str, str]) -> None:
     """The capture lacks the SYN, and the client has the lower port."""
     Connection(capture := Capture(), 40000, 49092).request(SECRET)

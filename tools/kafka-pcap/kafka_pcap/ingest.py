@@ -23,6 +23,7 @@ from kafka_pcap.chunks import CHUNK_SIZE, OVERLAP, Chunk, by_ring, plan, plan_wi
 from kafka_pcap.console import Error, log
 from kafka_pcap.convert import UNKNOWN_NAME, Job, convert
 from kafka_pcap.merge import ERROR, NOTE, UNFINISHED, certain_topic_names, check_path, merge
+from kafka_pcap.ports import format_ports, parse_ports
 from kafka_pcap.rings import describe
 from kafka_pcap.summary import summarize
 
@@ -48,12 +49,6 @@ def _size(text: str) -> int:
     if not (match := re.fullmatch(r"([1-9]\d*)([KMG])(I?B)?", text.upper())):
         raise argparse.ArgumentTypeError("expected a size with a unit, such as 500K, 64M or 2G")
     return int(match[1]) << 10 * " KMG".index(match[2])
-
-
-def _ports(text: str) -> str:
-    if not re.fullmatch(r"[\d, -]+", text) or any(int(port) > 65535 for port in re.findall(r"\d+", text)):
-        raise argparse.ArgumentTypeError("expected TCP ports, such as 9093 or 9093,19092-19094")
-    return text
 
 
 def _count(text: str) -> int:
@@ -92,7 +87,7 @@ def add_options(parser: argparse.ArgumentParser, takes_several: bool = True) -> 
 
 def add_tshark_options(parser: argparse.ArgumentParser, keylog_help: str) -> None:
     add = parser.add_argument
-    add("--ports", type=_ports, help="the brokers' TCP ports, such as 9092,19092-19094")
+    add("--ports", action="extend", type=parse_ports, help="the brokers' TCP ports, such as 9092,19092-19094")
     add("--keylog", type=Path, metavar="FILE", help=keylog_help)
     add("--pref", action="append", default=[], metavar="NAME:VALUE", help="a Wireshark preference, like tshark -o")
     add("--tshark", default="tshark", metavar="PATH", help="the tshark program")
@@ -107,7 +102,7 @@ def tshark_arguments(args: argparse.Namespace) -> tuple[str, ...]:
     """Returns the -o arguments for the options of add_tshark_options(). Raises OSError for the key log."""
     preferences = list(args.pref)
     if args.ports:
-        preferences.append(f"kafka.tcp.ports:{args.ports}")
+        preferences.append(f"kafka.tcp.ports:{format_ports(args.ports)}")
     if keylog := find_keylog(args):
         keylog.stat()
         preferences.append(f"tls.keylog_file:{keylog}")

@@ -4,7 +4,6 @@
 import argparse
 import math
 import os
-import re
 import shutil
 import signal
 import stat
@@ -21,6 +20,7 @@ import psutil
 from kafka_pcap import plugin
 from kafka_pcap.console import Error, log, plural
 from kafka_pcap.key_log import KeyLogs
+from kafka_pcap.ports import format_ports, parse_ports
 from kafka_pcap.record import loggers, results
 from kafka_pcap.record.application import Application, count_processes, handling_signals, leaving_sudo
 from kafka_pcap.record.connections import Connections
@@ -39,16 +39,6 @@ DRAIN_TIME = 1  # After the application's exit. The kernel passes packets to dum
 READER_TIME = 5  # For the reader of a live capture to take the rest, after a signal.
 
 
-def _ports(text: str) -> list[range]:
-    spans = []
-    for part in text.split(","):
-        match = re.fullmatch(r"(\d{1,5})(?:-(\d{1,5}))?", part.strip())
-        spans.append(range(int(match[1]), int(match[2] or match[1]) + 1) if match else range(0))
-    if not all(span and span[0] > 0 and span[-1] < 65536 for span in spans):
-        raise argparse.ArgumentTypeError("expected TCP ports, such as 9093 or 9093,19092-19094")
-    return spans
-
-
 def _jar(text: str) -> Path:
     if not zipfile.is_zipfile(text):
         raise argparse.ArgumentTypeError(f"{text} is not a readable jar file")
@@ -63,7 +53,12 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.usage = "%(prog)s -o FILE [OPTION]... -- COMMAND [ARGUMENT]..."
     add = parser.add_argument
     add("-o", "--output", required=True, metavar="FILE", help="a new pcapng file, or - for standard output")
-    add("--ports", action="extend", type=_ports, help=f"the brokers' TCP ports ({DEFAULT_PORTS.replace(',', ', ')})")
+    add(
+        "--ports",
+        action="extend",
+        type=parse_ports,
+        help=f"the brokers' TCP ports ({DEFAULT_PORTS.replace(',', ', ')})",
+    )
     add("-i", "--interface", action="append", metavar="NAME", help="where to capture (all interfaces)")
     add("--keylog", action="append", type=Path, default=[], metavar="FILE", help="also use the keys in this file")
     add("--tshark", default="tshark", metavar="PATH", help="the tshark program")
@@ -171,7 +166,7 @@ def _record(args: argparse.Namespace, stack: ExitStack) -> tuple[int, Connection
         OTHER_KEYS_DELAY if args.keylog else OWN_KEYS_DELAY,
         monitor.report_unreadable,
     )
-    log(f"capturing ports {results.format_ports(args.ports)}, which may include the traffic of other processes")
+    log(f"capturing ports {format_ports(args.ports)}, which may include the traffic of other processes")
     log(f"the capture will contain credentials and records; the key log {key_log} is removed at exit")
     with Application(READER_TIME if is_live else 0) as application:
         try:
@@ -208,7 +203,7 @@ def run(args: argparse.Namespace) -> int:
     args.command = args.command[args.command[:1] == ["--"] :]
     if not args.command:
         raise Error("give the application after --, as in: kafka-pcap record -o app.pcapng -- python app.py")
-    args.ports = args.ports or _ports(DEFAULT_PORTS)
+    args.ports = args.ports or parse_ports(DEFAULT_PORTS)
     with handling_signals(signal.default_int_handler):
         with ExitStack() as stack:
             status, connections = _record(args, stack)

@@ -14,6 +14,7 @@ from kafka_pcap import plugin, remedies, workers
 from kafka_pcap.captures import PACKET_COST
 from kafka_pcap.console import Error, log, plural
 from kafka_pcap.packets import Endpoint, describe
+from kafka_pcap.ports import format_ports
 from kafka_pcap.record.application import Application
 from kafka_pcap.record.connections import Connection, Connections, Outcome
 
@@ -82,10 +83,6 @@ class Monitor:
 
 def _includes(ports: list[range], port: int) -> bool:
     return any(port in span for span in ports)
-
-
-def format_ports(ports: list[range]) -> str:
-    return ",".join(f"{span[0]}-{span[-1]}" if len(span) > 1 else str(span[0]) for span in ports)
 
 
 def print_counts(output: str, connections: Connections, dropped: int | None) -> None:
