@@ -16,7 +16,7 @@ import pytest
 from kafka_pcap import workers
 from kafka_pcap.compare.subjects import pattern
 from tests.common.cases import CASES, case
-from tests.common.messages import PRODUCE
+from tests.common.messages import API_VERSIONS, PRODUCE, compact, compact_array, int16, int32, request, response
 from tests.common.records import Batch
 from tests.common.tables import table
 from tests.common.traffic import Client, Topic, Traffic
@@ -158,6 +158,22 @@ def test_default_client_id_of_another_library(compare) -> None:
     assert compare([({"name": "rdkafka"}, produce)], [after]) == [
         "client producer-1: client ID rdkafka → producer-1",
         "producer producer-1 (orders): acks 1 → all",
+    ]
+
+
+def test_library_comes_before_other_settings(compare) -> None:
+    def producer(version: str, acks: int) -> list:
+        def step(client: Client, second: int) -> None:
+            if second == 0:
+                client.tcp.request(request(API_VERSIONS, 3, 0, compact("lib") + compact(version) + b"\0", "app", b"\0"))
+                client.tcp.response(response(0, int16(0) + compact_array([]) + int32(0) + b"\0"))
+            produce(client, second, acks=acks)
+
+        return [({}, step)]
+
+    assert compare(producer("1.0", 1), producer("2.0", -1)) == [
+        "client app: library lib 1.0 → lib 2.0",
+        "producer app (orders): acks 1 → all",
     ]
 
 
