@@ -301,7 +301,12 @@ static void track_payload(struct kafka_tcp_flow *flow, const struct kafka_tcp_se
         if (kafka_ranges_next_gap(&flow->captured, MAX(span.start, flow->sent.start)) >= span.end) {
             return;
         }
-        kafka_ranges_add(&flow->late, scope, span);
+        /* The byte of a rejected window probe is sent again with the data that follows it. */
+        if (flow->probe_end != flow->sent.end || span.start + 1 != flow->probe_end) {
+            kafka_ranges_add(&flow->late, scope, span);
+        }
+    } else if (segment->length == 1 && kafka_tcp_peer(flow)->zero_window_since.frame != 0) {
+        flow->probe_end = span.end;
     }
     if (span.start > flow->sent.end || segment->captured < segment->length) {
         tcp->unreadable_frame = segment->at.frame;

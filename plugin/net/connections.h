@@ -115,6 +115,7 @@ struct kafka_tcp_flow {
     struct kafka_tcp_span sent; /* sent during the capture, according to sequence and acknowledgment numbers */
     int64_t acknowledged;       /* highest offset that the receiver acknowledged */
     int64_t segment_end;        /* end of the latest segment */
+    int64_t probe_end;          /* end of the latest zero-window probe; 0 if none */
     int64_t head_end;           /* earlier bytes may be a preamble or belong to exchanges cut by the capture's start */
     struct kafka_ranges captured;     /* payload of the segments in the capture */
     struct kafka_ranges late;         /* the segments among them that filled a gap or overlapped an earlier one */

@@ -195,7 +195,9 @@ void kafka_tls_end_segment(struct kafka_tcp_flow *flow, const struct kafka_frame
 
     if (is_decrypted) {
         tls->undecrypted_frame = 0;
-        if (tls->alert.frame == now->frame && tls->alert_code < 0) {
+        /* A record is decrypted in the segment that completes it. */
+        if (tls->alert.frame != 0 && tls->alert_code < 0 && tls->next <= flow->segment_end) {
+            tls->alert = *now;
             read_alert(tls, alert);
         }
     } else if (tls->data_frame == now->frame) {

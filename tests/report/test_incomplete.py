@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Messages that are never completed, and requests that take long to send."""
 
+import ssl
 from pathlib import Path
 
 import pytest
@@ -109,6 +110,33 @@ def test_incomplete_response_is_a_gap(tshark: Tshark, scratch: Path) -> None:
     assert omissions(tshark, capture.write(scratch / "open.pcap")) == {}
     connection.close()
     assert omissions(tshark, capture.write(scratch / "closed.pcap")) == {"incomplete": 1}
+
+
+def test_data_after_a_window_probe_is_not_reordered(tshark: Tshark, scratch: Path) -> None:
+    connection, answer = Connection(Capture()).open(), produce_response(7)
+    connection.request(produce(1))
+    connection.response(answer[:20])
+    connection.advertise_window(CLIENT, 0)
+    connection.response(answer[20:21])
+    connection.sent[SERVER] -= 1  # The client does not accept the probe.
+    connection.advertise_window(CLIENT, 65535)
+    connection.response(answer[20:-1])
+    connection.close()
+    assert omissions(tshark, connection.capture.write(scratch / "probed.pcap")) == {"incomplete": 1}
+
+
+@pytest.mark.parametrize("size", [1448, 20])
+def test_decrypted_data_with_the_length_of_an_alert_is_no_close(scratch: Path, size: int) -> None:
+    connection, send = Connection(Capture()).open(), Tls(scratch / "keys", ssl.TLSVersion.TLSv1_3).connection()
+    answer = produce_response(7)
+    for is_client, data in send(True, produce(1)) + send(False, answer[:-18]):
+        connection.send(CLIENT if is_client else SERVER, data)
+    for is_client, data in send(False, answer[-18:]) + send(True, heartbeat_request(8)):
+        connection.send(CLIENT if is_client else SERVER, data, size)
+    connection.close()
+    path = connection.capture.write(scratch / "short.pcap")
+    (row,) = rows_of(path, "unanswered", ("-o", f"tls.keylog_file:{scratch / 'keys'}"))
+    assert row["reason"] == "closed by the client"
 
 
 def test_response_to_a_client_that_has_left_is_no_gap(tshark: Tshark, scratch: Path) -> None:

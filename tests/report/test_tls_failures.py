@@ -86,6 +86,7 @@ def test_other_tables_refer_to_errors() -> None:
         (V12, 1448, False, "TLS_HANDSHAKE_FAILURE", False),
         (V12, 3, False, "TLS_HANDSHAKE_FAILURE", False),
         (V13, 1448, True, "TLS_CERTIFICATE_REQUIRED", False),
+        (V13, 12, True, "TLS_CERTIFICATE_REQUIRED", False),
         (V13, 1448, False, "TLS_ENCRYPTED_ALERT", True),
         (V13, 3, False, "TLS_ENCRYPTED_ALERT", True),
     ],

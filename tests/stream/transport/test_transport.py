@@ -25,6 +25,8 @@ if os.environ.get("KAFKA_TRANSPORT") == "more":
         "java-4.4-consumer-kip848",
         "java-4.4-sasl-scram512",
     ]
+# The consumer in this capture closes a connection during a response.
+HAS_INCOMPLETE = "broker-0.8.2-oldproducer-gzip" in CAPTURES
 
 TITLE = re.compile(r"\w+ v\d+ (?:Request|Response)")
 CORRELATION_ID = re.compile(r" +Correlation ID: (.*)")
@@ -172,15 +174,14 @@ LOSSY = [name for name, scenario in SCENARIOS.items() if scenario.limitation and
 
 def replay_omissions(tshark: Tshark, names: Sequence[str]) -> dict[str, int]:
     replay = Replay(sample_traffic(), {name: SCENARIOS[name] for name in names}, scratch_dir() / "carried.pcapng")
-    found = omissions(tshark, replay.path, SCENARIOS[names[0]].options)
-    if "broker-0.8.2-oldproducer-gzip" in CAPTURES:
-        found.pop("incomplete", None)  # Its consumer closes a connection during a response.
-    return found
+    return omissions(tshark, replay.path, SCENARIOS[names[0]].options)
 
 
 @pytest.mark.parametrize("name", LOSSY)
 def test_tables_name_the_cause_of_missing_messages(tshark: Tshark, name: str) -> None:
     causes = set(replay_omissions(tshark, [name])) - {"unidentified", "skipped"}
+    if HAS_INCOMPLETE:
+        causes.discard("incomplete")  # The scenario may damage that response too.
     if name.startswith("HTTP CONNECT") and tshark.version() >= (4, 6):
         assert not causes  # the limitation was lifted
         return
@@ -190,4 +191,6 @@ def test_tables_name_the_cause_of_missing_messages(tshark: Tshark, name: str) ->
 @pytest.mark.parametrize("options", sorted({s.options for name, s in SCENARIOS.items() if name not in LOSSY}))
 def test_tables_do_not_warn_if_nothing_is_missing(tshark: Tshark, options: tuple[str, ...]) -> None:
     names = [name for name, scenario in SCENARIOS.items() if scenario.options == options and name not in LOSSY]
-    assert replay_omissions(tshark, names) == {}
+    written = [names[0], *names]  # Replay writes the first scenario twice.
+    closed = sum("no FIN" not in name and not name.startswith("midstream") for name in written)
+    assert replay_omissions(tshark, names) == ({"incomplete": closed} if HAS_INCOMPLETE and closed else {})
