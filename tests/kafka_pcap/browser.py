@@ -44,8 +44,8 @@ class Report:
         page.goto(path.as_uri())
 
     def close(self) -> None:
-        for event, listener in self._listeners.items():
-            self.page.remove_listener(event, listener)
+        while self._listeners:
+            self.page.remove_listener(*self._listeners.popitem())
         self.page.mouse.move(0, 0)
 
     def wait_until(self, expression: str) -> None:

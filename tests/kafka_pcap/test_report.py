@@ -628,7 +628,9 @@ def test_zooming_and_printing(report, ingested) -> None:
     shown.page.mouse.move(box["x"] + 300, box["y"] + 30, steps=3)
     shown.page.mouse.up()
     shown.wait_until(f"new Set({ranges}).size == 1 && {ranges}[0] != '{whole}'")
-    shown.page.locator("#chart-produced .nsewdrag").dblclick(force=True)
+    # Stop the page's clock, because Plotly ignores a slow double-click.
+    shown.page.evaluate("() => { Date = class extends Date { constructor(t = 2e12, ...rest) { super(t, ...rest) } } }")
+    shown.page.locator("#chart-produced .nsewdrag").dblclick(force=True, delay=600)
     shown.wait_until(f"{ranges}.every(range => range == '{whole}')")
     assert shown.page.pdf().startswith(b"%PDF")
 
@@ -663,8 +665,8 @@ def test_the_policy_forbids_requests(report, ingested) -> None:
         addEventListener('securitypolicyviolation', event => resolve(event.effectiveDirective));
         fetch('http://127.0.0.1:9/').catch(() => setTimeout(resolve, 5000));
     })"""
+    shown.close()  # The violation is also logged, at any time.
     assert shown.page.evaluate(violation) == "connect-src"
-    shown.incidents.clear()
 
 
 @pytest.fixture
