@@ -15,14 +15,16 @@ from collections.abc import Callable
 from pathlib import Path
 
 from tests.common.broker import Broker, capture, cluster, isolate
+from tests.common.cases import case
 from tests.common.manifest import capture as sample
+from tests.common.tables import table
 from tests.common.tshark import REPO, Tshark, scratch_dir
 from tests.kafka_pcap.record_clients.check import CONFLUENT_KAFKA
 from tests.project.docs.examples import commands, recipe
 
 CLIENT = {"bootstrap.servers": Broker().address()}
 PARTITIONS = 3
-COUNTS = b"%d records produced, %d uncommitted and %d unacknowledged omitted\n"
+COUNTS = b"%d records produced; omitted: %d uncommitted, %d unacknowledged attempts\n"
 CONTENTS = [None, b"", b"text", 'ä "\\\n'.encode(), b"\0\xff\xfe"]
 HEADERS = [[], [("a", b"1"), ("null", None), ("a", b"2"), ("binary", b"\xff\0"), ("empty", b"")]]
 # Partition, timestamp, key, value and headers. Each record occurs twice, because equal contents are not a retry.
@@ -114,6 +116,9 @@ def main() -> None:
         result = replay(sample("java-4.4-acks0-acks1-pipelined").path, "acks0-t")
         assert result.stdout == COUNTS % (60, 0, 60), result
 
+        failed = case("measured/all-writes-fail")
+        result = replay(failed, table(failed, "records")[0]["topic"])
+        assert result.returncode == 1 and result.stdout != COUNTS % (0, 0, 0) and b"no records" in result.stderr, result
         assert b"no records" in replay(both, "misspelled").stderr
         result = replay(both, partitions=1)
         assert result.returncode == 1 and b"Unknown partition" in result.stderr, result.stderr
