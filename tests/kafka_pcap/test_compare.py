@@ -246,12 +246,13 @@ def test_group_that_only_one_capture_shows(scratch: Path) -> None:
         assert result.status == 0 and "committed lag at the end of 1 client" in result.stderr
 
 
-def test_truncation_removes_nothing(scratch: Path) -> None:
+def test_truncation_adds_and_removes_nothing(scratch: Path) -> None:
     whole, truncated = case("deployments/shop-redeployed"), scratch / "truncated.pcapng"
     subprocess.run(["editcap", "-s", "128", whole, truncated], check=True)
     gaps, *rest = lines(kafka_pcap("compare", whole, truncated))
     assert re.match(r"capture: gaps none → \d+ truncated packets", gaps)
     assert rest and all(line.startswith("not seen: ") for line in rest)
+    assert lines(kafka_pcap("compare", truncated, whole))[1:] == [line.replace("not", "newly", 1) for line in rest]
 
 
 def test_response_without_its_request_is_no_client() -> None:

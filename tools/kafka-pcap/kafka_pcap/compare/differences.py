@@ -21,14 +21,14 @@ MAIN_PROPERTIES = ("library", "records/s", "committed lag at the end")
 class Difference:
     category: str
     subject: str
-    change: str  # "new", "gone", "not seen", or the property that has changed
+    change: str  # "new", "gone", "newly seen", "not seen", or the property that has changed
     before: float | list[str] | None = None
     after: float | list[str] | None = None
     unit: str | None = None
 
     def __str__(self) -> str:
         if self.before is None or self.after is None:
-            return f"{self.change}{':' * (self.change == 'not seen')} {self.subject}"
+            return f"{self.change}{':' * self.change.endswith('seen')} {self.subject}"
         before, after = (format_value(value, self.unit) for value in (self.before, self.after))
         return f"{self.subject}: {self.change} {before} → {after}"
 
@@ -120,7 +120,8 @@ def _with_gaps(found: list[Difference], before: Tables, after: Tables) -> list[D
     """What a capture with gaps does not show may still exist."""
     old, new = (tables["summary"][0]["gaps"] for tables in (before, after))
     gaps = [Difference("coverage", "capture", "gaps", [old or "none"], [new or "none"])] if old != new else []
-    return gaps + [replace(each, change="not seen") if new and each.change == "gone" else each for each in found]
+    labels = {"new": "newly seen" if old else "new", "gone": "not seen" if new else "gone"}
+    return gaps + [replace(each, change=labels.get(each.change, each.change)) for each in found]
 
 
 def _unknown(before: dict[Subject, Values], after: dict[Subject, Values]) -> list[str]:
@@ -161,6 +162,6 @@ def find(old_tables: Tables, new_tables: Tables) -> tuple[list[Difference], list
             changed.append((KINDS.index(subject.kind), -max(size for _, size in changes), subject, changes))
     found += [difference for *_, changes in sorted(changed) for difference, _ in changes]
     found = _with_gaps(found, old_tables, new_tables)
-    # Another library explains the other settings.
+    # A library change often explains the other changes, so list it first.
     found.sort(key=lambda each: (CATEGORIES.index(each.category), each.change != "library"))
     return found, _unknown(before, after)
