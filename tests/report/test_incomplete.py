@@ -126,7 +126,7 @@ def test_data_after_a_window_probe_is_not_reordered(tshark: Tshark, scratch: Pat
 
 
 @pytest.mark.parametrize("size", [1448, 20])
-def test_decrypted_data_with_the_length_of_an_alert_is_no_close(scratch: Path, size: int) -> None:
+def test_decrypted_data_with_the_length_of_an_alert_is_not_a_close(scratch: Path, size: int) -> None:
     connection, send = Connection(Capture()).open(), Tls(scratch / "keys", ssl.TLSVersion.TLSv1_3).connection()
     answer = produce_response(7)
     for is_client, data in send(True, produce(1)) + send(False, answer[:-18]):

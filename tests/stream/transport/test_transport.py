@@ -181,7 +181,7 @@ def replay_omissions(tshark: Tshark, names: Sequence[str]) -> dict[str, int]:
 def test_tables_name_the_cause_of_missing_messages(tshark: Tshark, name: str) -> None:
     causes = set(replay_omissions(tshark, [name])) - {"unidentified", "skipped"}
     if HAS_INCOMPLETE:
-        causes.discard("incomplete")  # The scenario may damage that response too.
+        causes.discard("incomplete")  # The scenario may lose that response too.
     if name.startswith("HTTP CONNECT") and tshark.version() >= (4, 6):
         assert not causes  # the limitation was lifted
         return

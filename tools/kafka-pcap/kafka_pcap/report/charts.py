@@ -207,7 +207,7 @@ class Charts:
         return self._figure(clipped, y_axis | {"range": [0, 1.3 * steady]}, annotations=[note])
 
     def records(self, lines: Lines, is_fetched: bool, is_partial: bool) -> Figure | None:
-        """If some records are unreadable, a line at zero would deny them."""
+        """If some records are unreadable, a line at zero would imply that there were none."""
         if is_partial and not any(any(series.values()) for series in (lines.subjects | lines.others).values()):
             return None
         draw = self._without_spike if is_fetched else self._figure
