@@ -379,7 +379,15 @@ def test_unreadable_records_are_not_drawn_as_zero(report, scratch) -> None:
     path = scratch / "truncated.pcapng"
     subprocess.run(["editcap", "-s", "200", case("deployments/shop-redeployed"), path], check=True)
     shown = report(path)
-    assert "deliveries unknown" in shown.text("#measured") and "Consumed" not in shown.text("#charts")
+    assert "deliveries unknown" in shown.text("#measured")
+    assert [shown.page.locator(f"#chart-{name}").count() for name in ("consumed", "durations")] == [0, 1]
+
+
+@pytest.mark.parametrize(("records", "is_partial", "is_drawn"), [(0, True, False), (0, False, True), (5, True, True)])
+def test_a_subject_is_drawn_at_zero_only_if_all_was_read(records: int, is_partial: bool, is_drawn: bool) -> None:
+    charts = Charts({"start": 0, "span": 2, "width": 1, "buckets": 2}, [], set())
+    figure = charts.records(Lines({"group a": {0: 0, 1: records}}, {}), is_fetched=True, is_partial=is_partial)
+    assert (figure is not None) == is_drawn
 
 
 def test_an_unrelated_finding_does_not_hide_the_worst_lag() -> None:
