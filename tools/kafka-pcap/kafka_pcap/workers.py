@@ -8,6 +8,7 @@ opens itself, is read to the end.
 import multiprocessing
 import os
 import signal
+import sys
 import threading
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import BrokenExecutor, CancelledError, Executor, ProcessPoolExecutor, as_completed
@@ -84,7 +85,7 @@ def cluster(address: str) -> Iterator[Executor]:
     try:
         from distributed import Client, KilledWorker
     except ImportError as error:
-        raise Error("--scheduler needs Dask: pip install 'tools/kafka-pcap[dask]'") from error
+        raise Error(f"--scheduler needs Dask: {sys.executable} -m pip install distributed") from error
     try:
         client = Client(address, set_as_default=False)
     except (OSError, ValueError) as error:
