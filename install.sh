@@ -18,7 +18,7 @@ installed with apt-get; on systems without it, they are listed. Rerun this scrip
 updating the plugin.
 
 kafka-pcap is installed too, in its own Python environment under /usr/local or ~/.local. This needs Python 3.11 and
-access to PyPI; the plugin works without it. KAFKA_SKIP_PCAP=1 skips it.
+access to PyPI; the plugin works without it. KAFKA_SKIP_PCAP=1 skips it, and PYTHON selects the interpreter.
 
   --user      install for the current user only (~/.local/lib/wireshark/plugins); the default on macOS
   --package   build a .deb for machines with the same Wireshark version instead of installing the plugin
@@ -233,10 +233,11 @@ install_kafka_pcap() {
     elif has_apt; then
         python=/usr/bin/python3 # Other users may have no access to one from pyenv or conda.
     fi
-    if has_apt && ! $python -c 'import ensurepip' 2>/dev/null; then
+    python=${PYTHON:-$python}
+    if has_apt && ! "$python" -c 'import ensurepip' 2>/dev/null; then
         (step "Installing packages: python3-venv" install_and_record python3-venv) || true
     fi
-    if ! logged "Installing kafka-pcap into $target" kafka_pcap "$target" "$target" $python; then
+    if ! logged "Installing kafka-pcap into $target" kafka_pcap "$target" "$target" "$python"; then
         printf 'kafka-pcap was not installed: %s.\n' "$(tail -n 1 "$log")" >&2
         echo "The plugin works without it. Full log: $log" >&2
         return
@@ -352,7 +353,8 @@ sed -n '/^CMake Warning at .*KafkaWireshark/,/^Call Stack/s/^  //p' "$log" >&2
         "install those for $series and remove build/."
 
 if [ $mode = package ]; then
-    rm -rf build/*.deb build/kafka-pcap
+    rm -rf build/*.deb build/guides build/kafka-pcap
+    scripts/release/bundle-docs.sh build/guides
     step "Building kafka-pcap" scripts/release/bundle-kafka-pcap.sh build/kafka-pcap "${CC:-cc}"
     step "Building the package" cmake -E chdir build cpack
     package=$(ls "$PWD"/build/*.deb)

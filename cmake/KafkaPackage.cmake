@@ -24,12 +24,10 @@ string(
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS python3-venv)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA "${CMAKE_SOURCE_DIR}/packaging/postinst" "${CMAKE_SOURCE_DIR}/packaging/prerm")
 
-# Only the package contains these. install.sh prepares the directory kafka-pcap.
+# Only the package contains these. install.sh prepares the directories guides and kafka-pcap.
 set(package_only COMPONENT package EXCLUDE_FROM_ALL)
 install(FILES LICENSE DESTINATION /usr/share/doc/${CPACK_PACKAGE_NAME} RENAME copyright ${package_only})
-install(FILES README.md CHANGELOG.md DESTINATION /usr/share/doc/${CPACK_PACKAGE_NAME} ${package_only})
-install(DIRECTORY captures/findings DESTINATION /usr/share/doc/${CPACK_PACKAGE_NAME}/captures ${package_only})
-install(DIRECTORY docs DESTINATION /usr/share/doc/${CPACK_PACKAGE_NAME} ${package_only})
+install(DIRECTORY "${CMAKE_BINARY_DIR}/guides/" DESTINATION /usr/share/doc/${CPACK_PACKAGE_NAME} ${package_only})
 install(
     DIRECTORY "${CMAKE_BINARY_DIR}/kafka-pcap/" DESTINATION /usr/lib/${CPACK_PACKAGE_NAME} USE_SOURCE_PERMISSIONS
     ${package_only})

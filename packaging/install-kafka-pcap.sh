@@ -15,7 +15,7 @@ case ${1:-/} in
     *) echo "Usage: $0 [--remove] [PREFIX [PYTHON]]    (PREFIX is an absolute path; default: /usr/local)" >&2 && exit 2 ;;
 esac
 prefix=${1:-/usr/local}
-python=${2:-python3}
+python=${2:-${PYTHON:-python3}}
 environment=$prefix/lib/kafka-pcap
 program=$environment/bin/kafka-pcap
 # These files of the environment get a symbolic link in PREFIX.
@@ -52,7 +52,9 @@ install() {
     if [ -e "$prefix/bin/kafka-pcap" ] && ! owns bin/kafka-pcap; then
         give_up "$prefix/bin/kafka-pcap was installed in another way; remove it first"
     fi
-    mkdir -p "$environment" || give_up "$prefix is not writable; use sudo"
+    if ! mkdir -p "$environment" || [ ! -w "$environment" ]; then
+        echo "$prefix is not writable; use sudo" >&2 && exit 1
+    fi
     "$python" -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null ||
         give_up "it needs Python 3.11 or later, and $python is $("$python" --version 2>/dev/null || echo missing)"
     # An upgrade of Python breaks the environment.

@@ -14,6 +14,7 @@ Usage: ./install.sh [--remove]
 Installs the Kafka plugin for Wireshark $series ($target) and kafka-pcap for the current user, or removes them.
 kafka-pcap needs Python 3.11 and access to PyPI; the plugin works without it. KAFKA_SKIP_PCAP=1 skips it.
 If Wireshark is not found, or you have several, set TSHARK to the path of its tshark.
+PYTHON selects the Python interpreter.
 END
 }
 
@@ -44,8 +45,11 @@ remove() {
     [ -e "$plugins/epan/kafka.so" ] || result="The Kafka plugin is not installed in"
     remove_plugins
     echo "$result $plugins"
-    # The plugin for another series of Wireshark also uses kafka-pcap.
-    if [ -d "$HOME/.local/lib/kafka-pcap" ] && ! ls "${plugins%/*}"/*/epan/kafka.so >/dev/null 2>&1; then
+    if others=$(ls "${plugins%/*}"/*/epan/kafka.so 2>/dev/null); then
+        echo "Kept the profile and kafka-pcap for the plugin of another Wireshark series: $others"
+        return
+    fi
+    if [ -d "$HOME/.local/lib/kafka-pcap" ]; then
         kafka_pcap --remove "$HOME/.local"
         echo "Removed kafka-pcap from $HOME/.local"
     fi

@@ -53,11 +53,9 @@ add_licenses() (
 )
 
 install_packages git zip
-mkdir "$contents"
-cp -r profile docs README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE "$contents"
+scripts/release/bundle-docs.sh "$contents"
+cp -r profile "$contents"
 cp captures/java-4.4-produce-fetch-none.pcapng "$contents/sample.pcapng"
-# The captures that the guides use.
-grep -ohE 'captures/[[:alnum:]][[:alnum:]._/-]*' README.md docs/*.md | sort -u | xargs cp -r --parents -t "$contents"
 compiler=()
 [[ $target != linux-* ]] || compiler=(zig cc -target "$(grep -o '[^ ]*-linux-gnu[.0-9]*' "cmake/toolchains/$target.cmake")")
 scripts/release/bundle-kafka-pcap.sh "$contents/kafka-pcap" "${compiler[@]}"

@@ -2,6 +2,7 @@
 """Relative links and anchors in the repository's Markdown files resolve."""
 
 import re
+import subprocess
 from collections import Counter
 from pathlib import Path
 from urllib.parse import unquote, urlsplit
@@ -46,6 +47,12 @@ def dead_links(page: Path) -> list[str]:
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.relative_to(REPO)))
 def test_links_resolve(page: Path) -> None:
     assert dead_links(page) == []
+
+
+def test_links_resolve_in_a_release(tmp_path: Path) -> None:
+    subprocess.run([REPO / "scripts/release/bundle-docs.sh", tmp_path], check=True)
+    assert (tmp_path / "docs/README.md").exists()
+    assert [(page.name, link) for page in tmp_path.rglob("*.md") for link in dead_links(page)] == []
 
 
 def test_dead_links_are_detected(tmp_path: Path) -> None:

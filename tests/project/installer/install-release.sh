@@ -99,7 +99,8 @@ check_package() {
     diff -r profile/Kafka /usr/share/wireshark/profiles/Kafka
     check_decoding captures/java-4.4-produce-fetch-none.pcapng
     /usr/lib/wireshark-kafka/install-kafka-pcap.sh >/dev/null
-    check_kafka_pcap /usr/local captures
+    check_kafka_pcap /usr/local /usr/share/doc/wireshark-kafka/captures
+    [[ $(as_user /usr/lib/wireshark-kafka/install-kafka-pcap.sh 2>&1) = *"use sudo" ]] || fail "no advice to use sudo"
     dpkg --remove wireshark-kafka
 }
 

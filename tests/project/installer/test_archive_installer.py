@@ -74,13 +74,20 @@ def test_the_plugin_stays_if_kafka_pcap_cannot_be_installed(archive: Archive) ->
     assert not list(archive.home.rglob("kafka-pcap"))
 
 
-def test_kafka_pcap_is_removed_with_the_last_plugin(archive: Archive) -> None:
+def test_kafka_pcap_and_the_profile_are_removed_with_the_last_plugin(archive: Archive) -> None:
     script = 'mkdir -p "$HOME/.local/lib/kafka-pcap" "$HOME/$0" && touch "$HOME/$0/kafka.so"'
     archive.user().run(["-c", script, ".local/lib/wireshark/plugins/3.6/epan"], program="sh")
     assert archive.install().returncode == 0
-    assert "kafka-pcap" not in archive.install("--remove").text
+    assert "plugins/3.6/epan/kafka.so" in archive.install("--remove").text
+    assert archive.profile.exists()
     assert "Removed kafka-pcap" in archive.install("--remove", series="3.6").text
     assert not (archive.home / ".local/lib/kafka-pcap").exists()
+    assert not archive.profile.exists()
+
+
+def test_the_python_interpreter_can_be_selected(archive: Archive) -> None:
+    archive.environment |= {"KAFKA_SKIP_PCAP": "0", "PIP_NO_INDEX": "1", "PYTHON": "python3.99"}
+    assert "python3.99 is missing" in archive.install().stderr
 
 
 def test_the_smoke_test_of_the_hosted_runners(archive: Archive) -> None:
