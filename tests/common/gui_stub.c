@@ -113,18 +113,19 @@ static void retap(funnel_ops_id_t *id _U_)
 
 const funnel_ops_t *funnel_get_funnel_ops(void)
 {
-    static const funnel_ops_t ops = {
+    static funnel_ops_t ops = {
         .new_text_window = new_window,
         .append_text = append_text,
         .prepend_text = prepend_text,
         .set_close_cb = set_close_callback,
-        .add_button = add_button,
         .set_filter = set_filter,
         .apply_filter = apply_filter,
         .copy_to_clipboard = copy_to_clipboard,
         .retap_packets = retap,
     };
 
+    /* Lua detects the GUI by this member. If it is set at startup, the Lua console of Wireshark 4.0 leaks its menu. */
+    ops.add_button = main_turn != NULL ? add_button : NULL;
     return &ops;
 }
 
