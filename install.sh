@@ -40,8 +40,9 @@ esac
 
 log=$PWD/build/install.log
 sample=captures/java-4.4-produce-fetch-none.pcapng
-# Lists the packages that this script installed, including their dependencies.
+# These list the packages that this script installed, with and without their dependencies.
 installed_packages=/var/lib/wireshark-kafka/packages
+requested_packages=/var/lib/wireshark-kafka/requested
 user_home=$HOME
 if [ "$(id -u)" = 0 ] && [ -n "${SUDO_USER:-}" ]; then
     user_home=$(getent passwd "$SUDO_USER" 2>/dev/null | cut -d: -f6) || user_home=$HOME
@@ -110,6 +111,7 @@ install_and_record() {
     before=$(list_packages)
     install_packages "$@"
     as_root mkdir -p "$(dirname $installed_packages)"
+    printf '%s\n' "$@" | as_root tee -a $requested_packages >/dev/null
     comm -13 <(echo "$before") <(list_packages) | as_root tee -a $installed_packages >/dev/null
 }
 
@@ -173,17 +175,17 @@ preference_warnings() {
 
 # Offers to remove the packages that install_and_record installed and that nothing else depends on.
 remove_packages() {
-    local recorded unneeded states answer=''
-    [ -r $installed_packages ] || return 0
+    local requested unneeded states answer=''
+    [ -r $requested_packages ] || return 0
     [ "$(id -u)" = 0 ] || command -v sudo >/dev/null || return 0
-    mapfile -t recorded < <(comm -12 <(sort -u $installed_packages) <(list_packages))
-    if [ ${#recorded[@]} -gt 0 ]; then
-        # Simulate autoremove with these packages marked as automatic. Use a copy of apt's state, so that nothing
-        # changes before the user confirms.
+    mapfile -t requested < <(comm -12 <(sort -u $requested_packages) <(list_packages))
+    if [ ${#requested[@]} -gt 0 ]; then
+        # Simulate autoremove with these packages marked as automatic. Their dependencies already are, unless the user
+        # has asked for one since. Use a copy of apt's state, so that nothing changes before the user confirms.
         states=$(mktemp)
         cp /var/lib/apt/extended_states "$states"
-        apt-mark -o Dir::State::extended_states="$states" auto "${recorded[@]}" >/dev/null
-        mapfile -t unneeded < <(comm -12 <(printf '%s\n' "${recorded[@]}") <(
+        apt-mark -o Dir::State::extended_states="$states" auto "${requested[@]}" >/dev/null
+        mapfile -t unneeded < <(comm -12 <(sort -u $installed_packages) <(
             apt-get -s -o Dir::State::extended_states="$states" -o APT::AutoRemove::RecommendsImportant=false \
                 -o APT::AutoRemove::SuggestsImportant=false autoremove | sed -n 's/^Remv \([^ :]*\).*/\1/p' | sort -u))
         rm "$states"
@@ -195,7 +197,7 @@ remove_packages() {
             echo
         fi
         [[ $answer = [yY]* ]] || return 0
-        as_root apt-mark auto "${recorded[@]}" >/dev/null
+        as_root apt-mark auto "${requested[@]}" >/dev/null
         step "Removing ${#unneeded[@]} packages" as_root env DEBIAN_FRONTEND=noninteractive \
             apt-get purge -q -y -o DPkg::Lock::Timeout=600 "${unneeded[@]}"
     fi

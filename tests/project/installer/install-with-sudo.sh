@@ -3,7 +3,7 @@
 # Tests install.sh as a user with sudo. It adds a user, so run it only through scripts/run-in-chroot.sh.
 set -euxo pipefail
 
-apt-get install -q -y sudo
+apt-get install -q -y sudo procps # install.sh has already installed procps as a dependency
 useradd --create-home tester
 echo 'tester ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/tester
 cp -a . /home/tester/copy # includes build/, whose CMake cache refers to the original
@@ -20,6 +20,7 @@ count_plugins() {
 
 as_tester 'sh install.sh; ./install.sh --remove >removal.txt; ./install.sh --user'
 grep 'Remove them?' removal.txt
+[ "$(grep -owE 'ninja-build|librhash0|procps' removal.txt | xargs)" = 'librhash0 ninja-build' ]
 [ -z "$(find tools -user root)" ]
 [ "$(count_plugins /home)/$(count_plugins /usr/lib)" = 1/0 ]
 as_tester 'sudo ./install.sh'
