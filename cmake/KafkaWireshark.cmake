@@ -18,17 +18,14 @@ if(NOT Wireshark_PLUGINS_ENABLED)
 endif()
 
 set(KAFKA_WIRESHARK_SERIES "${Wireshark_MAJOR_VERSION}.${Wireshark_MINOR_VERSION}")
-set(KAFKA_WIRESHARK_TESTED 4.0 4.4 4.6)
-set(KAFKA_WIRESHARK_UNTESTED 4.2)
+set(KAFKA_WIRESHARK_TESTED 4.0 4.2 4.4 4.6)
 
 if(KAFKA_WIRESHARK_SERIES VERSION_LESS 4.0)
     message(FATAL_ERROR
         "Wireshark ${Wireshark_VERSION} is too old: the plugin uses functions added in 4.0. "
-        "It supports 4.0, 4.4 and 4.6.")
+        "It supports 4.0 to 4.6.")
 elseif(KAFKA_WIRESHARK_SERIES IN_LIST KAFKA_WIRESHARK_TESTED)
     message(STATUS "Wireshark ${Wireshark_VERSION}")
-elseif(KAFKA_WIRESHARK_SERIES IN_LIST KAFKA_WIRESHARK_UNTESTED)
-    message(STATUS "Wireshark ${Wireshark_VERSION}: should work, but the plugin is not tested with this version")
 else()
     message(WARNING
         "Wireshark ${Wireshark_VERSION} is untested and may fail to build or crash: the plugin API changes with each series, "

@@ -19,8 +19,16 @@
 
 #if KAFKA_WIRESHARK_AT_LEAST(4, 7)
 #include <uiqt/plugin_if.h>
-#else
+#elif !KAFKA_WIRESHARK_AT_LEAST(4, 2) || __has_include(<epan/dfilter/dfilter-loc.h>)
 #include <epan/plugin_if.h>
+#else
+/* Declare the leading members here: plugin_if.h needs dfilter-loc.h, which early packages of Wireshark 4.2 lack. */
+typedef struct {
+    int ws_info_supported;
+    int cf_state;
+    char *cf_filename;
+    uint32_t cf_count;
+} ws_info_t;
 #endif
 
 /* The plugin detects the GUI by the presence of this Qt symbol. */
