@@ -17,12 +17,12 @@ Builds the Kafka plugin and installs it, along with a Wireshark profile. Missing
 installed with apt-get; on systems without it, they are listed. Rerun this script after upgrading Wireshark or
 updating the plugin.
 
-kafka-pcap is installed too, in its own Python environment under /usr/local or ~/.local. This needs Python 3.11 and
-access to PyPI; the plugin works without it. KAFKA_SKIP_PCAP=1 skips it, and PYTHON selects the interpreter.
+kafka-pcap is installed too, in its own Python environment under /usr/local or ~/.local. This needs Python 3.11 or
+later and access to PyPI; the plugin works without it. KAFKA_SKIP_PCAP=1 skips it, and PYTHON selects the interpreter.
 
   --user      install for the current user only (~/.local/lib/wireshark/plugins); the default on macOS
   --package   build a .deb for machines with the same Wireshark version instead of installing the plugin
-  --remove    uninstall the plugin, profile and kafka-pcap, and offer to remove the packages this script installed
+  --remove    uninstall the plugin, profile and kafka-pcap; packages and a modified profile are kept
   --help      show this help
 END
 }
@@ -40,9 +40,6 @@ esac
 
 log=$PWD/build/install.log
 sample=captures/java-4.4-produce-fetch-none.pcapng
-# These list the packages that this script installed, with and without their dependencies.
-installed_packages=/var/lib/wireshark-kafka/packages
-requested_packages=/var/lib/wireshark-kafka/requested
 user_home=$HOME
 if [ "$(id -u)" = 0 ] && [ -n "${SUDO_USER:-}" ]; then
     user_home=$(getent passwd "$SUDO_USER" 2>/dev/null | cut -d: -f6) || user_home=$HOME
@@ -93,8 +90,8 @@ logged() {
     return $status
 }
 
-# step TEXT COMMAND...: like logged, but on failure prints the last lines and exits.
-step() {
+# logged_or_exit TEXT COMMAND...: like logged, but on failure prints the last lines and exits.
+logged_or_exit() {
     if ! logged "$@"; then
         step_output | tail -n 20 >&2
         echo "Full log: $log" >&2
@@ -102,129 +99,65 @@ step() {
     fi
 }
 
-list_packages() {
-    dpkg-query -W -f '${db:Status-Status} ${Package}\n' | sed -n 's/^installed //p' | sort -u
-}
-
-install_and_record() {
-    local before
-    before=$(list_packages)
-    install_packages "$@"
-    as_root mkdir -p "$(dirname $installed_packages)"
-    printf '%s\n' "$@" | as_root tee -a $requested_packages >/dev/null
-    comm -13 <(echo "$before") <(list_packages) | as_root tee -a $installed_packages >/dev/null
-}
-
-# Installs the missing Debian packages.
-install_dependencies() {
-    local packages=("${BUILD_PACKAGES[@]}") missing
-    check_system
-    [ $mode != package ] || packages+=(dpkg-dev file python3-venv)
-    # The distribution's development packages would not match a Wireshark from elsewhere.
-    [ -z "$prefix" ] || mapfile -t packages < <(printf '%s\n' "${packages[@]}" | grep -v -e '^tshark$' -e wireshark)
-    mapfile -t missing < <(missing_packages "${packages[@]}")
-    if [ ${#missing[@]} -gt 0 ]; then
-        step "Installing packages: ${missing[*]}" install_and_record "${missing[@]}"
-    fi
-}
-
-# has_header NAME: succeeds if the header is installed next to Wireshark or where the compiler looks.
-has_header() {
-    [ -e "$prefix/include/$1" ] ||
-        printf '#if !__has_include(<%s>)\n#error\n#endif\n' "$1" | ${CC:-cc} -E - >/dev/null 2>&1
-}
-
-# Exits with a list of the missing programs and libraries, if there are any.
-check_dependencies() {
-    local name programs='' libraries='' compiler=${CC:-cc}
-    for name in "${compiler%% *}" cmake ninja pkg-config python3 tshark; do
-        command -v "$name" >/dev/null || programs+=" $name"
-    done
-    for name in glib-2.0 libzstd liblz4 zlib libisal jansson; do
-        pkg-config --exists $name 2>/dev/null || libraries+=" $name"
-    done
-    has_header snappy-c.h || libraries+=" snappy"
-    has_header wireshark/epan/packet.h || libraries+=" wireshark"
-    [ -z "$programs" ] || echo "Programs not found:$programs" >&2
-    [ -z "$libraries" ] || echo "Development files not found:$libraries" >&2
-    [ -z "$programs$libraries" ] || fail "install these with your package manager and try again. See docs/install.md."
-}
-
-# find_plugins DIR...: prints the plugin files under each DIR, for any Wireshark version.
-find_plugins() {
-    find "$@" -path '*/epan/kafka.so' -o -path '*/wiretap/kafka_segment.so' 2>/dev/null || true
-}
-
-# wireshark_dir NAME: prints the directory that "tshark -G folders" lists as NAME.
+# wireshark_dir NAME: prints the directory that "tshark -G folders" lists as NAME, or nothing without tshark.
 wireshark_dir() {
-    "$tshark" -G folders 2>/dev/null | sed -n "s/^$1:[[:space:]]*//p" | head -n 1
+    tshark -G folders 2>/dev/null | sed -n "s/^$1:[[:space:]]*//p" | head -n 1 || true
 }
 
 # Prints Wireshark's warnings about unknown kafka.* preferences in the user's profiles.
 preference_warnings() {
     local profile
-    [ -n "$tshark" ] || return 0
     {
         # Avoid "-C Default": if the user has no settings, newer versions copy all of Wireshark's data files.
-        "$tshark" -r "$sample" -c 1 || true
+        tshark -r "$sample" -c 1 || true
         for profile in "$user_config"/profiles/*/; do
-            [ ! -d "$profile" ] || "$tshark" -C "$(basename "$profile")" -r "$sample" -c 1 || true
+            [ ! -d "$profile" ] || tshark -C "$(basename "$profile")" -r "$sample" -c 1 || true
         done
     } 2>&1 >/dev/null | tr '\n' ' ' | { grep -o 'No such preference "kafka\.[^"]*" at line [0-9]* of *[^ ]*' || true; }
 }
 
-# Offers to remove the packages that install_and_record installed and that nothing else depends on.
-remove_packages() {
-    local requested unneeded states answer=''
-    [ -r $requested_packages ] || return 0
-    [ "$(id -u)" = 0 ] || command -v sudo >/dev/null || return 0
-    mapfile -t requested < <(comm -12 <(sort -u $requested_packages) <(list_packages))
-    if [ ${#requested[@]} -gt 0 ]; then
-        # Simulate autoremove with these packages marked as automatic. Their dependencies already are, unless the user
-        # has asked for one since. Use a copy of apt's state, so that nothing changes before the user confirms.
-        states=$(mktemp)
-        cp /var/lib/apt/extended_states "$states"
-        apt-mark -o Dir::State::extended_states="$states" auto "${requested[@]}" >/dev/null
-        mapfile -t unneeded < <(comm -12 <(sort -u $installed_packages) <(
-            apt-get -s -o Dir::State::extended_states="$states" -o APT::AutoRemove::RecommendsImportant=false \
-                -o APT::AutoRemove::SuggestsImportant=false autoremove | sed -n 's/^Remv \([^ :]*\).*/\1/p' | sort -u))
-        rm "$states"
-        if [ ${#unneeded[@]} -gt 0 ]; then
-            printf '\nThis script installed these packages, and nothing else needs them:\n'
-            printf '%s ' "${unneeded[@]}" | fold -s -w 120
-            printf '\nRemove them? [y/N] '
-            read -r answer || true
-            echo
-        fi
-        [[ $answer = [yY]* ]] || return 0
-        as_root apt-mark auto "${requested[@]}" >/dev/null
-        step "Removing ${#unneeded[@]} packages" as_root env DEBIAN_FRONTEND=noninteractive \
-            apt-get purge -q -y -o DPkg::Lock::Timeout=600 "${unneeded[@]}"
-    fi
-    as_root rm -r "$(dirname $installed_packages)"
+# as_owner PATH COMMAND...: runs COMMAND, which changes PATH. Uses root unless PATH's nearest existing parent is writable.
+as_owner() {
+    local parent=$1
+    until parent=$(dirname "$parent") && [ -d "$parent" ]; do :; done
+    if [ -w "$parent" ]; then "${@:2}"; else (as_root "${@:2}"); fi
 }
 
-# remove_file PATH: removes a file or directory and any parents left empty, as root if necessary.
-remove_file() {
-    local directory as=as_root
-    directory=$(dirname "$1")
-    [ ! -w "$directory" ] || as='command'
-    ($as rm -r "$1") || return 0
-    ($as rmdir -p "$directory" 2>/dev/null) || true
-    echo "Removed $1"
+# is_foreign FILE: succeeds if FILE is another project's plugin. Both of this project's name their file format.
+is_foreign() {
+    [ -s "$1" ] && ! LC_ALL=C grep -qF 'Kafka log segment' "$1"
 }
 
-# kafka_pcap PREFIX ARGUMENT...: runs the installer of kafka-pcap, as root unless PREFIX is the user's.
-kafka_pcap() {
-    local as=as_root
-    [ "$1" != "$user_prefix" ] || as='command'
-    ($as packaging/install-kafka-pcap.sh "${@:2}")
+# remove_plugins DIR...: removes the two plugin files from each DIR, such as plugins/4.6. Sets "packaged" if it leaves
+# them to a package.
+remove_plugins() {
+    local directory file
+    for directory in "$@"; do
+        for file in "$directory/epan/kafka.so" "$directory/wiretap/kafka_segment.so"; do
+            if [ ! -f "$file" ]; then
+                continue
+            elif is_foreign "$file"; then
+                echo "Kept $file: it is another project's plugin."
+            elif is_packaged "$file"; then
+                packaged=yes
+            else
+                as_owner "$file" rm -f "$file"
+                echo "Removed $file"
+            fi
+        done
+    done
 }
 
+# remove_kafka_pcap PREFIX
 remove_kafka_pcap() {
-    if [ -d "$1/lib/kafka-pcap" ] && kafka_pcap "$1" --remove "$1"; then
-        echo "Removed kafka-pcap from $1"
-    fi
+    [ ! -e "$1/lib/kafka-pcap/.wireshark-kafka" ] ||
+        as_owner "$1/lib/kafka-pcap" packaging/install-kafka-pcap.sh --remove "$1"
+}
+
+# remove_profile DIR: removes the profile from a configuration folder of Wireshark, unless it was modified.
+remove_profile() {
+    [ ! -e "$1/profiles/Kafka/.checksums" ] ||
+        as_owner "$1/profiles/Kafka" packaging/install-profile.sh --remove "$1/profiles/Kafka"
 }
 
 # Sets kafka_pcap_command, or explains why it could not be installed. A failure does not end the script.
@@ -235,11 +168,12 @@ install_kafka_pcap() {
     elif has_apt; then
         python=/usr/bin/python3 # Other users may have no access to one from pyenv or conda.
     fi
-    python=${PYTHON:-$python}
-    if has_apt && ! "$python" -c 'import ensurepip' 2>/dev/null; then
-        (step "Installing packages: python3-venv" install_and_record python3-venv) || true
+    [ -z "${PYTHON:-}" ] || python=$(command -v "$PYTHON" || echo "$PYTHON") # sudo has another PATH.
+    if has_apt && has_python "$python" 11 && ! "$python" -c 'import ensurepip' 2>/dev/null; then
+        (logged_or_exit "Installing packages: python3-venv" install_packages python3-venv) || true
     fi
-    if ! logged "Installing kafka-pcap into $target" kafka_pcap "$target" "$target" "$python"; then
+    if ! logged "Installing kafka-pcap into $target" \
+        as_owner "$target/lib/kafka-pcap" packaging/install-kafka-pcap.sh "$target" "$python"; then
         printf 'kafka-pcap was not installed: %s.\n' "$(tail -n 1 "$log")" >&2
         echo "The plugin works without it. Full log: $log" >&2
         return
@@ -254,38 +188,29 @@ install_kafka_pcap() {
 }
 
 remove() {
-    local plugins=(/usr/lib*/wireshark/plugins /usr/lib/*/wireshark/plugins) profile=/usr/share/wireshark/profiles/Kafka
-    local user_profile=$user_config/profiles/Kafka files file packaged='' preference_warnings
-    if [ -n "$(wireshark_dir "Global Plugins")" ]; then
-        plugins=("$(dirname "$(wireshark_dir "Global Plugins")")")
-        profile=$(wireshark_dir "Global configuration")/profiles/Kafka
-    fi
-    files=$(find_plugins "$user_plugins" "${plugins[@]}")
-    [ ! -d "$profile" ] || files+=$'\n'$profile
-    # Remove the user's copy of the profile only if it is unmodified.
-    if diff -r -x recent profile/Kafka "$user_profile" >/dev/null 2>&1; then
-        files+=$'\n'$user_profile
-    elif [ -d "$user_profile" ]; then
-        echo "You have changed your copy of the profile. To remove it: rm -r $user_profile"
-    fi
-    while IFS= read -r file; do
-        if [ -z "$file" ]; then
-            continue
-        elif dpkg-query -S "$file" >/dev/null 2>&1; then
-            packaged=yes
-        else
-            remove_file "$file"
-        fi
-    done <<<"$files"
+    local plugins config packaged='' preference_warnings
+    plugins=$(wireshark_dir "Global Plugins")
+    config=$(wireshark_dir "Global configuration")
+    remove_plugins "$user_plugins"/*
     remove_kafka_pcap "$user_prefix"
+    remove_profile "$user_config"
+    if [ -n "$plugins" ]; then
+        remove_plugins "${plugins%/*}"/*
+    else # Wireshark has been uninstalled.
+        remove_plugins /usr/lib*/wireshark/plugins/* /usr/lib/*/wireshark/plugins/*
+    fi
+    if [ -n "$packaged" ]; then
+        echo "The plugin is installed by a package. To remove it: $remove_package"
+        return
+    fi
     remove_kafka_pcap $system_prefix
-    [ -z "$packaged" ] || echo "The plugin is installed by a package. To remove it: $remove_package"
+    remove_profile "${config:-/usr/share/wireshark}"
+    echo "The Kafka plugin is uninstalled. No packages were removed."
     preference_warnings=$(preference_warnings)
     if [ -n "$preference_warnings" ]; then
         echo "Wireshark will warn about the plugin's saved preferences. Delete the lines that these warnings name:"
         echo "$preference_warnings"
     fi
-    remove_packages
 }
 
 # Prints a live capture command that works with the current user's privileges.
@@ -304,51 +229,54 @@ if [ "$(id -u)" = 0 ] && [ $mode = user ]; then
     fail "Wireshark ignores personal plugins when run as root. Omit --user, or run as another user."
 fi
 [ $mode != package ] || has_apt || fail "--package builds a .deb, which requires Debian or Ubuntu."
-[ ! -e build ] || [ -w build ] || fail "$PWD/build belongs to another user; remove it first."
-mkdir -p build
-rm -f "$log" build/install_manifest.txt # an earlier run may have written them as root
-: >"$log"
-
-tshark=$(command -v tshark || true)
+# Ignore the variables that make tshark report other folders than its own.
+[ -z "${WIRESHARK_PLUGIN_DIR:-}" ] || [ $mode != system ] ||
+    echo "Unset WIRESHARK_PLUGIN_DIR before you start Wireshark: it hides the installed plugin." >&2
+unset WIRESHARK_PLUGIN_DIR WIRESHARK_DATA_DIR
 if [ $mode = remove ]; then
     remove
     exit
 fi
 
-prefix=''
+check_versions
+create_build_dir build
+trap 'return_build_dir build' EXIT
+rm -f "$log" build/install_manifest*.txt # an earlier run may have written them as root
+: >"$log"
+
+find_wireshark
 options=(-DKAFKA_INSTALL_USER_PLUGIN=OFF)
 [ $mode != user ] || options=(-DKAFKA_INSTALL_USER_PLUGIN=ON)
-if [ -n "$tshark" ] && ! dpkg-query -S "$(readlink -f "$tshark" 2>/dev/null)" >/dev/null 2>&1; then
-    echo "Using the Wireshark that $tshark belongs to"
-    prefix=$(dirname "$(dirname "$tshark")")
-    options+=("-DCMAKE_PREFIX_PATH=$prefix")
-fi
 if has_apt; then
-    install_dependencies
+    check_system
+    [ $mode != package ] || BUILD_PACKAGES+=(dpkg-dev file python3-venv)
+    mapfile -t missing < <(missing_packages "${BUILD_PACKAGES[@]}")
+    [ ${#missing[@]} = 0 ] || logged_or_exit "Installing packages: ${missing[*]}" install_packages "${missing[@]}"
 else
     check_dependencies
 fi
 tshark=$(command -v tshark) || fail "tshark was installed, but is not in PATH ($PATH)."
-series=$("$tshark" --version 2>/dev/null | sed -n '1s/^[^0-9]*\([0-9]*\.[0-9]*\)\..*/\1/p')
+series=$(wireshark_series)
 series_dir=$series
 [ "$(uname -s)" != Darwin ] || series_dir=${series/./-}
 
+system_copy=$(wireshark_dir "Global Plugins")/epan/kafka.so
+user_copy=$user_plugins/$series_dir/epan/kafka.so
 if [ $mode != package ]; then
-    system_copy=$(wireshark_dir "Global Plugins")/epan/kafka.so
-    if dpkg-query -S "$system_copy" >/dev/null 2>&1; then
-        fail "the plugin is already installed by a package. Remove it first: $remove_package"
-    fi
+    for file in "$system_copy" "$user_copy"; do
+        ! is_foreign "$file" || fail "$file is another project's plugin. Move it first."
+    done
+    ! is_packaged "$system_copy" || fail "the plugin is already installed by a package. Remove it first: $remove_package"
     # Wireshark warns at every start if a plugin is installed twice.
     [ $mode != user ] || [ ! -e "$system_copy" ] ||
         fail "the plugin is already installed for all users. Remove it first: ./install.sh --remove"
 fi
 
 build_plugin() {
-    configure build -DCMAKE_BUILD_TYPE=RelWithDebInfo -DKAFKA_SANITIZE=OFF -DKAFKA_WARNINGS_AS_ERRORS=OFF \
-        -DKAFKA_TESTS=OFF "${options[@]}"
+    configure_native build -DKAFKA_SANITIZE=OFF -DKAFKA_TESTS=OFF "${options[@]}"
     build build
 }
-step "Building for Wireshark $series, which takes a minute or two" build_plugin
+logged_or_exit "Building for Wireshark $series, which takes a minute or two" build_plugin
 sed -n '/^CMake Warning at .*KafkaWireshark/,/^Call Stack/s/^  //p' "$log" >&2
 [ -f "build/plugins/$series_dir/epan/kafka.so" ] ||
     fail "$tshark is Wireshark $series, but the development files found are for $(ls build/plugins);" \
@@ -357,8 +285,8 @@ sed -n '/^CMake Warning at .*KafkaWireshark/,/^Call Stack/s/^  //p' "$log" >&2
 if [ $mode = package ]; then
     rm -rf build/*.deb build/guides build/kafka-pcap
     scripts/release/bundle-docs.sh build/guides
-    step "Building kafka-pcap" scripts/release/bundle-kafka-pcap.sh build/kafka-pcap "${CC:-cc}"
-    step "Building the package" cmake -E chdir build cpack
+    logged_or_exit "Building kafka-pcap" scripts/release/bundle-kafka-pcap.sh build/kafka-pcap "${CC:-cc}"
+    logged_or_exit "Building the package" cmake -E chdir build cpack
     package=$(ls "$PWD"/build/*.deb)
     cat <<END
 
@@ -370,24 +298,15 @@ END
 fi
 
 if [ $mode = user ]; then
-    step "Installing into $user_plugins" cmake --install build
-    installed=$user_plugins/$series_dir/epan/kafka.so
-    if [ ! -e "$user_config/profiles/Kafka" ]; then
-        mkdir -p "$user_config/profiles"
-        cp -r profile/Kafka "$user_config/profiles/"
-    fi
-    old=$(find_plugins "$user_plugins")
+    installed=$user_copy
+    logged_or_exit "Installing into $user_plugins" cmake --install build --component plugins
+    packaging/install-profile.sh profile/Kafka "$user_config/profiles/Kafka"
 else
-    step "Installing for all users" as_root cmake --install build
     installed=$system_copy
-    old=$(find_plugins "$user_plugins" "${system_copy%/*/epan/kafka.so}")
+    logged_or_exit "Installing for all users" as_root cmake --install build --component plugins
+    as_root packaging/install-profile.sh profile/Kafka "$(wireshark_dir "Global configuration")/profiles/Kafka"
+    remove_plugins "$user_plugins/$series_dir" # Wireshark would load both copies.
 fi
-# Remove copies built for other Wireshark versions, and duplicates that this version would load.
-while IFS= read -r file; do
-    if [ -n "$file" ] && [[ $file != "${installed%/epan/*}"/* ]] && ! dpkg-query -S "$file" >/dev/null 2>&1; then
-        remove_file "$file"
-    fi
-done <<<"$old"
 
 echo "Decoding a sample: tshark -r $sample -Y kafka"
 # Discard stderr, where tshark warns about running as root. The output is validated below.

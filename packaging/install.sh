@@ -12,7 +12,7 @@ usage() {
 Usage: ./install.sh [--remove]
 
 Installs the Kafka plugin for Wireshark $series ($target) and kafka-pcap for the current user, or removes them.
-kafka-pcap needs Python 3.11 and access to PyPI; the plugin works without it. KAFKA_SKIP_PCAP=1 skips it.
+kafka-pcap needs Python 3.11 or later and access to PyPI; the plugin works without it. KAFKA_SKIP_PCAP=1 skips it.
 If Wireshark is not found, or you have several, set TSHARK to the path of its tshark.
 PYTHON selects the Python interpreter.
 END
@@ -32,6 +32,11 @@ config=${XDG_CONFIG_HOME:-$HOME/.config}/wireshark
 [ -d "$config" ] || [ ! -d "$HOME/.wireshark" ] || config=$HOME/.wireshark
 profile=${WIRESHARK_CONFIG_DIR:-$config}/profiles/Kafka
 
+# is_foreign FILE: succeeds if FILE is another project's plugin. Both of this project's name their file format.
+is_foreign() {
+    [ -s "$1" ] && ! LC_ALL=C grep -qF 'Kafka log segment' "$1"
+}
+
 remove_plugins() {
     rm -f "$plugins/epan/kafka.so" "$plugins/wiretap/kafka_segment.so"
 }
@@ -41,24 +46,23 @@ kafka_pcap() {
 }
 
 remove() {
-    result="Removed the Kafka plugin from"
-    [ -e "$plugins/epan/kafka.so" ] || result="The Kafka plugin is not installed in"
-    remove_plugins
-    echo "$result $plugins"
-    if others=$(ls "${plugins%/*}"/*/epan/kafka.so 2>/dev/null); then
-        echo "Kept the profile and kafka-pcap for the plugin of another Wireshark series: $others"
-        return
-    fi
-    if [ -d "$HOME/.local/lib/kafka-pcap" ]; then
-        kafka_pcap --remove "$HOME/.local"
-        echo "Removed kafka-pcap from $HOME/.local"
-    fi
-    if diff -r -x recent "$archive/profile/Kafka" "$profile" >/dev/null 2>&1; then
-        rm -r "$profile"
-    elif [ -d "$profile" ]; then
-        echo "Kept the profile, which differs from the one in this archive: $profile"
-        echo "Delete it or select another profile, or Wireshark will report its filters as invalid."
-    fi
+    [ -e "$plugins/epan/kafka.so" ] || echo "The Kafka plugin is not installed in $plugins"
+    for file in "$plugins/epan/kafka.so" "$plugins/wiretap/kafka_segment.so"; do
+        if is_foreign "$file"; then
+            echo "Kept $file: it is another project's plugin."
+        elif [ -f "$file" ]; then
+            rm -f "$file"
+            echo "Removed $file"
+        fi
+    done
+    for file in "${plugins%/*}"/*/epan/kafka.so; do
+        if [ -f "$file" ] && ! is_foreign "$file"; then
+            echo "Kept the profile and kafka-pcap for the plugin of another Wireshark series: $file"
+            return
+        fi
+    done
+    kafka_pcap --remove "$HOME/.local"
+    sh "$archive/profile/install-profile.sh" --remove "$profile"
 }
 
 case $* in
@@ -91,7 +95,11 @@ global=
     fail "Wireshark ignores personal plugins when run as root. Run this script as another user, or copy the" \
         "folders in plugins/$series/ to ${global:-the global plugin folder} to install for all users."
 # Wireshark warns at every start if a plugin is installed twice.
-[ ! -e "$global/epan/kafka.so" ] || fail "the plugin is already installed for all users in $global. Remove it first."
+[ ! -e "$global/epan/kafka.so" ] || fail "a Kafka plugin is already installed for all users in $global. Remove it first."
+
+for file in epan/kafka.so wiretap/kafka_segment.so; do
+    ! is_foreign "$plugins/$file" || fail "$plugins/$file is another project's plugin. Move it first."
+done
 
 # Overwriting the files in place would crash a running Wireshark.
 remove_plugins
@@ -105,12 +113,7 @@ if [ -n "$tshark" ] && [ "$("$tshark" -G plugins | grep -cE '^kafka(_segment)?\.
     remove_plugins
     fail "$tshark could not load the plugin, so it was removed. Is this Wireshark built for $target?"
 fi
-if [ ! -e "$profile" ]; then
-    mkdir -p "$(dirname "$profile")"
-    cp -R "$archive/profile/Kafka" "$profile"
-elif ! diff -r -x recent "$archive/profile/Kafka" "$profile" >/dev/null; then
-    echo "Kept your Kafka profile. To get the one in this archive, delete $profile and install again."
-fi
+sh "$archive/profile/install-profile.sh" "$archive/profile/Kafka" "$profile"
 
 cat <<END
 Installed the Kafka plugin in $plugins

@@ -3,10 +3,10 @@
 # shellcheck disable=SC2034  # the package lists are used by the scripts that source this file
 # Bash functions for logging, installing Debian packages and building. Sourced by the other scripts.
 
-BUILD_PACKAGES=(
+TOOLCHAIN_PACKAGES=(
     gcc libc6-dev cmake ninja-build pkg-config python3
-    tshark wireshark-dev libwireshark-dev
     libglib2.0-dev liblz4-dev libzstd-dev libsnappy-dev zlib1g-dev libisal-dev libjansson-dev)
+BUILD_PACKAGES=("${TOOLCHAIN_PACKAGES[@]}" tshark wireshark-dev libwireshark-dev)
 TEST_PACKAGES=(libcmocka-dev python3-pytest jq xxd)
 FUZZ_PACKAGES=(clang libclang-rt-14-dev)
 RECORD_PACKAGES=(iproute2 kcat openssl)
@@ -59,6 +59,16 @@ missing_packages() {
     done
 }
 
+# is_packaged FILE: succeeds if FILE belongs to a Debian package.
+is_packaged() {
+    dpkg-query -S "$1" >/dev/null 2>&1
+}
+
+update_package_lists() {
+    as_root env DEBIAN_FRONTEND=noninteractive apt-get update -qq ||
+        fail "apt-get update failed: check the network connection and the sources in /etc/apt."
+}
+
 # install_packages PACKAGE...: installs missing packages without prompting. Wireshark's debconf question therefore gets
 # its default answer: only root may capture.
 install_packages() {
@@ -68,9 +78,8 @@ install_packages() {
     [ "$(id -u)" = 0 ] || command -v sudo >/dev/null ||
         fail "packages are missing and sudo is not available. Run as root: apt-get install ${missing[*]}"
     announce "Installing ${#missing[@]} packages: ${missing[*]}"
-    as_root env DEBIAN_FRONTEND=noninteractive apt-get update -q ||
-        fail "apt-get update failed: check the network connection and the sources in /etc/apt."
-    as_root env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends \
+    update_package_lists
+    as_root env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends --no-remove \
         -o DPkg::Lock::Timeout=600 "${missing[@]}" ||
         fail "apt-get could not install: ${missing[*]}. (On Ubuntu they are in the component \"universe\".)"
 }
@@ -102,6 +111,79 @@ check_system() {
     [ $tested = yes ] || announce "$name: not tested (tested: Debian bookworm, trixie and forky); continuing anyway"
 }
 
+# has_python PROGRAM MINOR: succeeds if PROGRAM is Python 3.MINOR or later.
+has_python() {
+    "$1" -c "import sys; sys.exit(sys.version_info < (3, $2))" 2>/dev/null
+}
+
+# Prints the release series of the tshark in PATH, such as 4.6, or else of the one that apt would install, or nothing.
+wireshark_series() {
+    if command -v tshark >/dev/null; then
+        tshark --version 2>/dev/null | sed -n '1s/^[^0-9]*\([0-9]*\.[0-9]*\)\..*/\1/p'
+    elif has_apt; then
+        LC_ALL=C apt-cache policy tshark | sed -n 's/^ *Candidate: \([0-9]*:\)*\([0-9]*\.[0-9]*\).*/\2/p'
+    fi || true
+}
+
+# Exits if Wireshark or Python is too old to build the plugin. Installs nothing.
+check_versions() {
+    local series python=${PYTHON:-python3}
+    [ -d /dev/fd/ ] || fail "/dev/fd is missing. In a chroot, mount /proc first."
+    command -v tshark >/dev/null || ! has_apt || update_package_lists
+    series=$(wireshark_series)
+    [[ $series != [0-3].* ]] || fail "Wireshark $series is too old: the plugin needs 4.0 or later. Nothing was installed.
+To get a newer one:
+  Ubuntu  sudo add-apt-repository ppa:wireshark-dev/stable && sudo apt-get install tshark
+  Debian  upgrade to Debian 12 or later
+  Other   https://www.wireshark.org/download.html"
+    ! command -v "$python" >/dev/null || has_python "$python" 9 || has_python /usr/bin/python3 9 ||
+        fail "$("$python" --version 2>&1) is too old: the build needs 3.9 or later. Set PYTHON to a newer interpreter."
+}
+
+# Prints the path of the Python for the build and the tests. The system's precedes the one in PATH, because Debian's
+# pytest is installed for it.
+find_python() {
+    local python
+    for python in "${PYTHON:-}" /usr/bin/python3; do
+        ! has_python "$python" 9 || { command -v "$python" && return; }
+    done
+    command -v python3
+}
+
+# If the tshark in PATH is not from a Debian package, sets wireshark_prefix to its installation prefix. It then drops
+# Wireshark from BUILD_PACKAGES, because the distribution's development files would not match.
+find_wireshark() {
+    local tshark
+    wireshark_prefix=''
+    if tshark=$(command -v tshark) && ! is_packaged "$(readlink -f "$tshark" 2>/dev/null)"; then
+        echo "Using the Wireshark that $tshark belongs to"
+        wireshark_prefix=$(dirname "$(dirname "$tshark")")
+        BUILD_PACKAGES=("${TOOLCHAIN_PACKAGES[@]}")
+    fi
+}
+
+# has_header NAME: succeeds if the header is installed next to Wireshark or where the compiler looks.
+has_header() {
+    [ -e "$wireshark_prefix/include/$1" ] ||
+        printf '#if !__has_include(<%s>)\n#error\n#endif\n' "$1" | ${CC:-cc} -E - >/dev/null 2>&1
+}
+
+# Exits with a list of the missing programs and libraries, if there are any.
+check_dependencies() {
+    local name programs='' libraries='' compiler=${CC:-cc}
+    for name in "${compiler%% *}" cmake ninja pkg-config python3 tshark; do
+        command -v "$name" >/dev/null || programs+=" $name"
+    done
+    for name in glib-2.0 libzstd liblz4 zlib libisal jansson; do
+        pkg-config --exists $name 2>/dev/null || libraries+=" $name"
+    done
+    has_header snappy-c.h || libraries+=" snappy"
+    has_header wireshark/epan/packet.h || libraries+=" wireshark"
+    [ -z "$programs" ] || echo "Programs not found:$programs" >&2
+    [ -z "$libraries" ] || echo "Development files not found:$libraries" >&2
+    [ -z "$programs$libraries" ] || fail "install these with your package manager and try again. See docs/install.md."
+}
+
 # Prints the URL of the host's Debian mirror.
 debian_mirror() {
     # shellcheck disable=SC2016  # apt expands the format
@@ -110,33 +192,57 @@ debian_mirror() {
         fail "no Debian mirror found in the apt sources (apt-get update may be needed)."
 }
 
-# configure DIR OPTION...: runs CMake in DIR. Fails early if DIR exists and is not writable.
+# create_build_dir DIR: exits if DIR is not writable.
+create_build_dir() {
+    mkdir -p "$1"
+    [ -w "$1" ] || fail "$PWD/$1 belongs to another user; remove it first."
+}
+
+# return_build_dir DIR: under sudo, gives DIR to the invoking user if the source tree is theirs. Otherwise they could
+# not build again without sudo.
+return_build_dir() {
+    [ "$(id -u)" != 0 ] || [ -z "$(find . -prune -user "${SUDO_UID:-0}" ! -user 0)" ] ||
+        chown -hR "$SUDO_UID:$SUDO_GID" "$1"
+}
+
+# configure DIR OPTION...: runs CMake in DIR.
 configure() {
     local dir=$1
     shift
-    [ ! -e "$dir" ] || [ -w "$dir" ] || fail "$dir belongs to another user; remove it first."
+    create_build_dir "$dir"
     # CMake rejects the cache of a tree that was copied or moved.
     [ "$(sed -n 's/^CMAKE_HOME_DIRECTORY:INTERNAL=//p' "$dir/CMakeCache.txt" 2>/dev/null)" -ef . ] ||
         rm -rf "$dir/CMakeCache.txt" "$dir/CMakeFiles"
     cmake -S . -B "$dir" -G Ninja "$@" || fail "CMake could not configure the build; see the output above."
 }
 
-# configure_tests DIR OPTION...: configures DIR for the tests.
-configure_tests() {
-    configure "$@" -DCMAKE_BUILD_TYPE=RelWithDebInfo -DKAFKA_TESTS=ON -DKAFKA_WARNINGS_AS_ERRORS=ON
+# configure_native DIR OPTION...: configures DIR for the Wireshark that find_wireshark found. Warnings are errors only
+# with KAFKA_STRICT=1, because a user's compiler may be newer than the tested ones.
+configure_native() {
+    configure "$1" -DCMAKE_BUILD_TYPE=RelWithDebInfo "-DKAFKA_WARNINGS_AS_ERRORS=${KAFKA_STRICT:-0}" \
+        "-DPython3_EXECUTABLE=$(find_python)" ${wireshark_prefix:+"-DCMAKE_PREFIX_PATH=$wireshark_prefix"} "${@:2}"
 }
 
 # install_venv DIR [PACKAGE]...: creates an environment with the dependencies of kafka-pcap and its tests, and with the
-# given packages, unless it is up to date.
+# given packages, unless it is up to date. Leaves no environment if that fails.
 install_venv() {
-    local requirements=tests/kafka_pcap/requirements.txt wanted
-    wanted=$(cat $requirements && printf '%s\n' "${@:2}")
+    local requirements=tests/kafka_pcap/requirements.txt python wanted
+    python=$(find_python)
+    wanted=$(echo "# $("$python" --version)" && cat $requirements && printf '%s\n' "${@:2}")
     [ "$wanted" != "$(cat "$1/requirements.txt" 2>/dev/null)" ] || return 0
     announce "Installing the dependencies of kafka-pcap in $1"
-    python3 -c 'import ensurepip' 2>/dev/null || install_packages python3-venv
-    python3 -m venv --clear "$1"
-    "$1/bin/pip" install --quiet --disable-pip-version-check -r $requirements "${@:2}"
+    rm -rf "$1"
+    "$python" -c 'import ensurepip' 2>/dev/null || install_packages python3-venv
+    if ! { "$python" -m venv "$1" && pip_install "$1" -r $requirements "${@:2}"; }; then
+        rm -rf "$1"
+        fail "the dependencies of kafka-pcap could not be installed; see the output above."
+    fi
     echo "$wanted" >"$1/requirements.txt"
+}
+
+# pip_install DIR ARGUMENT...: installs packages into the environment DIR.
+pip_install() {
+    "$1/bin/python" -m pip install --quiet --disable-pip-version-check "${@:2}"
 }
 
 create_venv() {

@@ -68,6 +68,7 @@ if [[ $target = windows-* ]]; then
 else
     suffix=so
     add_templates README.txt install.sh
+    cp packaging/install-profile.sh "$contents/profile"
 fi
 for file in "plugins/$series"/{epan/kafka,wiretap/kafka_segment}.$suffix; do
     install -D "$build_dir/$file" "$contents/$file"

@@ -78,7 +78,7 @@ check_archive() {
     unpack "$1"
     expect_refusal "as root" env PATH="$user_path" /opt/archive/install.sh
     as_user KAFKA_SKIP_PCAP=$skip_pcap /opt/archive/install.sh
-    diff -r profile/Kafka $home/.config/wireshark/profiles/Kafka
+    diff -r -x .checksums profile/Kafka $home/.config/wireshark/profiles/Kafka
     check_decoding /opt/archive/sample.pcapng
     [ $skip_pcap = 1 ] || check_kafka_pcap $home/.local /opt/archive/captures
     as_user /opt/archive/install.sh --remove

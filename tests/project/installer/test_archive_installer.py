@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.common.tshark import REPO, Result, Tshark, plugin_dir
+from tests.project.installer.test_kafka_pcap_environment import MARKER
 
 TARGET = {"x86_64": "linux-amd64", "aarch64": "linux-arm64"}.get(platform.machine())
 pytestmark = pytest.mark.skipif(not TARGET, reason="there is no archive for this processor")
@@ -28,6 +29,7 @@ class Archive:
         self.environment["KAFKA_SKIP_PCAP"] = "1"
         shutil.copytree(plugin_dir(), self.path / "plugins")
         shutil.copytree(REPO / "profile", self.path / "profile")
+        shutil.copy(REPO / "packaging/install-profile.sh", self.path / "profile")
         (self.path / "kafka-pcap").mkdir()
         shutil.copy(REPO / "packaging/install-kafka-pcap.sh", self.path / "kafka-pcap")
 
@@ -75,8 +77,8 @@ def test_the_plugin_stays_if_kafka_pcap_cannot_be_installed(archive: Archive) ->
 
 
 def test_kafka_pcap_and_the_profile_are_removed_with_the_last_plugin(archive: Archive) -> None:
-    script = 'mkdir -p "$HOME/.local/lib/kafka-pcap" "$HOME/$0" && touch "$HOME/$0/kafka.so"'
-    archive.user().run(["-c", script, ".local/lib/wireshark/plugins/3.6/epan"], program="sh")
+    script = 'mkdir -p "$HOME/.local/lib/kafka-pcap" "$HOME/$0" && touch "$HOME/$0/kafka.so" "$HOME/.local/$1"'
+    archive.user().run(["-c", script, ".local/lib/wireshark/plugins/3.6/epan", MARKER], program="sh")
     assert archive.install().returncode == 0
     assert "plugins/3.6/epan/kafka.so" in archive.install("--remove").text
     assert archive.profile.exists()
@@ -103,6 +105,14 @@ def test_a_modified_profile_is_neither_replaced_nor_removed(archive: Archive) ->
     assert "Kept the profile" in archive.install("--remove").text
     assert archive.installed_files() == [preferences]
     assert preferences.read_text() == "# mine\n"
+
+
+def test_the_plugin_of_another_project_is_neither_replaced_nor_removed(archive: Archive) -> None:
+    plugin = archive.home / ".local/lib/wireshark/plugins" / archive.series / "epan/kafka.so"
+    archive.user().run(["-c", 'mkdir -p "${0%/*}" && echo other >"$0"', plugin], program="sh")
+    assert "another project's plugin" in archive.install().stderr
+    assert archive.install("--remove").returncode == 0
+    assert plugin.read_text() == "other\n"
 
 
 def test_another_series_is_refused(archive: Archive) -> None:

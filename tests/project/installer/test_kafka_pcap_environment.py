@@ -11,6 +11,8 @@ import pytest
 
 from tests.common.tshark import REPO
 
+MARKER = "lib/kafka-pcap/.wireshark-kafka"  # The installer deletes only an environment that has this file.
+
 
 @pytest.fixture
 def prefix(tmp_path: Path) -> Path:
@@ -36,7 +38,7 @@ def manage(prefix: Path, *python: Path, remove: bool = False) -> tuple[int, str]
 
 
 def test_a_failed_installation_says_why_and_leaves_nothing(prefix: Path) -> None:
-    status, reason = manage(prefix)
+    status, reason = manage(prefix, Path(sys.executable))
     assert status == 1
     assert "connection to PyPI" in reason or "python3-venv" in reason
     assert list(prefix.glob("*/*")) == []
@@ -45,6 +47,7 @@ def test_a_failed_installation_says_why_and_leaves_nothing(prefix: Path) -> None
 def test_a_failed_upgrade_keeps_the_earlier_version_until_it_is_removed(prefix: Path, tmp_path: Path) -> None:
     launcher = prefix / "bin/kafka-pcap"
     launcher.symlink_to(script(prefix / "lib/kafka-pcap/bin/kafka-pcap", "true"))
+    (prefix / MARKER).touch()
     old = f'exec {shlex.quote(sys.executable)} -c "import sys; sys.version_info = (3, 10, 4); $2"'
     python = script(tmp_path / "old/python3", f'[ "$1" = -c ] && {old}; echo Python 3.10.4')
     assert manage(prefix, python) == (
@@ -61,3 +64,10 @@ def test_another_launcher_is_left_alone(prefix: Path) -> None:
     assert manage(prefix) == (1, f"{launcher} was installed in another way; remove it first")
     assert manage(prefix, remove=True) == (0, "")
     assert "pipx" in launcher.read_text()
+
+
+def test_another_folder_of_the_same_name_is_left_alone(prefix: Path) -> None:
+    notes = script(prefix / "lib/kafka-pcap/notes", "")
+    assert manage(prefix) == (1, f"{notes.parent} was created in another way; rename it first")
+    assert manage(prefix, remove=True) == (0, "")
+    assert list(notes.parent.iterdir()) == [notes]

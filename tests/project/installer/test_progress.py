@@ -9,6 +9,7 @@ import subprocess
 from contextlib import suppress
 from pathlib import Path
 
+from tests.common.privileges import require
 from tests.common.tshark import REPO
 from tests.project.installer.test_kafka_pcap_environment import script
 
@@ -46,6 +47,7 @@ def test_a_pipe_gets_a_line_every_15_seconds(tmp_path: Path) -> None:
 
 
 def test_a_terminal_gets_one_line_that_is_updated_and_then_erased(tmp_path: Path) -> None:
+    require("open a terminal")
     reader, terminal = pty.openpty()
     install(tmp_path, terminal)
     os.close(terminal)
