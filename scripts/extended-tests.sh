@@ -6,9 +6,10 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/system.sh
 
-export KAFKA_SWEEPS=1
+export KAFKA_SWEEPS=1 KAFKA_STRICT=1
 
-CHECKS=(sweeps windows schema conformance avro protobuf transport rejections record redact sanitizers fuzz bookworm trixie forky)
+CHECKS=(sweeps windows schema conformance avro protobuf transport rejections record redact sanitizers fuzz
+    container sudo bullseye trixie forky)
 
 usage() {
     cat <<'END'
@@ -16,7 +17,7 @@ Usage: scripts/extended-tests.sh [CHECK]...
 
 Runs the given checks (default: all) and stops at the first failure. Missing packages are installed with apt-get.
 
-  sweeps        all tests, including those marked "sweep", which ./test.sh skips
+  sweeps        all tests, including those marked "sweep", which ./test.sh omits; needs root
   windows       cross-compile for Windows and Wireshark 4.4
   schema        regenerate the schema from Kafka's released jars and compare it with schema/
   conformance   the conformance suite on a new corpus (KAFKA_CONFORMANCE_SEED, default random)
@@ -28,16 +29,23 @@ Runs the given checks (default: all) and stops at the first failure. Missing pac
   redact        Kafka's classes read the batches of all sample and drill captures after kafka-pcap redact
   sanitizers    all tests under the sanitizers
   fuzz          every fuzz target with a random seed (KAFKA_FUZZ_SECONDS per target, default 120)
-  bookworm      install, unit tests and removal on a minimal Debian bookworm (Wireshark 4.0); needs root
+  container     install, test and remove on a minimal Debian bookworm, with Docker's default capabilities; needs root
+  sudo          install, test and remove on a minimal Debian trixie, as a user with sudo; needs root
+  bullseye      install.sh installs nothing on a minimal Debian bullseye (Wireshark 3.4); needs root
   trixie        install and all tests on a minimal Debian trixie (Wireshark 4.4); needs root
   forky         install and all tests on a minimal Debian forky (Wireshark 4.6); needs root
 END
 }
 
+# keeping_packages COMMAND: prints a command that also fails if COMMAND installs or removes a package.
+keeping_packages() {
+    echo "dpkg -l >/tmp/packages && $1 && dpkg -l | diff /tmp/packages -"
+}
+
 run_check() {
     case $1 in
         sweeps)
-            ./test.sh
+            KAFKA_BROWSER=1 ./test.sh
             ;;
         windows)
             install_packages "${BOOTSTRAP_PACKAGES[@]}"
@@ -106,15 +114,24 @@ run_check() {
             install_packages "${FUZZ_PACKAGES[@]}"
             tests/fuzz/run.sh "${KAFKA_FUZZ_SECONDS:-120}"
             ;;
-        bookworm)
+        container)
             install_packages "${BOOTSTRAP_PACKAGES[@]}"
-            scripts/run-in-chroot.sh bookworm "KAFKA_SKIP_PCAP=0 ./install.sh && /usr/local/bin/kafka-pcap --help" \
-                "./test.sh -L unit" "./install.sh --remove && ! find /usr -iname 'kafka*' | grep ." \
-                tests/project/installer/install-with-sudo.sh
+            scripts/run-in-chroot.sh --restricted bookworm \
+                "KAFKA_SKIP_PCAP=0 ./install.sh && /usr/local/bin/kafka-pcap --help" \
+                "KAFKA_SKIP_PCAP=0 ./test.sh && grep -q 'cannot create a private network' build/skipped.tsv" \
+                "$(keeping_packages "./install.sh --remove") && ! find /usr -iname '*kafka*' | grep ."
+            ;;
+        sudo)
+            install_packages "${BOOTSTRAP_PACKAGES[@]}"
+            KAFKA_STRICT=0 scripts/run-in-chroot.sh trixie tests/project/installer/install-with-sudo.sh
+            ;;
+        bullseye)
+            install_packages "${BOOTSTRAP_PACKAGES[@]}"
+            scripts/run-in-chroot.sh bullseye "$(keeping_packages "./install.sh 2>&1 | grep 'Wireshark 3.4 is too old'")"
             ;;
         trixie | forky)
             install_packages "${BOOTSTRAP_PACKAGES[@]}"
-            scripts/run-in-chroot.sh "$1" ./install.sh "KAFKA_SKIP_PCAP=0 KAFKA_SWEEPS=1 ./test.sh"
+            scripts/run-in-chroot.sh "$1" ./install.sh "KAFKA_SKIP_PCAP=0 KAFKA_SWEEPS=1 KAFKA_BROWSER=1 ./test.sh"
             ;;
     esac
 }

@@ -50,8 +50,7 @@ jobs:
       - run: tshark --version | grep '^TShark (Wireshark) 4\.2\.'
       - run: .github/smoke-test.sh
       - run: kafka-pcap findings captures/findings/lost-records.pcap.gz
-      # The tests of kafka-pcap need root and Debian's Chromium.
-      - run: KAFKA_SKIP_PCAP=1 ./test.sh
+      - run: ./test.sh
 
   archives:
     runs-on: ubuntu-24.04

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs commands as an ordinary user who may use the real sudo. The caller must be root."""
+"""Runs commands as an ordinary user who may use the real sudo. privileges.py checks whether that is possible."""
 
 from tests.common.tshark import NOBODY_UID, scratch_dir
 

@@ -121,7 +121,7 @@ def test_topic_that_is_not_utf8_has_one_row() -> None:
         ('records,topic="a"b', "badly quoted"),
         ("records,topic=", "missing"),
         ("records,offset=5", "[,offsets=N[-M]]"),
-        ("errors,colour=x", 'unknown option "colour"'),
+        ("errors,flavor=x", 'unknown option "flavor"'),
         ("records,offsets=9-2", "invalid offsets"),
         ("records,offsets=-", "invalid offsets"),
         ("records,offsets=99999999999999999999", "invalid offsets"),

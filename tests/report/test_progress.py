@@ -7,6 +7,7 @@ import subprocess
 import time
 
 from tests.common.manifest import capture
+from tests.common.privileges import require
 from tests.common.tshark import Tshark
 
 TABLE = ["-r", "-", "-q", "-z", "kafka,errors"]
@@ -14,6 +15,7 @@ TABLE = ["-r", "-", "-q", "-z", "kafka,errors"]
 
 def test_progress_is_shown_on_a_terminal() -> None:
     data = capture("connect-4.4-two-workers").path.read_bytes()
+    require("open a terminal")
     terminal, stderr = pty.openpty()
     with subprocess.Popen(
         Tshark().command(TABLE), stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=stderr

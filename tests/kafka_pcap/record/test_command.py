@@ -28,6 +28,7 @@ from kafka_pcap.record.dumpcap import Dumpcap
 from kafka_pcap.record.output import PipeOutput
 from tests.common.broker import wait_until
 from tests.common.coverage import OUT_OF_ORDER
+from tests.common.privileges import WITHOUT_CAPTURE_CAPABILITIES, require
 from tests.common.sudo import OWN_NETWORK, USER, as_sudoer
 from tests.common.tables import table
 from tests.common.tshark import NOBODY_UID, REPO, plugin_dir, scratch_dir
@@ -35,7 +36,6 @@ from tests.kafka_pcap.record import icmp, peers
 from tests.kafka_pcap.test_kills import has_ended
 from tests.stream.heuristics.conversations import CONVERSATIONS
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="capturing needs root")
 CACHE = scratch_dir()
 
 
@@ -108,6 +108,7 @@ class Recorder:
 
 @pytest.fixture
 def recorder(installed) -> Iterator[Recorder]:
+    require("capture packets")
     with peers.serve() as port:
         recorder = Recorder(port)
         yield recorder
@@ -172,11 +173,8 @@ def test_other_protocols_are_not_taken_for_kafka(name: str) -> None:
 
 
 def test_ipv6_on_one_interface(recorder) -> None:
-    with contextlib.ExitStack() as stack:
-        try:
-            recorder.port = stack.enter_context(peers.serve("::1"))
-        except OSError:
-            pytest.skip("no IPv6")
+    require("use IPv6")
+    with peers.serve("::1") as recorder.port:
         recorder.environment.update(BROKER_HOST="::1", BROKER_PORT=str(recorder.port))
         recorder.run("produce(connect(tls()), 'a')", "--interface=lo")
     assert recorder.values() == ["a"]
@@ -208,6 +206,7 @@ def test_refused_connections_and_other_ports_are_named(recorder) -> None:
 
 
 def test_only_icmp_errors_about_the_ports_are_kept(recorder, tshark) -> None:
+    require("create a private network")
     script = f"import {icmp.__name__} as icmp; icmp.send_unrelated(9092); icmp.send_errors(9092)"
     recorder.port = 9092
     recorder.run(script, "--no-preload", prefix=OWN_NETWORK)
@@ -390,6 +389,7 @@ def test_signal_reaches_a_command_that_left_the_group(recorder) -> None:
 
 
 def test_terminal(recorder) -> None:
+    require("open a terminal")
     terminal, device = pty.openpty()
     script = "assert input() == 'typed' and os.tcgetpgrp(0) == os.getpgrp()\n" + textwrap.dedent(COUNT_SIGNALS)
     recorder.start(script, prefix=("setsid", "--ctty"), stdin=device, start_new_session=False)
@@ -513,6 +513,7 @@ def script_at(path: Path, text: str) -> Path:
 
 def use_sudo(recorder: Recorder, defaults: str = "") -> tuple[Path, tuple[str, ...]]:
     """Returns a launcher of kafka-pcap, and the prefix for a user whose only sudo rule is for its command record."""
+    require("create a private sudo rule")
     command = shlex.join(["env", f"PYTHONPATH={os.environ['PYTHONPATH']}", sys.executable, "-Bm", "kafka_pcap"])
     launcher = script_at(scratch_dir() / "kafka-pcap", f'#!/bin/sh\nexec {command} "$@"')
     recorder.environment.update(WIRESHARK_PLUGIN_DIR=str(plugin_copy()), HOME=str(scratch_dir()))
@@ -550,6 +551,7 @@ def test_sudo_ignores_a_dumpcap_on_the_users_path(recorder) -> None:
 
 
 def test_sudo_rejects_a_dumpcap_that_the_user_can_replace(scratch, monkeypatch) -> None:
+    require("change a file's owner")
     monkeypatch.setattr(os, "getuid", lambda: NOBODY_UID)
     monkeypatch.setattr("kafka_pcap.record.dumpcap.SYSTEM_FOLDERS", (str(scratch),))
     program = script_at(scratch / "dumpcap", "#!/bin/sh\necho started >&2")
@@ -568,7 +570,7 @@ def plugin_copy() -> Path:
 @pytest.mark.parametrize(
     ("options", "prefix", "message"),
     [
-        ((), ("setpriv", "--bounding-set=-net_raw,-net_admin"), "dpkg-reconfigure"),
+        ((), WITHOUT_CAPTURE_CAPABILITIES, "dpkg-reconfigure"),
         (("--interface=nonexistent0",), (), "nonexistent0"),
         (("--tshark=/nonexistent",), (), "was not found"),
         (("-o", "stderr"), (), "stderr exists"),
@@ -576,6 +578,8 @@ def plugin_copy() -> Path:
     ],
 )
 def test_errors_precede_the_application(recorder, options, prefix, message) -> None:
+    if prefix:
+        require("drop capabilities")
     assert recorder.run(["echo", "started"], *options, prefix=prefix, status=1) == ""
     assert message in recorder.messages
     assert not recorder.capture.exists()
@@ -590,6 +594,7 @@ def test_altered_agent_is_not_loaded(scratch) -> None:
 
 
 def test_replacing_the_cache_does_not_change_what_is_loaded(scratch, monkeypatch) -> None:
+    require("change a file's owner")
     monkeypatch.setattr(loggers, "AGENT_SHA256", hashlib.sha256(b"agent").hexdigest())
     (scratch / loggers.AGENT_FILE).write_bytes(b"agent")
     (scratch / loggers.AGENT_FILE).chmod(0o600)

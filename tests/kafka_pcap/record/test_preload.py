@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 
 from kafka_pcap.record import loggers
+from tests.common.privileges import require
 from tests.common.tls import CERTIFICATE
 from tests.common.tshark import scratch_dir
 
@@ -40,6 +41,7 @@ def build_library(code: str, *options: str) -> Path:
 @pytest.fixture(scope="module", params=["shipped", "sanitized"])
 def run(request) -> Run:
     """Runs a command that must succeed silently. Returns its output and the key log."""
+    require("link OpenSSL statically")
     if request.param == "shipped":
         library, variables = loggers.preload_library(scratch_dir()), {}
     else:

@@ -13,11 +13,10 @@ import psutil
 import pytest
 
 from tests.common.broker import wait_until
+from tests.common.privileges import require
 from tests.common.sudo import USER, as_sudoer
 from tests.common.tshark import NOBODY_UID, REPO, Tshark
 from tests.kafka_pcap.record import icmp
-
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="creating the sudo rule needs root")
 
 PAGES = [REPO / "README.md", *sorted((REPO / "docs").glob("*.md"))]
 # Each code block's umask, if any, and each command that runs tcpdump.
@@ -47,13 +46,18 @@ def test_every_recipe_captures_icmp_and_keeps_its_file_private() -> None:
 
 @pytest.mark.parametrize("recipe", LOCAL_FILES, ids=range(len(LOCAL_FILES)))
 def test_only_the_user_can_read_the_capture(recipe: str, scratch: Path, tshark: Tshark) -> None:
+    require("create a private network", "create a private sudo rule", "run tcpdump")
     docker = "docker() { echo $$; }"  # The container is the shell itself.
     command = [*as_sudoer(), "bash", "-c", f"{docker}\n{recipe}"]
     environment = {"PATH": f"{os.defpath}:/usr/sbin:/sbin", "USER": USER}
     options = {"stdin": subprocess.DEVNULL, "stderr": subprocess.PIPE, "start_new_session": True, "umask": 0o022}
     with subprocess.Popen(command, cwd=scratch, env=environment, text=True, **options) as shell:
         try:
-            assert any("listening on" in line for line in shell.stderr)
+            output = ""
+            while "listening on" not in output:
+                line = shell.stderr.readline()
+                assert line, f"tcpdump did not start: {output}"
+                output += line
             processes = psutil.Process(shell.pid).children(recursive=True)
             (tcpdump,) = (process for process in processes if process.name() == "tcpdump")
             subprocess.run(["nsenter", "-t", str(shell.pid), "-n", sys.executable, "-c", TRAFFIC], cwd=REPO, check=True)

@@ -21,6 +21,7 @@ from tests.common.manifest import capture
 from tests.common.messages import produce_request, produce_response
 from tests.common.pcap_reader import frames
 from tests.common.pcap_writer import Capture, Connection
+from tests.common.privileges import require
 from tests.common.records import GZIP, Batch, Record, compressed_batch, encode_records
 from tests.common.tables import run_table, table, to_hex
 from tests.common.tls import Tls
@@ -235,6 +236,7 @@ def test_a_capture_that_is_too_large_is_refused_at_once() -> None:
 
 
 def test_progress_is_shown_on_a_terminal() -> None:
+    require("open a terminal")
     reader, terminal = pty.openpty()
     fcntl.ioctl(terminal, termios.TIOCSWINSZ, struct.pack("HHHH", 24, 100, 0, 0))
     text = b""
