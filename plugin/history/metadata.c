@@ -37,7 +37,8 @@ void kafka_metadata_track_names(const struct kafka_decoded *message, const struc
 
 /* What the brokers in a response mean for the one that sent it. */
 struct addresses {
-    bool has_host_names; /* at least one host is not an IP address */
+    const char *cluster_id; /* interned, or NULL */
+    bool has_host_names;    /* at least one host is not an IP address */
     bool lists_peer;
     bool has_peer_moved; /* the sender is now advertised with a different host */
     int32_t peer_id;
@@ -46,7 +47,7 @@ struct addresses {
 static void add_broker(const struct kafka_decoded *response, const struct kafka_advertised_broker *broker,
                        struct addresses *found)
 {
-    const struct kafka_model *model = response->history->model;
+    struct kafka_model *model = response->history->model;
     const struct kafka_endpoint *peer = &response->connection->broker.endpoint;
     struct kafka_endpoint at[2];
     char host[256];
@@ -66,6 +67,7 @@ static void add_broker(const struct kafka_decoded *response, const struct kafka_
     found->has_peer_moved |= previous_host != NULL && strcmp(previous_host, host) != 0;
     for (unsigned i = 0; i < count; i++) {
         kafka_brokers_add_address(model->brokers, &at[i], broker->id, host);
+        kafka_clusters_add_listener(model, found->cluster_id, &at[i]);
         if (kafka_endpoints_equal(&at[i], peer)) {
             found->peer_id = found->lists_peer && found->peer_id != broker->id ? -1 : broker->id;
             found->lists_peer = true;
@@ -78,8 +80,12 @@ static bool track_addresses(const struct kafka_decoded *response)
 {
     wmem_array_t *brokers = kafka_contents(response)->brokers;
     struct kafka_broker_peer *peer = &response->connection->broker;
-    struct addresses found = {0};
+    struct kafka_model *model = response->history->model;
+    struct addresses found = {.cluster_id = kafka_model_intern(model, kafka_contents(response)->cluster_id)};
 
+    if (found.cluster_id != NULL) {
+        kafka_clusters_add_listener(model, found.cluster_id, &peer->endpoint);
+    }
     for (uint32_t i = 0; i < kafka_list_count(brokers); i++) {
         add_broker(response, wmem_array_index(brokers, i), &found);
     }
@@ -176,6 +182,18 @@ static void identify_leader(const struct kafka_decoded *response)
     }
 }
 
+/* Assigns the client and the group that a response is for to the broker's cluster. */
+static void label_sender(const struct kafka_decoded *response)
+{
+    const struct kafka_identity *sender = response->sender;
+    const char *cluster = kafka_cluster_at(response->history->model, &response->connection->broker.endpoint);
+
+    sender->client->cluster = kafka_clusters_join(sender->client->cluster, cluster);
+    if (sender->group != NULL) {
+        sender->group->cluster = kafka_clusters_join(sender->group->cluster, cluster);
+    }
+}
+
 void kafka_metadata_track(const struct kafka_decoded *response)
 {
     int16_t api_key = response->info.api_key;
@@ -205,4 +223,5 @@ void kafka_metadata_track(const struct kafka_decoded *response)
     default:
         break;
     }
+    label_sender(response);
 }

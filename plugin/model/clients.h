@@ -17,6 +17,7 @@ struct kafka_client {
     const char *software;                  /* name of the library, from the latest ApiVersions request that has one */
     const char *version;                   /* of the library */
     const char *rack;                      /* from any request that has a rack ID */
+    const char *cluster;                   /* label (clusters.h) of the brokers that have answered it */
     struct kafka_frame_time last_delivery; /* when it last received records; frame 0 if never */
     struct kafka_frame_time last_fetch;    /* its latest Fetch request; frame 0 if there was none */
     uint32_t unreadable_frame; /* the latest one among its connections (net/connections.h); for the detectors */

@@ -10,6 +10,7 @@ struct kafka_clusters {
     wmem_map_t *all;        /* set of struct kafka_listing */
     wmem_map_t *by_address; /* these two prefer a listing with a cluster ID */
     wmem_map_t *by_id;
+    wmem_map_t *labels; /* struct kafka_endpoint → cluster label */
     struct kafka_listing *newest;
 };
 
@@ -38,6 +39,7 @@ static struct kafka_clusters *new_clusters(wmem_allocator_t *scope)
     clusters->all = wmem_map_new(scope, hash_listing, listings_equal);
     clusters->by_address = wmem_map_new(scope, kafka_str_hash, g_str_equal);
     clusters->by_id = wmem_map_new(scope, kafka_direct_hash, g_direct_equal);
+    clusters->labels = wmem_map_new(scope, kafka_endpoint_hash, kafka_endpoints_equal);
     return clusters;
 }
 
@@ -165,4 +167,32 @@ const struct kafka_listing *kafka_clusters_find(const struct kafka_model *model,
         listing = wmem_map_lookup(clusters->by_id, GINT_TO_POINTER(id));
     }
     return listing != &ambiguous ? listing : NULL;
+}
+
+static const char several_clusters[] = "several";
+
+const char *kafka_clusters_join(const char *one, const char *other)
+{
+    return one == NULL ? other : other == NULL || other == one ? one : several_clusters;
+}
+
+bool kafka_clusters_differ(const char *one, const char *other)
+{
+    return one != other && one != NULL && other != NULL && one != several_clusters && other != several_clusters;
+}
+
+void kafka_clusters_add_listener(struct kafka_model *model, const char *cluster_id, const struct kafka_endpoint *at)
+{
+    const char *known = kafka_cluster_at(model, at);
+    const char *label = kafka_clusters_join(known, cluster_id);
+
+    if (label != known && at->length > 0) {
+        model->clusters = model->clusters != NULL ? model->clusters : new_clusters(model->scope);
+        wmem_map_insert(model->clusters->labels, wmem_memdup(model->scope, at, sizeof *at), (void *)label);
+    }
+}
+
+const char *kafka_cluster_at(const struct kafka_model *model, const struct kafka_endpoint *at)
+{
+    return model->clusters != NULL && at->length > 0 ? wmem_map_lookup(model->clusters->labels, at) : NULL;
 }

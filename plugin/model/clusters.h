@@ -7,6 +7,7 @@
 #define KAFKA_MODEL_CLUSTERS_H
 
 #include "model/model.h"
+#include "net/endpoint.h"
 #include "net/time.h"
 
 /* A broker under one advertised address. Strings are interned. */
@@ -37,5 +38,20 @@ const struct kafka_listing *kafka_clusters_listings(const struct kafka_model *mo
  * other cluster has that ID. Otherwise returns NULL.
  */
 const struct kafka_listing *kafka_clusters_find(const struct kafka_model *model, int32_t id, const char *address);
+
+/*
+ * A cluster label says which cluster something belongs to. It is an interned cluster ID, NULL if that is unknown, or a
+ * marker for several clusters. Returns the label that covers both of its arguments.
+ */
+const char *kafka_clusters_join(const char *one, const char *other);
+
+/* Returns whether each label names a single cluster, and they are not the same. */
+bool kafka_clusters_differ(const char *one, const char *other);
+
+/* Records that a cluster has a listener at an endpoint. `cluster_id` is interned or NULL. First pass only. */
+void kafka_clusters_add_listener(struct kafka_model *model, const char *cluster_id, const struct kafka_endpoint *at);
+
+/* Returns the cluster label of the listener at an endpoint. */
+const char *kafka_cluster_at(const struct kafka_model *model, const struct kafka_endpoint *at);
 
 #endif

@@ -58,7 +58,8 @@ struct kafka_rebalance {
 
 struct kafka_group {
     struct kafka_name name;
-    const char *id; /* interned text of `name` */
+    const char *id;      /* interned text of `name` */
+    const char *cluster; /* label (clusters.h) of its coordinators */
     enum kafka_group_type type;
     wmem_map_t *members; /* struct kafka_name → struct kafka_member, including former ones; or NULL */
     GQueue active;       /* the current struct kafka_member, least recently answered first */
