@@ -54,6 +54,7 @@ struct kafka_finding {
     const char *client_id;
     const char *host;    /* the client's address */
     const char *address; /* of the broker or host concerned, without the port */
+    const char *cluster; /* a label (model/clusters.h), only for comparison */
     int64_t offset;      /* the first offset concerned */
     int64_t count;       /* the main number, such as the records lost */
     int64_t delay;       /* of the slowest request, in nanoseconds */

@@ -51,6 +51,11 @@ _Static_assert(KAFKA_FINDING_KINDS <= 64, "sets of kinds have 64 bits");
      KIND(PERSISTENT_ERROR))
 #define GROUP_FAULTS (KIND(RESTART_LOOP) | KIND(COORDINATOR_MOVING) | KIND(POLL_INTERVAL))
 
+/* These persist after their last evidence: a bad record stays in the log, and a wrong setting stays in force. */
+#define LASTING_FAULTS                                                                                                 \
+    (KIND(CORRUPT_BATCH) | KIND(POISON_PILL) | KIND(ADVERTISED_SHARED) | KIND(CLUSTER_MISMATCH) |                      \
+     KIND(UNASSIGNED_PARTITIONS))
+
 /* What the general checks report about a group, or about any client, whatever the cause. */
 #define SLOW_READS (KIND(CONSUMER_STALLED) | KIND(LAG_GROWING))
 #define GROUP_EFFECTS                                                                                                  \
@@ -160,6 +165,14 @@ static bool is_blocked(const struct kafka_finding *cause, const struct kafka_fin
     return cause->offset >= effect->offset && cause->offset - effect->offset <= 1;
 }
 
+/* Returns whether an effect continued for so long after its cause had ended that it is a failure of its own. */
+static bool outlasts(const struct kafka_finding *effect, const struct kafka_finding *cause)
+{
+    /* add_effect() extends an outage to cover those of the broker's other listeners. */
+    return !cause->is_ongoing && (kind_bit(cause) & LASTING_FAULTS) == 0 && effect->kind != KAFKA_FINDING_BROKER_DOWN &&
+           kafka_time_between(&cause->evidence.last.time, &effect->evidence.last.time) > RECOVERY;
+}
+
 static bool explains(const struct kafka_finding *cause, const struct kafka_finding *effect, unsigned required)
 {
     bool is_same_partition = cause->partition < 0 || effect->partition < 0 || cause->partition == effect->partition;
@@ -181,6 +194,11 @@ static bool explains(const struct kafka_finding *cause, const struct kafka_findi
 
     /* Timing alone does not override a cause that the packets show, and writes with acks=0 may be lost. */
     if ((required == 0 && effect->cause != NULL) || effect->advice == KAFKA_ADVICE_CONNECTION_DROPPED_ACKS_ZERO) {
+        return false;
+    }
+    /* Only a fault of a client or its host can affect several clusters. */
+    if (outlasts(effect, cause) ||
+        ((required & (CLIENT | HOST)) == 0 && kafka_clusters_differ(cause->cluster, effect->cluster))) {
         return false;
     }
     /* What may be intended does not explain harm, except that a quota or a transaction does hold consumers up. */

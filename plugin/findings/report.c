@@ -22,6 +22,8 @@ struct kafka_finding *kafka_finding_add(struct kafka_finding_report *report, enu
         .group = key.group != NULL ? key.group->id : NULL,
         .client_id = key.client != NULL ? key.client->id : NULL,
         .host = key.client != NULL ? key.client->address : NULL,
+        .cluster = kafka_clusters_join(key.client != NULL ? key.client->cluster : NULL,
+                                       key.group != NULL ? key.group->cluster : NULL),
         .offset = -1,
         .count = -1,
         .delay = -1,
@@ -94,6 +96,14 @@ bool kafka_report_has_kind(const struct kafka_finding_report *report, enum kafka
 int32_t kafka_finding_broker_id(const struct kafka_finding_report *report, const struct kafka_broker_peer *peer)
 {
     return peer != NULL ? kafka_brokers_find(report->history->model->brokers, peer, UINT32_MAX, true) : -1;
+}
+
+void kafka_finding_set_cluster(const struct kafka_finding_report *report, struct kafka_finding *finding,
+                               const struct kafka_endpoint *listener)
+{
+    const char *cluster = kafka_cluster_at(report->history->model, listener);
+
+    finding->cluster = cluster != NULL ? cluster : finding->cluster;
 }
 
 const char *kafka_describe_broker(const struct kafka_finding_report *report, const struct kafka_broker_peer *peer)

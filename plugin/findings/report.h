@@ -8,6 +8,7 @@
 #include "findings/finding.h"
 #include "measure/measurements.h"
 #include "model/brokers.h"
+#include "model/clusters.h"
 #include "net/icmp.h"
 #include "net/waits.h"
 
@@ -26,7 +27,7 @@ struct kafka_finding_report {
 
 /*
  * Adds a finding with the formatted title, and returns it for the caller to complete. Its topic, partition, group,
- * client ID and error are those of `subject`, which may be NULL.
+ * client ID, cluster and error are those of `subject`, which may be NULL.
  */
 struct kafka_finding *kafka_finding_add(struct kafka_finding_report *report, enum kafka_finding_kind kind,
                                         const struct kafka_key *subject, const struct kafka_evidence *evidence,
@@ -50,6 +51,10 @@ bool kafka_report_has_kind(const struct kafka_finding_report *report, enum kafka
 
 /* Returns the ID now known for a connection's broker, or -1. `peer` may be NULL. */
 int32_t kafka_finding_broker_id(const struct kafka_finding_report *report, const struct kafka_broker_peer *peer);
+
+/* Sets the finding's cluster to that of the listener at an endpoint, if that is known. */
+void kafka_finding_set_cluster(const struct kafka_finding_report *report, struct kafka_finding *finding,
+                               const struct kafka_endpoint *listener);
 
 /* Describes a connection's broker as "broker 3", "broker 10.0.0.1:9092" or, for NULL, "a broker". */
 const char *kafka_describe_broker(const struct kafka_finding_report *report, const struct kafka_broker_peer *peer);

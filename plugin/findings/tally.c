@@ -37,4 +37,8 @@ void kafka_tally_describe(const struct kafka_finding_report *report, const struc
     finding->client_id = tally->client->id;
     finding->host = tally->client->address;
     finding->broker = kafka_finding_broker_id(report, tally->broker);
+    finding->cluster = tally->client->cluster;
+    if (tally->broker != NULL) {
+        kafka_finding_set_cluster(report, finding, &tally->broker->endpoint);
+    }
 }

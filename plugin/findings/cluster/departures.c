@@ -106,7 +106,7 @@ static bool is_onset(const struct kafka_finding *finding, const struct departure
     int64_t lead = kafka_time_between(&finding->evidence.first.time, &departure->at.time);
     bool is_stall = finding->delay >= KAFKA_MIN_STALL && lead >= MIN_DELAY;
 
-    if (lead < 0 || lead > MAX_DELAY) {
+    if (lead < 0 || lead > MAX_DELAY || kafka_clusters_differ(finding->cluster, departure->listing->cluster_id)) {
         return false;
     }
     return finding->broker == departure->listing->id
@@ -140,6 +140,7 @@ static struct kafka_finding *add_finding(struct kafka_finding_report *report, co
         finding->advice = KAFKA_ADVICE_BROKER_DOWN_FENCED;
     }
     finding->broker = id;
+    finding->cluster = departure->listing->cluster_id;
     return finding;
 }
 

@@ -267,5 +267,6 @@ struct kafka_finding *kafka_link_tally_report(struct kafka_finding_report *repor
     finding->broker = tally->has_other_servers ? -1 : find_broker_id(report, tally->first);
     finding->host = kafka_format_address(report->scope, &tally->first->client->sender);
     finding->address = kafka_format_address(report->scope, &side->sender);
+    kafka_finding_set_cluster(report, finding, &side->sender);
     return finding;
 }

@@ -231,6 +231,7 @@ static void report_down(const struct scan *scan, const struct outage *outage)
     finding->count = outage->attempts;
     kafka_finding_add_icmp(report, finding, outage->icmp);
     finding->address = kafka_format_address(report->scope, outage->endpoint);
+    kafka_finding_set_cluster(report, finding, outage->endpoint);
 }
 
 static void report_unreachable(struct kafka_finding_report *report, const struct outage *outage)
@@ -270,6 +271,7 @@ static void report_unreachable(struct kafka_finding_report *report, const struct
     kafka_finding_add_icmp(report, finding, outage->icmp);
     finding->advice = is_alive && !is_named ? KAFKA_ADVICE_ADVERTISED_UNREACHABLE_RUNNING : finding->advice;
     finding->address = kafka_format_address(report->scope, outage->endpoint);
+    kafka_finding_set_cluster(report, finding, outage->endpoint);
     finding->broker = leader->id;
 }
 

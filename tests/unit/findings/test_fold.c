@@ -36,8 +36,8 @@ static void test_effects_of_an_outage(void **state)
 {
     const struct kafka_finding down = FINDING(BROKER_DOWN, 100, 120, .broker = 0, .address = "a");
     const struct kafka_finding related[] = {
-        FINDING(PERSISTENT_ERROR, 98, 200, .error = 6),
-        FINDING(PERSISTENT_ERROR, 180, 200, .error = 6),
+        FINDING(PERSISTENT_ERROR, 98, 180, .error = 6),
+        FINDING(PERSISTENT_ERROR, 180, 180, .error = 6),
         FINDING(FOLLOWER_STALLED, 100, 105, .broker = 1),
         FINDING(MEMBER_EVICTED, 150, 160, .broker = -1, .group = "g"),
         FINDING(REQUEST_STALLED, 70, 105, .broker = 0),
@@ -45,8 +45,8 @@ static void test_effects_of_an_outage(void **state)
         FINDING(BROKER_DOWN, 99, 120, .broker = -1, .address = "a"),
     };
     const struct kafka_finding unrelated[] = {
-        FINDING(PERSISTENT_ERROR, 97, 200, .error = 6),
-        FINDING(PERSISTENT_ERROR, 181, 200, .error = 6),
+        FINDING(PERSISTENT_ERROR, 97, 180, .error = 6),
+        FINDING(PERSISTENT_ERROR, 100, 181, .error = 6),
         FINDING(PERSISTENT_ERROR, 100, 120, .error = 29),
         FINDING(FOLLOWER_STALLED, 97, 105, .broker = 0),
         FINDING(REQUEST_STALLED, 69, 105, .broker = 0),
@@ -170,7 +170,7 @@ static void test_an_effect_begins_during_its_cause_or_soon_after(void **state)
 {
     const struct kafka_finding storm = FINDING(REBALANCE_STORM, 100, 120, .group = "g");
     struct kafka_finding before = FINDING(LAG_GROWING, 98, 110, .group = "g");
-    struct kafka_finding after = FINDING(LAG_GROWING, 130, 200, .group = "g");
+    struct kafka_finding after = FINDING(LAG_GROWING, 130, 180, .group = "g");
 
     assert_true(folds(*state, storm, before));
     assert_true(folds(*state, storm, after));
@@ -235,6 +235,32 @@ static void test_a_group_waits_at_the_block_or_just_before(void **state)
     assert_false(folds(*state, cause, lag));
 }
 
+static void test_an_effect_may_outlast_only_a_cause_that_persists(void **state)
+{
+    struct kafka_finding down = FINDING(BROKER_DOWN, 1, 30, .broker = 0);
+    const struct kafka_finding pill = FINDING(POISON_PILL, 1, 1, .topic = "t");
+    const struct kafka_finding storm = FINDING(REBALANCE_STORM, 1, 30, .group = "g");
+    const struct kafka_finding stall = FINDING(CONSUMER_STALLED, 5, 600, .topic = "t", .group = "g");
+
+    assert_false(folds(*state, storm, stall));
+    assert_false(folds(*state, down, stall));
+    down.is_ongoing = true;
+    assert_true(folds(*state, down, stall));
+    assert_true(folds(*state, pill, stall));
+}
+
+static void test_only_a_clients_fault_affects_another_cluster(void **state)
+{
+    const struct kafka_finding down = FINDING(BROKER_DOWN, 1, 30, .cluster = "A");
+    const struct kafka_finding loss = FINDING(PACKET_LOSS, 1, 30, .cluster = "A", .host = "h");
+    struct kafka_finding stall = FINDING(REQUEST_STALLED, 5, 30, .cluster = "B", .host = "h");
+
+    assert_false(folds(*state, down, stall));
+    assert_true(folds(*state, loss, stall));
+    stall.cluster = kafka_clusters_join(stall.cluster, down.cluster);
+    assert_true(folds(*state, down, stall));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -250,6 +276,8 @@ int main(void)
         CAPTURE_TEST(test_the_same_fault_at_about_the_same_time_is_one_finding),
         CAPTURE_TEST(test_an_outage_hides_neither_a_shown_cause_nor_possible_loss),
         CAPTURE_TEST(test_a_group_waits_at_the_block_or_just_before),
+        CAPTURE_TEST(test_an_effect_may_outlast_only_a_cause_that_persists),
+        CAPTURE_TEST(test_only_a_clients_fault_affects_another_cluster),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
