@@ -10,7 +10,10 @@
 #define WINDOW      131072 /* distinct records */
 #define MIN_TIMEOUT (500 * KAFKA_MILLISECOND)
 
-/* The latest record with some content and partition number. */
+/*
+ * The latest record with some content and partition number. The key of the first topic to receive it is the fingerprint
+ * alone, so that a Fetch response with an unnamed topic ID can find it. Other topics and clusters use other_key().
+ */
 struct recent {
     const struct kafka_client *client;
     struct kafka_attempt attempt;
@@ -18,6 +21,7 @@ struct recent {
     int64_t timestamp;
     int64_t fetched; /* offset, or -1 */
     bool is_common;  /* the content was also sent for other reasons than a retry */
+    bool has_others; /* the content also went to another topic or cluster */
 };
 
 void kafka_retries_init(struct kafka_retries *retries, struct kafka_history *history)
@@ -102,11 +106,33 @@ static void add_attempt(struct kafka_retries *retries, struct recent *old, const
     old->attempt = now->attempt;
 }
 
+/* Returns the key for the content of `first` in another topic or cluster. Its partition is NULL if both are the same.
+ */
+static struct kafka_key other_key(const struct recent *first, const struct kafka_decoded *message,
+                                  const struct kafka_partition *partition)
+{
+    const struct kafka_model *model = message->history->model;
+    const struct kafka_endpoint *earlier = &first->attempt.connection->broker.endpoint;
+    const struct kafka_endpoint *current = &message->connection->broker.endpoint;
+    const char *cluster = kafka_endpoints_equal(earlier, current) ? NULL : kafka_cluster_at(model, current);
+    bool is_elsewhere = cluster != NULL && kafka_clusters_differ(cluster, kafka_cluster_at(model, earlier));
+    bool is_same = !is_elsewhere && kafka_partitions_equal(first->attempt.partition, partition);
+
+    return (struct kafka_key){.partition = is_same ? NULL : partition,
+                              .name = is_elsewhere ? cluster : NULL,
+                              .number = kafka_lru_key(first)->number};
+}
+
 static void track_produced(struct kafka_retries *retries, const struct kafka_decoded *message,
                            const struct kafka_key *key, struct recent now)
 {
     struct recent *old = kafka_lru_get(retries->recent, key);
+    const struct kafka_key other = old->client != NULL ? other_key(old, message, now.attempt.partition) : *key;
 
+    if (other.partition != NULL) {
+        old->has_others = true;
+        old = kafka_lru_get(retries->recent, &other);
+    }
     if (old->client != NULL && is_retry(message, old, &now)) {
         add_attempt(retries, old, &now);
         return;
@@ -118,6 +144,7 @@ static void track_produced(struct kafka_retries *retries, const struct kafka_dec
         }
         now.is_common = true;
     }
+    now.has_others = old->has_others;
     *old = now;
 }
 
@@ -133,6 +160,10 @@ static bool may_be_same_topic(const struct kafka_partition *one, const struct ka
 static void track_fetched(struct kafka_retries *retries, const struct kafka_decoded *message, struct recent *recent,
                           const struct kafka_record_set *set, const struct kafka_data_record *record)
 {
+    if (recent != NULL && recent->has_others) {
+        const struct kafka_key other = other_key(recent, message, set->partition);
+        recent = other.partition != NULL ? kafka_lru_find(retries->recent, &other) : recent;
+    }
     /* An earlier timestamp belongs to an older record with the same content. */
     if (recent == NULL || recent->is_common || record->offset < 0 || record->timestamp < recent->timestamp ||
         !may_be_same_topic(recent->attempt.partition, set->partition)) {

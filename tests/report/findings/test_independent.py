@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.common.pcap_writer import ACK, RST, SERVER
+from tests.common.pcap_writer import ACK, CLIENT, FIN, RST, SERVER
 from tests.common.tables import pick, table
 from tests.common.traffic import Client, Topic, Traffic
 
@@ -43,3 +43,38 @@ def test_errors_after_an_outage(scratch: Path, seconds: int, cluster: str, is_ef
     outage, *others = table(outage_and_errors(seconds, cluster).write(scratch / "a.pcap"), "findings")
     assert pick(outage, "kind", "effect_kinds") == ("broker-down", ["persistent-error"] * is_effect)
     assert [pick(row, "client_id", "count") for row in others] == [("b", seconds)] * (not is_effect)
+
+
+@pytest.mark.parametrize("is_acknowledged", [True, False], ids=["late responses", "fetched"])
+@pytest.mark.parametrize("count", [2, 20])
+def test_duplicates_of_records_that_go_to_several_topics(scratch: Path, count: int, is_acknowledged: bool) -> None:
+    traffic, topics = Traffic(), [Topic(f"topic-{number}") for number in range(count)]
+    batch, client = traffic.batch(3), connect(traffic)
+    with client.late_responses():
+        for number, topic in enumerate(topics):
+            client.on(topic).produce(batch, 100 * number if is_acknowledged else None)
+        traffic.wait(1000)
+        client.tcp.flags(CLIENT, FIN | ACK)
+    client = connect(traffic)
+    for number, topic in enumerate(topics):
+        client.on(topic).produce(batch, 100 * number + 3, delay=2)
+    for number, topic in enumerate([] if is_acknowledged else topics):
+        for batch.base_offset in 100 * number, 100 * number + 3:
+            client.on(topic).fetch(batch.base_offset, batch)
+    rows = table(traffic.write(scratch / "a.pcap"), "findings,merge=no")
+    duplicates = {row["topic"]: row["count"] for row in rows if row["kind"] == "retry-duplicates"}
+    assert duplicates == {topic.name: 3 for topic in topics}
+
+
+def test_duplicates_of_records_that_go_to_two_clusters(scratch: Path) -> None:
+    traffic = Traffic()
+    batch, clients = traffic.batch(3), [connect(traffic, f"to-{broker}", broker) for broker in (1, 2)]
+    for client in clients:
+        client.metadata([client.broker], [[client.broker]], client.name)
+    with clients[0].late_responses():
+        for client in clients:
+            client.produce(batch, 100 * client.broker, delay=500)
+        clients[0].tcp.flags(CLIENT, FIN | ACK)
+    connect(traffic, "to-1").produce(batch, 103)
+    rows = table(traffic.write(scratch / "a.pcap"), "findings")
+    assert [pick(row, "kind", "count") for row in rows] == [("retry-duplicates", 3)]
