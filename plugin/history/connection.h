@@ -137,6 +137,16 @@ struct kafka_seen_versions {
     uint32_t versions;                    /* bit n is set for version n */
 };
 
+/* A connection as a possible leg of a TCP relay. Private to relays.c. */
+struct kafka_relay_leg {
+    struct kafka_connection *outer;        /* whose batches it last repeated, or NULL */
+    struct kafka_connection *inner;        /* that last repeated its batches, or NULL */
+    uint64_t messages;                     /* that it repeated */
+    const struct kafka_exchange *answered; /* of the latest Produce response; NULL unless that is complete */
+    int64_t offset;                        /* the highest one in that response, or -1 */
+    bool is_refuted;                       /* it writes to another log than `outer` */
+};
+
 /* PDUs are stored in blocks, each twice as large as the previous one. */
 #define KAFKA_FIRST_PDU_BLOCK 16
 #define KAFKA_PDU_BLOCKS      29
@@ -150,6 +160,7 @@ struct kafka_connection {
     struct kafka_endpoint client_endpoint;   /* length 0 if unknown */
     struct kafka_identity *anonymous;        /* the sender of missing requests; NULL until first needed */
     struct kafka_broker_peer broker;
+    struct kafka_relay_leg relay;
     uint32_t proxy_size;                           /* size of the PROXY header before the first request */
     bool is_replication;                           /* a follower has sent a Fetch request on this connection */
     bool is_from_relay;                            /* it repeats the batches of another connection (relays.h) */

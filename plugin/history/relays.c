@@ -4,6 +4,7 @@
 #include "containers/hash.h"
 #include "history/close.h"
 #include "history/coverage.h"
+#include "model/clusters.h"
 
 /* A collision only delays the recognition by one batch. */
 #define SLOTS 4096
@@ -19,6 +20,7 @@ struct kafka_relay_candidate {
     const struct kafka_partition *partition;
     struct kafka_connection *connection;
     const struct kafka_exchange *exchange;
+    const char *client_id; /* interned, or NULL */
 };
 
 static bool is_on_broker_host(const struct kafka_connection *connection)
@@ -36,7 +38,8 @@ static bool has_different_route(const struct kafka_connection *outer, const stru
 }
 
 /* `outer` is the leg from the client. Its request comes first, and its response last. */
-static bool is_relayed(const struct kafka_relay_candidate *outer, const struct kafka_relay_candidate *inner)
+static bool is_relayed(const struct kafka_model *model, const struct kafka_relay_candidate *outer,
+                       const struct kafka_relay_candidate *inner)
 {
     const struct kafka_exchange *first = outer->exchange;
     const struct kafka_exchange *second = inner->exchange;
@@ -44,7 +47,10 @@ static bool is_relayed(const struct kafka_relay_candidate *outer, const struct k
 
     if (ABS(delay) > MAX_DELAY || first->correlation_id != second->correlation_id ||
         first->request_size != second->request_size || first->request_frame >= second->request_frame ||
-        !has_different_route(outer->connection, inner->connection)) {
+        outer->client_id != inner->client_id || inner->connection->relay.is_refuted ||
+        !has_different_route(outer->connection, inner->connection) ||
+        kafka_clusters_differ(kafka_cluster_at(model, &outer->connection->broker.endpoint),
+                              kafka_cluster_at(model, &inner->connection->broker.endpoint))) {
         return false;
     }
     /* A client retries only after a response or a close. */
@@ -58,14 +64,17 @@ static bool has_address(const struct kafka_connection *connection, const struct 
            kafka_addresses_equal(at, &connection->broker.endpoint);
 }
 
-static void add_legs(struct kafka_relay *relay, const struct kafka_connection *outer, struct kafka_connection *inner)
+static void add_legs(struct kafka_relay *relay, struct kafka_connection *outer, struct kafka_connection *inner)
 {
     const struct kafka_endpoint *broker = &inner->broker.endpoint;
     unsigned index = 0;
 
+    outer->relay.inner = inner;
+    inner->relay.outer = outer;
+    inner->relay.messages++;
     inner->is_from_relay = true;
     if (relay->messages++ == 0) {
-        relay->source = inner->client_endpoint;
+        *relay = (struct kafka_relay){relay->examined, relay->messages, .source = inner->client_endpoint};
     }
     relay->shares_endpoints |= has_address(outer, &inner->client_endpoint) && has_address(outer, broker) &&
                                outer->broker.endpoint.port == broker->port;
@@ -87,7 +96,7 @@ static struct kafka_relay_candidate find_first_batch(const struct kafka_decoded 
             uint64_t seed = (uint64_t)item->partition->index << 32 | (uint16_t)message->info.api_key;
             return (struct kafka_relay_candidate){
                 kafka_fingerprint(seed, records.data + records.offset, COMPARED_BYTES), item->partition,
-                message->connection, message->exchange};
+                message->connection, message->exchange, message->sender->client->id};
         }
     }
     return (struct kafka_relay_candidate){0};
@@ -108,8 +117,37 @@ void kafka_relays_track(const struct kafka_decoded *message)
     struct kafka_relay_candidate *earlier = &history->relay_candidates[now.fingerprint % SLOTS];
     const struct kafka_relay_candidate *outer = message->info.is_request ? earlier : &now;
     const struct kafka_relay_candidate *inner = message->info.is_request ? &now : earlier;
-    if (earlier->fingerprint == now.fingerprint && earlier->partition == now.partition && is_relayed(outer, inner)) {
+    if (earlier->fingerprint == now.fingerprint && earlier->partition == now.partition &&
+        is_relayed(history->model, outer, inner)) {
         add_legs(&history->coverage->relay, outer->connection, inner->connection);
     }
     *earlier = now;
+}
+
+/* Withdraws a match if the latest responses on the two legs show different logs. Either leg may be NULL. */
+static void compare_offsets(struct kafka_relay *relay, const struct kafka_connection *outer,
+                            struct kafka_connection *inner)
+{
+    if (outer != NULL && inner != NULL && outer->relay.answered != NULL && inner->relay.answered != NULL &&
+        outer->relay.answered->correlation_id == inner->relay.answered->correlation_id &&
+        outer->relay.offset != inner->relay.offset) {
+        relay->messages -= inner->relay.messages;
+        inner->relay.messages = 0;
+        inner->relay.is_refuted = true;
+        inner->is_from_relay = false;
+    }
+}
+
+void kafka_relays_track_offsets(const struct kafka_decoded *response)
+{
+    struct kafka_connection *connection = response->connection;
+    struct kafka_relay_leg *leg = &connection->relay;
+
+    leg->answered = kafka_contents(response)->result == KAFKA_WALK_COMPLETE ? response->exchange : NULL;
+    leg->offset = -1;
+    KAFKA_FOR_EACH_ITEM (item, response) {
+        leg->offset = MAX(leg->offset, item->offset);
+    }
+    compare_offsets(&response->history->coverage->relay, leg->outer, connection);
+    compare_offsets(&response->history->coverage->relay, connection, leg->inner);
 }

@@ -14,4 +14,7 @@
  */
 void kafka_relays_track(const struct kafka_decoded *message);
 
+/* Tracks a Produce response. Withdraws the match of two connections if they get different offsets. First pass only. */
+void kafka_relays_track_offsets(const struct kafka_decoded *response);
+
 #endif

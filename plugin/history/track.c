@@ -411,6 +411,7 @@ static void track_response(const struct kafka_decoded *response, struct kafka_wa
     }
     switch (response->info.api_key) {
     case KAFKA_API_PRODUCE:
+        kafka_relays_track_offsets(response);
         track_produce_response(response, wait);
         break;
     case KAFKA_API_FETCH:

@@ -116,6 +116,6 @@ def produce_request(correlation_id: int, records: bytes, acks: int = 1, topic: s
     return request(PRODUCE, 3, correlation_id, body)
 
 
-def produce_response(correlation_id: int, topic: str = "topic", error: int = 0) -> bytes:
-    partition = int32(0) + int16(error) + int64(0) + int64(-1)
+def produce_response(correlation_id: int, topic: str = "topic", error: int = 0, base_offset: int = 0) -> bytes:
+    partition = int32(0) + int16(error) + int64(base_offset) + int64(-1)
     return response(correlation_id, array([string(topic) + array([partition])]) + int32(0))
