@@ -3,7 +3,6 @@
 
 #include "net/close.h"
 #include "net/copies.h"
-#include "net/tunnel.h"
 #include "wire/tls.h"
 
 /* The port of the TLS listener in Kafka's documentation. */
@@ -334,7 +333,7 @@ void kafka_coverage_count(const struct kafka_coverage *tracked, const struct kaf
     total->messages += tracked->messages;
     total->truncated += tracked->truncated;
     total->relay = tracked->relay.messages > total->relay.messages ? tracked->relay : total->relay;
-    total->tunnel_port = MAX(total->tunnel_port, kafka_tunnel_find_unread(all));
+    total->tunnel_count = kafka_tunnel_list_unread(all, total->tunnel_ports);
     for (size_t i = 0; i < KAFKA_OMISSION_KINDS; i++) {
         total->omitted[i].count += tracked->omitted[i].count;
     }

@@ -8,6 +8,7 @@
 
 #include "history/connection.h"
 #include "net/connections.h"
+#include "net/tunnel.h"
 
 enum kafka_omitted_kind {
     /* Messages. These four are lower bounds, because adjacent ones count as one. */
@@ -61,7 +62,8 @@ struct kafka_coverage {
     bool has_kafka;  /* the start of a request or an ICMP error was seen, even if `messages` is 0 */
     bool has_copies; /* of Kafka connections (net/copies.h) */
     struct kafka_relay relay;
-    uint16_t tunnel_port;   /* see kafka_tunnel_find_unread() */
+    uint16_t tunnel_ports[KAFKA_MAX_TUNNELS]; /* see kafka_tunnel_list_unread() */
+    unsigned tunnel_count;
     uint32_t overlap_frame; /* the last one of the previous chunk, or 0 */
     bool follows_overlap;
     bool is_redacted; /* keys cannot decrypt what was omitted */

@@ -164,17 +164,17 @@ struct kafka_tcp {
 
 struct kafka_tcp_connections {
     wmem_allocator_t *scope;
-    wmem_map_t *by_endpoints;    /* the latest connection between two endpoints */
-    struct kafka_tcp *newest;    /* list of all connections except copies, or NULL */
-    wmem_map_t *sources;         /* endpoint → struct kafka_tcp_source */
-    wmem_map_t *sightings;       /* private to copies.c */
-    struct kafka_tunnel *tunnel; /* private to tunnel.c */
-    bool has_empty_segments;     /* false if a capture filter has removed the packets without payload */
-    bool has_drops;              /* the capture has dropped packets that the network delivered */
-    uint32_t resumed_frame;      /* the latest segment after a pause or a gap, in which the capture may have stopped */
-    nstime_t first_time;         /* of the first segment */
-    nstime_t last_time;          /* of the latest segment */
-    wmem_map_t *tls_failures;    /* frame → struct kafka_tls_failure */
+    wmem_map_t *by_endpoints; /* the latest connection between two endpoints */
+    struct kafka_tcp *newest; /* list of all connections except copies, or NULL */
+    wmem_map_t *sources;      /* endpoint → struct kafka_tcp_source */
+    wmem_map_t *sightings;    /* private to copies.c */
+    wmem_map_t *tunneled;     /* private to tunnel.c */
+    bool has_empty_segments;  /* false if a capture filter has removed the packets without payload */
+    bool has_drops;           /* the capture has dropped packets that the network delivered */
+    uint32_t resumed_frame;   /* the latest segment after a pause or a gap, in which the capture may have stopped */
+    nstime_t first_time;      /* of the first segment */
+    nstime_t last_time;       /* of the latest segment */
+    wmem_map_t *tls_failures; /* frame → struct kafka_tls_failure */
     uint8_t broker_ports[(UINT16_MAX + 1) / 8]; /* bit set of the server ports with Kafka messages */
     bool (*is_kafka_port)(uint16_t port);       /* whether a port is configured for Kafka; may be NULL */
 };

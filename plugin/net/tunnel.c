@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "containers/hash.h"
 #include "wire/guess.h"
 
 /* An 8-byte header (RFC 7348, section 5) precedes an Ethernet frame. */
@@ -11,10 +12,26 @@
 
 #define TCP_HEADER_SIZE 20
 
-struct kafka_tunnel {
+/* One direction of a Kafka connection in a tunnel. */
+struct tunneled {
     uint16_t port;
-    struct kafka_endpoint ends[2]; /* of the latest Kafka segment in it */
+    struct kafka_endpoint ends[2];
 };
+
+static unsigned hash_ends(const void *key)
+{
+    const struct tunneled *flow = key;
+
+    return KAFKA_HASH_WORDS(kafka_endpoint_hash(&flow->ends[0]), kafka_endpoint_hash(&flow->ends[1]));
+}
+
+static gboolean ends_equal(const void *one, const void *other)
+{
+    const struct tunneled *a = one;
+    const struct tunneled *b = other;
+
+    return kafka_endpoints_equal(&a->ends[0], &b->ends[0]) && kafka_endpoints_equal(&a->ends[1], &b->ends[1]);
+}
 
 void kafka_tunnel_track(struct kafka_tcp_connections *all, uint16_t port, const uint8_t *bytes, size_t size)
 {
@@ -28,24 +45,44 @@ void kafka_tunnel_track(struct kafka_tcp_connections *all, uint16_t port, const 
     if ((!is_v4 && !is_v6) || size < tcp + TCP_HEADER_SIZE) {
         return;
     }
-    struct kafka_tunnel tunnel = {.port = port};
+    struct tunneled flow = {.port = port};
     size_t payload = MIN(tcp + (size_t)(bytes[tcp + 12] >> 4) * 4, size);
     bool is_kafka = kafka_starts_with_request(bytes + payload, size - payload);
-    for (size_t i = 0; i < G_N_ELEMENTS(tunnel.ends); i++) {
-        struct kafka_endpoint *end = &tunnel.ends[i];
+    for (size_t i = 0; i < G_N_ELEMENTS(flow.ends); i++) {
+        struct kafka_endpoint *end = &flow.ends[i];
         *end = (struct kafka_endpoint){.length = is_v4 ? 4 : 16, .port = kafka_load16(bytes + tcp + 2 * i)};
         memcpy(end->address, bytes + tcp - (2 - i) * end->length, end->length);
         is_kafka |= all->is_kafka_port != NULL && all->is_kafka_port(end->port);
     }
-    if (is_kafka) {
-        all->tunnel = all->tunnel != NULL ? all->tunnel : wmem_new(all->scope, struct kafka_tunnel);
-        *all->tunnel = tunnel;
+    all->tunneled = all->tunneled != NULL ? all->tunneled : wmem_map_new(all->scope, hash_ends, ends_equal);
+    if (is_kafka && !wmem_map_contains(all->tunneled, &flow)) {
+        wmem_map_insert(all->tunneled, wmem_memdup(all->scope, &flow, sizeof flow), all);
     }
 }
 
-uint16_t kafka_tunnel_find_unread(const struct kafka_tcp_connections *all)
+/* Inserts the flow's port in descending order, so that the result does not depend on the order of the map. */
+static void add_if_unread(void *key, void *all, void *context)
 {
-    const struct kafka_tunnel *tunnel = all->tunnel;
+    const struct tunneled *flow = key;
+    uint16_t *ports = context;
+    uint16_t port = kafka_tcp_find(all, &flow->ends[0], &flow->ends[1]) == NULL ? flow->port : 0;
 
-    return tunnel != NULL && kafka_tcp_find(all, &tunnel->ends[0], &tunnel->ends[1]) == NULL ? tunnel->port : 0;
+    for (size_t i = 0; i < KAFKA_MAX_TUNNELS && ports[i] != port; i++) {
+        uint16_t lower = MIN(ports[i], port);
+        ports[i] = MAX(ports[i], port);
+        port = lower;
+    }
+}
+
+unsigned kafka_tunnel_list_unread(const struct kafka_tcp_connections *all, uint16_t ports[KAFKA_MAX_TUNNELS])
+{
+    unsigned count = 0;
+
+    if (all->tunneled != NULL) {
+        wmem_map_foreach(all->tunneled, add_if_unread, ports);
+    }
+    while (count < KAFKA_MAX_TUNNELS && ports[count] != 0) {
+        count++;
+    }
+    return count;
 }

@@ -8,7 +8,12 @@
 /* Tracks the `size` captured bytes of a UDP payload that was sent to `port`. First pass only. */
 void kafka_tunnel_track(struct kafka_tcp_connections *all, uint16_t port, const uint8_t *bytes, size_t size);
 
-/* Returns the UDP port of a tunnel whose latest Kafka connection was seen nowhere else, or 0. */
-uint16_t kafka_tunnel_find_unread(const struct kafka_tcp_connections *all);
+#define KAFKA_MAX_TUNNELS 8
+
+/*
+ * Adds to `ports` the UDP port of each tunnel with a Kafka connection that was seen nowhere else, as far as they fit.
+ * The ports are distinct, and unused slots are 0. Returns their number. Linear in the tunneled connections.
+ */
+unsigned kafka_tunnel_list_unread(const struct kafka_tcp_connections *all, uint16_t ports[KAFKA_MAX_TUNNELS]);
 
 #endif

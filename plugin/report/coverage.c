@@ -174,10 +174,12 @@ static char *describe_relay(const struct kafka_relay *relay)
 
 static void add_setup_warnings(GPtrArray *lines, const struct kafka_coverage *coverage)
 {
-    if (coverage->tunnel_port != 0) {
-        g_ptr_array_add(lines,
-                        g_strdup_printf("Kafka traffic in a VXLAN tunnel was not read; use -d udp.port==%u,vxlan",
-                                        coverage->tunnel_port));
+    if (coverage->tunnel_count > 0) {
+        GString *line = g_string_new("Kafka traffic in a VXLAN tunnel was not read; use");
+        for (unsigned i = 0; i < coverage->tunnel_count; i++) {
+            g_string_append_printf(line, " -d udp.port==%u,vxlan", coverage->tunnel_ports[i]);
+        }
+        g_ptr_array_add(lines, g_string_free(line, FALSE));
     }
     if (coverage->relay.messages >= MIN_RELAYED_MESSAGES ||
         (coverage->relay.messages > 0 && 2 * coverage->relay.messages == coverage->relay.examined)) {
@@ -213,7 +215,7 @@ char **kafka_coverage_warnings(enum kafka_extent extent)
         g_ptr_array_add(lines, g_strdup("no Kafka messages were read because the built-in dissector is selected; use "
                                         "-o kafka.use_builtin:FALSE"));
     } else if (coverage.messages == 0 && before_resets.messages == 0 && !coverage.has_kafka &&
-               coverage.tunnel_port == 0) {
+               coverage.tunnel_count == 0) {
         bool is_encrypted =
             coverage.omitted[KAFKA_OMITTED_TLS_NO_KEYS].count + coverage.omitted[KAFKA_OMITTED_TLS_NO_HANDSHAKE].count >
             0;

@@ -7,6 +7,7 @@ from pathlib import Path
 
 from tests.common.pcap_reader import frames
 from tests.common.pcap_writer import ACK, SYN, Capture
+from tests.common.traffic import Client, Topic, Traffic
 
 IP = 14
 
@@ -42,3 +43,16 @@ def add_broker_leg(packets: Iterable[tuple[int, bytes]], client: bool = True, br
 def read_packets(path: Path) -> list[tuple[int, bytes]]:
     """Returns the frames of a capture with their times. The length of a truncated frame is lost."""
     return [(frame.time_ns, frame.data) for frame in frames(path)]
+
+
+def tunneled_writes(*ports: int) -> Traffic:
+    """For each UDP port in turn, a new connection in a VXLAN tunnel writes one record to a topic of its own."""
+    traffic = Traffic()
+    for number, port in enumerate(ports):
+        start = len(traffic.frames)
+        Client(traffic, topic=Topic(f"topic-{number}")).produce(traffic.batch(), 0, delay=5)
+        for index, (time, data) in enumerate(traffic.frames[start:], start):
+            udp = struct.pack(">4H2I", 40000, port, 16 + len(data), 0, 8 << 24, 1 << 8) + data
+            ip = struct.pack(">BxH4xBBxx8B", 0x45, 20 + len(udp), 64, 17, 192, 168, 0, 1, 192, 168, 0, 2)
+            traffic.frames[index] = time, data[:IP] + ip + udp
+    return traffic

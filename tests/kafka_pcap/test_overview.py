@@ -14,6 +14,7 @@ from tests.common.messages import produce_request
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import Batch
 from tests.common.tables import pick, run_table, table
+from tests.common.translation import tunneled_writes
 from tests.common.tshark import REPO
 from tests.kafka_pcap.command import Outcome, kafka_pcap
 
@@ -180,6 +181,15 @@ def test_every_port_is_remedied(scratch: Path) -> None:
             connection.request(produce_request(correlation_id, bytes(Batch()), acks=0))
     result = kafka_pcap("summary", capture.write(scratch / "ports.pcap"), "--format=json")
     assert result.rows[0]["requests"] == 15 and len(remedies(result)) > 1
+
+
+def test_every_tunnel_is_remedied(scratch: Path) -> None:
+    path = tunneled_writes(8472, 14789, 4789).write(scratch / "tunnels.pcap")
+    result = kafka_pcap("summary", path, "--format=json")
+    assert (result.rows[0]["requests"], len(remedies(result))) == (3, 2)
+    preference = "vxlan.udp.port:4789,14789,8472"
+    assert f"use --pref {preference}\n" in kafka_pcap("ingest", path, "-o", scratch / "tables").stderr
+    assert len(table(path, "topics", ["-o", preference])) == 3
 
 
 def test_reassembly_is_not_used_after_a_gap(scratch: Path) -> None:

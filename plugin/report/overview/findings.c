@@ -335,7 +335,7 @@ static const char *list_gaps(const struct kafka_report *report, const struct kaf
     append_count(list, kafka_coverage_total(&coverage, "byte"), "unread byte", "s");
     append_count(list, kafka_coverage_total(&coverage, "connection"), "one-way connection", "s");
     append_count(list, kafka_coverage_total(&coverage, "Kafka connection"), "unread connection", "s");
-    append_count(list, coverage.tunnel_port != 0, "unread tunnel", "s");
+    append_count(list, coverage.tunnel_count, "unread tunnel", "s");
     append_count(list, kafka_coverage_total(&coverage, "TLS connection"), "encrypted connection", "s");
     append_count(list, entries[KAFKA_READ_TRUNCATED].count + entries[KAFKA_READ_OVERSIZED].count, "unread batch", "es");
     append_count(list, history->findings_unchecked.count, "unchecked payload", "s");

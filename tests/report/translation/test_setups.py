@@ -10,7 +10,7 @@ from tests.common.marks import PASSES
 from tests.common.pcap_writer import Capture
 from tests.common.tables import measured, table, table_with_warnings
 from tests.common.traffic import Client, Traffic
-from tests.common.translation import read_packets
+from tests.common.translation import read_packets, tunneled_writes
 from tests.common.tshark import Tshark
 
 VXLAN_OVERHEAD = 14 + 20 + 8 + 8
@@ -51,6 +51,21 @@ def test_tunnel_whose_traffic_is_also_captured_outside(scratch: Path) -> None:
     packets = read_packets(case("setups/vxlan-on-port-14789"))
     both = [(time, frame) for time, data in packets for frame in (data, data[VXLAN_OVERHEAD:])]
     assert [row["records"] for row in table(Capture(frames=both).write(scratch / "node.pcap"), "topics")] == [20]
+
+
+@pytest.mark.parametrize("ports", [(8472, 4789), (8472, 14789, 8472, 4789)], ids=str)
+def test_advice_covers_every_unread_tunnel(scratch: Path, ports: tuple[int, ...]) -> None:
+    path = tunneled_writes(*ports).write(scratch / "tunnels.pcap")
+    rows, (warning,) = table_with_warnings(path, "topics")
+    assert (len(rows), warning.count(" -d ")) == (1, len(set(ports)) - 1)
+    assert len(table(path, "topics", warning.partition("; use ")[2].split())) == len(ports)
+
+
+def test_tunnel_with_only_its_last_connection_captured_outside(scratch: Path) -> None:
+    traffic = tunneled_writes(8472, 8472)
+    traffic.frames += [(time, data[VXLAN_OVERHEAD:]) for time, data in traffic.frames[len(traffic.frames) // 2 :]]
+    _, (warning,) = table_with_warnings(traffic.write(scratch / "node.pcap"), "topics")
+    assert warning.endswith("; use -d udp.port==8472,vxlan")
 
 
 def test_one_direction(scratch: Path) -> None:

@@ -9,14 +9,14 @@ from typing import NamedTuple, TypeVar
 Result = TypeVar("Result")
 Arguments = tuple[str, ...]
 
-# A warning names one port at a time, and a tunnel hides the other problems of the traffic in it.
+# Each round takes one port from a warning, and a tunnel hides the other problems of the traffic in it.
 MAX_ROUNDS = 8
 # The end of a warning, and what its option does. If the capture has gaps, the warning about reordering ends otherwise.
 RULES = {
     r"; use (-o) (tcp\.reassemble_out_of_order):(TRUE)": "reassembled TCP segments that were out of order",
     r"; use (-o) (tcp\.reassemble_out_of_order):(FALSE)": "continued after missing TCP segments",
     r"; use (-o) (kafka\.use_builtin):(FALSE)": "used the plugin instead of the built-in dissector",
-    r"; use (-d) (udp\.port==\d+),(vxlan)": "read the traffic in a VXLAN tunnel",
+    r"; use (?:-d \S+ )*(-d) (udp\.port==\d+),(vxlan)": "read the traffic in a VXLAN tunnel",
     r"; use (-d) (tcp\.port==\d+),(kafka)": "read Kafka traffic on another protocol's port",
 }
 

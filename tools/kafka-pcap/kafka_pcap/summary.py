@@ -8,6 +8,8 @@ EMPTY = "no Kafka messages"  # Begins a warning that holds for a ring only if al
 COUNTED = re.compile(r"(?:at least |the records of )?(\d+) ")
 # The plugin excludes the overlap from these counts.
 ADDITIVE = re.compile(r"(at least )?(\d+) (message|response|packet|byte)s? (?:was|were) ")
+# Warnings with different advice of this kind are all needed.
+SPECIFIC_ADVICE = re.compile(r"-d udp\.port.*")
 # What varies between warnings of one kind.
 DETAILS = re.compile(r"\(first in frame .*\)| and others|\d+|\bwas\b|\bwere\b|e?s?\b")
 TOPIC_NAMES = """--pref 'uat:kafka_topic_ids:"ID","NAME"'"""
@@ -16,7 +18,8 @@ REMEDIES = {
     r"-o tls\.keylog_file:FILE": "--keylog FILE",
     r"kafka\.tcp\.ports": "--ports",
     r"-d tcp\.port==(\d+),kafka": r"--ports \1",
-    r"-d udp\.port==(\d+),vxlan": r"--pref vxlan.udp.port:\1",
+    r",vxlan -d udp\.port==": ",",  # The preference takes a list of ports.
+    r"-d udp\.port==([\d,]+),vxlan": r"--pref vxlan.udp.port:4789,\1",
     r" -o ": " --pref ",
     r"(?<=may be wrong; )use -2": f"give the names with {TOPIC_NAMES}",
     r"the preference kafka\.topic_ids": TOPIC_NAMES,
@@ -39,7 +42,8 @@ def summarize(chunks: list[list[str]]) -> list[str]:
         for warning in warnings:
             if position > 0 and "capture lacks the handshake" in warning:  # It may be in an earlier chunk.
                 warning = "TLS was not decrypted; this needs --keylog FILE and each connection's handshake"
-            kinds[EMPTY if warning.startswith(EMPTY) else DETAILS.sub("", warning)].append(warning)
+            kind = DETAILS.sub("", warning) + "".join(SPECIFIC_ADVICE.findall(warning))
+            kinds[EMPTY if warning.startswith(EMPTY) else kind].append(warning)
     summary = []
     for warnings in kinds.values():
         text = warnings[0]
