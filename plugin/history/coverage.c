@@ -37,6 +37,7 @@ static void track_message(struct kafka_coverage *coverage, const struct kafka_fr
     uint16_t port = kafka_tcp_peer(flow->tcp->client)->sender.port;
     flow->tcp->all->broker_ports[port / 8] |= (uint8_t)(1U << port % 8);
     flow->tcp->messages++;
+    flow->copy_messages -= flow->copy_messages > 0;
     /* The response to an earlier captured request is missing, and it cannot have preceded the capture. */
     if (is_paired && pdu->exchange->number > 1 && flow->decoded.count == 0) {
         flow->sent.start = MIN(flow->sent.start, 0);
@@ -76,6 +77,22 @@ static void track_plaintext(const struct kafka_framed *framed, bool is_message)
     }
 }
 
+/* Counts a copy's message if neither the original nor another copy has come this far. */
+static void track_copied_message(const struct kafka_tcp_flow *copy, uint32_t frame)
+{
+    struct kafka_tcp_flow *original = kafka_tcp_original(copy);
+    int64_t end = original->has_origin ? kafka_tcp_offset(original, copy->origin + (uint32_t)copy->segment_end) : 0;
+
+    if (original->sent.end >= original->copy_message_end) {
+        original->copy_messages = 0;
+    }
+    if (end > original->sent.end && (end > original->copy_message_end || frame == original->copy_frame)) {
+        original->copy_messages++;
+        original->copy_message_end = end;
+        original->copy_frame = frame;
+    }
+}
+
 void kafka_coverage_track(struct kafka_coverage *coverage, const struct kafka_framed *framed)
 {
     const struct kafka_pdu *pdu = framed->pdu;
@@ -84,6 +101,9 @@ void kafka_coverage_track(struct kafka_coverage *coverage, const struct kafka_fr
                                       pdu->kind == KAFKA_PDU_SASL_TOKEN);
 
     if (kafka_tcp_is_copy(framed->connection->tcp)) {
+        if (is_message && framed->flow != NULL) {
+            track_copied_message(framed->flow, pdu->frame);
+        }
         return;
     }
     if (is_message) {
@@ -114,6 +134,7 @@ void kafka_coverage_end_overlap(struct kafka_coverage *coverage, struct kafka_tc
         for (struct kafka_tcp_flow *flow = tcp->flows; flow < tcp->flows + 2; flow++) {
             flow->overlap_end = flow->sent.end;
             flow->truncated_packets = 0;
+            flow->copy_messages = 0;
         }
     }
 }
@@ -254,6 +275,22 @@ static bool count_decrypted(const struct counter *counter, const struct kafka_tc
     return has_stopped;
 }
 
+/* Counts what only a copy has, if the client's data continues there. Responses alone may just be on their way. */
+static void count_short_leg(const struct counter *counter, const struct kafka_tcp_flow *flow)
+{
+    const struct kafka_tcp_flow *server = kafka_tcp_peer(flow);
+    struct kafka_coverage *total = counter->total;
+
+    if (flow->copied_end <= flow->sent.end + 1) {
+        return;
+    }
+    add(counter, KAFKA_OMITTED_ONLY_IN_COPY, MAX((int64_t)flow->copy_messages + server->copy_messages, 1));
+    if (total->short_leg_count < G_N_ELEMENTS(total->short_legs)) {
+        total->short_legs[total->short_leg_count][0] = flow->sender;
+        total->short_legs[total->short_leg_count++][1] = server->sender;
+    }
+}
+
 static void count_kafka(const struct counter *counter, const struct kafka_tcp *tcp)
 {
     bool is_partly_decrypted = false;
@@ -261,7 +298,7 @@ static void count_kafka(const struct counter *counter, const struct kafka_tcp *t
     for (const struct kafka_tcp_flow *flow = tcp->flows; flow < tcp->flows + 2; flow++) {
         add(counter, flow->is_truncated_upstream ? KAFKA_OMITTED_TRUNCATED_UPSTREAM : KAFKA_OMITTED_TRUNCATED,
             flow->truncated_packets);
-        add(counter, KAFKA_OMITTED_LOST, flow->copied_end > flow->sent.end + 1);
+        count_short_leg(counter, flow);
         if (flow->last.frame == 0) {
             /* The first few packets of a capture may acknowledge data that preceded it. */
             add(counter, KAFKA_OMITTED_ONE_WAY,
@@ -353,7 +390,8 @@ void kafka_coverage_count(const struct kafka_coverage *tracked, const struct kaf
             add(&counter, KAFKA_OMITTED_TLS_FAILED, 1);
         } else if (!is_readable && (tcp->has_tls_handshake || tcp->has_tls_data)) {
             add(&counter, classify_encrypted(&counter, tcp), 1);
-        } else if (is_readable || may_be_kafka(&counter, tcp)) {
+        } else if (is_readable || may_be_kafka(&counter, tcp) ||
+                   (tcp->client != NULL && tcp->client->copy_messages > 0)) {
             count_kafka(&counter, tcp);
         }
     }

@@ -11,11 +11,12 @@
 #include "net/tunnel.h"
 
 enum kafka_omitted_kind {
-    /* Messages. These four are lower bounds, because adjacent ones count as one. */
+    /* Messages. These five are lower bounds, because adjacent ones count as one. */
     KAFKA_OMITTED_LOST,           /* a segment was never captured */
     KAFKA_OMITTED_REORDERED,      /* all segments were captured, but not in order */
     KAFKA_OMITTED_NO_REASSEMBLY,  /* reassembly was off */
     KAFKA_OMITTED_BEFORE_OVERLAP, /* began before a chunk's overlap and ended after it */
+    KAFKA_OMITTED_ONLY_IN_COPY,   /* a copy (net/copies.h) continued after its original had ended */
     /* Messages. */
     KAFKA_OMITTED_INCOMPLETE,   /* the connection ended first */
     KAFKA_OMITTED_UNKNOWN,      /* unknown API or version */
@@ -61,6 +62,9 @@ struct kafka_coverage {
     struct kafka_omitted omitted[KAFKA_OMISSION_KINDS];
     bool has_kafka;  /* the start of a request or an ICMP error was seen, even if `messages` is 0 */
     bool has_copies; /* of Kafka connections (net/copies.h) */
+    /* The client and server of the first originals with KAFKA_OMITTED_ONLY_IN_COPY. */
+    struct kafka_endpoint short_legs[64][2];
+    unsigned short_leg_count;
     struct kafka_relay relay;
     uint16_t tunnel_ports[KAFKA_MAX_TUNNELS]; /* see kafka_tunnel_list_unread() */
     unsigned tunnel_count;

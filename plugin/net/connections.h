@@ -126,6 +126,9 @@ struct kafka_tcp_flow {
     struct kafka_ranges decoded;   /* complete messages, or all bytes up to the last decrypted ones */
     struct kafka_tcp_span awaited; /* from the start of the latest incomplete message to the last byte it needs */
     uint32_t awaited_frame;        /* in which that message began; 0 if it may be no message */
+    uint32_t copy_messages;        /* that a copy has delivered ahead of this flow */
+    uint32_t copy_frame;           /* of the latest of them */
+    int64_t copy_message_end;      /* the end of that frame's segment */
     int64_t overlap_end;           /* earlier bytes were also in the previous chunk of the capture */
     bool is_framed;                /* `head_end` is final */
     bool lacks_reassembly;         /* the latest incomplete message could not be reassembled */

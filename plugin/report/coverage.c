@@ -30,6 +30,10 @@ static const struct wording {
     [KAFKA_OMITTED_BEFORE_OVERLAP] = {"message",
                                       "not read because the overlap between chunks is too short; increase --overlap",
                                       .form = AT_LEAST},
+    [KAFKA_OMITTED_ONLY_IN_COPY] = {"message",
+                                    "not read because one leg of a translated connection ends early; keep the longer "
+                                    "leg with tshark -r FILE -w NEW -Y",
+                                    .form = AT_LEAST},
     [KAFKA_OMITTED_INCOMPLETE] = {"message", "incomplete when the connection ended; see -z kafka,unanswered",
                                   .form = EXACT},
     [KAFKA_OMITTED_UNKNOWN] = {"message", "not read because the API or version is unknown; update the plugin",
@@ -111,6 +115,32 @@ static bool has_key_log(void)
     return kafka_tls_key_log() != NULL && *kafka_tls_key_log() != '\0';
 }
 
+static bool is_same_route(const struct kafka_endpoint one[2], const struct kafka_endpoint other[2])
+{
+    return kafka_addresses_equal(&one[0], &other[0]) && kafka_endpoints_equal(&one[1], &other[1]);
+}
+
+/* Appends a quoted display filter that removes the short legs. Adjacent ones with the same route share a term. */
+static void append_leg_filter(GString *line, const struct kafka_coverage *coverage)
+{
+    for (unsigned i = 0; i < coverage->short_leg_count; i++) {
+        const struct kafka_endpoint *ends = coverage->short_legs[i];
+        if (i > 0 && is_same_route(ends, coverage->short_legs[i - 1])) {
+            g_string_append_printf(line, ",%u", ends[0].port);
+            continue;
+        }
+        g_string_append(line, i == 0 ? " '!(" : "}) && !(");
+        for (size_t side = 0; side < 2; side++) {
+            char *text = kafka_format_address(NULL, &ends[side]);
+            const char *field = !kafka_addresses_equal(&ends[0], &ends[1]) ? "addr" : side == 0 ? "src" : "dst";
+            g_string_append_printf(line, "%s.%s == %s && ", ends[side].length == 4 ? "ip" : "ipv6", field, text);
+            wmem_free(NULL, text);
+        }
+        g_string_append_printf(line, "tcp.port == %u && tcp.port in {%u", ends[1].port, ends[0].port);
+    }
+    g_string_append(line, "})'");
+}
+
 static char *describe(const struct kafka_coverage *coverage, enum kafka_omitted_kind kind)
 {
     const struct kafka_omitted *omitted = &coverage->omitted[kind];
@@ -130,6 +160,9 @@ static char *describe(const struct kafka_coverage *coverage, enum kafka_omitted_
     if (kind == KAFKA_OMITTED_REORDERED &&
         (coverage->omitted[KAFKA_OMITTED_LOST].count > 0 || coverage->omitted[KAFKA_OMITTED_TRUNCATED].count > 0)) {
         g_string_append(line, " and compare, because it drops everything after a missing or truncated segment");
+    }
+    if (kind == KAFKA_OMITTED_ONLY_IN_COPY) {
+        append_leg_filter(line, coverage);
     }
     if (kind == KAFKA_OMITTED_OTHER_DISSECTOR) {
         g_string_append_printf(line, "; use -d tcp.port==%u,kafka", omitted->port);

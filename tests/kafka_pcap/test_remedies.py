@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The order in which remedies are tried. test_overview.py checks them against the plugin's warnings."""
 
-from kafka_pcap import remedies
+from kafka_pcap import remedies, summary
 
 ON, OFF = (f"tcp.reassemble_out_of_order:{value}" for value in ("TRUE", "FALSE"))
 TUNNEL = "udp.port==8472,vxlan"
@@ -22,3 +22,9 @@ def test_harmful_remedy_is_dropped_and_the_others_stay() -> None:
 
 def test_name_from_a_capture_cannot_add_an_option() -> None:
     assert remedies.apply(lambda arguments: (arguments, ["topic; use -o tls.debug_file:x"]), ()) == ((), [])
+
+
+def test_chunks_keep_their_different_filters() -> None:
+    text = "at least {} messages were not read; keep the longer leg with tshark -r FILE -w NEW -Y '!(tcp.port == {})'"
+    chunks = [[text.format(2, 50000)], [text.format(3, 50000)], [text.format(4, 50001)]]
+    assert summary.summarize(chunks) == [text.format(5, 50000), text.format(4, 50001)]

@@ -11,7 +11,7 @@ from tests.common.marks import PASSES
 from tests.common.messages import produce_request, produce_response
 from tests.common.pcap_writer import ACK, CLIENT, RST, SERVER, Capture, Connection
 from tests.common.records import Batch
-from tests.common.tables import pick, table, table_with_warnings
+from tests.common.tables import pick, run_table, table, table_with_warnings
 from tests.common.traffic import Client, Traffic
 from tests.common.translation import add_broker_leg, read_packets
 from tests.common.tshark import Tshark
@@ -131,11 +131,35 @@ def test_capture_that_starts_between_the_legs(scratch: Path, passes: tuple[str, 
     assert record_counts(found) == {("Produce", 0, "10.0.0.1"): 20}
 
 
-def test_clients_leg_that_ends_early_is_a_gap(scratch: Path) -> None:
-    both = read_packets(case("setups/both-sides-of-nat"))
-    packets = both[:26] + [(time, data) for time, data in both[26:] if bytes([192, 168, 0, 9]) in data[26:34]]
-    _, (warning,) = table_with_warnings(Capture(frames=packets).write(scratch / "short.pcap"), "topics")
-    assert "TCP segments are missing from the capture" in warning
+@pytest.mark.parametrize(("translation", "rounds"), list(zip(TRANSLATIONS, (1, 2, 3), strict=True)), ids=str)
+def test_clients_leg_that_ends_early(tshark: Tshark, scratch: Path, translation: dict, rounds: int) -> None:
+    """Three connections make 20 writes each, and the last 15 fail. A fourth one has no copy."""
+    traffic, clients = Traffic(), []
+    for broker in 1, 1, 2:
+        clients.append(Client(traffic, broker=broker))
+        traffic.wait(5)
+    end = traffic.time_ns + rounds * 900 * 10**6
+    for number in range(60):
+        clients[number % 3].produce(traffic.batch(), number, error=29 * (number >= 15), delay=2)
+        traffic.wait(298)
+    missing = {frame for frame in traffic.frames if frame[0] >= end}
+    traffic.frames = [frame for frame in add_broker_leg(traffic.frames, **translation).frames if frame not in missing]
+    Client(traffic).heartbeat()
+    path, leg = traffic.write(scratch / "short.pcap"), scratch / "leg.pcapng"
+
+    _, (warning,) = table_with_warnings(path, "topics")
+    assert f" {120 - 6 * rounds} messages were not read because one leg" in warning
+    assert run_table(path, "findings,fail=warning", check_status=False, check_stderr=False).returncode == 21
+    tshark.read(path, ["-w", leg, "-Y", warning.split("'")[1]])
+    assert len(table(leg, "messages")) == 61
+    assert [pick(row, "kind", "count") for row in table(leg, "findings")] == [("persistent-error", 45)]
+
+
+def test_capture_that_ends_between_the_legs(scratch: Path) -> None:
+    traffic = Traffic()
+    Client(traffic).heartbeat()
+    both = Capture(frames=add_broker_leg(traffic.frames).frames[:-1])
+    assert table_with_warnings(both.write(scratch / "between.pcap"), "topics")[1] == []
 
 
 def test_both_copies_are_decoded_and_linked(tshark: Tshark) -> None:
