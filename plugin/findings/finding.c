@@ -59,6 +59,13 @@ struct kafka_advice kafka_finding_advice(const struct kafka_finding *finding)
     return finding->cause != NULL ? (struct kafka_advice){finding->cause, none, advice->remedy} : *advice;
 }
 
+const char *kafka_finding_topic(const struct kafka_finding *finding)
+{
+    const struct kafka_topic *topic = kafka_topic_named(kafka_key_topic(&finding->subject));
+
+    return topic != NULL ? topic->text : finding->topic;
+}
+
 static const char *const part_names[] = {"kind",  "error", "broker",    "address",  "host",
                                          "group", "topic", "partition", "client_id"};
 
@@ -70,14 +77,13 @@ static const char *format_number(wmem_allocator_t *scope, int32_t number, int32_
 /* Returns the values of `part_names`, each of which may be NULL. */
 static const char **list_parts(wmem_allocator_t *scope, const struct kafka_finding *finding)
 {
-    const struct kafka_topic *topic = kafka_topic_named(kafka_key_topic(&finding->subject));
     const char *parts[G_N_ELEMENTS(part_names)] = {kafka_finding_types[finding->kind].name,
                                                    format_number(scope, finding->error, 0),
                                                    format_number(scope, finding->broker, -1),
                                                    finding->address,
                                                    finding->host,
                                                    finding->group,
-                                                   topic != NULL ? topic->text : finding->topic,
+                                                   kafka_finding_topic(finding),
                                                    format_number(scope, finding->partition, -1),
                                                    finding->client_id};
 
@@ -92,7 +98,7 @@ const char **kafka_finding_identity(wmem_allocator_t *scope, const struct kafka_
     KAFKA_FOR_EACH (const struct kafka_finding, other, others) {
         const char **theirs = list_parts(scope, other);
         for (size_t i = 0; i < G_N_ELEMENTS(part_names); i++) {
-            parts[i] = g_strcmp0(parts[i], theirs[i]) == 0 ? parts[i] : NULL;
+            parts[i] = kafka_names_compare(parts[i], theirs[i]) == 0 ? parts[i] : NULL;
         }
     }
     for (size_t i = 0, count = 0; i < G_N_ELEMENTS(part_names); i++) {

@@ -50,14 +50,14 @@ struct kafka_finding {
     const char *topic;      /* from kafka_describe_topic() */
     int32_t partition;
     int32_t broker;
-    const char *group;
-    const char *client_id;
-    const char *host;    /* the client's address */
-    const char *address; /* of the broker or host concerned, without the port */
-    const char *cluster; /* a label (model/clusters.h), only for comparison */
-    int64_t offset;      /* the first offset concerned */
-    int64_t count;       /* the main number, such as the records lost */
-    int64_t delay;       /* of the slowest request, in nanoseconds */
+    const char *group;     /* interned */
+    const char *client_id; /* interned */
+    const char *host;      /* the client's address */
+    const char *address;   /* of the broker or host concerned, without the port */
+    const char *cluster;   /* a label (model/clusters.h), only for comparison */
+    int64_t offset;        /* the first offset concerned */
+    int64_t count;         /* the main number, such as the records lost */
+    int64_t delay;         /* of the slowest request, in nanoseconds */
     struct kafka_evidence evidence;
     struct kafka_key subject;
     struct kafka_topic_ref topic_ref; /* `topic` as a name or ID; set by kafka_findings_report() */
@@ -65,6 +65,9 @@ struct kafka_finding {
     wmem_array_t *effects;
     wmem_array_t *similar; /* the same fault with another subject */
 };
+
+/* Returns the interned name or ID of the finding's topic, or NULL. */
+const char *kafka_finding_topic(const struct kafka_finding *finding);
 
 /* Returns the advice with the finding's own cause. It has possible causes only if it has no cause. */
 struct kafka_advice kafka_finding_advice(const struct kafka_finding *finding);

@@ -153,7 +153,7 @@ static uint64_t kind_bit(const struct kafka_finding *finding)
 
 static bool is_same(const char *one, const char *other)
 {
-    return one != NULL && other != NULL && strcmp(one, other) == 0;
+    return one != NULL && other != NULL && kafka_names_compare(one, other) == 0;
 }
 
 static bool is_blocked(const struct kafka_finding *cause, const struct kafka_finding *effect)
@@ -185,12 +185,13 @@ static bool explains(const struct kafka_finding *cause, const struct kafka_findi
     int64_t lead = kafka_time_between(&effect->evidence.first.time, &cause->evidence.first.time);
     bool recovers_slowly = (kind_bit(cause) & (BROKER_FAULTS | KIND(POLL_INTERVAL))) != 0 && (required & BROKER) == 0;
     int64_t slack = cause->kind == effect->kind ? 0 : recovers_slowly ? RECOVERY : SLACK;
-    unsigned shared = (is_same(cause->topic, effect->topic) && is_same_partition ? TOPIC : 0U) |
-                      (is_same(cause->group, effect->group) ? GROUP : 0U) | (is_same_client ? CLIENT : 0U) | REVERSED |
-                      DELAYED | (is_same_broker ? BROKER : 0U) | (is_same(cause->host, effect->host) ? HOST : 0U) |
-                      (is_blocked(cause, effect) ? BLOCK : 0U) | (is_outage_error(effect->error) ? OUTAGE : 0U) |
-                      (MAX(cause->error, effect->error) == KAFKA_ERROR_UNKNOWN_TOPIC_OR_PARTITION ? MISSING : 0U) |
-                      (effect->error == KAFKA_ERROR_REQUEST_TIMED_OUT ? TIMEOUT : 0U) | (lead < -LEAD ? EARLIER : 0U);
+    unsigned shared =
+        (is_same(kafka_finding_topic(cause), kafka_finding_topic(effect)) && is_same_partition ? TOPIC : 0U) |
+        (is_same(cause->group, effect->group) ? GROUP : 0U) | (is_same_client ? CLIENT : 0U) | REVERSED | DELAYED |
+        (is_same_broker ? BROKER : 0U) | (is_same(cause->host, effect->host) ? HOST : 0U) |
+        (is_blocked(cause, effect) ? BLOCK : 0U) | (is_outage_error(effect->error) ? OUTAGE : 0U) |
+        (MAX(cause->error, effect->error) == KAFKA_ERROR_UNKNOWN_TOPIC_OR_PARTITION ? MISSING : 0U) |
+        (effect->error == KAFKA_ERROR_REQUEST_TIMED_OUT ? TIMEOUT : 0U) | (lead < -LEAD ? EARLIER : 0U);
 
     /* Timing alone does not override a cause that the packets show, and writes with acks=0 may be lost. */
     if ((required == 0 && effect->cause != NULL) || effect->advice == KAFKA_ADVICE_CONNECTION_DROPPED_ACKS_ZERO) {
@@ -261,6 +262,15 @@ static bool is_unidentified(const struct kafka_finding *finding)
     return finding->kind == KAFKA_FINDING_BROKER_DOWN && finding->broker < 0;
 }
 
+/* Orders findings by the real names of their subjects, which their texts may hide. */
+static int compare_names(const struct kafka_finding *a, const struct kafka_finding *b)
+{
+    int order = kafka_names_compare(a->group, b->group);
+
+    order = order != 0 ? order : kafka_names_compare(a->client_id, b->client_id);
+    return order != 0 ? order : kafka_names_compare(kafka_finding_topic(a), kafka_finding_topic(b));
+}
+
 static int compare_findings(const void *one, const void *other)
 {
     const struct kafka_finding *a = *(const struct kafka_finding *const *)one;
@@ -273,6 +283,7 @@ static int compare_findings(const void *one, const void *other)
         return is_unidentified(a) - is_unidentified(b);
     }
     int order = compare_frames(&a->evidence.first.frame, &b->evidence.first.frame);
+    order = order != 0 ? order : compare_names(a, b);
     return order != 0 ? order : strcmp(a->title, b->title);
 }
 
@@ -299,7 +310,8 @@ static int compare_faults(const struct kafka_finding *a, const struct kafka_find
         return order;
     }
     order = (a->severity == KAFKA_FINDING_NOTE) - (b->severity == KAFKA_FINDING_NOTE);
-    return order != 0 ? order : g_strcmp0(a->cause, b->cause);
+    order = order != 0 ? order : g_strcmp0(a->cause, b->cause);
+    return order == 0 && a->cause != NULL && strstr(a->cause, KAFKA_HIDDEN_NAME) != NULL ? compare_names(a, b) : order;
 }
 
 static int compare_roots(const void *one, const void *other)

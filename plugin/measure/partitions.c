@@ -71,7 +71,8 @@ static const struct kafka_partition *partition_of(const struct kafka_meter *mete
 
 static int compare_groups(const void *one, const void *other)
 {
-    return strcmp((*(const struct kafka_group *const *)one)->id, (*(const struct kafka_group *const *)other)->id);
+    return kafka_names_compare((*(const struct kafka_group *const *)one)->id,
+                               (*(const struct kafka_group *const *)other)->id);
 }
 
 /* Sets the client's groups that have an offset for the partition, or else all. Fetch requests do not name them. */

@@ -434,11 +434,11 @@ static int compare_rows(const void *one, const void *other)
     int order = (a_records < b_records) - (a_records > b_records);
 
     order = order != 0 ? order : (int)a->is_idle - (int)b->is_idle;
-    order = order != 0 ? order : g_strcmp0(a->key.client->id, b->key.client->id);
-    order = order != 0 ? order : g_strcmp0(a->key.client->address, b->key.client->address);
+    order = order != 0 ? order : kafka_names_compare(a->key.client->id, b->key.client->id);
+    order = order != 0 ? order : kafka_names_compare(a->key.client->address, b->key.client->address);
     return order != 0 ? order
-                      : g_strcmp0(a->key.topic != NULL ? a->key.topic->text : NULL,
-                                  b->key.topic != NULL ? b->key.topic->text : NULL);
+                      : kafka_names_compare(a->key.topic != NULL ? a->key.topic->text : NULL,
+                                            b->key.topic != NULL ? b->key.topic->text : NULL);
 }
 
 static wmem_array_t *list_rows(const struct builder *builder, enum role role)

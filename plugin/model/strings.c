@@ -52,3 +52,12 @@ void kafka_strings_hide(const struct kafka_strings *strings, bool is_hidden)
         memcpy(string->text, text, strlen(text) + 1);
     }
 }
+
+const char *kafka_name_key(const char *name)
+{
+    if (g_strcmp0(name, KAFKA_HIDDEN_NAME) != 0) {
+        return name;
+    }
+    const void *string = name - offsetof(struct kafka_string, text);
+    return ((const struct kafka_string *)string)->key;
+}

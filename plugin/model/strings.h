@@ -41,4 +41,16 @@ void kafka_strings_confirm(struct kafka_strings *strings, struct kafka_string *s
  * before the next packet. */
 void kafka_strings_hide(const struct kafka_strings *strings, bool is_hidden);
 
+/*
+ * Returns the real text of an interned name, even while it is hidden, or NULL for NULL. Hidden names all read the same,
+ * so compare and sort them by this. Never show it.
+ */
+const char *kafka_name_key(const char *name);
+
+/* Compares two interned names like g_strcmp0(), by their real text. */
+static inline int kafka_names_compare(const char *one, const char *other)
+{
+    return g_strcmp0(kafka_name_key(one), kafka_name_key(other));
+}
+
 #endif

@@ -175,7 +175,8 @@ const struct kafka_topic *kafka_topic_normalize(struct kafka_topics *topics, con
         return topic != NULL && memcmp(topic->ref.bytes, zero_id, sizeof zero_id) != 0 ? topic : NULL;
     }
     /* Replacing invalid UTF-8 lengthens a name. */
-    const struct kafka_topic_ref text = {(const uint8_t *)topic->text, strlen(topic->text), false};
+    const char *name = kafka_name_key(topic->text);
+    const struct kafka_topic_ref text = {(const uint8_t *)name, strlen(name), false};
     return text.length == topic->ref.length ? topic : kafka_topic_intern(topics, &text);
 }
 

@@ -174,7 +174,7 @@ bool kafka_report_selects_topics(struct kafka_report *report, struct kafka_cell 
 
 bool kafka_report_selects_group(const struct kafka_report *report, const char *group)
 {
-    return report->group == NULL || g_strcmp0(group, report->group) == 0;
+    return report->group == NULL || g_strcmp0(kafka_name_key(group), report->group) == 0;
 }
 
 static void write_row(struct kafka_report *report, const struct kafka_cell *row)
@@ -290,9 +290,11 @@ void kafka_report_advance(struct kafka_report *report, const packet_info *pinfo)
         }
     }
     if (report->rows->len > 0 && report->error == NULL) {
+        hide_names(report, true); /* A cell reads the names of its topics when it is written. */
         for (unsigned i = 0; i < report->rows->len; i++) {
             write_row(report, report->rows->pdata[i]);
         }
+        hide_names(report, false);
         g_ptr_array_set_size(report->rows, 0);
         wmem_free_all(report->row_scope);
         kafka_writer_finish(report->writer);

@@ -61,8 +61,8 @@ static bool may_have_partitions(const struct kafka_member *member)
     if (member->join != NULL || member->assignment != NULL) {
         return kafka_list_count(member->assignment) > 0;
     }
-    return !g_str_has_prefix(member->id, "connect-") && !g_str_has_prefix(member->id, "sr-") &&
-           strstr(member->id, "->") == NULL;
+    const char *id = kafka_name_key(member->id);
+    return !g_str_has_prefix(id, "connect-") && !g_str_has_prefix(id, "sr-") && strstr(id, "->") == NULL;
 }
 
 static struct host *get_host(struct kafka_lru *hosts, const struct kafka_tcp *tcp)

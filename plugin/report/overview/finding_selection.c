@@ -4,10 +4,9 @@
 #include "report/overview/finding_selection.h"
 
 #include "containers/hash.h"
-#include "findings/report.h"
 #include "containers/list.h"
 
-/* Frames are ascending arrays of uint32_t. */
+/* Frames are ascending arrays of uint32_t. Names are interned, and compared by pointer because they may be hidden. */
 struct kafka_finding_selection {
     wmem_allocator_t *scope;
     const struct kafka_history *history;
@@ -32,8 +31,8 @@ struct kafka_finding_selection *kafka_finding_selection_new(void)
     const struct kafka_finding_selection selection = {
         .scope = scope,
         .frames = wmem_array_new(scope, sizeof(uint32_t)),
-        .clients = wmem_map_new(scope, kafka_str_hash, g_str_equal),
-        .groups = wmem_map_new(scope, kafka_str_hash, g_str_equal),
+        .clients = wmem_map_new(scope, kafka_direct_hash, g_direct_equal),
+        .groups = wmem_map_new(scope, kafka_direct_hash, g_direct_equal),
         .topics = wmem_map_new(scope, kafka_direct_hash, g_direct_equal),
     };
 
@@ -103,8 +102,7 @@ void kafka_finding_selection_add(struct kafka_finding_selection *selection, uint
 static void add_alias(void *key, void *frames, void *context)
 {
     const struct kafka_finding_selection *selection = context;
-    const struct kafka_finding_report report = {.scope = selection->names_scope, .history = selection->history};
-    const char *name = kafka_describe_topic(&report, key);
+    const char *name = kafka_topic_named(key)->text;
     const struct alias alias = {frames, wmem_map_lookup(selection->names, name)};
 
     wmem_map_insert(selection->names, name, wmem_memdup(selection->names_scope, &alias, sizeof alias));
@@ -113,7 +111,7 @@ static void add_alias(void *key, void *frames, void *context)
 void kafka_finding_selection_resolve(struct kafka_finding_selection *selection, wmem_allocator_t *scope)
 {
     selection->names_scope = scope;
-    selection->names = wmem_map_new(scope, kafka_str_hash, g_str_equal);
+    selection->names = wmem_map_new(scope, kafka_direct_hash, g_direct_equal);
     wmem_map_foreach(selection->topics, add_alias, selection);
 }
 
@@ -149,7 +147,7 @@ static bool matches(const struct kafka_finding_selection *selection, const struc
         return has_frame(client_id != NULL ? wmem_map_lookup(selection->clients, client_id) : selection->frames, first,
                          last);
     }
-    const struct alias *alias = finding->topic != NULL ? wmem_map_lookup(selection->names, finding->topic) : NULL;
+    const struct alias *alias = wmem_map_lookup(selection->names, kafka_finding_topic(finding));
     for (; alias != NULL; alias = alias->next) {
         if (has_frame(alias->frames, first, last)) {
             return true;

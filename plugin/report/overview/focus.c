@@ -25,13 +25,13 @@ struct kafka_focus {
 
 static enum relation find_relation(wmem_map_t *map, const char *name)
 {
-    return name != NULL ? GPOINTER_TO_UINT(wmem_map_lookup(map, name)) : UNKNOWN;
+    return name != NULL ? GPOINTER_TO_UINT(wmem_map_lookup(map, kafka_name_key(name))) : UNKNOWN;
 }
 
 static void relate(wmem_map_t *map, const char *name, bool is_related)
 {
     if (name != NULL && find_relation(map, name) != RELATED) {
-        wmem_map_insert(map, name, GUINT_TO_POINTER(is_related ? RELATED : UNRELATED));
+        wmem_map_insert(map, kafka_name_key(name), GUINT_TO_POINTER(is_related ? RELATED : UNRELATED));
     }
 }
 
@@ -40,7 +40,7 @@ static void add_row(struct kafka_focus *focus, const struct kafka_topic_row *row
     const struct kafka_topic *topic = kafka_topic_named(row->key.topic);
     const char *group = row->group != NULL ? row->group->id : NULL;
     bool is_topic = topic == NULL || kafka_topic_selection_may_include(focus->topic, row->key.topic);
-    bool is_group = row->is_group_unknown || g_strcmp0(group, focus->group) == 0;
+    bool is_group = row->is_group_unknown || g_strcmp0(kafka_name_key(group), focus->group) == 0;
 
     focus->may_have_topic |= is_topic;
     focus->may_have_group |= is_group;
@@ -91,7 +91,7 @@ static bool concerns_group(const struct kafka_focus *focus, struct kafka_focus_s
     const struct kafka_topic *topic = kafka_topic_named(subject.topic);
 
     if (subject.group != NULL) {
-        return strcmp(subject.group, focus->group) == 0;
+        return strcmp(kafka_name_key(subject.group), focus->group) == 0;
     }
     if (topic == NULL) {
         return find_relation(focus->clients_of_group, subject.client_id) != UNRELATED;

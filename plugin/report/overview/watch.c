@@ -42,6 +42,11 @@ static char *identify(wmem_allocator_t *scope, const struct kafka_finding *findi
          (criteria & BY_SUBJECT) != 0 && *part != NULL; part++) {
         wmem_strbuf_append_printf(key, "\t%s", *part);
     }
+    if ((criteria & BY_SUBJECT) != 0) {
+        /* Hidden names all read the same, but they are interned at different addresses. */
+        wmem_strbuf_append_printf(key, "\t%p %p %p", (const void *)subject.group, (const void *)subject.client_id,
+                                  (const void *)kafka_finding_topic(finding));
+    }
     return wmem_strbuf_finalize(key);
 }
 

@@ -99,3 +99,25 @@ def test_a_connection_with_its_handshake_needs_no_response(scratch):
     for topic in "first", "second":
         connection.request(messages.produce_request(1, BATCH * 40, acks=0, topic=topic))
     assert names(connection.capture.write(scratch / "a.pcap")) == ({"client"}, {"first", "second"}, [])
+
+
+@pytest.mark.parametrize(
+    ("options", "count"), [("", 2), (",merge=no,topic=first", 1), (',merge=no,kafka.topic_name == "first"', 1)]
+)
+def test_hidden_names_select_the_same_findings(scratch, options, count):
+    connection = Connection(Capture())
+    corrupt = BATCH[:-2] + b"?" + BATCH[-1:]
+    for number, topic in enumerate(["first", "second"] * 3):
+        connection.request(messages.produce_request(number, corrupt, acks=0, topic=topic))
+    path = connection.capture.write(scratch / "a.pcap")
+    (shown,), (hidden,) = (table_with_warnings(path, f"findings,contents={each}{options}")[0] for each in ("yes", "no"))
+    assert (shown["topic"], hidden["topic"], len(hidden["subjects"])) == ("first", None, count)
+    assert (hidden["frames"], len(hidden["identity"])) == (shown["frames"], len(shown["identity"]))
+
+
+def test_hidden_topics_are_measured_separately(scratch):
+    connection = Connection(Capture())
+    for number, topic in enumerate(["first", "second", "first"]):
+        connection.request(messages.produce_request(number, BATCH, acks=0, topic=topic))
+    rows, _ = table_with_warnings(connection.capture.write(scratch / "a.pcap"), "producers,contents=no")
+    assert [pick(row, "topic", "requests") for row in rows] == [(None, 2), (None, 1)]

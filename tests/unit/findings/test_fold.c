@@ -261,6 +261,28 @@ static void test_only_a_clients_fault_affects_another_cluster(void **state)
     assert_true(folds(*state, down, stall));
 }
 
+static void test_hidden_names_keep_their_identity(void **state)
+{
+    struct kafka_strings *strings = kafka_strings_new(*state);
+
+    strings->doubts_new = true;
+    const char *names[] = {kafka_strings_intern(strings, "a", true)->text,
+                           kafka_strings_intern(strings, "b", true)->text};
+    kafka_strings_hide(strings, true);
+    const struct kafka_finding causes[] = {
+        FINDING(THROTTLED, 1, 30, .client_id = names[0]),
+        FINDING(REBALANCE_STORM, 1, 30, .group = names[0]),
+        FINDING(POISON_PILL, 1, 30, .topic = names[0]),
+    };
+    for (size_t i = 0; i < G_N_ELEMENTS(names); i++) {
+        const struct kafka_finding stall =
+            FINDING(CONSUMER_STALLED, 1, 30, .client_id = names[i], .group = names[i], .topic = names[i]);
+        for (size_t j = 0; j < G_N_ELEMENTS(causes); j++) {
+            assert_int_equal(folds(*state, causes[j], stall), i == 0);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -278,6 +300,7 @@ int main(void)
         CAPTURE_TEST(test_a_group_waits_at_the_block_or_just_before),
         CAPTURE_TEST(test_an_effect_may_outlast_only_a_cause_that_persists),
         CAPTURE_TEST(test_only_a_clients_fault_affects_another_cluster),
+        CAPTURE_TEST(test_hidden_names_keep_their_identity),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
