@@ -22,6 +22,7 @@ from tests.common.tables import table
 from tests.common.traffic import Client, Topic, Traffic
 from tests.common.tshark import REPO
 from tests.kafka_pcap.command import Outcome, kafka_pcap
+from tests.report.findings.test_independent import outage_and_errors
 
 pytestmark = pytest.mark.usefixtures("installed")
 
@@ -236,6 +237,16 @@ def test_findings_come_first() -> None:
     assert re.fullmatch(r"new error: .* \[[\w-]+\]", lines(kafka_pcap("compare", healthy, incident))[0])
     assert lines(kafka_pcap("compare", incident, healthy))[0].startswith("gone error: ")
     assert kafka_pcap("compare", incident, incident, "--format=json").rows == []
+
+
+@pytest.mark.parametrize("topics", [(), ("payments",)], ids=["first of its kind", "another subject"])
+def test_new_effect_of_an_old_finding(scratch: Path, topics: tuple[str, ...]) -> None:
+    old = outage_and_errors(50, topics=topics).write(scratch / "old.pcap")
+    new = outage_and_errors(50, topics=(*topics, "refunds")).write(scratch / "new.pcap")
+    for change, pair in ("new", (old, new)), ("gone", (new, old)):
+        (line,) = (line for line in lines(kafka_pcap("compare", *pair)) if "broker-down" in line)
+        assert re.fullmatch(rf"{change} effect of broker-down: .* \[persistent-error\]", line)
+    assert kafka_pcap("compare", new, new, "--format=json").rows == []
 
 
 def test_group_that_only_one_capture_shows(scratch: Path) -> None:

@@ -375,6 +375,7 @@ def finding(*subjects: str, start: int = 0, end: int = 10, kind: str = "k", **co
     title, *similar = subjects or [""]
     parts = [[f"kind={kind}", *subject.split()] for subject in (title, *similar)]
     row = dict.fromkeys(("observed", "cause", "count")) | {"effects": [], "effect_kinds": [], "frames": [1]}
+    row["effect_subjects"] = [f"kind={each}" for each in columns.get("effect_kinds", [])]
     row |= {"kind": kind, "severity": "warning", "title": title, "similar": similar}
     row |= {"subjects": list(map("\t".join, parts)), "identity": [p for p in parts[0] if all(p in s for s in parts)]}
     row |= {"first_time": start * 10**6, "last_time": end * 10**6} | columns
@@ -435,6 +436,7 @@ def test_the_most_severe_copy_gets_the_period_and_effects_of_all() -> None:
     row = combine([mild, severe])
     assert (row["title"], row["count"], row["first_time"], row["last_time"]) == ("severe", 2, 0, 30 * 10**6)
     assert (row["effects"], row["effect_kinds"]) == (["lag of 70", "stall"], ["lag", "stall"])
+    assert row["effect_subjects"] == ["kind=lag", "kind=stall"]
     assert [(each["title"], each["effects"]) for each in row["other_evidence"]] == [("mild", ["lag of 5", "stall"])]
     row = combine([finding(start=5, end=5), finding(start=6, end=6)])
     assert row["first_time"] == row["last_time"]

@@ -40,6 +40,7 @@ enum {
     COLUMN_FILTER,
     COLUMN_IDENTITY,
     COLUMN_SUBJECTS,
+    COLUMN_EFFECT_SUBJECTS,
     COLUMN_STATUS,
     COLUMN_STATUS_TIME,
     COLUMN_TEXT,
@@ -75,6 +76,9 @@ static const struct kafka_column columns[COLUMNS] = {
     [COLUMN_SUBJECTS] = {"subjects", KAFKA_CELL_STRINGS,
                          "The whole identity of this and of each similar finding, with tabs between its parts",
                          KAFKA_SHOW_NEVER},
+    [COLUMN_EFFECT_SUBJECTS] = {"effect_subjects", KAFKA_CELL_STRINGS,
+                                "For each effect, its subjects joined by tabs; each starts with kind=",
+                                KAFKA_SHOW_NEVER},
     [COLUMN_STATUS] = {"status", KAFKA_CELL_STRING, "new, ended, withdrawn or ongoing", .only_with = "interval="},
     [COLUMN_STATUS_TIME] = {"status_time", KAFKA_CELL_TIME, "Time of the packet at which the status was determined",
                             .only_with = "interval="},
@@ -166,12 +170,20 @@ static struct kafka_cell strings_cell(struct kafka_elements *list, const char *c
     return kafka_cell_strings(list);
 }
 
-static void add_subject(struct kafka_elements *list, wmem_allocator_t *scope, const struct kafka_finding *finding)
+/* Adds one element with the identities of `finding` and `others`, an array of struct kafka_finding * or NULL. */
+static void add_subject(struct kafka_elements *list, wmem_allocator_t *scope, const struct kafka_finding *finding,
+                        wmem_array_t *others)
 {
-    char *text = g_strjoinv("\t", (char **)kafka_finding_identity(scope, finding, NULL));
+    GString *text = g_string_new(NULL);
 
-    kafka_elements_add(list, NULL, "%s", text);
-    g_free(text);
+    for (uint32_t i = 0; i <= kafka_list_count(others); i++) {
+        const struct kafka_finding *each = i == 0 ? finding : kafka_finding_at(others, i - 1);
+        for (const char **part = kafka_finding_identity(scope, each, NULL); *part != NULL; part++) {
+            g_string_append_printf(text, "%s%s", text->len > 0 ? "\t" : "", *part);
+        }
+    }
+    kafka_elements_add(list, NULL, "%s", text->str);
+    g_string_free(text, TRUE);
 }
 
 static void add_row(struct kafka_report *report, const struct kafka_watched *watched, unsigned rank)
@@ -190,10 +202,11 @@ static void add_row(struct kafka_report *report, const struct kafka_watched *wat
     KAFKA_FOR_EACH (const struct kafka_finding, effect, finding->effects) {
         kafka_elements_add(&lists[COLUMN_EFFECTS], NULL, "%s", effect->title);
         kafka_elements_add(&lists[COLUMN_EFFECT_KINDS], NULL, "%s", kafka_finding_types[effect->kind].name);
+        add_subject(&lists[COLUMN_EFFECT_SUBJECTS], state->scopes[0], effect, effect->similar);
     }
-    add_subject(&lists[COLUMN_SUBJECTS], state->scopes[0], finding);
+    add_subject(&lists[COLUMN_SUBJECTS], state->scopes[0], finding, NULL);
     KAFKA_FOR_EACH (const struct kafka_finding, other, finding->similar) {
-        add_subject(&lists[COLUMN_SUBJECTS], state->scopes[0], other);
+        add_subject(&lists[COLUMN_SUBJECTS], state->scopes[0], other, NULL);
         kafka_elements_add(&lists[COLUMN_SIMILAR], NULL, "%s", other->title);
     }
     const struct kafka_cell row[COLUMNS] = {
@@ -222,6 +235,7 @@ static void add_row(struct kafka_report *report, const struct kafka_watched *wat
         [COLUMN_IDENTITY] =
             strings_cell(&lists[COLUMN_IDENTITY], kafka_finding_identity(state->scopes[0], finding, finding->similar)),
         [COLUMN_SUBJECTS] = kafka_cell_strings(&lists[COLUMN_SUBJECTS]),
+        [COLUMN_EFFECT_SUBJECTS] = kafka_cell_strings(&lists[COLUMN_EFFECT_SUBJECTS]),
         [COLUMN_STATUS] = kafka_cell_string(kafka_watch_status_name(watched->status)),
         [COLUMN_STATUS_TIME] = kafka_cell_if(report->is_live, kafka_cell_time(&report->now)),
         [COLUMN_TEXT] = kafka_cell_string(text),

@@ -147,7 +147,7 @@ def combine(copies: list[Finding]) -> Row:
     for copy in others:
         _add_similar(row, copy, subjects)
         is_new = [kind not in row["effect_kinds"] for kind in copy.row["effect_kinds"]]
-        for name in "effects", "effect_kinds":
+        for name in "effects", "effect_kinds", "effect_subjects":
             row[name] = [*row[name], *compress(copy.row[name], is_new)]
     return row
 

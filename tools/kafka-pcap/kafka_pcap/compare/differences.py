@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Matches the subjects and findings of two captures, and lists what differs."""
 
+import re
 from collections import Counter, defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
@@ -43,8 +44,16 @@ def _finding_key(subject: str, names: Names) -> frozenset[tuple[str, str]]:
     return frozenset(part for part in parts.items() if part[0] not in ("host", "address", "partition"))
 
 
+def _effect_keys(subjects: str, names: Names) -> set[frozenset[tuple[str, str]]]:
+    """Returns the keys of an effect and of the similar ones that it stands for."""
+    return {_finding_key(subject, names) for subject in re.split(r"\t(?=kind=)", subjects)}
+
+
 def _findings(before: Tables, after: Tables, names: Names) -> Iterator[Difference]:
-    """A finding that has become more severe is new. One that has become an effect is not gone."""
+    """Lists the findings that only one capture has, and such effects of the findings that both have.
+
+    A finding that has become more severe is new. One that has become an effect is not gone.
+    """
     for change, own, other in ("new", after, before), ("gone", before, after):
         worst = {
             _finding_key(subject, names): SEVERITIES.index(row["severity"])
@@ -52,6 +61,9 @@ def _findings(before: Tables, after: Tables, names: Names) -> Iterator[Differenc
             for subject in row["subjects"]
         }
         effects = {kind for row in other["findings"] for kind in row["effect_kinds"]}
+        known = set(worst).union(
+            *(_effect_keys(subjects, names) for row in other["findings"] for subjects in row["effect_subjects"])
+        )
         for row in own["findings"]:
             limit = SEVERITIES.index(row["severity"]) if change == "new" else len(SEVERITIES) - 1
             titles = [
@@ -61,6 +73,11 @@ def _findings(before: Tables, after: Tables, names: Names) -> Iterator[Differenc
             ]
             if titles and (change == "new" or row["kind"] not in effects):
                 yield Difference("finding", f"{row['severity']}: {titles[0]} [{row['kind']}]", change)
+            if any(_finding_key(subject, names) in known for subject in row["subjects"]):
+                columns = row["effects"], row["effect_kinds"], row["effect_subjects"]
+                for title, kind, subjects in zip(*columns, strict=True):
+                    if not _effect_keys(subjects, names) <= known:
+                        yield Difference("finding", f"effect of {row['kind']}: {title} [{kind}]", change)
 
 
 def _find_renamed(before: dict[Subject, Values], after: dict[Subject, Values]) -> dict[str, str]:
