@@ -23,6 +23,7 @@ import pytest
 
 from kafka_pcap.console import Error
 from kafka_pcap.record import loggers, trial
+from kafka_pcap.record.application import leaving_sudo
 from kafka_pcap.record.blocks import secrets_block
 from kafka_pcap.record.dumpcap import Dumpcap
 from kafka_pcap.record.output import PipeOutput
@@ -534,6 +535,14 @@ def test_sudo_runs_the_application_as_the_user_with_the_original_environment(rec
     assert output[:4] == ["-Xmx1g", "/own/mail", USER, "0027"]  # sudo adds 022 to the umask.
     assert recorder.capture.stat().st_uid == NOBODY_UID
     assert "; 0 dropped" in recorder.messages
+
+
+@pytest.mark.parametrize("name", ["SUDO_UID=54321", "SUDO_UID=x", "SUDO_UID=-1", "SUDO_GID=x", "SUDO_GID=4294967296"])
+def test_invalid_variable_of_sudo_is_an_error(monkeypatch, name: str) -> None:
+    monkeypatch.setattr(os, "geteuid", lambda: 0)
+    variable, value = name.split("=")
+    with pytest.raises(Error, match=variable), leaving_sudo({"SUDO_UID": str(NOBODY_UID), variable: value}):
+        pass
 
 
 def test_sudo_ignores_a_dumpcap_on_the_users_path(recorder) -> None:

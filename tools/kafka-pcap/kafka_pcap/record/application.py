@@ -42,26 +42,37 @@ def _variables_before_sudo() -> dict[str, str]:
     return {}
 
 
+def _sudo_id(variables: dict[str, str], name: str, default: int) -> int:
+    """Returns the user or group ID in a variable. Raises Error if it is invalid."""
+    with suppress(ValueError):
+        if 0 <= (number := int(variables.get(name) or default)) < 2**32 - 1:
+            return number
+    raise Error(f"{name} is not a valid ID; correct or unset it")
+
+
 @contextmanager
 def leaving_sudo(variables: dict[str, str]) -> Iterator[None]:
     """Under sudo, becomes the invoking user, and restores that user's environment in `variables` and os.environ.
 
     Only processes that start within the block have root's privileges, and the user can still send them signals.
     A root shell is no exception, because the invoking user can forge its signs: SUDO_COMMAND and the parent process.
+    Raises Error if the variables name no valid user and group.
     """
     import pwd  # Windows lacks it.
 
-    uid = int(variables.get("SUDO_UID") or 0)
-    if os.geteuid() != 0 or uid == 0:
+    if os.geteuid() != 0 or (uid := _sudo_id(variables, "SUDO_UID", 0)) == 0:
         yield
         return
-    user = pwd.getpwuid(uid)
+    try:
+        user = pwd.getpwuid(uid)
+    except KeyError:
+        raise Error(f"SUDO_UID is {uid}, but there is no such user; unset it to run the command as root") from None
+    gid = _sudo_id(variables, "SUDO_GID", user.pw_gid)
     log(f"running as {user.pw_name}, who invoked sudo; only dumpcap is privileged")
     original = _variables_before_sudo()
     variables.pop("MAIL", None)  # It names root's mailbox.
     restored = {name: value for name, value in original.items() if name not in variables or name in ("PATH", "SHELL")}
     restored.update(HOME=original.get("HOME", user.pw_dir), USER=user.pw_name, LOGNAME=user.pw_name)
-    gid = int(variables.get("SUDO_GID") or user.pw_gid)
     os.initgroups(user.pw_name, gid)
     os.setgid(gid)
     os.setreuid(uid, 0)
