@@ -29,13 +29,13 @@ from kafka_pcap.record.dumpcap import Dumpcap
 from kafka_pcap.record.output import PipeOutput
 from tests.common.broker import wait_until
 from tests.common.coverage import OUT_OF_ORDER
+from tests.common.other_protocols import CONVERSATIONS
 from tests.common.privileges import WITHOUT_CAPTURE_CAPABILITIES, require
 from tests.common.sudo import OWN_NETWORK, USER, as_sudoer
 from tests.common.tables import table
 from tests.common.tshark import NOBODY_UID, REPO, plugin_dir, scratch_dir
 from tests.kafka_pcap.record import icmp, peers
 from tests.kafka_pcap.test_kills import has_ended
-from tests.stream.heuristics.conversations import CONVERSATIONS
 
 CACHE = scratch_dir()
 

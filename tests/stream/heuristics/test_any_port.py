@@ -16,10 +16,10 @@ from tests.common.messages import (
     produce_response,
     request,
 )
+from tests.common.other_protocols import CONVERSATIONS, add_connection, dcerpc, random_bytes, smpp
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.tls import Conversation, Tls, encrypt_conversation
 from tests.common.tshark import Tshark
-from tests.stream.heuristics.conversations import CONVERSATIONS, add_connection, dcerpc, random_bytes, smpp
 from tests.stream.heuristics.kafka_conversation import KAFKA, KAFKA_HEADERS, headers
 
 PORT = 39077

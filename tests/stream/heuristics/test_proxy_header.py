@@ -9,10 +9,10 @@ import pytest
 
 from tests.common.dissection import dissect, warnings_and_errors
 from tests.common.marks import PASSES
+from tests.common.other_protocols import send_all
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.tls import Conversation, encrypt_conversation
 from tests.common.tshark import Tshark
-from tests.stream.heuristics.conversations import send_all
 from tests.stream.heuristics.kafka_conversation import KAFKA, KAFKA_HEADERS, headers
 
 PORTS = pytest.mark.parametrize("port", [9092, 39077])
