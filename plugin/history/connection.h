@@ -175,7 +175,8 @@ struct kafka_connection {
     /* PDUs in frame order. Blocks avoid both per-PDU overhead and copying on growth. */
     struct kafka_pdu *pdus[KAFKA_PDU_BLOCKS];
     uint32_t pdu_count;
-    uint32_t first_frame; /* first frame recognized as Kafka, or 0 */
+    uint32_t first_frame;     /* first frame recognized as Kafka, or 0 */
+    uint32_t first_tls_frame; /* first frame that the TLS heuristic examined, or 0 */
     struct kafka_in_flight in_flight;
     const struct kafka_exchange *last_request;   /* NULL before the first */
     const struct kafka_exchange *last_acks_zero; /* latest Produce request with acks=0, or NULL */

@@ -110,6 +110,11 @@ struct kafka_handles kafka_take_over_ports(dissector_t dissect_tcp, dissector_t 
     return (struct kafka_handles){tcp_handle, stream_handle};
 }
 
+bool kafka_is_enabled(void)
+{
+    return !kafka_options().use_builtin && proto_is_protocol_enabled(find_protocol_by_id(proto_kafka));
+}
+
 bool kafka_is_configured_port(uint16_t port)
 {
     return dissector_get_uint_handle(find_dissector_table("tcp.port"), port) == tcp_handle ||

@@ -22,6 +22,9 @@ void kafka_wrap_heuristic(const char *name, heur_dissector_t *original, heur_dis
 /* Returns whether a preference or Decode As assigns the TCP or TLS port to the plugin. */
 bool kafka_is_configured_port(uint16_t port);
 
+/* Returns false if the user has disabled the protocol or selected the built-in dissector. */
+bool kafka_is_enabled(void);
+
 /* Returns whether the heuristic with this short name exists and is enabled. */
 bool kafka_heuristic_is_enabled(const char *name);
 

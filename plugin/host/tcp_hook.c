@@ -4,12 +4,14 @@
 #include <string.h>
 
 #include <epan/epan.h>
+#include <epan/proto_data.h>
 #include <wiretap/wtap.h>
 
 #include "net/copies.h"
 #include "net/tls.h"
 #include "net/tunnel.h"
 #include "host/preferences.h"
+#include "host/registration.h"
 #include "host/takeover.h"
 #include "history/track.h"
 
@@ -20,6 +22,9 @@
 
 /* An ICMP error quotes at least the ports and the sequence number (RFC 792). */
 #define QUOTED_SIZE 8
+
+/* Key of the file-scoped packet data that marks a Kafka segment whose length is restored. */
+#define RESTORED_KEY 0
 
 enum { IP_ICMP = 1, IP_TCP = 6, IP_UDP = 17, IP_ICMPV6 = 58 };
 
@@ -129,6 +134,34 @@ static tvbuff_t *restore_length(tvbuff_t *tvb, const packet_info *pinfo)
                : tvb;
 }
 
+/* Returns whether a connection has carried Kafka, or goes to a broker and did not start as another protocol. */
+static bool is_kafka(const struct kafka_tcp *tcp)
+{
+    bool has_broker = false;
+
+    for (const struct kafka_tcp_flow *flow = tcp->flows; flow < tcp->flows + 2; flow++) {
+        has_broker |= flow != tcp->client && !kafka_tcp_peer(flow)->has_preamble &&
+                      (kafka_is_configured_port(flow->sender.port) ||
+                       kafka_brokers_is_known(open_history->model->brokers, &flow->sender));
+    }
+    return has_broker || tcp->has_request || tcp->messages > 0;
+}
+
+/*
+ * Returns whether TCP gets the result of restore_length(), which must not affect other protocols. Later passes, in
+ * which `flow` is NULL, repeat the decision of the first.
+ */
+static bool uses_restored_length(packet_info *pinfo, struct kafka_tcp_flow *flow)
+{
+    if (!kafka_is_enabled()) {
+        return false;
+    }
+    if (flow != NULL && is_kafka(kafka_tcp_original(flow)->tcp)) {
+        p_add_proto_data(wmem_file_scope(), pinfo, proto_kafka, RESTORED_KEY, flow);
+    }
+    return p_get_proto_data(wmem_file_scope(), pinfo, proto_kafka, RESTORED_KEY) != NULL;
+}
+
 /* The TLS dissector passes no alerts to subdissectors, but adds each decrypted record as a data source. */
 static void track_decryption(struct kafka_tcp_flow *flow, packet_info *pinfo)
 {
@@ -182,10 +215,14 @@ static void announce_first_payload(tvbuff_t *tvb, packet_info *pinfo, const stru
 {
     if (flow != NULL && flow->segments == 1 && flow->last_payload.frame == pinfo->num &&
         (flow->tcp->first_payload_frame == pinfo->num || flow->tcp->is_redirected) && flow->syn.frame != pinfo->num) {
+        const packet_info saved = *pinfo;
         pinfo->ptype = PT_TCP;
         pinfo->srcport = tvb_get_ntohs(tvb, 0);
         pinfo->destport = tvb_get_ntohs(tvb, 2);
         on_first_payload(pinfo, flow);
+        pinfo->ptype = saved.ptype;
+        pinfo->srcport = saved.srcport;
+        pinfo->destport = saved.destport;
     }
 }
 
@@ -211,6 +248,9 @@ static int dissect_segment(tvbuff_t *packet, packet_info *pinfo, proto_tree *tre
         track_quoted_segment(tvb, pinfo);
     } else if (is_first_pass(pinfo)) {
         flow = track_segment(tvb, pinfo, tvb != packet);
+    }
+    if (tvb != packet && !uses_restored_length(pinfo, flow)) {
+        tvb = packet;
     }
     current_flow = flow;
     check_for_redaction(pinfo, flow);

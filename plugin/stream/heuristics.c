@@ -5,8 +5,8 @@
  *
  * Wireshark tries the most recently successful heuristic first, and three built-in ones misidentify Kafka and then wait
  * for data that never arrives: SMPP matches Produce requests and many mid-message segments, DCE/RPC matches a 5
- * followed by zeros, and LBMSRS matches responses. They are wrapped so that they skip Kafka ports and packets with
- * Kafka framing.
+ * followed by zeros, and LBMSRS matches responses. They are wrapped so that they skip Kafka ports and packets that
+ * parse as Kafka.
  */
 #include "compat.h"
 
@@ -32,7 +32,6 @@
 static heur_dissector_t smpp_heuristic;
 static heur_dissector_t dcerpc_heuristic;
 static heur_dissector_t lbmsrs_heuristic;
-static protocol_t *protocol;
 static dissector_table_t tcp_ports;
 static dissector_table_t tls_ports;
 static dissector_handle_t tcp_handle;
@@ -120,8 +119,7 @@ static void recognize_broker(packet_info *pinfo, const struct kafka_tcp_flow *fl
 {
     bool to_broker = needs_assignment(kafka_tcp_peer(flow));
 
-    if ((!to_broker && !needs_assignment(flow)) || kafka_options().use_builtin ||
-        !kafka_heuristic_is_enabled("kafka_tcp")) {
+    if ((!to_broker && !needs_assignment(flow)) || !kafka_is_enabled() || !kafka_heuristic_is_enabled("kafka_tcp")) {
         return;
     }
     conversation_t *conversation = kafka_conversation_get(pinfo);
@@ -154,13 +152,24 @@ static bool is_lone_length(tvbuff_t *tvb)
     return length >= KAFKA_REQUEST_FIXED_SIZE && length <= max_first_request;
 }
 
+/* Returns whether this is the connection's first packet with decrypted data, and remembers it for later passes. */
+static bool is_first_tls_frame(packet_info *pinfo)
+{
+    struct kafka_connection *connection = kafka_connection_get(pinfo);
+
+    if (connection->first_tls_frame == 0) {
+        connection->first_tls_frame = pinfo->num;
+    }
+    return connection->first_tls_frame == pinfo->num;
+}
+
 static kafka_heuristic_result recognize_tls(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
 {
     if (kafka_options().use_builtin || is_assigned_elsewhere(pinfo->srcport) ||
         is_assigned_elsewhere(pinfo->destport)) {
         return false;
     }
-    if (pinfo->can_desegment && is_lone_length(tvb)) {
+    if (pinfo->ptype == PT_TCP && is_first_tls_frame(pinfo) && pinfo->can_desegment && is_lone_length(tvb)) {
         /* This does not claim the connection: TLS offers both records together to all heuristics. */
         pinfo->desegment_offset = 0;
         pinfo->desegment_len = DESEGMENT_ONE_MORE_SEGMENT;
@@ -203,11 +212,28 @@ static bool has_kafka_framing(tvbuff_t *tvb)
     return offset > 0 && offset == end;
 }
 
-/* Returns whether the wrapped heuristics should see the packet. */
-static bool may_be_other_protocol(tvbuff_t *tvb, const packet_info *pinfo)
+/* Returns whether `tvb` has Kafka's framing, which many protocols share, and starts with a valid message. */
+static bool has_kafka_messages(tvbuff_t *tvb, packet_info *pinfo)
 {
-    return kafka_options().use_builtin || !proto_is_protocol_enabled(protocol) ||
-           !(has_kafka_framing(tvb) || is_certain_request(tvb, 0) || has_kafka_port(pinfo));
+    if (!has_kafka_framing(tvb)) {
+        return false;
+    }
+    size_t captured = tvb_captured_length(tvb);
+    size_t end = KAFKA_LENGTH_SIZE + (size_t)tvb_get_ntohl(tvb, 0);
+    const struct kafka_cursor bytes = {.data = tvb_get_ptr(tvb, 0, (int)captured),
+                                       .offset = KAFKA_LENGTH_SIZE,
+                                       .limit = end,
+                                       .captured = MIN(end, captured)};
+    /* A truncated message fits too easily, so it counts only if the connection's first request was not captured. */
+    enum kafka_fit needed = kafka_tcp_missed_handshake(pinfo) ? KAFKA_FIT_BODY_PREFIX : KAFKA_FIT_COMPLETE;
+    return kafka_fit_request(&bytes) >= needed || kafka_fit_any_response(&bytes, &(struct kafka_layout){0}) >= needed;
+}
+
+/* Returns whether the wrapped heuristics should see the packet. */
+static bool may_be_other_protocol(tvbuff_t *tvb, packet_info *pinfo)
+{
+    return !kafka_is_enabled() ||
+           !(has_kafka_port(pinfo) || is_certain_request(tvb, 0) || has_kafka_messages(tvb, pinfo));
 }
 
 static kafka_heuristic_result recognize_smpp_unless_kafka(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree,
@@ -222,20 +248,23 @@ static kafka_heuristic_result recognize_dcerpc_unless_kafka(tvbuff_t *tvb, packe
     return may_be_other_protocol(tvb, pinfo) && dcerpc_heuristic(tvb, pinfo, tree, data);
 }
 
-/* LBMSRS frames start with a 3-byte length that its heuristic ignores. Reject zero, which is common in Kafka data. */
+/*
+ * Also skips a packet whose 3-byte LBMSRS length is zero, if the capture lacks the start of its connection. The
+ * heuristic ignores that length, and zeros are common in the middle of a Kafka message.
+ */
 static kafka_heuristic_result recognize_lbmsrs_unless_kafka(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree,
                                                             void *data)
 {
-    bool has_length = tvb_captured_length(tvb) >= 3 && tvb_get_ntoh24(tvb, 0) > 0;
+    bool may_be_inside_message = tvb_captured_length(tvb) >= 3 && tvb_get_ntoh24(tvb, 0) == 0 && kafka_is_enabled() &&
+                                 kafka_tcp_missed_handshake(pinfo);
 
-    return has_length && may_be_other_protocol(tvb, pinfo) && lbmsrs_heuristic(tvb, pinfo, tree, data);
+    return !may_be_inside_message && may_be_other_protocol(tvb, pinfo) && lbmsrs_heuristic(tvb, pinfo, tree, data);
 }
 
 void kafka_heuristics_handoff(dissector_handle_t tcp, dissector_handle_t stream)
 {
     tcp_handle = tcp;
     stream_handle = stream;
-    protocol = find_protocol_by_id(proto_kafka);
     tcp_ports = find_dissector_table("tcp.port");
     tls_ports = find_dissector_table("tls.port");
     heur_dissector_add("tcp", recognize_tcp, "Kafka over TCP", "kafka_tcp", proto_kafka, HEURISTIC_ENABLE);
