@@ -10,7 +10,9 @@ import pytest
 from tests.common.cases import case
 from tests.common.gui import MENU, wireshark
 from tests.common.manifest import capture
+from tests.common.pcap_writer import Connection
 from tests.common.tables import table
+from tests.common.traffic import Traffic
 from tests.common.tshark import REPO, Tshark
 
 LOST = REPO / "captures/findings/lost-records.pcap.gz"
@@ -46,6 +48,16 @@ def test_first_packet_counts_the_findings(tshark: Tshark, name: str, first_packe
     assert row["kafka.findings"] == [text] and text in row["_ws.expert.message"]
     assert row["_ws.col.Info"][0].startswith(f"[{text}] ")
     assert wireshark(0).read(path, ["-2", "-Y", f"kafka.findings.{next(iter(counts))}"]).text
+
+
+def test_overview_is_not_on_another_protocol(scratch: Path) -> None:
+    traffic = Traffic()
+    Connection(traffic, server_port=22).open()
+    for _ in range(40):
+        traffic.connection().send_syn()
+        traffic.wait(1000)
+    (row,) = overviews(wireshark(0), traffic.write(scratch / "mixed.pcap"))
+    assert row["frame.number"] == ["4"]
 
 
 def test_no_overview_without_findings_or_a_menu(tshark: Tshark) -> None:

@@ -7,6 +7,7 @@
 
 #include "containers/hash.h"
 #include "containers/list.h"
+#include "findings/network/links.h"
 #include "host/process.h"
 #include "host/escape.h"
 #include "host/preferences.h"
@@ -42,6 +43,7 @@ static expert_field overview_experts[KAFKA_FINDING_SEVERITIES] = {EI_INIT, EI_IN
 static struct {
     wmem_allocator_t *scope; /* NULL until needed */
     wmem_map_t *by_frame;    /* frame → array of struct kafka_finding * */
+    uint32_t first_frame;    /* the first that has a finding or belongs to a connection to a broker */
     const char *overview;    /* counts the findings; NULL if there are none, or outside the GUI */
     expert_field *overview_expert;
     bool is_stale;
@@ -49,7 +51,6 @@ static struct {
 } marks;
 
 static uint32_t first_message_frame;
-static uint32_t first_segment_frame;
 static bool is_decided;   /* whether the detectors run in this capture */
 static bool is_requested; /* by the preference, the table or a filter, so the Info column shows findings too */
 
@@ -124,7 +125,6 @@ static void on_cleanup(void)
     is_decided = false;
     marks.is_stale = false;
     first_message_frame = 0;
-    first_segment_frame = 0;
 }
 
 static void mark_frames(const struct kafka_finding *finding)
@@ -137,6 +137,7 @@ static void mark_frames(const struct kafka_finding *finding)
             wmem_map_insert(marks.by_frame, frame, list);
         }
         wmem_array_append(list, (const void *)&finding, 1);
+        marks.first_frame = MIN(marks.first_frame, finding->evidence.frames[i]);
     }
 }
 
@@ -169,9 +170,11 @@ static void refresh_marks(void)
     clear_marks();
     marks.scope = wmem_allocator_new(WMEM_ALLOCATOR_BLOCK);
     marks.by_frame = wmem_map_new(marks.scope, kafka_direct_hash, g_direct_equal);
-    wmem_array_t *findings = kafka_findings_report(kafka_capture->findings, marks.scope,
-                                                   (struct kafka_findings_request){.keeps_similar = true})
-                                 .findings;
+    const struct kafka_finding_report report = kafka_findings_report(
+        kafka_capture->findings, marks.scope, (struct kafka_findings_request){.keeps_similar = true});
+    const struct kafka_links links = kafka_links_collect(&report);
+    wmem_array_t *findings = report.findings;
+    marks.first_frame = links.begin < links.end ? links.begin->tcp->first.frame : UINT32_MAX;
     for (uint32_t i = 0; i < kafka_list_count(findings); i++) {
         mark_frames(kafka_finding_at(findings, i));
     }
@@ -260,7 +263,6 @@ void kafka_findings_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
 {
     if (!pinfo->fd->visited) {
         marks.is_stale = start_if_wanted(pinfo);
-        first_segment_frame = first_segment_frame != 0 ? first_segment_frame : pinfo->num;
         return;
     }
     if (kafka_capture->findings == NULL) {
@@ -278,8 +280,7 @@ void kafka_findings_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
         show_findings(tvb, pinfo, tree, findings);
     }
     /* Encrypted or failing connections have findings but no messages. */
-    if (marks.overview != NULL &&
-        pinfo->num == (first_message_frame != 0 ? first_message_frame : first_segment_frame)) {
+    if (marks.overview != NULL && pinfo->num == (first_message_frame != 0 ? first_message_frame : marks.first_frame)) {
         show_overview(tvb, pinfo, tree);
     }
     pinfo->current_proto = protocol;
