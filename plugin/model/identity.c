@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "containers/hash.h"
 #include "wire/schema/limits.h"
 #include "wire/text/builder.h"
 #include "wire/walk.h"
@@ -103,6 +104,32 @@ bool kafka_names_equal(const struct kafka_name *one, const struct kafka_name *ot
 {
     return one->length == other->length &&
            (one->length == 0 || one->bytes == other->bytes || memcmp(one->bytes, other->bytes, one->length) == 0);
+}
+
+static unsigned hash_name(const void *key)
+{
+    const struct kafka_name *name = key;
+
+    return kafka_hash(name->bytes, name->length);
+}
+
+static gboolean names_equal(const void *a, const void *b)
+{
+    return kafka_names_equal(a, b);
+}
+
+void *kafka_named_ensure(wmem_allocator_t *scope, wmem_map_t **map, struct kafka_name name, size_t size)
+{
+    if (*map == NULL) {
+        *map = wmem_map_new(scope, hash_name, names_equal);
+    }
+    struct kafka_name *entry = wmem_map_lookup(*map, &name);
+    if (entry == NULL) {
+        entry = wmem_alloc0(scope, size);
+        *entry = (struct kafka_name){wmem_memdup(scope, name.bytes, name.length), name.length};
+        wmem_map_insert(*map, entry, entry);
+    }
+    return entry;
 }
 
 struct kafka_name kafka_name_copy(wmem_allocator_t *scope, const void *bytes, size_t length)

@@ -53,6 +53,12 @@ static inline struct kafka_name kafka_name_of(const char *text)
 /* Compares two names byte by byte. An absent name equals an empty one. */
 bool kafka_names_equal(const struct kafka_name *one, const struct kafka_name *other);
 
+/*
+ * Finds or adds an entry of `*map`: a zeroed struct of `size` bytes whose first member is a copy of the nonempty name.
+ * Creates the map if it is NULL. `scope` owns both.
+ */
+void *kafka_named_ensure(wmem_allocator_t *scope, wmem_map_t **map, struct kafka_name name, size_t size);
+
 /* Returns a NUL-terminated copy in `scope`. A name longer than KAFKA_MAX_STORED_NAME is truncated with an ellipsis. */
 struct kafka_name kafka_name_copy(wmem_allocator_t *scope, const void *bytes, size_t length);
 

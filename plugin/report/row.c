@@ -3,6 +3,8 @@
 
 #include "report/row.h"
 
+#include "model/identity.h"
+
 #define MAX_SECONDS (INT64_MAX / G_USEC_PER_SEC / 2)
 
 static struct kafka_cell with_type(struct kafka_cell cell, enum kafka_cell_type type)
@@ -113,17 +115,26 @@ struct kafka_cell kafka_cell_integers(const struct kafka_elements *list)
     return with_type(kafka_cell_strings(list), KAFKA_CELL_INTEGERS);
 }
 
-struct kafka_cell *kafka_row_copy(wmem_allocator_t *scope, const struct kafka_cell *row, size_t count)
+static char *share_text(wmem_allocator_t *scope, wmem_map_t **texts, const char *text, size_t size)
+{
+    const struct kafka_name *shared =
+        kafka_named_ensure(scope, texts, (struct kafka_name){(const uint8_t *)text, size}, sizeof *shared);
+
+    return (char *)shared->bytes;
+}
+
+struct kafka_cell *kafka_row_copy(wmem_allocator_t *scope, wmem_map_t **texts, const struct kafka_cell *row,
+                                  size_t count)
 {
     struct kafka_cell *copy = wmem_memdup(scope, row, count * sizeof *row);
 
     for (struct kafka_cell *cell = copy; cell < copy + count; cell++) {
         if (cell->type == KAFKA_CELL_STRING || cell->type == KAFKA_CELL_BYTES || cell->type == KAFKA_CELL_JSON) {
-            cell->data = cell->length > 0 ? wmem_memdup(scope, cell->data, cell->length) : "";
+            cell->data = cell->length > 0 ? share_text(scope, texts, cell->data, cell->length) : "";
         } else if (cell->length > 0) {
             struct kafka_element *elements = wmem_memdup(scope, cell->elements, cell->length * sizeof *elements);
             for (uint32_t i = 0; i < cell->length; i++) {
-                elements[i].text = wmem_strdup(scope, elements[i].text);
+                elements[i].text = share_text(scope, texts, elements[i].text, strlen(elements[i].text) + 1);
             }
             cell->elements = elements;
         }

@@ -128,7 +128,11 @@ void kafka_elements_clear(struct kafka_elements *list);
 struct kafka_cell kafka_cell_strings(const struct kafka_elements *list);
 struct kafka_cell kafka_cell_integers(const struct kafka_elements *list);
 
-/* Returns a deep copy of `count` cells, allocated in `scope`. */
-struct kafka_cell *kafka_row_copy(wmem_allocator_t *scope, const struct kafka_cell *row, size_t count);
+/*
+ * Returns a deep copy of `count` cells, allocated in `scope`. Its texts are shared with other copies, because one long
+ * name can be in any number of rows, and must not be modified. `*texts` is their set, also in `scope`; initially NULL.
+ */
+struct kafka_cell *kafka_row_copy(wmem_allocator_t *scope, wmem_map_t **texts, const struct kafka_cell *row,
+                                  size_t count);
 
 #endif

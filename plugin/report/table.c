@@ -75,6 +75,7 @@ static void start_table(struct kafka_report *report)
     report->state = g_malloc0(table->state_size);
     report->rows = g_ptr_array_new();
     report->row_scope = wmem_allocator_new(WMEM_ALLOCATOR_BLOCK);
+    report->texts = report->row_texts = NULL;
     report->has_hidden_name = false;
     report->group = kafka_arguments_find(&report->arguments, "group")->text;
     kafka_topic_selection_init(&report->topic, kafka_arguments_find(&report->arguments, "topic")->text);
@@ -297,6 +298,7 @@ void kafka_report_advance(struct kafka_report *report, const packet_info *pinfo)
         hide_names(report, false);
         g_ptr_array_set_size(report->rows, 0);
         wmem_free_all(report->row_scope);
+        report->row_texts = NULL;
         kafka_writer_finish(report->writer);
     }
 }
@@ -326,7 +328,7 @@ struct kafka_cell *kafka_report_add_row(struct kafka_report *report, const struc
                  (row[i].type == KAFKA_CELL_JSON && table->columns[i].type == KAFKA_CELL_BYTES));
     }
     if (!table->is_streaming) {
-        struct kafka_cell *copy = kafka_row_copy(report->row_scope, row, table->column_count);
+        struct kafka_cell *copy = kafka_row_copy(report->row_scope, &report->row_texts, row, table->column_count);
         for (size_t i = 0; report->hides_names && !report->is_part && i < table->column_count; i++) {
             copy[i] = check_for_hidden_name(report, copy[i]);
         }

@@ -79,6 +79,7 @@ struct kafka_report {
     void *state;                              /* state_size bytes, initially zero */
     const struct kafka_option_value *options; /* indexed like the table's options */
     wmem_allocator_t *scope;                  /* freed with the state */
+    wmem_map_t *texts;                        /* for kafka_row_copy() into `scope` */
     struct kafka_topic_selection topic;       /* from topic=; what it skips for lack of a name becomes a warning */
     const char *group;                        /* from group=, or NULL */
     struct kafka_warnings warnings;
@@ -101,6 +102,7 @@ struct kafka_report {
     struct kafka_writer *writer; /* NULL until started */
     GPtrArray *rows;
     wmem_allocator_t *row_scope;
+    wmem_map_t *row_texts; /* for kafka_row_copy() into `row_scope` */
     nstime_t interval_start;
     bool has_topic_from_path; /* a log file was named after its directory */
     bool is_inapplicable;

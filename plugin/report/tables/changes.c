@@ -166,8 +166,9 @@ static struct change *add_change(struct kafka_report *report, const struct kafka
     if (forwarded != NULL) {
         set_original_sender(row, message, forwarded);
     }
-    *change = (struct change){
-        .row = kafka_row_copy(report->scope, row, COLUMN_COUNT), .resources = resources, .pdu = message->pdu};
+    *change = (struct change){.row = kafka_row_copy(report->scope, &report->texts, row, COLUMN_COUNT),
+                              .resources = resources,
+                              .pdu = message->pdu};
     if (kafka_tapped_api_key(message) == KAFKA_API_OFFSET_COMMIT) {
         change->committer = message->decoded->sender->client;
         change->series = (struct kafka_key){.object = message->connection, .group = message->decoded->sender->group};

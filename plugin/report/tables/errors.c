@@ -74,6 +74,12 @@ struct response {
     const struct kafka_tapped *message;
 };
 
+/* Interns the name, because a response repeats the sender's names in each of its errors. */
+static struct kafka_cell name_cell(const struct kafka_tapped *message, struct kafka_name name)
+{
+    return kafka_cell_string(kafka_model_intern(message->history->model, name));
+}
+
 static void list_subject(const struct kafka_cell *row, struct kafka_elements *subject)
 {
     const struct kafka_topic *topic = row[COLUMN_TOPIC].topic;
@@ -106,11 +112,11 @@ static void add_row(void *context, const struct kafka_response_error *error)
         [COLUMN_FIELD] = kafka_cell_string(error->field->name),
         [COLUMN_TOPIC] = kafka_cell_topic(kafka_report_topic_of(&error->ref.topic)),
         [COLUMN_PARTITION] = kafka_cell_nonnegative(error->ref.partition),
-        [COLUMN_GROUP] = kafka_cell_name(message, error->group),
-        [COLUMN_MEMBER] = kafka_cell_name(message, error->member.length > 0 ? error->member : error->instance),
-        [COLUMN_TRANSACTIONAL_ID] = kafka_cell_name(message, error->transactional_id),
-        [COLUMN_RESOURCE] = kafka_cell_name(message, error->resource),
-        [COLUMN_CLIENT_ID] = kafka_cell_name(message, error->client_id),
+        [COLUMN_GROUP] = name_cell(message, error->group),
+        [COLUMN_MEMBER] = name_cell(message, error->member.length > 0 ? error->member : error->instance),
+        [COLUMN_TRANSACTIONAL_ID] = name_cell(message, error->transactional_id),
+        [COLUMN_RESOURCE] = name_cell(message, error->resource),
+        [COLUMN_CLIENT_ID] = name_cell(message, error->client_id),
         [COLUMN_BROKER] = kafka_cell_broker(kafka_report_broker(&message->connection->broker)),
         [COLUMN_FORWARDED] = kafka_cell_boolean(error->is_forwarded),
         [COLUMN_ASSUMED] = kafka_cell_boolean(kafka_tapped_is_assumed(message)),

@@ -163,7 +163,7 @@ static const struct kafka_cell *assignment_cell(const struct source *source, wme
                            assigned->ref.partition);
     }
     const struct kafka_cell cell = kafka_cell_strings(&partitions);
-    copy = kafka_row_copy(source->report->scope, &cell, 1);
+    copy = kafka_row_copy(source->report->scope, &source->report->texts, &cell, 1);
     kafka_elements_clear(&partitions);
     /* An untracked assignment is freed with its packet, so its address may be reused. */
     if (source->state->member_change != NULL) {

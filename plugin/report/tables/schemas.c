@@ -141,7 +141,7 @@ static void add_group(struct kafka_report *report, struct group *group, bool is_
         total = group;
         if (is_temporary) {
             total = wmem_memdup(report->scope, group, sizeof *group);
-            total->row = kafka_row_copy(report->scope, group->row, COLUMN_COUNT);
+            total->row = kafka_row_copy(report->scope, &report->texts, group->row, COLUMN_COUNT);
         }
         g_tree_replace(schemas->groups, total, total);
     }
