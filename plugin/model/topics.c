@@ -13,6 +13,12 @@
 /* Only this many of a name's newest IDs are considered. */
 #define MAX_IDS 32
 
+/*
+ * A partition that no message names anymore follows this many new IDs of its topic, and then resolves to itself.
+ * Otherwise, each periodic report after a new ID would add another form of every such partition.
+ */
+#define MAX_DERIVED_FORMS 4
+
 struct kafka_topics {
     wmem_allocator_t *scope;
     struct kafka_topic_ids *ids;
@@ -312,7 +318,11 @@ struct kafka_partition *kafka_partition_get(struct kafka_topics *topics, const s
 
 struct kafka_partition *kafka_partition_intern(struct kafka_topics *topics, const struct kafka_partition_ref *ref)
 {
-    return kafka_partition_get(topics, kafka_topic_intern(topics, &ref->topic), ref->partition);
+    struct kafka_partition *partition =
+        kafka_partition_get(topics, kafka_topic_intern(topics, &ref->topic), ref->partition);
+
+    partition->derived_forms = 0;
+    return partition;
 }
 
 struct kafka_partition *kafka_partition_in(const struct kafka_partition *partition, const struct kafka_topic *topic)
@@ -327,9 +337,15 @@ const struct kafka_partition *kafka_partition_resolve(const struct kafka_partiti
 {
     const struct kafka_topic *topic = partition != NULL ? kafka_topic_resolve(partition->topic) : NULL;
 
-    return topic == NULL || topic == partition->topic
-               ? partition
-               : kafka_partition_get(topic->link->topics, topic, partition->index);
+    if (topic == NULL || topic == partition->topic) {
+        return partition;
+    }
+    const struct kafka_partition *known = kafka_partition_in(partition, topic);
+    if (known != NULL || partition->derived_forms == MAX_DERIVED_FORMS) {
+        return known != NULL ? known : partition;
+    }
+    kafka_partition_get(topic->link->topics, partition->topic, partition->index)->derived_forms++;
+    return kafka_partition_get(topic->link->topics, topic, partition->index);
 }
 
 struct kafka_partition_forms kafka_partition_forms(const struct kafka_partition *partition)
