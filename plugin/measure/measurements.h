@@ -55,7 +55,7 @@ struct kafka_activity {
     struct kafka_occurrences held;
     bool has_advanced;   /* a commit was above the previous one */
     bool lacks_records;  /* a truncated message may hide some */
-    bool lacks_requests; /* a fetch session was too large to list its topics */
+    bool lacks_requests; /* a session's topics were not counted: it was too large, or another sender's */
 };
 
 /* How a client has read one partition. */

@@ -132,11 +132,15 @@ static void count_for_topic(struct kafka_meter *meter, const struct kafka_decode
     }
 }
 
+/*
+ * Counts a message for its own topics and for those of its session. The session counts only for its first sender.
+ * Otherwise, each small request with a new client ID would add a row for every topic.
+ */
 static void count_for_topics(struct kafka_meter *meter, const struct kafka_decoded *message)
 {
     const struct kafka_session_snapshot *session = kafka_exchange_state(message)->fetch.session;
     const struct kafka_session_partitions *listed =
-        session != NULL && session->partition_count > 0
+        session != NULL && session->partition_count > 0 && !session->has_other_sender
             ? kafka_session_list(meter->history->sessions, session, MAX_SESSION_PARTITIONS)
             : NULL;
 
@@ -146,7 +150,7 @@ static void count_for_topics(struct kafka_meter *meter, const struct kafka_decod
     for (uint32_t i = 0; listed != NULL && i < listed->topic_count; i++) {
         count_for_topic(meter, message, listed->topics[i].topic);
     }
-    if (listed != NULL && listed->count < session->partition_count) {
+    if (session != NULL && (listed != NULL ? listed->count : 0) < session->partition_count) {
         get_topic(meter, NULL)->activity.lacks_requests = true;
     }
     /* The session began before the capture, or the request is truncated. */
@@ -311,7 +315,8 @@ static void count_for_client(struct kafka_meter *meter, const struct kafka_decod
         meter->client = kafka_rows_get(&meter->clients, (struct kafka_row_key){.client = sender->client});
     }
     struct kafka_metered_client *client = meter->client;
-    if (client->group_count != kafka_list_count(sender->client->groups)) {
+    /* Updates all of the client's rows only for its first two groups. Later, a row is updated when it is fetched. */
+    if (client->group_count < 2 && client->group_count != kafka_list_count(sender->client->groups)) {
         client->group_count = kafka_list_count(sender->client->groups);
         KAFKA_FOR_EACH (struct kafka_metered_partition, row, client->fetched) {
             attach_end(meter, row);

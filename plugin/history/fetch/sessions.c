@@ -51,6 +51,7 @@ struct kafka_session_entry_list {
 };
 
 struct kafka_session {
+    const struct kafka_identity *sender; /* of the first captured request */
     int32_t id;
     bool is_share;
     bool from_start;    /* the opening request was captured */
@@ -274,6 +275,7 @@ static struct kafka_session *new_session(const struct request *request, bool fro
     struct kafka_session *session = wmem_new0(request->sessions->scope, struct kafka_session);
 
     session->is_share = request->is_share;
+    session->sender = request->message->sender;
     session->from_start = from_start;
     session->first_frame = request->message->info.at.frame;
     compact_entries(request->sessions, session);
@@ -326,7 +328,10 @@ static struct kafka_session_snapshot *update_session(struct kafka_connection_ses
     snapshot->is_opening = request->epoch == KAFKA_SESSION_EPOCH_INITIAL;
     struct kafka_session *session =
         snapshot->is_opening ? open_session(connection, request) : continue_session(connection, request);
+    const struct kafka_identity *sender = request->message->sender;
     snapshot->session = session;
+    snapshot->has_other_sender =
+        sender->client->id != session->sender->client->id || sender->group != session->sender->group;
     snapshot->epoch = request->epoch;
     snapshot->previous_frame = session->last_frame;
     if (kafka_session_is_incremental(request->epoch) && session->last_frame != 0) {

@@ -28,6 +28,7 @@ struct kafka_session_snapshot {
     int32_t expected_epoch;  /* 0 if any epoch is acceptable */
     uint32_t previous_frame; /* frame of the session's previous request, or 0 */
     bool is_complete;        /* the full set of partitions is known */
+    bool has_other_sender;   /* the request's client ID or group differs from that of the session's first request */
     bool is_opening;
     bool is_open;  /* the response confirmed the new session */
     int16_t error; /* session error in the response, or 0 */
