@@ -249,16 +249,16 @@ static kafka_heuristic_result recognize_dcerpc_unless_kafka(tvbuff_t *tvb, packe
 }
 
 /*
- * Also skips a packet whose 3-byte LBMSRS length is zero, if the capture lacks the start of its connection. The
- * heuristic ignores that length, and zeros are common in the middle of a Kafka message.
+ * Also skips a packet that starts with three zeros and may be a raw SASL token or the middle of a Kafka message. As an
+ * LBMSRS frame it would have length zero, which is invalid, but the heuristic does not check that.
  */
 static kafka_heuristic_result recognize_lbmsrs_unless_kafka(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree,
                                                             void *data)
 {
-    bool may_be_inside_message = tvb_captured_length(tvb) >= 3 && tvb_get_ntoh24(tvb, 0) == 0 && kafka_is_enabled() &&
-                                 kafka_tcp_missed_handshake(pinfo);
+    bool may_be_kafka = tvb_captured_length(tvb) >= 3 && tvb_get_ntoh24(tvb, 0) == 0 && kafka_is_enabled() &&
+                        (has_kafka_framing(tvb) || kafka_tcp_missed_handshake(pinfo));
 
-    return !may_be_inside_message && may_be_other_protocol(tvb, pinfo) && lbmsrs_heuristic(tvb, pinfo, tree, data);
+    return !may_be_kafka && may_be_other_protocol(tvb, pinfo) && lbmsrs_heuristic(tvb, pinfo, tree, data);
 }
 
 void kafka_heuristics_handoff(dissector_handle_t tcp, dissector_handle_t stream)

@@ -66,6 +66,12 @@ def test_real_captures_midstream(tshark: Tshark, name: str) -> None:
     assert unanswered == len(tshark.columns(sample.path, [*sample.options, "-2", "-Y", "kafka.no_response"]))
 
 
+def test_raw_sasl_tokens_are_not_lbmsrs(tshark: Tshark) -> None:
+    """The LBMSRS dissector would wait for more data, and so hide the requests that follow."""
+    rows = tshark.fields(capture("broker-0.9-sasl-gssapi").path, ["kafka.request_key"], ["-Y", "kafka.request_key"])
+    assert [row["kafka.request_key"] for row in rows] == [["3"], ["0"]]
+
+
 @PASSES
 def test_after_smpp(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -> None:
     """After a match, the SMPP heuristic is tried first and would claim Produce requests."""
