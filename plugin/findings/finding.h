@@ -43,6 +43,7 @@ struct kafka_finding {
     enum kafka_advice_id advice;          /* likewise */
     int16_t error;                        /* the error code concerned, or 0 */
     bool is_topic_inferred; /* the finding relies on an inferred name, even if its client did not use that */
+    uint32_t end_frame;     /* first packet from the broker after an outage, or 0 */
     bool is_ongoing;        /* it lasts, although there is no new evidence */
     const char *title;      /* the subject and the harm, without a final period */
     const char *observed;   /* sentences */

@@ -139,12 +139,12 @@ struct kafka_seen_versions {
 
 /* A connection as a possible leg of a TCP relay. Private to relays.c. */
 struct kafka_relay_leg {
-    struct kafka_connection *outer;        /* whose batches it last repeated, or NULL */
-    struct kafka_connection *inner;        /* that last repeated its batches, or NULL */
-    uint64_t messages;                     /* that it repeated */
+    struct kafka_connection *outer;        /* the connection whose batches this one last repeated, or NULL */
+    struct kafka_connection *inner;        /* the connection that last repeated this one's batches, or NULL */
+    uint64_t messages;                     /* number of repeated messages */
     const struct kafka_exchange *answered; /* of the latest Produce response; NULL unless that is complete */
     int64_t offset;                        /* the highest one in that response, or -1 */
-    bool is_refuted;                       /* it writes to another log than `outer` */
+    bool is_refuted;                       /* it writes to a different log than `outer` */
 };
 
 /* PDUs are stored in blocks, each twice as large as the previous one. */

@@ -45,14 +45,19 @@ struct kafka_omitted {
     bool has_other_ports;
 };
 
+/* The connections from one address of a TCP relay to one broker. */
+struct kafka_relay_route {
+    struct kafka_endpoint source;
+    struct kafka_endpoint broker;
+    uint64_t messages;     /* number of repeated messages; 0 if the entry is unused */
+    bool shares_endpoints; /* a client's connection has the same addresses and broker port */
+};
+
 /* What the connections from a TCP relay to the brokers show (relays.h). */
 struct kafka_relay {
-    uint64_t examined;                 /* messages with batches, on all connections */
-    uint64_t messages;                 /* that were also on a connection from a client */
-    struct kafka_endpoint source;      /* of the first such connection */
-    struct kafka_endpoint brokers[16]; /* the first ones that this address connects to */
-    unsigned broker_count;
-    bool shares_endpoints; /* a client's connection has the same addresses and broker port */
+    uint64_t examined; /* messages with batches, on all connections */
+    uint64_t messages; /* of those, the ones that a route repeated */
+    struct kafka_relay_route routes[64];
 };
 
 /* Contains no pointers, so it can outlive the history. Must be zero-initialized. */
@@ -62,7 +67,7 @@ struct kafka_coverage {
     struct kafka_omitted omitted[KAFKA_OMISSION_KINDS];
     bool has_kafka;  /* the start of a request or an ICMP error was seen, even if `messages` is 0 */
     bool has_copies; /* of Kafka connections (net/copies.h) */
-    /* The client and server of the first originals with KAFKA_OMITTED_ONLY_IN_COPY. */
+    /* Client and server endpoints of up to 64 connections that ended before their copies. */
     struct kafka_endpoint short_legs[64][2];
     unsigned short_leg_count;
     struct kafka_relay relay;

@@ -64,26 +64,39 @@ static bool has_address(const struct kafka_connection *connection, const struct 
            kafka_addresses_equal(at, &connection->broker.endpoint);
 }
 
+/* Returns the route of a connection from a relay, or else an unused entry prepared for it. NULL if there is neither. */
+static struct kafka_relay_route *get_route(struct kafka_relay *relay, const struct kafka_connection *inner)
+{
+    struct kafka_relay_route *unused = NULL;
+
+    for (struct kafka_relay_route *route = relay->routes; route < relay->routes + G_N_ELEMENTS(relay->routes);
+         route++) {
+        if (route->messages == 0) {
+            unused = unused != NULL ? unused : route;
+        } else if (kafka_addresses_equal(&route->source, &inner->client_endpoint) &&
+                   kafka_endpoints_equal(&route->broker, &inner->broker.endpoint)) {
+            return route;
+        }
+    }
+    if (unused != NULL) {
+        *unused = (struct kafka_relay_route){.source = inner->client_endpoint, .broker = inner->broker.endpoint};
+    }
+    return unused;
+}
+
 static void add_legs(struct kafka_relay *relay, struct kafka_connection *outer, struct kafka_connection *inner)
 {
-    const struct kafka_endpoint *broker = &inner->broker.endpoint;
-    unsigned index = 0;
+    struct kafka_relay_route *route = get_route(relay, inner);
 
     outer->relay.inner = inner;
     inner->relay.outer = outer;
-    inner->relay.messages++;
     inner->is_from_relay = true;
-    if (relay->messages++ == 0) {
-        *relay = (struct kafka_relay){relay->examined, relay->messages, .source = inner->client_endpoint};
-    }
-    relay->shares_endpoints |= has_address(outer, &inner->client_endpoint) && has_address(outer, broker) &&
-                               outer->broker.endpoint.port == broker->port;
-    while (index < relay->broker_count && !kafka_endpoints_equal(&relay->brokers[index], broker)) {
-        index++;
-    }
-    if (index == relay->broker_count && index < G_N_ELEMENTS(relay->brokers) &&
-        kafka_addresses_equal(&relay->source, &inner->client_endpoint)) {
-        relay->brokers[relay->broker_count++] = *broker;
+    if (route != NULL) {
+        inner->relay.messages++;
+        route->messages++;
+        relay->messages++;
+        route->shares_endpoints |= has_address(outer, &route->source) && has_address(outer, &route->broker) &&
+                                   outer->broker.endpoint.port == route->broker.port;
     }
 }
 
@@ -131,6 +144,10 @@ static void compare_offsets(struct kafka_relay *relay, const struct kafka_connec
     if (outer != NULL && inner != NULL && outer->relay.answered != NULL && inner->relay.answered != NULL &&
         outer->relay.answered->correlation_id == inner->relay.answered->correlation_id &&
         outer->relay.offset != inner->relay.offset) {
+        struct kafka_relay_route *route = get_route(relay, inner);
+        if (route != NULL) {
+            route->messages -= inner->relay.messages;
+        }
         relay->messages -= inner->relay.messages;
         inner->relay.messages = 0;
         inner->relay.is_refuted = true;

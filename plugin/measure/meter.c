@@ -315,7 +315,8 @@ static void count_for_client(struct kafka_meter *meter, const struct kafka_decod
         meter->client = kafka_rows_get(&meter->clients, (struct kafka_row_key){.client = sender->client});
     }
     struct kafka_metered_client *client = meter->client;
-    /* Updates all of the client's rows only for its first two groups. Later, a row is updated when it is fetched. */
+    /* Update all of the client's rows for its first two groups. After that, a row is updated when its partition is
+     * fetched. */
     if (client->group_count < 2 && client->group_count != kafka_list_count(sender->client->groups)) {
         client->group_count = kafka_list_count(sender->client->groups);
         KAFKA_FOR_EACH (struct kafka_metered_partition, row, client->fetched) {

@@ -178,7 +178,7 @@ wmem_array_t *kafka_meter_read_partitions(const struct kafka_meter *meter, const
         if (row->origin == KAFKA_SET_PRODUCE && row->totals.last_offset >= 0 && row->totals.last_offset < INT64_MAX) {
             add_write(written, row);
         }
-        /* Skips the groups that have no commit to cover, of which a client can have many for each partition. */
+        /* Skip rows without committed offsets. Otherwise, each group would add an entry for every partition. */
         bool may_cover = !row->is_commit && row->has_offsets;
         KAFKA_FOR_EACH (const struct kafka_group, group, may_cover ? row->groups : NULL) {
             (void)kafka_rows_get(

@@ -43,7 +43,8 @@ void kafka_strings_hide(const struct kafka_strings *strings, bool is_hidden);
 
 /*
  * Returns the real text of an interned name, even while it is hidden, or NULL for NULL. Hidden names all read the same,
- * so compare and sort them by this. Never show it.
+ * so compare and sort them by this. Never show it. Other text may be passed only if it cannot be KAFKA_HIDDEN_NAME,
+ * such as an address or a number.
  */
 const char *kafka_name_key(const char *name);
 

@@ -14,8 +14,8 @@
 #define MAX_IDS 32
 
 /*
- * A partition that no message names anymore follows this many new IDs of its topic, and then resolves to itself.
- * Otherwise, each periodic report after a new ID would add another form of every such partition.
+ * Maximum number of partitions that kafka_partition_resolve() creates for new topic IDs before a message names the
+ * partition again. Otherwise, each periodic report after a new ID would duplicate every partition.
  */
 #define MAX_DERIVED_FORMS 4
 

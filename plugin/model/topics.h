@@ -28,7 +28,7 @@ struct kafka_topic {
 struct kafka_partition {
     const struct kafka_topic *topic; /* NULL if the message names none */
     int32_t index;                   /* negative if the message names none */
-    uint32_t derived_forms;          /* that kafka_partition_resolve() has added since a message last named it */
+    uint32_t derived_forms;          /* partitions created by kafka_partition_resolve() since a message named it */
     struct kafka_leadership *leadership;
     struct kafka_partition_log *log;
     struct kafka_follower *followers; /* NULL if there are none; see history/fetch/followers.c */

@@ -11,8 +11,9 @@ void kafka_tunnel_track(struct kafka_tcp_connections *all, uint16_t port, const 
 #define KAFKA_MAX_TUNNELS 8
 
 /*
- * Adds to `ports` the UDP port of each tunnel with a Kafka connection that was seen nowhere else, as far as they fit.
- * The ports are distinct, and unused slots are 0. Returns their number. Linear in the tunneled connections.
+ * Adds to `ports` the UDP port of each tunnel with a Kafka connection that was seen nowhere else, up to
+ * KAFKA_MAX_TUNNELS. The ports are distinct, and unused slots are 0. Returns their number. Linear in the tunneled
+ * connections.
  */
 unsigned kafka_tunnel_list_unread(const struct kafka_tcp_connections *all, uint16_t ports[KAFKA_MAX_TUNNELS]);
 

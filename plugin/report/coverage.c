@@ -186,21 +186,30 @@ static char *describe_relay(const struct kafka_relay *relay)
     wmem_allocator_t *scope = wmem_allocator_new(WMEM_ALLOCATOR_SIMPLE);
     wmem_strbuf_t *addresses = wmem_strbuf_new(scope, "");
     wmem_strbuf_t *ports = wmem_strbuf_new(scope, "");
-    const char *field = relay->source.length == 4 ? "ip.addr" : "ipv6.addr";
-    const char *source = kafka_format_address(scope, &relay->source);
+    const struct kafka_relay_route *first = relay->routes;
+    bool shares_endpoints = false;
 
-    for (unsigned i = 0; i < relay->broker_count; i++) {
-        add_to_set(addresses, kafka_format_address(scope, &relay->brokers[i]), scope);
-        add_to_set(ports, wmem_strdup_printf(scope, "%u", relay->brokers[i].port), scope);
+    /* Some route is in use, because the relay has messages. */
+    while (first->messages == 0) {
+        first++;
     }
-    char *line =
-        g_strdup_printf("counts are doubled because a relay at %s repeats the batches; keep one leg with tshark -r "
-                        "FILE -w NEW -Y '!(%s)'",
-                        source,
-                        relay->shares_endpoints
-                            ? "sll.hatype == 772 || frame.interface_name == \"lo\""
-                            : wmem_strdup_printf(scope, "%s == %s && %s in {%s} && tcp.port in {%s}", field, source,
-                                                 field, wmem_strbuf_get_str(addresses), wmem_strbuf_get_str(ports)));
+    const char *field = first->source.length == 4 ? "ip.addr" : "ipv6.addr";
+    const char *source = kafka_format_address(scope, &first->source);
+    for (const struct kafka_relay_route *route = first; route < relay->routes + G_N_ELEMENTS(relay->routes); route++) {
+        if (route->messages == 0 || !kafka_addresses_equal(&route->source, &first->source)) {
+            continue;
+        }
+        shares_endpoints |= route->shares_endpoints;
+        add_to_set(addresses, kafka_format_address(scope, &route->broker), scope);
+        add_to_set(ports, wmem_strdup_printf(scope, "%u", route->broker.port), scope);
+    }
+    char *line = g_strdup_printf(
+        "counts are doubled because a relay at %s repeats the batches; keep one leg with tshark -r "
+        "FILE -w NEW -Y '!(%s)'",
+        source,
+        shares_endpoints ? "sll.hatype == 772 || frame.interface_name == \"lo\""
+                         : wmem_strdup_printf(scope, "%s == %s && %s in {%s} && tcp.port in {%s}", field, source, field,
+                                              wmem_strbuf_get_str(addresses), wmem_strbuf_get_str(ports)));
     wmem_destroy_allocator(scope);
     return line;
 }

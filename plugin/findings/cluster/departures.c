@@ -169,15 +169,15 @@ static void report_departure(struct kafka_finding_report *report, const struct d
     const nstime_t *start = &outage->evidence.first.time;
     kafka_finding_observe(report, outage, "After %s, Metadata no longer listed the broker",
                           kafka_describe_duration(report, kafka_time_between(start, &departure->at.time)));
-    if (departure->back.frame == 0) {
+    outage->is_ongoing = departure->back.frame == 0 && outage->end_frame < departure->at.frame;
+    if (outage->is_ongoing) {
         kafka_finding_observe(report, outage, "It was not seen to return");
-    } else if (outage->kind == KAFKA_FINDING_BROKER_DOWN) {
+    } else if (departure->back.frame != 0 && outage->kind == KAFKA_FINDING_BROKER_DOWN) {
         kafka_finding_observe(report, outage, "After %s, it was back",
                               kafka_describe_duration(report, kafka_time_between(start, &departure->back.time)));
     }
     kafka_evidence_add(&outage->evidence, &departure->at);
     kafka_evidence_add(&outage->evidence, &departure->back);
-    outage->is_ongoing = departure->back.frame == 0;
 }
 
 static void report_findings(const void *context, struct kafka_finding_report *report)

@@ -227,6 +227,7 @@ static void report_down(const struct scan *scan, const struct outage *outage)
         kafka_finding_observe(report, finding, "It responded later");
     }
     finding->advice = is_refused(outage) ? KAFKA_ADVICE_BROKER_DOWN_REFUSED : finding->advice;
+    finding->end_frame = silence->end.frame;
     finding->broker = id;
     finding->count = outage->attempts;
     kafka_finding_add_icmp(report, finding, outage->icmp);

@@ -17,20 +17,26 @@ def connect(traffic: Traffic, *arguments, **options) -> Client:
     return Client(traffic, *arguments, **options)
 
 
-def outage_and_errors(seconds: int, cluster: str = "A", topics: tuple[str, ...] = ("payments",)) -> Traffic:
-    """Broker 2 of cluster A is down for 20 s. After its return, writes to `cluster` fail for `seconds`."""
+def outage_and_errors(
+    seconds: int, cluster: str = "A", topics: tuple[str, ...] = ("payments",), is_listed: bool = True
+) -> Traffic:
+    """Broker 2 of cluster A is down for 20 s. After its return, writes to `cluster` fail for `seconds`.
+
+    Unless `is_listed`, Metadata omits the broker after 10 s and never lists it again.
+    """
     traffic = Traffic()
     observer, victim, writer = connect(traffic, "a", 1), connect(traffic, "a", 2), connect(traffic, "b", 7, "10.9.0.1")
     writer.on(Topic("payments")).metadata([7], [[7]], cluster)
     victim.produce(traffic.batch(), 0, delay=2)
     victim.tcp.flags(SERVER, RST | ACK)
-    for _ in range(20):
+    for second in range(20):
         traffic.wait(1000)
         attempt = traffic.connection(2)
         attempt.send_syn()
         attempt.flags(SERVER, RST | ACK)
-        observer.metadata([1, 2], [[2, 1]], "A")
-    connect(traffic, "a", 2).metadata([1, 2], [[2, 1]], "A")
+        brokers = [2, 1] if is_listed or second < 10 else [1]
+        observer.metadata(brokers, [brokers], "A")
+    connect(traffic, "a", 2).produce(traffic.batch(), 1, delay=2)
     for _ in range(seconds):
         traffic.wait(1000)
         for topic in topics:
@@ -38,10 +44,14 @@ def outage_and_errors(seconds: int, cluster: str = "A", topics: tuple[str, ...] 
     return traffic
 
 
+@pytest.mark.parametrize("is_listed", [True, False])
 @pytest.mark.parametrize(("seconds", "cluster", "is_effect"), [(50, "A", True), (70, "A", False), (50, "B", False)])
-def test_errors_after_an_outage(scratch: Path, seconds: int, cluster: str, is_effect: bool) -> None:
-    outage, *others = table(outage_and_errors(seconds, cluster).write(scratch / "a.pcap"), "findings")
+def test_errors_after_an_outage(scratch: Path, seconds: int, cluster: str, is_effect: bool, is_listed: bool) -> None:
+    outage, *others = table(
+        outage_and_errors(seconds, cluster, is_listed=is_listed).write(scratch / "a.pcap"), "findings"
+    )
     assert pick(outage, "kind", "effect_kinds") == ("broker-down", ["persistent-error"] * is_effect)
+    assert "not seen to return" not in outage["observed"]
     assert [pick(row, "client_id", "count") for row in others] == [("b", seconds)] * (not is_effect)
 
 

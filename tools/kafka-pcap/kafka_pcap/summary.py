@@ -8,7 +8,7 @@ EMPTY = "no Kafka messages"  # Begins a warning that holds for a ring only if al
 COUNTED = re.compile(r"(?:at least |the records of )?(\d+) ")
 # The plugin excludes the overlap from these counts.
 ADDITIVE = re.compile(r"(at least )?(\d+) (message|response|packet|byte)s? (?:was|were) ")
-# Warnings with different advice of this kind are all needed.
+# Warnings that differ in this advice are not merged.
 SPECIFIC_ADVICE = re.compile(r"-d udp\.port.*|keep the longer leg .*")
 # What varies between warnings of one kind.
 DETAILS = re.compile(r"\(first in frame .*\)| and others|\d+|\bwas\b|\bwere\b|e?s?\b")

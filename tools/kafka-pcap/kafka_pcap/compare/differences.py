@@ -50,7 +50,7 @@ def _effect_keys(subjects: str, names: Names) -> set[frozenset[tuple[str, str]]]
 
 
 def _findings(before: Tables, after: Tables, names: Names) -> Iterator[Difference]:
-    """Lists the findings that only one capture has, and such effects of the findings that both have.
+    """Lists the findings that only one capture has. For shared findings, lists the effects that only one has.
 
     A finding that has become more severe is new. One that has become an effect is not gone.
     """
