@@ -116,20 +116,20 @@ preference_warnings() {
     } 2>&1 >/dev/null | tr '\n' ' ' | { grep -o 'No such preference "kafka\.[^"]*" at line [0-9]* of *[^ ]*' || true; }
 }
 
-# as_owner PATH COMMAND...: runs COMMAND, which changes PATH. Uses root unless PATH's nearest existing parent is writable.
+# as_owner PATH COMMAND...: runs COMMAND, which changes PATH. Uses root if the user may not change it.
 as_owner() {
     local parent=$1
     until parent=$(dirname "$parent") && [ -d "$parent" ]; do :; done
-    if [ -w "$parent" ]; then "${@:2}"; else (as_root "${@:2}"); fi
+    if [[ -w $parent && (-w $1 || ! -d $1) ]]; then "${@:2}"; else (as_root "${@:2}"); fi
 }
 
-# is_foreign FILE: succeeds if FILE is another project's plugin. Both of this project's name their file format.
+# is_foreign FILE: succeeds if FILE is another project's plugin. Both of this project's plugins contain this text.
 is_foreign() {
     [ -s "$1" ] && ! LC_ALL=C grep -qF 'Kafka log segment' "$1"
 }
 
-# remove_plugins DIR...: removes the two plugin files from each DIR, such as plugins/4.6. Sets "packaged" if it leaves
-# them to a package.
+# remove_plugins DIR...: removes the two plugin files from each DIR, such as plugins/4.6. Keeps files that belong to a
+# package, and then sets "packaged".
 remove_plugins() {
     local directory file
     for directory in "$@"; do
@@ -148,16 +148,21 @@ remove_plugins() {
     done
 }
 
-# remove_kafka_pcap PREFIX
-remove_kafka_pcap() {
-    [ ! -e "$1/lib/kafka-pcap/.wireshark-kafka" ] ||
-        as_owner "$1/lib/kafka-pcap" packaging/install-kafka-pcap.sh --remove "$1"
+# remove_folder PATH MARKER COMMAND...: runs the uninstaller COMMAND if the folder has the file that its installer adds.
+remove_folder() {
+    if [ -e "$1/$2" ]; then
+        as_owner "$1" "${@:3}"
+    elif [ -e "$1" ]; then
+        echo "Kept $1: this script did not install it."
+    fi
 }
 
-# remove_profile DIR: removes the profile from a configuration folder of Wireshark, unless it was modified.
+remove_kafka_pcap() {
+    remove_folder "$1/lib/kafka-pcap" .wireshark-kafka packaging/install-kafka-pcap.sh --remove "$1"
+}
+
 remove_profile() {
-    [ ! -e "$1/profiles/Kafka/.checksums" ] ||
-        as_owner "$1/profiles/Kafka" packaging/install-profile.sh --remove "$1/profiles/Kafka"
+    remove_folder "$1/profiles/Kafka" .checksums packaging/install-profile.sh --remove "$1/profiles/Kafka"
 }
 
 # Sets kafka_pcap_command, or explains why it could not be installed. A failure does not end the script.
@@ -229,7 +234,7 @@ if [ "$(id -u)" = 0 ] && [ $mode = user ]; then
     fail "Wireshark ignores personal plugins when run as root. Omit --user, or run as another user."
 fi
 [ $mode != package ] || has_apt || fail "--package builds a .deb, which requires Debian or Ubuntu."
-# Ignore the variables that make tshark report other folders than its own.
+# Unset the variables that override tshark's folders.
 [ -z "${WIRESHARK_PLUGIN_DIR:-}" ] || [ $mode != system ] ||
     echo "Unset WIRESHARK_PLUGIN_DIR before you start Wireshark: it hides the installed plugin." >&2
 unset WIRESHARK_PLUGIN_DIR WIRESHARK_DATA_DIR
@@ -261,9 +266,8 @@ series_dir=$series
 [ "$(uname -s)" != Darwin ] || series_dir=${series/./-}
 
 system_copy=$(wireshark_dir "Global Plugins")/epan/kafka.so
-user_copy=$user_plugins/$series_dir/epan/kafka.so
 if [ $mode != package ]; then
-    for file in "$system_copy" "$user_copy"; do
+    for file in {"${system_copy%/epan/*}","$user_plugins/$series_dir"}/{epan/kafka,wiretap/kafka_segment}.so; do
         ! is_foreign "$file" || fail "$file is another project's plugin. Move it first."
     done
     ! is_packaged "$system_copy" || fail "the plugin is already installed by a package. Remove it first: $remove_package"
@@ -298,7 +302,7 @@ END
 fi
 
 if [ $mode = user ]; then
-    installed=$user_copy
+    installed=$user_plugins/$series_dir/epan/kafka.so
     logged_or_exit "Installing into $user_plugins" cmake --install build --component plugins
     packaging/install-profile.sh profile/Kafka "$user_config/profiles/Kafka"
 else

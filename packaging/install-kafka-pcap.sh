@@ -61,7 +61,7 @@ install() {
     local pip=("$environment/bin/python" -m pip --disable-pip-version-check) link sources=(./kafka_pcap-*.whl)
     [ -e "${sources[0]}" ] || sources=(../tools/kafka-pcap)
     if exists "$environment" && [ ! -e "$marker" ]; then
-        echo "$environment was created in another way; rename it first" >&2 && exit 1
+        echo "$environment was not created by this installer; rename it first" >&2 && exit 1
     fi
     if exists "$prefix/bin/kafka-pcap" && ! owns bin/kafka-pcap; then
         give_up "$prefix/bin/kafka-pcap was installed in another way; remove it first"

@@ -10,8 +10,14 @@ if defined WIRESHARK_APPDATA set "config=%WIRESHARK_APPDATA%"
 if defined WIRESHARK_CONFIG_DIR set "config=%WIRESHARK_CONFIG_DIR%"
 set "plugins=%config%\plugins\%series%"
 set "profile=%config%\profiles\Kafka"
+rem This file shows that the plugin files are this installer's, so that it may replace and delete them.
+set "marker=%plugins%\wireshark-kafka.txt"
 set "output=%TEMP%\wireshark-kafka-%RANDOM%.txt"
 set "status=1"
+
+set "message=Your personal plugin folder has a Kafka plugin that this script did not install. Nothing was changed."
+if not exist "%marker%" if exist "%plugins%\epan\kafka.dll" goto end
+if not exist "%marker%" if exist "%plugins%\wiretap\kafka_segment.dll" goto end
 
 if "%~1"=="--remove" goto remove
 set "message=Usage: install.cmd [--remove]"
@@ -35,6 +41,8 @@ set "message=This archive is for Wireshark %series%, but yours is version %found
 if not "%found%"=="%series%" goto end
 
 set "message=The files could not be copied. Close Wireshark and try again."
+if not exist "%plugins%" mkdir "%plugins%"
+echo Installed by install.cmd of the Kafka plugin.>"%marker%"
 xcopy "%archive%plugins\%series%" "%plugins%" /e /i /q /y >nul
 if errorlevel 1 goto end
 
@@ -59,7 +67,12 @@ set "status=0"
 
 :delete
 del "%plugins%\epan\kafka.dll" "%plugins%\wiretap\kafka_segment.dll" >nul 2>nul
-if not exist "%plugins%\epan\kafka.dll" if not exist "%plugins%\wiretap\kafka_segment.dll" goto end
+if exist "%plugins%\epan\kafka.dll" goto locked
+if exist "%plugins%\wiretap\kafka_segment.dll" goto locked
+if exist "%marker%" del "%marker%"
+goto end
+
+:locked
 set "message=The plugin could not be removed. Close Wireshark and run uninstall.cmd."
 set "status=1"
 

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Installs the prebuilt Kafka plugin, its profile and kafka-pcap for the current user, on Linux or macOS.
 set -eu
+unset WIRESHARK_PLUGIN_DIR # It would hide the plugins that are installed for all users.
 
 series='@SERIES@'
 target='@TARGET@'
@@ -32,7 +33,7 @@ config=${XDG_CONFIG_HOME:-$HOME/.config}/wireshark
 [ -d "$config" ] || [ ! -d "$HOME/.wireshark" ] || config=$HOME/.wireshark
 profile=${WIRESHARK_CONFIG_DIR:-$config}/profiles/Kafka
 
-# is_foreign FILE: succeeds if FILE is another project's plugin. Both of this project's name their file format.
+# is_foreign FILE: succeeds if FILE is another project's plugin. Both of this project's plugins contain this text.
 is_foreign() {
     [ -s "$1" ] && ! LC_ALL=C grep -qF 'Kafka log segment' "$1"
 }

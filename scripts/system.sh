@@ -40,6 +40,10 @@ end_steps() {
     printf '%s\n' "${step_times[@]}"
 }
 
+can_be_root() {
+    [ "$(id -u)" = 0 ] || command -v sudo >/dev/null
+}
+
 # Runs a command as root, using sudo if necessary.
 as_root() {
     if [ "$(id -u)" = 0 ]; then
@@ -75,8 +79,7 @@ install_packages() {
     local missing
     mapfile -t missing < <(missing_packages "$@")
     [ ${#missing[@]} -gt 0 ] || return 0
-    [ "$(id -u)" = 0 ] || command -v sudo >/dev/null ||
-        fail "packages are missing and sudo is not available. Run as root: apt-get install ${missing[*]}"
+    can_be_root || fail "packages are missing and sudo is not available. Run as root: apt-get install ${missing[*]}"
     announce "Installing ${#missing[@]} packages: ${missing[*]}"
     update_package_lists
     as_root env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends --no-remove \
@@ -128,8 +131,9 @@ wireshark_series() {
 # Exits if Wireshark or Python is too old to build the plugin. Installs nothing.
 check_versions() {
     local series python=${PYTHON:-python3}
+    [ -z "${PYTHON:-}" ] || command -v "$PYTHON" >/dev/null || fail "PYTHON=$PYTHON was not found."
     [ -d /dev/fd/ ] || fail "/dev/fd is missing. In a chroot, mount /proc first."
-    command -v tshark >/dev/null || ! has_apt || update_package_lists
+    command -v tshark >/dev/null || ! has_apt || ! can_be_root || update_package_lists
     series=$(wireshark_series)
     [[ $series != [0-3].* ]] || fail "Wireshark $series is too old: the plugin needs 4.0 or later. Nothing was installed.
 To get a newer one:
@@ -140,7 +144,7 @@ To get a newer one:
         fail "$("$python" --version 2>&1) is too old: the build needs 3.9 or later. Set PYTHON to a newer interpreter."
 }
 
-# Prints the path of the Python for the build and the tests. The system's precedes the one in PATH, because Debian's
+# Prints the path of the Python for the build and the tests. Prefers the system's to the one in PATH, because Debian's
 # pytest is installed for it.
 find_python() {
     local python

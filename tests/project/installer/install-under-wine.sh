@@ -40,6 +40,12 @@ expect 0 "Installed the Kafka plugin" cmd /c install.cmd
 expect 0 "Removed the Kafka plugin" cmd /c uninstall.cmd
 expect_no_plugins
 
+echo "another project's" >"$config/plugins/4.0/epan/kafka.dll"
+expect 1 "did not install" cmd /c install.cmd
+expect 1 "did not install" cmd /c uninstall.cmd
+grep -q another "$config/plugins/4.0/epan/kafka.dll"
+rm "$config/plugins/4.0/epan/kafka.dll"
+
 echo "not a library" >plugins/4.0/epan/kafka.dll
 expect 1 "could not load the plugin" cmd /c install.cmd
 expect_no_plugins

@@ -1,15 +1,17 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """packaging/install.sh, in an archive assembled from the native build."""
 
+import os
 import platform
 import re
+import shlex
 import shutil
 from pathlib import Path
 
 import pytest
 
 from tests.common.tshark import REPO, Result, Tshark, plugin_dir
-from tests.project.installer.test_kafka_pcap_environment import MARKER
+from tests.project.installer.test_kafka_pcap_environment import MARKER, script
 
 TARGET = {"x86_64": "linux-amd64", "aarch64": "linux-arm64"}.get(platform.machine())
 pytestmark = pytest.mark.skipif(not TARGET, reason="there is no archive for this processor")
@@ -32,6 +34,12 @@ class Archive:
         shutil.copy(REPO / "packaging/install-profile.sh", self.path / "profile")
         (self.path / "kafka-pcap").mkdir()
         shutil.copy(REPO / "packaging/install-kafka-pcap.sh", self.path / "kafka-pcap")
+        self.set_global_plugins(directory / "no plugins")
+
+    def set_global_plugins(self, folder: Path) -> None:
+        """Gives the installer a tshark that loads these plugins instead of the system's."""
+        command = shlex.join(["env", f"WIRESHARK_PLUGIN_DIR={folder}", os.environ.get("TSHARK", "tshark")])
+        self.environment["TSHARK"] = str(script(self.path / "tshark", f'exec {command} "$@"'))
 
     def user(self) -> Tshark:
         return Tshark(plugin=False, extra_env=tuple(self.environment.items()))
@@ -65,6 +73,7 @@ def test_install_decode_and_remove(archive: Archive) -> None:
     assert archive.installed_files() == []
 
 
+@pytest.mark.slow
 def test_the_plugin_stays_if_kafka_pcap_cannot_be_installed(archive: Archive) -> None:
     archive.environment |= {"KAFKA_SKIP_PCAP": "0", "PIP_NO_INDEX": "1"}
     result = archive.install()
@@ -92,6 +101,7 @@ def test_the_python_interpreter_can_be_selected(archive: Archive) -> None:
     assert "python3.99 is missing" in archive.install().stderr
 
 
+@pytest.mark.slow
 def test_the_smoke_test_of_the_hosted_runners(archive: Archive) -> None:
     assert archive.install().returncode == 0
     assert archive.user().run([REPO / ".github/smoke-test.sh"], program="bash").text.endswith("Passed\n")
@@ -129,7 +139,7 @@ def test_missing_wireshark_is_reported(archive: Archive) -> None:
 
 
 def test_a_second_copy_is_refused(archive: Archive) -> None:
-    archive.environment["WIRESHARK_PLUGIN_DIR"] = str(plugin_dir())
+    archive.set_global_plugins(plugin_dir())
     archive.assert_refused(archive.install(), "already installed for all users")
 
 

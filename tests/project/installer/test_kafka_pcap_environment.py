@@ -37,6 +37,7 @@ def manage(prefix: Path, *python: Path, remove: bool = False) -> tuple[int, str]
     return result.returncode, "".join(result.stderr.splitlines()[-1:])
 
 
+@pytest.mark.slow
 def test_a_failed_installation_says_why_and_leaves_nothing(prefix: Path) -> None:
     status, reason = manage(prefix, Path(sys.executable))
     assert status == 1
@@ -68,6 +69,6 @@ def test_another_launcher_is_left_alone(prefix: Path) -> None:
 
 def test_another_folder_of_the_same_name_is_left_alone(prefix: Path) -> None:
     notes = script(prefix / "lib/kafka-pcap/notes", "")
-    assert manage(prefix) == (1, f"{notes.parent} was created in another way; rename it first")
+    assert manage(prefix) == (1, f"{notes.parent} was not created by this installer; rename it first")
     assert manage(prefix, remove=True) == (0, "")
     assert list(notes.parent.iterdir()) == [notes]

@@ -102,7 +102,7 @@ def test_files_of_others_with_the_same_names_are_kept(system: System) -> None:
         script(prefix / "lib/kafka-pcap/notes", "")
         script(prefix / "bin/kafka-pcap", "")
     before = system.files()
-    system.remove()
+    assert system.remove().count("Kept ") == 6
     assert system.files() == before
 
 
