@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Algorithmic complexity attacks: small captures crafted to make naive storage or lookups use excessive resources."""
 
-import os
 import struct
 from collections.abc import Callable
 from pathlib import Path
@@ -27,7 +26,7 @@ from tests.common.messages import (
 )
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import Batch
-from tests.common.resource_usage import measure_tshark
+from tests.common.resource_usage import cpu_limit, measure_tshark
 from tests.common.tables import TABLES
 from tests.common.tshark import Tshark
 
@@ -108,6 +107,7 @@ def repeated_error(connection: Connection) -> None:
     connection.response(response(1000, array([string("topic") + partitions])), SEGMENT)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "send",
     [
@@ -129,5 +129,5 @@ def test_time_and_memory_are_bounded(tshark: Tshark, scratch: Path, send: Callab
     # Under the sanitizers, kafka,tree needs the slow stack unwinder for every allocation in its process.
     for runs in [["-2"]], [["-q", "-z", "expert"]], [tables, ["-q", "-z", "kafka,tree"]]:
         usages = [measure_tshark(tshark, path, *options) for options in runs]
-        assert sum(usage.seconds for usage in usages) < 5 * float(os.environ.get("KAFKA_TIME_FACTOR", "1"))
+        assert sum(usage.seconds for usage in usages) < cpu_limit(tshark)
         assert max(usage.memory for usage in usages) < 1 << 30

@@ -22,7 +22,7 @@ from tests.common.records import (
     legacy_wrapper,
     sample_records,
 )
-from tests.common.resource_usage import measure_tshark
+from tests.common.resource_usage import cpu_limit, measure_tshark
 from tests.common.tshark import Tshark, scratch_dir
 from tests.common.work_counters import count_work
 
@@ -127,6 +127,7 @@ def test_aborted_decompression_counts_toward_packet_limit(tshark: Tshark) -> Non
     assert remaining == [size - 1, size - 1, 1, 0, 0, 0, 0, 0]
 
 
+@pytest.mark.slow
 def test_resynchronization_is_not_quadratic(tshark: Tshark) -> None:
     """Each unknown magic starts a search for the next batch, which must not rescan the same bytes."""
     frames = RecordCapture()
@@ -135,7 +136,7 @@ def test_resynchronization_is_not_quadratic(tshark: Tshark) -> None:
     path = write(frames)
     names = read(tshark, path)[1].names
     assert names == {"kafka.unknown_message_magic"}
-    assert measure_tshark(tshark, path, "-q", "-z", "expert").seconds < 10
+    assert measure_tshark(tshark, path, "-q", "-z", "expert").seconds < 2 * cpu_limit(tshark)
 
 
 @pytest.fixture(scope="module")
@@ -150,6 +151,7 @@ def bombs() -> Path:
     return write(frames)
 
 
+@pytest.mark.slow
 def test_bombs_are_reported_with_bounded_memory(tshark: Tshark, bombs: Path) -> None:
     notes = {number: message.names for number, message in read(tshark, bombs).items()}
     assert notes == {key: {DECOMPRESSION_LIMIT} for key in range(1, 8)}
@@ -165,7 +167,8 @@ def test_bombs_within_the_batch_limit(tshark: Tshark) -> None:
     path = write(frames)
     options = ["-V", "-O", "kafka", "-o", "kafka.max_decompressed_packet:130000000"]
     baseline = measure_tshark(tshark, path, *options, "-o", "kafka.max_decompressed_batch:1000").memory
-    assert measure_tshark(tshark, path, *options).memory - baseline < 130_000_000 + 1.25 * BATCH_LIMIT
+    # Wireshark copies the value of a visible field, so the decompressed bytes exist twice.
+    assert measure_tshark(tshark, path, *options).memory - baseline < 2 * 130_000_000 + 1.25 * BATCH_LIMIT
 
 
 HOSTILE = {
