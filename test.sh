@@ -20,8 +20,8 @@ kafka-pcap with pip, in build/venv/. Tests that this machine cannot run are skip
   -R REGEX     run only matching tests, for example -R pytest-stream-framing (see ctest --help)
   --help       show this help
 
-  KAFKA_SWEEPS=1      add the slow, exhaustive tests
-  KAFKA_BROWSER=1     add the tests that open reports in Chromium, and install it
+  KAFKA_SLOW=1        add the slow tests, including those that install Chromium and open reports in it
+  KAFKA_SWEEPS=1      add the slow tests and the repetitions on many inputs
   KAFKA_STRICT=1      fail on a compiler warning, or if this machine cannot run a test
   KAFKA_SKIP_PCAP=1   omit the tests of kafka-pcap, as --quick and --sanitize do
   PYTHON=PROGRAM      select the Python interpreter
@@ -45,6 +45,10 @@ case ${1:-} in
         shift
         ;;
 esac
+
+marks='not slow and not sweep'
+[ "${KAFKA_SLOW:-}" != 1 ] || marks='not sweep'
+[ "${KAFKA_SWEEPS:-}" != 1 ] || { marks='' && export KAFKA_SLOW=1; }
 
 # skip TESTS REASON: adds a line to the list of skips. tests/conftest.py adds one for each test that lacks a privilege.
 skip() {
@@ -74,7 +78,7 @@ prepare_kafka_pcap() {
     try_to_install libssl-dev iproute2 mount sudo tcpdump # for the tests of record and of the capture recipes
     if ! (create_venv); then
         skip "the tests of kafka-pcap" "pip could not install their dependencies"
-    elif [ "${KAFKA_BROWSER:-}" = 1 ]; then
+    elif [ "${KAFKA_SLOW:-}" = 1 ]; then
         command -v chromium >/dev/null || install_packages chromium fonts-liberation
         pip_install build/venv -r tests/kafka_pcap/browser/requirements.txt
     fi
@@ -127,5 +131,5 @@ if [ $dir = build-quick ]; then
 fi
 
 step "Testing"
-[ "${KAFKA_SWEEPS:-}" = 1 ] || export PYTEST_ADDOPTS="-m 'not sweep' ${PYTEST_ADDOPTS:-}"
+export PYTEST_ADDOPTS="-m '$marks' ${PYTEST_ADDOPTS:-}"
 ctest --test-dir $dir --output-on-failure --no-tests=error -j "$(nproc)" "${selection[@]}" "$@"

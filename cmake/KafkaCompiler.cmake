@@ -34,6 +34,8 @@ if(KAFKA_SANITIZE OR KAFKA_FUZZ)
         list(APPEND KAFKA_SANITIZE_OPTIONS -fsanitize=fuzzer-no-link -fno-sanitize-coverage=stack-depth)
     endif()
     target_compile_options(kafka_compiler INTERFACE ${KAFKA_SANITIZE_OPTIONS})
+    # Compile instrumented code with little optimization and only line tables, which is much faster.
+    target_compile_options(kafka_compiler INTERFACE "$<$<CONFIG:RelWithDebInfo>:-O1;-g1>")
     target_link_libraries(kafka_compiler INTERFACE ${KAFKA_SANITIZE_OPTIONS})
 else()
     # The plugin parses untrusted input, so it is hardened like a Debian package. The exception is -fstack-protector

@@ -8,8 +8,8 @@ cd "$(dirname "$0")/.."
 
 export KAFKA_SWEEPS=1 KAFKA_STRICT=1
 
-CHECKS=(sweeps windows schema conformance avro protobuf transport rejections record redact sanitizers fuzz
-    container sudo bullseye trixie forky)
+CHECKS=(sweeps windows schema conformance avro protobuf transport rejections record replay redact sanitizers
+    fuzz container sudo bullseye trixie forky)
 
 usage() {
     cat <<'END'
@@ -26,6 +26,7 @@ Runs the given checks (default: all) and stops at the first failure. Missing pac
   transport     the transport suite with more captures
   rejections    the marks on produced batches against the answers of a real broker
   record        kafka-pcap record and the recipes of docs/tls.md, with real clients and a real broker; needs root
+  replay        the recipe that produces a capture's records, with a real broker; needs root
   redact        Kafka's classes read the batches of all sample and drill captures after kafka-pcap redact
   sanitizers    all tests under the sanitizers
   fuzz          every fuzz target with a random seed (KAFKA_FUZZ_SECONDS per target, default 120)
@@ -42,10 +43,18 @@ keeping_packages() {
     echo "dpkg -l >/tmp/packages && $1 && dpkg -l | diff /tmp/packages -"
 }
 
+# Builds the plugin, and installs what kafka-pcap and Kafka need.
+prepare_kafka_pcap() {
+    install_java
+    create_venv
+    cmake --preset release
+    cmake --build --preset release --target kafka
+}
+
 run_check() {
     case $1 in
         sweeps)
-            KAFKA_BROWSER=1 ./test.sh
+            ./test.sh
             ;;
         windows)
             install_packages "${BOOTSTRAP_PACKAGES[@]}"
@@ -90,21 +99,21 @@ run_check() {
             KAFKA_BROKER_ANSWERS=$corpus/answers.tsv ./test.sh -R '^pytest-wire-rejections$'
             ;;
         record)
-            install_java
+            prepare_kafka_pcap
             install_packages "${RECORD_PACKAGES[@]}"
             command -v npm >/dev/null || install_packages npm
             command -v go >/dev/null || install_packages golang-go
-            create_venv
-            cmake --preset release
-            cmake --build --preset release --target kafka
+            build/venv/bin/python -m tests.kafka_pcap.record_clients.check quick
             build/venv/bin/python -m tests.kafka_pcap.record_clients.check download
             build/venv/bin/python -m tests.kafka_pcap.record_clients.check run
             ;;
+        replay)
+            prepare_kafka_pcap
+            install_packages "${RECORD_PACKAGES[@]}" "${TEST_PACKAGES[@]}"
+            build/venv/bin/python -m tests.project.docs.replay_recipe
+            ;;
         redact)
-            install_java
-            create_venv
-            cmake --preset release
-            cmake --build --preset release --target kafka
+            prepare_kafka_pcap
             build/venv/bin/python -m tests.kafka_pcap.redact.kafka_classes all
             ;;
         sanitizers)
@@ -131,7 +140,7 @@ run_check() {
             ;;
         trixie | forky)
             install_packages "${BOOTSTRAP_PACKAGES[@]}"
-            scripts/run-in-chroot.sh "$1" ./install.sh "KAFKA_SKIP_PCAP=0 KAFKA_SWEEPS=1 KAFKA_BROWSER=1 ./test.sh"
+            scripts/run-in-chroot.sh "$1" ./install.sh "KAFKA_SKIP_PCAP=0 KAFKA_SWEEPS=1 ./test.sh"
             ;;
     esac
 }

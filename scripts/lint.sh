@@ -8,8 +8,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/system.sh
 
-# The findings of these tools vary between versions. They are followed by the dependencies of mypy, and by stubs for
-# those of kafka-pcap.
+# Versions are pinned because results vary between them. The list includes mypy's dependencies and type stubs.
 LINT_PACKAGES=(ruff==0.17.8 mypy==2.5.0 codespell==2.4.3
     ast_serialize==0.13.1 librt==0.17.0 mypy_extensions==1.2.0 typing_extensions==4.16.0
     types-psutil==7.2.2.20261223 types-tqdm==4.70.0.20261217)

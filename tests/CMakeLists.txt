@@ -68,6 +68,13 @@ if(NOT KAFKA_TSHARK)
     return()
 endif()
 
+# Without cmocka, decode the samples, so that a user who has only the build dependencies can still run a test.
+# Wireshark ignores WIRESHARK_PLUGIN_DIR for root, so root tests the installed plugin.
+if(NOT CMOCKA_FOUND)
+    add_test(NAME samples COMMAND "${PROJECT_SOURCE_DIR}/.github/smoke-test.sh")
+    set_tests_properties(samples PROPERTIES ENVIRONMENT "WIRESHARK_PLUGIN_DIR=${CMAKE_BINARY_DIR}/plugins")
+endif()
+
 # Forks tshark after initialization to save startup time. Like tshark, it is built without sanitizers.
 add_library(fork_server MODULE common/fork_server.c)
 set_target_properties(fork_server PROPERTIES PREFIX "" C_VISIBILITY_PRESET default)
@@ -99,7 +106,8 @@ set(KAFKA_TEST_ENVIRONMENT
     "KAFKA_PLUGIN_DIR=${CMAKE_BINARY_DIR}/plugins"
     "KAFKA_BUILD_DIR=${CMAKE_BINARY_DIR}"
     "PYTHONHASHSEED=0"
-    "PYTHONDONTWRITEBYTECODE=1")
+    "PYTHONDONTWRITEBYTECODE="
+    "PYTHONPYCACHEPREFIX=${CMAKE_BINARY_DIR}/pycache")
 if(KAFKA_SANITIZE)
     # tshark is not built with AddressSanitizer, so the runtime must be preloaded. Leaks in tshark itself are
     # suppressed. The extcap programs are disabled because they hang under the preloaded runtime.
@@ -157,7 +165,7 @@ foreach(directory IN LISTS KAFKA_PYTHON_DIRS)
             continue()
         endif()
     endif()
-    if(name STREQUAL "kafka_pcap-browser" AND NOT "$ENV{KAFKA_BROWSER}" STREQUAL "1")
+    if(name STREQUAL "kafka_pcap-browser" AND NOT "$ENV{KAFKA_SLOW}" STREQUAL "1")
         continue()
     endif()
     # List the files, because a subdirectory is a separate suite.
@@ -169,8 +177,9 @@ endforeach()
 set(cost 1000)
 foreach(
     name
-    kafka_pcap view-captures kafka_pcap-record kafka_pcap-redact stream-recovery report-findings report history
-    wire-records wire-malformed stream-transport report-overview stream-framing)
+    kafka_pcap-browser kafka_pcap kafka_pcap-record kafka_pcap-redact report-findings report history view-captures
+    wire-records wire-malformed stream-recovery stream-transport report-overview stream-framing view-masking view-sasl
+    wire-conformance)
     if(TEST pytest-${name})
         set_tests_properties(pytest-${name} PROPERTIES COST ${cost})
     endif()

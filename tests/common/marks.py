@@ -9,6 +9,15 @@ import pytest
 PASSES = pytest.mark.parametrize("passes", [(), ("-2",)], ids=["one-pass", "two-pass"])
 
 
-def sweeps(values: Iterable, quick: Container) -> list:
-    """Returns parameters of which only those in `quick` run outside the extended tests."""
-    return [pytest.param(value, marks=() if value in quick else pytest.mark.sweep) for value in values]
+def sweeps(values: Iterable, quick: Container | int) -> list:
+    """
+    Returns parameters, most of which run only in the extended tests. A tuple holds several arguments.
+
+    `quick` selects those that always run: either the values, or the number of leading ones.
+    """
+    values = list(values)
+    kept = values[:quick] if isinstance(quick, int) else quick
+    return [
+        pytest.param(*(value if type(value) is tuple else [value]), marks=() if value in kept else pytest.mark.sweep)
+        for value in values
+    ]

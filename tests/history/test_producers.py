@@ -8,7 +8,7 @@ import pytest
 from tests.common.cases import case
 from tests.common.dissection import Dissection, dissect
 from tests.common.manifest import capture
-from tests.common.marks import PASSES
+from tests.common.marks import PASSES, sweeps
 from tests.common.messages import array, int16, int32, produce_response, request, string
 from tests.common.pcap_writer import CLIENT, Capture, Connection
 from tests.common.records import Batch, sample_records
@@ -63,7 +63,9 @@ def test_real_fencing(tshark: Tshark, passes: tuple[str, ...]) -> None:
 
 
 @PASSES
-@pytest.mark.parametrize("name", ["java-4.4-produce-fetch-none", "java-4.4-acks0-acks1-pipelined", "go-franz-4.4"])
+@pytest.mark.parametrize(
+    "name", sweeps(["java-4.4-produce-fetch-none", "java-4.4-acks0-acks1-pipelined", "go-franz-4.4"], quick=1)
+)
 def test_healthy_producers(tshark: Tshark, name: str, passes: tuple[str, ...]) -> None:
     dissection = Dissection(tshark, capture(name).path, passes)
     assert [row for row in producer_experts(dissection) if row[2] != "chat"] == []

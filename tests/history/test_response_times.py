@@ -380,6 +380,7 @@ def test_components_in_io_graphs(tshark: Tshark) -> None:
     assert [milliseconds(cell.strip()) for cell in found] == [373, 500, 797]
 
 
+@pytest.mark.sweep
 def test_components_add_up_in_all_captures(tshark: Tshark, scratch: Path) -> None:
     """The components are positive, add up to kafka.time, and are identical in one-pass and two-pass mode."""
     merged = merge_captures(scratch / "all.pcap", captures())

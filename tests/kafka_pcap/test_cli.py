@@ -10,6 +10,7 @@ import pytest
 
 from kafka_pcap import __version__, plugin
 from kafka_pcap.cli import COMMANDS
+from tests.common.marks import sweeps
 from tests.common.tshark import REPO
 from tests.kafka_pcap.command import kafka_pcap
 from tests.project.docs.examples import PAGES
@@ -23,7 +24,9 @@ def test_version_is_that_of_the_plugin() -> None:
     assert kafka_pcap("--version").stdout == f"kafka-pcap {version}\n"
 
 
-@pytest.mark.parametrize("command", ["findings", "compare {0}", "report -o out.html", "ingest -o out", "redact -o out"])
+@pytest.mark.parametrize(
+    "command", sweeps(["findings", "compare {0}", "report -o out.html", "ingest -o out", "redact -o out"], quick=1)
+)
 def test_plugin_of_another_version_is_named_once(installed, worker_threads, scratch, monkeypatch, command: str) -> None:
     monkeypatch.chdir(scratch)
     monkeypatch.setattr(plugin, "__version__", "0.9.1")
@@ -58,6 +61,7 @@ def test_missing_file(installed, scratch, monkeypatch, command: str) -> None:
     assert re.fullmatch(r"kafka-pcap: error: (.*/)?x: No such file or directory\n", result.stderr)
 
 
+@pytest.mark.slow
 def test_times_in_sql_are_those_of_the_plugin(installed, worker_threads, scratch) -> None:
     ingest = kafka_pcap("ingest", CAPTURE, "-o", scratch / "out")
     assert ingest.status == 0 and not re.search("chunk|window|part", ingest.stderr)

@@ -9,6 +9,7 @@ import pytest
 from kafka_pcap.cli import main
 from tests.common import messages
 from tests.common.cases import CASES, case
+from tests.common.marks import sweeps
 from tests.common.pcap_writer import CLIENT, SERVER, Capture, Connection
 from tests.common.records import sample_batch
 from tests.common.tshark import REPO, scratch_dir
@@ -39,6 +40,7 @@ def rows(db: duckdb.DuckDBPyConnection, table: str) -> list[dict[str, str | None
     return [dict(zip(names, row, strict=True)) for row in db.fetchall()]
 
 
+@pytest.mark.slow
 def test_rings_of_four_hosts_count_each_record_once(capsys):
     """Three brokers and a client each ran tcpdump -C 1. The client produced 600 records and fetched 11 twice."""
     db = ingest(CASES / "incidents" / "ring", "--chunk-size=12M", "--overlap=2M")
@@ -62,8 +64,10 @@ def test_translated_connections_count_once(capsys):
     assert db.fetchall() == [(api, "10.1.0.2", "10.96.0.10:9092", 90) for api in ("Fetch", "Produce")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
-    ("name", "size", "overlap"), [("hard-loss2pct", "150K", "60K"), ("incidents/not-enough-replicas", "2M", "1M")]
+    ("name", "size", "overlap"),
+    sweeps([("hard-loss2pct", "150K", "60K"), ("incidents/not-enough-replicas", "2M", "1M")], quick=1),
 )
 def test_many_chunks_equal_one(name, size, overlap):
     path = case(name) if "/" in name else REPO / "captures" / f"{name}.pcapng"
@@ -82,6 +86,7 @@ def test_many_chunks_equal_one(name, size, overlap):
             assert row == expected | {name: None for name in nullable & row.keys() if row[name] is None}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("one_file", [True, False])
 def test_messages_with_equal_keys_are_kept(scratch, capsys, one_file):
     """A second connection reaches the sequence number and correlation ID of the first one's request."""

@@ -21,6 +21,7 @@ from kafka_pcap.cli import main
 from kafka_pcap.findings import Finding, combine, group_copies, read_subjects
 from kafka_pcap.timeline import Event, Source, find_copies
 from tests.common.cases import CASES
+from tests.common.marks import sweeps
 from tests.common.messages import (
     METADATA,
     PRODUCE,
@@ -86,7 +87,7 @@ def assert_measured_like_the_plugin(out: Path, window: dict, path: Path, *option
         assert sorted(stored, key=lambda row: str(order(row))) == sorted(expected, key=lambda row: str(order(row)))
 
 
-@pytest.mark.parametrize("name", ["broker-killed-below-min-isr", "healthy-burst"])
+@pytest.mark.parametrize("name", sweeps(["broker-killed-below-min-isr", "healthy-burst"], quick=1))
 def test_a_whole_capture_equals_the_plugin(scratch, name) -> None:
     path = drill(name, scratch)
     expected = plugin_rows(path, "findings")
@@ -120,6 +121,7 @@ def test_the_named_query_has_the_parts_of_the_text_output(scratch) -> None:
         assert row["part"] == "When" or row["text"].removesuffix(f" in {path.name}") in " ".join(text.split())
 
 
+@pytest.mark.slow
 def test_each_window_is_measured_like_the_plugin(scratch, capsys) -> None:
     path = drill("healthy-maintenance-at-client", scratch)
     out = ingest(path, *in_windows(path))
@@ -146,6 +148,7 @@ def test_without_measurements_no_findings_do_not_look_healthy(scratch, capsys) -
     assert "nothing was measured, so findings may be missing" in capsys.readouterr().err
 
 
+@pytest.mark.slow
 def test_the_results_of_an_earlier_version_are_not_reused(scratch, capsys, monkeypatch) -> None:
     path = drill("acls-missing", scratch)
     with monkeypatch.context() as patch:
@@ -187,8 +190,10 @@ def test_findings_that_span_windows_are_listed_once(scratch, capsys) -> None:
     assert all(after["start_time"] < before["end_time"] for before, after in itertools.pairwise(windows))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
-    ("name", "event"), [("member-crash-loop-at-coordinator", "rebalance"), ("broker-vanishes", "broker-lost")]
+    ("name", "event"),
+    sweeps([("member-crash-loop-at-coordinator", "rebalance"), ("broker-vanishes", "broker-lost")], quick=1),
 )
 def test_events_are_listed_once(scratch, name, event) -> None:
     """The second host has the same packets, and its clock is ahead."""
@@ -200,6 +205,7 @@ def test_events_are_listed_once(scratch, name, event) -> None:
     assert [row["frame"] for row in rows(out, f"FROM timeline WHERE event = '{event}'")] == expected
 
 
+@pytest.mark.slow
 def test_the_last_member_leaves_once(scratch) -> None:
     """The windows of one host and the whole capture of another describe the event differently."""
     capture = Capture()
@@ -217,7 +223,8 @@ def test_the_last_member_leaves_once(scratch) -> None:
     assert (row["event"], row["frame"]) == ("member-left", expected["frame"])
 
 
-@pytest.mark.parametrize("percent", [45, 110])
+@pytest.mark.slow
+@pytest.mark.parametrize("percent", sweeps([45, 110], quick=1))
 def test_the_window_size_applies_to_a_single_chunk(scratch, percent: int) -> None:
     path = drill("acls-missing", scratch)
     out = ingest(path)
@@ -230,6 +237,7 @@ def test_the_window_size_applies_to_a_single_chunk(scratch, percent: int) -> Non
     assert rows(out, "FROM messages ORDER BY ALL") == messages
 
 
+@pytest.mark.slow
 def test_a_reported_and_an_inferred_leader_change_are_one_event(scratch) -> None:
     """A window or capture that starts after the first Metadata response has to infer the change, a few frames later."""
     path, late = drill("healthy-maintenance-at-client", scratch), scratch_dir() / "late.pcapng"
@@ -244,6 +252,7 @@ def test_a_reported_and_an_inferred_leader_change_are_one_event(scratch) -> None
         assert [row["description"] for row in found] == expected
 
 
+@pytest.mark.slow
 def test_the_end_of_a_window_is_not_the_end_of_the_capture(scratch) -> None:
     """The second window ends during a rebalance, whose end is in the third."""
     path = drill("healthy-consumer-group-scales", scratch)
@@ -269,6 +278,7 @@ def test_hosts_are_compared_by_partition(scratch) -> None:
     ]
 
 
+@pytest.mark.slow
 def test_listed_partitions_get_the_topic_names_of_all_captures(scratch) -> None:
     traffic, other = Traffic(), Client(Traffic(), address="10.0.0.2")
     for broker in 1, 2:
@@ -306,6 +316,7 @@ def test_evidence_leads_to_the_files_of_a_ring(scratch) -> None:
         assert row["time"] == pytest.approx(times[original(row["file"], row["frame"]) - 1], abs=2e-6)
 
 
+@pytest.mark.slow
 def test_windows_get_the_topic_names_of_all_captures(scratch) -> None:
     path = drill("share-lock-expires", scratch)
     (unnamed,) = plugin_rows(path, "findings")
@@ -331,6 +342,7 @@ def test_two_hosts(scratch) -> None:
     assert sorted(each["file"] for each in [stalled, *stalled["other_evidence"]]) == list(map(str, paths))
 
 
+@pytest.mark.slow
 def test_a_failed_window_is_reported_and_resumed(installed, scratch, capsys) -> None:
     path, script = drill("wrong-password", scratch), scratch / "tshark"
     script.write_text(f"""#!/bin/sh

@@ -51,6 +51,7 @@ def query(out, capsys):
     return run
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["broker-on-irc-port", "vxlan-on-port-14789"])
 def test_advice_about_hidden_traffic_works(ingest, query, name: str) -> None:
     capture = CASES / "setups" / f"{name}.pcap.gz"
@@ -63,6 +64,7 @@ def test_command_in_a_warning_is_unchanged() -> None:
     assert summarize([[warning], [warning]]) == [warning]
 
 
+@pytest.mark.slow
 def test_reruns_follow_the_inputs_and_options(ingest, query, scratch, out) -> None:
     capture = Path(shutil.copy(CAPTURE, scratch))
     assert "reusing" not in ingest(capture, "--records")
@@ -106,6 +108,7 @@ def test_log_file_beside_a_capture(ingest, query, scratch) -> None:
     assert query("SELECT sum(records) FROM batches") == "85"
 
 
+@pytest.mark.slow
 def test_log_file_has_its_topic_and_outcomes(ingest, query, scratch) -> None:
     folder = Path(shutil.copytree(CASES / "transactions-in-files" / "payments-0", scratch / "payments-0"))
     aborted = "SELECT count(*) FROM records WHERE topic = 'payments' AND partition = 0 AND status = 'aborted'"
@@ -132,6 +135,7 @@ def test_files_without_rows_are_named_by_both_commands(ingest, scratch, out, cap
         assert all(re.search(f"warning.*{name}", text) for name in files)
 
 
+@pytest.mark.slow
 def test_what_is_routine_is_a_note(ingest, query, scratch, out, capsys) -> None:
     path = REPO / "captures" / "findings" / "lost-records.pcap.gz"
     stderr = ingest(path)

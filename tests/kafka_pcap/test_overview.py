@@ -10,6 +10,7 @@ import pytest
 
 from kafka_pcap.overview import whole
 from tests.common.cases import CASES, case
+from tests.common.marks import sweeps
 from tests.common.messages import produce_request
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import Batch
@@ -45,6 +46,7 @@ def test_output_is_that_of_the_plugin(runs, name: str, output_format: str) -> No
     assert "309" in result.stdout and len(runs) == 1
 
 
+@pytest.mark.slow
 def test_options_reach_the_table() -> None:
     path = CASES / "measured/range-assignor.pcapng.xz"
     assert "Observed" in kafka_pcap("findings", path, "--group", "assay-results").stdout
@@ -58,6 +60,7 @@ def test_options_reach_the_table() -> None:
     assert "--full needs one capture" in kafka_pcap("findings", LOST, IN_WINDOWS, "--full=0").stderr
 
 
+@pytest.mark.slow
 def test_merged_tables_explain_a_selection() -> None:
     inputs = LOST, REPO / "captures/deployment/before.pcap.xz"
     misspelled = kafka_pcap("findings", *inputs, "--topic=position").stderr
@@ -72,6 +75,7 @@ def test_invalid_options_are_named() -> None:
         assert result.status != 0 and error in result.stderr
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("path", "options", "sentence"),
     [
@@ -86,6 +90,7 @@ def test_merged_tables_say_why_there_are_no_findings(scratch: Path, path: Path, 
     assert kafka_pcap("findings", path, copy, *options).stdout == sentence + "\n"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "statuses"),
     [
@@ -103,6 +108,7 @@ def test_exit_statuses(scratch: Path, name: str, statuses: list[int]) -> None:
         assert kafka_pcap(command, path).status == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", [[], ["--window-size=200K"]])
 @pytest.mark.parametrize("compress", [bytes, lzma.compress])
 def test_truncated_file_is_read_up_to_the_error(runs, scratch: Path, compress, options: list[str]) -> None:
@@ -118,6 +124,7 @@ def test_other_file_is_an_error() -> None:
     assert result.status == 2 and not result.stdout and "isn't a capture file" in result.stderr
 
 
+@pytest.mark.slow
 def test_large_capture_and_ingested_folder(runs, scratch: Path) -> None:
     assert kafka_pcap("ingest", LOST, "-o", scratch / "out").status == 0
     for inputs in [LOST, IN_WINDOWS], [scratch / "out"], [LOST, REPO / "captures/java-4.4-transactions.pcapng"]:
@@ -148,11 +155,14 @@ def test_ingested_folder_repeats_its_warnings(scratch: Path) -> None:
 
 @pytest.mark.parametrize(
     ("name", "remedy"),
-    [
-        ("broker-on-irc-port", "read Kafka traffic on another protocol's port (-d tcp.port==6667,kafka)"),
-        ("vxlan-on-port-14789", "read the traffic in a VXLAN tunnel (-d udp.port==14789,vxlan)"),
-        ("saturated-uplink", REASSEMBLED),
-    ],
+    sweeps(
+        [
+            ("broker-on-irc-port", "read Kafka traffic on another protocol's port (-d tcp.port==6667,kafka)"),
+            ("vxlan-on-port-14789", "read the traffic in a VXLAN tunnel (-d udp.port==14789,vxlan)"),
+            ("saturated-uplink", REASSEMBLED),
+        ],
+        quick=1,
+    ),
 )
 def test_remedies(runs, scratch: Path, name: str, remedy: str) -> None:
     path = case(f"setups/{name}")

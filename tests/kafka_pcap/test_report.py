@@ -102,6 +102,7 @@ def test_failure_leaves_nothing(installed, scratch, temporary, action: str, stat
     assert set(scratch.rglob("*")) == {tshark, output, temporary}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("content", ["short text", "text", "HTTP"])
 def test_input_without_kafka_fails(installed, scratch, capsys, content: str) -> None:
     path = scratch / "input"
@@ -117,6 +118,7 @@ def test_input_without_kafka_fails(installed, scratch, capsys, content: str) -> 
     assert list(scratch.iterdir()) == [path]
 
 
+@pytest.mark.slow
 def test_default_names(ingested, scratch, capsys, monkeypatch) -> None:
     monkeypatch.chdir(scratch)
     gzip = REPO / "captures" / "java-4.4-produce-fetch-gzip.pcapng"
@@ -134,6 +136,7 @@ def test_default_names(ingested, scratch, capsys, monkeypatch) -> None:
     assert (scratch / "lost-records.html").read_text() == "a postmortem"
 
 
+@pytest.mark.slow
 def test_rejected_arguments(ingested, scratch, capsys) -> None:
     capture, output = shutil.copy(case("hostile-names"), scratch), scratch / "report.html"
     assert main(["ingest", capture, "--records", "-o", str(scratch / "records")]) == 0

@@ -22,6 +22,7 @@ def report(source: Path, *options: str) -> str:
     return output.read_text(encoding="utf-8")
 
 
+@pytest.mark.slow
 def test_report_of_an_ingested_folder(scratch):
     (captures := scratch / "captures").mkdir()
     for hour, build in enumerate(CAPTURES):
@@ -39,6 +40,7 @@ def test_report_of_an_ingested_folder(scratch):
     assert WARNING in page
 
 
+@pytest.mark.slow
 def test_report_of_chunks_and_windows(scratch, capsys):
     """Only the first chunk confirms the names that the later ones repeat."""
     capture = lookalikes.confirmed_later()

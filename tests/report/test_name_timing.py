@@ -645,6 +645,7 @@ def test_the_lag_of_a_deleted_topic_is_reported_separately(scratch: Path) -> Non
     assert all("On orders-0, it grew" in row["observed"] for row in rows)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("fetches", "is_too_late"), [(16382, False), (16383, True)])
 def test_a_name_that_comes_too_late_is_reported(scratch: Path, fetches: int, is_too_late: bool) -> None:
     traffic = Traffic()

@@ -21,7 +21,7 @@ def chromium() -> Iterator[Callable[[bool], Page]]:
     Windows are reused, because opening one takes seconds.
     """
     program = shutil.which("chromium")
-    assert program, "chromium is not on PATH; KAFKA_BROWSER=1 ./test.sh installs it"
+    assert program, "chromium is not on PATH; KAFKA_SLOW=1 ./test.sh installs it"
     with sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=program, args=["--disable-gpu", "--disable-quic"])
         size = {"width": 1440, "height": 900}

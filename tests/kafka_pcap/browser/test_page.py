@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The page of the report command, as a browser shows it. KAFKA_BROWSER=1 ./test.sh runs this suite."""
+"""The page of the report command, as a browser shows it. KAFKA_SLOW=1 ./test.sh runs this suite."""
 
 import base64
 import itertools
@@ -162,7 +162,9 @@ def test_findings_are_those_of_the_plugin(report) -> None:
         assert chart.bounding_box()["y"] + chart.bounding_box()["height"] < 900
 
 
-@pytest.mark.parametrize("name", ["drills/broker-killed-below-min-isr", "incidents/advertised-unreachable"])
+@pytest.mark.parametrize(
+    "name", sweeps(["drills/broker-killed-below-min-isr", "incidents/advertised-unreachable"], quick=1)
+)
 def test_findings_have_the_parts_of_the_text_output(report, name: str) -> None:
     shown, text = report(case(name)), run_table(case(name), "findings,contents=no,full=99", output_format="text").text
     assert shown.page.locator(".finding dt").all_text_contents() == re.findall(r"^  ([A-Z]\w+)", text, re.M)
@@ -208,7 +210,7 @@ COMPARED = [
 ]
 
 
-@pytest.mark.parametrize("name", COMPARED)
+@pytest.mark.parametrize("name", sweeps(COMPARED, quick=1))
 def test_numbers_equal_those_of_the_plugin(report, name: str) -> None:
     path = case(name)
     shown, summary = report(path), plugin(path, "summary")
@@ -307,12 +309,13 @@ LAGGING = [
     "incidents/open-transaction",
     "drills/sawtooth-lag",
     "drills/hot-key-overloads-member",
+    "staged/lag-growing",
+    "drills/slow-consumer",
+    "drills/slow-consumer-long",
 ]
 
 
-@pytest.mark.parametrize(
-    "name", sweeps([*LAGGING, "staged/lag-growing", "drills/slow-consumer", "drills/slow-consumer-long"], LAGGING)
-)
+@pytest.mark.parametrize("name", sweeps(LAGGING, quick=1))
 def test_the_chart_has_the_lag_of_the_finding(report, name: str) -> None:
     shown, findings = report(case(name)), plugin(case(name), "findings")
     lags = [
@@ -454,7 +457,7 @@ def test_only_a_readable_capture_looks_healthy(report, name: str, style: str, he
     assert reason in shown.text("#unread") and bool(reason) == bool(shown.text("#unread"))
 
 
-@pytest.mark.parametrize("event", ["shutdown", "early end", "packet loss"])
+@pytest.mark.parametrize("event", sweeps(["shutdown", "early end", "packet loss"], quick=["packet loss"]))
 def test_gaps_are_those_of_the_plugin(report, scratch, event: str) -> None:
     """One response cannot be read, which only packet loss makes a gap."""
     capture = Capture()
@@ -650,7 +653,7 @@ def test_the_policy_forbids_requests(report, ingested) -> None:
     assert shown.page.evaluate(violation) == "connect-src"
 
 
-@pytest.mark.parametrize("name", ["drills/tls-client-certificate-expired", "misleading/lost-state"])
+@pytest.mark.parametrize("name", sweeps(["drills/tls-client-certificate-expired", "misleading/lost-state"], quick=1))
 def test_findings_without_messages_are_reported(report, name: str) -> None:
     path = case(name)
     assert plugin(path, "summary")[0]["requests"] == 0

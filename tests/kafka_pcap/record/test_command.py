@@ -154,6 +154,7 @@ def test_only_kafka_connections_are_decrypted(recorder, tshark) -> None:
     assert recorder.messages.count("credentials and records") == 1
 
 
+@pytest.mark.slow
 def test_only_the_first_bytes_show_that_a_connection_is_kafka(recorder) -> None:
     script = """
         kafka, web = connect(tls()), connect(tls())
@@ -188,6 +189,7 @@ def test_failed_handshake_shows_its_encrypted_alert(recorder) -> None:
     assert b"CLIENT_TRAFFIC_SECRET" not in recorder.capture.read_bytes()
 
 
+@pytest.mark.slow
 def test_refused_connections_and_other_ports_are_named(recorder) -> None:
     with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
@@ -218,6 +220,7 @@ def test_only_icmp_errors_about_the_ports_are_kept(recorder, tshark) -> None:
     assert "2 connections: 2 unreachable (ICMP error)" in recorder.messages
 
 
+@pytest.mark.slow
 def test_missing_keys_are_reported_at_once_and_may_come_later(recorder) -> None:
     other = socket.create_connection(("127.0.0.1", recorder.port))
     recorder.environment["SSLKEYLOGFILE"] = str(recorder.folder / "own.log")
@@ -255,6 +258,7 @@ LOG_BY_ID = """
 """
 
 
+@pytest.mark.slow
 def test_sessions_logged_by_an_id_that_is_not_in_the_handshake(recorder) -> None:
     """That is what the Java agent does if the server issues TLS 1.2 session tickets."""
     script = """
@@ -275,6 +279,7 @@ def test_sessions_logged_by_an_id_that_is_not_in_the_handshake(recorder) -> None
     assert len(secrets(recorder.capture)) == 2
 
 
+@pytest.mark.slow
 def test_resumed_connections_do_not_get_the_secret_of_another_session(recorder) -> None:
     """The right secret for one of them decrypts both. The delay makes them try different guesses at the same time."""
     script = """
@@ -330,6 +335,7 @@ def test_live_output_starts_with_the_section_header(scratch) -> None:
     assert (scratch / "live").read_bytes() == b"header" + secrets_block(b"keys") + b"packet"
 
 
+@pytest.mark.slow
 def test_application_outlives_the_reader(recorder) -> None:
     recorder.start("pause(); produce(connect(tls()), 'a'); pause('later'); exit(7)", "-o", "-")
     recorder.expect("paused")
@@ -340,6 +346,7 @@ def test_application_outlives_the_reader(recorder) -> None:
     recorder.finish(7)
 
 
+@pytest.mark.slow
 def test_signal_ends_a_recording_whose_reader_has_stalled(recorder) -> None:
     recorder.start("produce(connect(), 'x' * 300_000); pause()", "-o", "-")
     recorder.expect("paused")
@@ -364,6 +371,7 @@ COUNT_SIGNALS = """
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("send", "number"), [(os.kill, 2), (os.kill, 15), (os.killpg, 15)])
 def test_signal_arrives_once_and_the_shutdown_is_captured(recorder, send, number) -> None:
     recorder.start(COUNT_SIGNALS)
@@ -373,6 +381,7 @@ def test_signal_arrives_once_and_the_shutdown_is_captured(recorder, send, number
     assert recorder.values() == [f"shutdown after [{number}]"]
 
 
+@pytest.mark.slow
 def test_two_signals_to_the_group(recorder) -> None:
     recorder.start(COUNT_SIGNALS)
     recorder.wait_for_pause()
@@ -382,6 +391,7 @@ def test_two_signals_to_the_group(recorder) -> None:
     assert recorder.values() == ["shutdown after [2, 15]"]
 
 
+@pytest.mark.slow
 def test_signal_reaches_a_command_that_left_the_group(recorder) -> None:
     recorder.start("os.setpgid(0, 0)\n" + textwrap.dedent(COUNT_SIGNALS))
     recorder.wait_for_pause()
@@ -413,6 +423,7 @@ def test_application_keeps_its_environment(recorder) -> None:
     assert "no connection was opened" in recorder.messages
 
 
+@pytest.mark.slow
 def test_full_disk_leaves_a_readable_capture(recorder) -> None:
     script = """
         connection = connect(tls())
@@ -429,6 +440,7 @@ def test_full_disk_leaves_a_readable_capture(recorder) -> None:
     assert len(values) > 50 and values == [str(number) for number in range(len(values))]
 
 
+@pytest.mark.slow
 def test_capture_is_readable_after_sigkill(recorder) -> None:
     recorder.start("get_http(connect(tls())); connection = connect(tls()); produce(connection, 'a'); pause()")
     wait_until(lambda: recorder.capture.exists() and secrets(recorder.capture), "keys")
@@ -448,6 +460,7 @@ def test_capture_is_readable_after_sigkill(recorder) -> None:
     assert len(secrets(recorder.capture)) < len(secrets(key_log))
 
 
+@pytest.mark.slow
 def test_idle_dumpcap_ends_after_sigkill(recorder) -> None:
     recorder.start("pause()")
     recorder.wait_for_pause()
@@ -460,6 +473,7 @@ def test_idle_dumpcap_ends_after_sigkill(recorder) -> None:
             dumpcap.kill()
 
 
+@pytest.mark.slow
 def test_loss_of_dumpcap_is_an_error(recorder) -> None:
     recorder.start("produce(connect(tls()), 'a'); pause()")
     recorder.wait_for_pause()
@@ -469,6 +483,7 @@ def test_loss_of_dumpcap_is_an_error(recorder) -> None:
     assert "an unknown number dropped" in recorder.messages
 
 
+@pytest.mark.slow
 def test_backlog_of_dumpcap_is_awaited(recorder) -> None:
     recorder.start("pause(); produce(connect(tls()), 'last')")
     recorder.wait_for_pause()
@@ -481,11 +496,13 @@ def test_backlog_of_dumpcap_is_awaited(recorder) -> None:
     assert recorder.values() == ["last"]
 
 
+@pytest.mark.slow
 def test_exit_status_survives_a_failed_check(recorder) -> None:
     recorder.run("produce(connect(), 'a'); os.rename('app.pcapng', 'moved')")
     assert "the capture was not checked" in recorder.messages
 
 
+@pytest.mark.slow
 def test_dropped_packets_are_counted(recorder) -> None:
     script = """
         pause()
@@ -545,6 +562,7 @@ def test_invalid_variable_of_sudo_is_an_error(monkeypatch, name: str) -> None:
         pass
 
 
+@pytest.mark.slow
 def test_sudo_ignores_a_dumpcap_on_the_users_path(recorder) -> None:
     launcher, sudo = use_sudo(recorder, "!secure_path, ")
     script_at(recorder.folder / "dumpcap", "#!/bin/sh -p\nid >&2")
@@ -576,6 +594,7 @@ def plugin_copy() -> Path:
     return shutil.copytree(plugin_dir(), scratch_dir() / "plugins")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("options", "prefix", "message"),
     [
@@ -617,6 +636,7 @@ def test_replacing_the_cache_does_not_change_what_is_loaded(scratch, monkeypatch
     assert loggers.preload_library(scratch_dir(), scratch).read_bytes().startswith(b"\x7fELF")
 
 
+@pytest.mark.slow
 def test_missing_maven_is_a_warning(recorder) -> None:
     (recorder.folder / "dumpcap").symlink_to(shutil.which("dumpcap"))
     tshark = recorder.folder / "tshark"

@@ -38,7 +38,7 @@ def build_library(code: str, *options: str) -> Path:
     return build(source, *LIBRARY, *options)
 
 
-@pytest.fixture(scope="module", params=["shipped", "sanitized"])
+@pytest.fixture(scope="module", params=["shipped", pytest.param("sanitized", marks=pytest.mark.slow)])
 def run(request) -> Run:
     """Runs a command that must succeed silently. Returns its output and the key log."""
     require("link OpenSSL statically")

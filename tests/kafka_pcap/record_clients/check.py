@@ -3,7 +3,7 @@
 Tests `kafka-pcap record` and the recipes of docs/tls.md with real clients and a real broker.
 
 Run it as root with `scripts/extended-tests.sh record`, which installs what it needs, and then starts this module with
-the arguments "download" and "run". CI passes "quick" instead, for a single case.
+the arguments "download" and "run". "quick" runs a single case.
 
 Every client but kcat first requests $URL over HTTPS. It then produces each line of its standard input to the topic
 "orders" at $BROKER, trusting the certificate in $CA, and prints "delivered (offset N)" for each, as kcat does.

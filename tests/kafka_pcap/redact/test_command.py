@@ -184,6 +184,7 @@ def assert_fails(path: Path, message: str, *options: str) -> None:
     assert message in result.stderr and "Traceback" not in result.stderr
 
 
+@pytest.mark.slow
 def test_bad_input_leaves_no_output() -> None:
     path, data = scratch_dir() / "input", SAMPLE.read_bytes()
     assert_fails(path, "is not a file")
@@ -202,6 +203,7 @@ def script(text: str) -> Path:
     return path
 
 
+@pytest.mark.slow
 def test_a_failure_of_tshark_leaves_no_output() -> None:
     without_plugin = subprocess.list2cmdline(Tshark(plugin=False).command([]))
     assert_fails(SAMPLE, "the Kafka plugin is missing", "--tshark", script(f'exec {without_plugin} "$@"'))

@@ -20,25 +20,13 @@ pytestmark = pytest.mark.usefixtures("installed")
 # The others are only in the sweep.
 QUICK = {
     "broker-0.8.2-newproducer-codecs",
-    "broker-0.10.2-sasl-v0-scram",
-    "cluster-4.4-add-voter-snapshot",
-    "connect-4.4-two-workers",
     "go-franz-4.4-tls13",
-    "hard-7byte-segments",
     "hard-loss2pct",
-    "hard-midstream-small",
     "hard-snaplen200",
-    "java-4.4-admin",
     "java-4.4-internal-topics",
     "java-4.4-sasl-gssapi",
-    "java-4.4-sasl-oauth-failure",
-    "java-4.4-streams-classic",
     "java-4.4-transactions",
     "drills/certificate-not-trusted",
-    "drills/dead-letter-loop",
-    "drills/plaintext-at-tls-listener",
-    "drills/stale-dns",
-    "incidents/hot-partition",
 }
 # Columns with contents and checksums.
 CHANGED_COLUMNS = {

@@ -46,6 +46,7 @@ def topics(tshark: Tshark, capture: Capture) -> tuple[list[str], list[str], byte
     return original, redacted, output.read_bytes()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_start", [False, True], ids=["midstream", "loss"])
 def test_a_value_is_not_taken_for_a_message(tshark: Tshark, has_start: bool) -> None:
     capture, port = Capture(), 30000

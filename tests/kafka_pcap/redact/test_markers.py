@@ -171,6 +171,7 @@ def test_other_shapes_of_every_message(planted: Planted) -> None:
     planted.check()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("whole_corpus", sweeps([False, True], quick=[False]))
 def test_incomplete_messages(planted: Planted, whole_corpus: bool) -> None:
     for name, scenario in IMPAIRMENTS.items():
@@ -180,6 +181,7 @@ def test_incomplete_messages(planted: Planted, whole_corpus: bool) -> None:
     planted.check(visible=0.4)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", sweeps(range(2), quick=[0]))
 def test_mutated_messages(planted: Planted, seed: int) -> None:
     markers = planted.markers
@@ -194,6 +196,7 @@ def test_mutated_messages(planted: Planted, seed: int) -> None:
     planted.check(visible=0.7)
 
 
+@pytest.mark.slow
 def test_mutated_packet_headers(planted: Planted) -> None:
     random = Random(0)
 
@@ -294,6 +297,7 @@ def test_real_traffic(planted: Planted) -> None:
     planted.check()
 
 
+@pytest.mark.slow
 def test_wrong_classification_is_detected(planted: Planted, scratch: Path) -> None:
     table = privacy.table(resolve(REPO / "schema", REPO / "plugin" / "wire" / "schema" / "meaning.h"))
     right, wrong = (bytes([0, *classes.values()]) for classes in (table, table | {"PushTelemetryRequest.Metrics": 1}))

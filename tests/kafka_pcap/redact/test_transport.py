@@ -32,6 +32,7 @@ def decode(options: tuple[str, ...]) -> list[dict[str, list]]:
     return results
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", TESTED)
 def test_scenario(name: str) -> None:
     original, redacted = (packets[name] for packets in decode(TESTED[name].options))

@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from tests.common.manifest import capture
+from tests.common.marks import sweeps
 from tests.common.messages import metadata_request, metadata_response
 from tests.common.splitter import PRODUCE, Pdu, produce_acks, split
 from tests.common.tshark import Tshark
@@ -84,7 +85,7 @@ def decode(folder: Path, *files: Path) -> subprocess.CompletedProcess[str]:
 @pytest.mark.parametrize("start", [0, 4], ids=["prefix", "no prefix"])
 @pytest.mark.parametrize(
     "dump",
-    [bytes.hex, lambda data: data.hex(" ").upper(), lambda data: data.hex(":"), xxd],
+    sweeps([bytes.hex, lambda data: data.hex(" ").upper(), lambda data: data.hex(":"), xxd], quick=1),
     ids=["plain", "spaces", "colons", "xxd"],
 )
 def test_hex_dump(dump, start: int, count: int, tmp_path: Path) -> None:

@@ -13,6 +13,7 @@ import pytest
 from tests.common.cases import case
 from tests.common.gui import MENU, wireshark
 from tests.common.manifest import capture
+from tests.common.marks import sweeps
 from tests.common.tables import table
 from tests.common.tshark import REPO, Tshark
 
@@ -130,14 +131,17 @@ def frame_colors(tshark: Tshark, name: str) -> dict[int, str]:
 
 @pytest.mark.parametrize(
     "name",
-    [
-        "java-4.4-produce-fetch-none",
-        "java-4.4-transactions",
-        "java-4.4-streams-kip1071",
-        "broker-0.10.2-kcat",
-        "python-confluent-4.4",
-        "node-kafkajs-4.4",
-    ],
+    sweeps(
+        [
+            "java-4.4-produce-fetch-none",
+            "java-4.4-transactions",
+            "java-4.4-streams-kip1071",
+            "broker-0.10.2-kcat",
+            "python-confluent-4.4",
+            "node-kafkajs-4.4",
+        ],
+        quick=1,
+    ),
 )
 def test_healthy_traffic_is_not_colored(profile_tshark: Tshark, name: str) -> None:
     assert frame_colors(profile_tshark, name) == {}

@@ -8,6 +8,7 @@ import pytest
 from tests.common import messages
 from tests.common.cases import case
 from tests.common.manifest import capture
+from tests.common.marks import sweeps
 from tests.common.messages import array, int16, int32, request, response, string
 from tests.common.pcap_writer import ACK, CLIENT, FIN, RST, SERVER, SYN, Capture, Connection
 from tests.common.tables import pick, run_table, table, text_of
@@ -265,18 +266,21 @@ def test_the_first_scram_round_trip_is_no_success():
 
 @pytest.mark.parametrize(
     ("incident", "packets", "kinds"),
-    [
-        ("authentication-failing", "frame.time_relative < 8", ["authentication-failing"]),
-        ("broker-killed", "ip.addr == 10.20.0.11", ["broker-down"]),
-        ("broker-killed", "frame.time_relative < 13", ["broker-down"]),
-        ("broker-killed", "frame.time_relative < 7", []),
-        ("broker-killed", "frame.time_relative > 9", ["broker-down"]),
-        ("broker-killed", "ip.addr == 10.20.0.21", ["broker-down"]),
-        ("advertised-unreachable", "frame.time_relative < 12", ["advertised-unreachable"]),
-        ("duplicates-after-frozen-follower", "ip.addr == 10.20.0.12", ["follower-stalled"]),
-        ("duplicates-after-frozen-follower", "ip.addr == 10.20.0.13", ["broker-frozen"]),
-        ("not-enough-replicas", "ip.addr == 10.20.0.11 && frame.time_relative > 15", ["not-enough-replicas"]),
-    ],
+    sweeps(
+        [
+            ("authentication-failing", "frame.time_relative < 8", ["authentication-failing"]),
+            ("broker-killed", "ip.addr == 10.20.0.11", ["broker-down"]),
+            ("broker-killed", "frame.time_relative < 13", ["broker-down"]),
+            ("broker-killed", "frame.time_relative < 7", []),
+            ("broker-killed", "frame.time_relative > 9", ["broker-down"]),
+            ("broker-killed", "ip.addr == 10.20.0.21", ["broker-down"]),
+            ("advertised-unreachable", "frame.time_relative < 12", ["advertised-unreachable"]),
+            ("duplicates-after-frozen-follower", "ip.addr == 10.20.0.12", ["follower-stalled"]),
+            ("duplicates-after-frozen-follower", "ip.addr == 10.20.0.13", ["broker-frozen"]),
+            ("not-enough-replicas", "ip.addr == 10.20.0.11 && frame.time_relative > 15", ["not-enough-replicas"]),
+        ],
+        quick=2,
+    ),
 )
 def test_part_of_an_incident(incident, packets, kinds):
     part = scratch_dir() / "cluster-part.pcapng"

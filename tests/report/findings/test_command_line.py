@@ -10,6 +10,7 @@ import pytest
 from tests.common.cases import case
 from tests.common.fetch import fetch_request, fetch_response
 from tests.common.pcap_writer import Capture, Connection
+from tests.common.privileges import require
 from tests.common.records import Batch, Record
 from tests.common.tshark import Tshark, scratch_dir
 from tests.common.work_counters import count_work
@@ -44,6 +45,7 @@ def test_name_of_the_capture(tshark: Tshark, scratch: Path) -> None:
     assert tshark.read(copy, ["-2"]).text == tshark.read(RESET, ["-2"]).text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "options",
     [
@@ -100,8 +102,8 @@ def test_detectors_are_skipped_if_unused(renamed: str) -> None:
     assert count_work(RESET, program=renamed)["examined"] == 0
 
 
-@pytest.mark.skipif(shutil.which("sharkd") is None, reason="sharkd is not installed")
 def test_sharkd(tshark: Tshark) -> None:
+    require("run sharkd")
     calls = [("load", {"file": str(RESET)}), ("frames", {"filter": "kafka.finding"})]
     lines = (json.dumps({"jsonrpc": "2.0", "id": 1, "method": name, "params": params}) for name, params in calls)
     result = tshark.run(["-c", 'printf "%s\\n" "$@" | sharkd -', "sh", *lines], program="sh", check_stderr=False)

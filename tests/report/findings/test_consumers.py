@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 
 from tests.common.cases import case
+from tests.common.marks import sweeps
 from tests.common.messages import FETCH, array, int8, int16, int32, int64, request, response, string
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import Batch, Record
@@ -97,12 +98,15 @@ def examine(capture: Capture, *columns: str) -> list[tuple]:
 
 @pytest.mark.parametrize(
     ("incident", "client", "kind"),
-    [
-        ("poll-interval-java", "renderer-2", "poll-interval"),
-        ("open-transaction-unknown-owner", "settle-1", "open-transaction"),
-        ("restart-loop", "labels-1", "restart-loop"),
-        ("poll-interval-kip-848", "encoder-1", "poll-interval"),
-    ],
+    sweeps(
+        [
+            ("poll-interval-java", "renderer-2", "poll-interval"),
+            ("open-transaction-unknown-owner", "settle-1", "open-transaction"),
+            ("restart-loop", "labels-1", "restart-loop"),
+            ("poll-interval-kip-848", "encoder-1", "poll-interval"),
+        ],
+        quick=1,
+    ),
 )
 def test_one_host(incident: str, client: str, kind: str) -> None:
     path, part = case(f"incidents/{incident}"), scratch_dir() / "host.pcapng"

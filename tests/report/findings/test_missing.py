@@ -114,6 +114,7 @@ EXAMPLES = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name, cut", EXAMPLES.values(), ids=EXAMPLES)
 def test_cut(name: str, cut: str, scratch: Path) -> None:
     assert gained(name, Cuts(case(name)).write(cut, scratch / "cut.pcap"), set()) == []

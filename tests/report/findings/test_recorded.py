@@ -25,6 +25,8 @@ from tests.report.findings.slices import slices
 ROWS = list(csv.DictReader((CASES / "recorded.tsv").read_text(encoding="utf-8").splitlines(), delimiter="\t"))
 LISTED = {row["capture"]: row["listed"] for row in ROWS}
 HEALTHY = [row["capture"] for row in ROWS if row["kind"] == "-"]
+# The default run has one capture for each kind of finding, and a healthy one.
+QUICK = {row["kind"]: row["capture"] for row in ROWS}.values()
 
 
 def findings(path: Path, options: str = "") -> list[dict]:
@@ -48,7 +50,9 @@ def test_every_capture_is_listed() -> None:
     assert {f"{path.parent.name}/{path.name.split('.')[0]}" for path in paths} == set(LISTED)
 
 
-@pytest.mark.parametrize("name", LISTED)
+@pytest.mark.parametrize(
+    "name", [pytest.param(name, marks=() if name in QUICK else pytest.mark.slow) for name in LISTED]
+)
 def test_findings(name: str) -> None:
     truths = [row for row in ROWS if row["capture"] == name and row["kind"] != "-"]
     kinds = [truth["kind"] for truth in truths]

@@ -12,6 +12,7 @@ import pytest
 
 from tests.common.cases import case
 from tests.common.manifest import capture
+from tests.common.marks import sweeps
 from tests.common.messages import PRODUCE
 from tests.common.tables import TABLES, pick, run_table, table, text_of, z_option
 from tests.common.traffic import Client, Traffic
@@ -155,7 +156,7 @@ def test_rows_appear_while_the_input_is_open(scratch: Path, spec: str, expected:
     assert expected in output
 
 
-@pytest.mark.parametrize("name", ["errors", "groups", "changes", "transactions", "timeline"])
+@pytest.mark.parametrize("name", sweeps(["errors", "groups", "changes", "transactions", "timeline"], quick=1))
 def test_streaming_changes_no_row(name: str) -> None:
     path = case("incidents/healthy-rolling-restart")
     streamed, stored = (
@@ -177,6 +178,7 @@ def test_tables_print_in_order_with_titles(tshark: Tshark) -> None:
     assert both == run_table(path, "errors").text + run_table(path, "clients").text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", TABLES)
 def test_time_is_the_unix_time_of_the_frame(tshark: Tshark, name: str) -> None:
     path = case("incidents/healthy-rolling-restart")

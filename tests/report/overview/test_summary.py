@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.common.cases import case
-from tests.common.marks import PASSES
+from tests.common.marks import PASSES, sweeps
 from tests.common.messages import FETCH
 from tests.common.tables import pick, run_table, table
 from tests.common.traffic import Client, Topic, Traffic
@@ -18,7 +18,9 @@ def section(rows: list[dict], name: str, *columns: str) -> list[tuple]:
 
 
 @PASSES
-@pytest.mark.parametrize("name", ["incidents/broker-killed", "drills/slow-consumer-long", "drills/healthy-connect"])
+@pytest.mark.parametrize(
+    "name", sweeps(["incidents/broker-killed", "drills/slow-consumer-long", "drills/healthy-connect"], quick=1)
+)
 def test_totals_equal_those_of_the_tables(name: str, passes: tuple[str, ...]) -> None:
     summary, clients, topics, findings = (
         table(case(name), spec, passes, check_stderr=False) for spec in ("summary", "clients", "topics", "findings")

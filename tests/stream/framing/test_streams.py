@@ -51,6 +51,7 @@ def test_port_reuse(tshark: Tshark, scratch: Path, opened: bool, relative: str, 
     assert dissection.malformed == []
 
 
+@pytest.mark.slow
 def test_oversized_header(tshark: Tshark, scratch: Path) -> None:
     """A huge tagged field in the header must not trigger reassembly for every segment.
 

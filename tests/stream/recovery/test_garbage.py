@@ -20,6 +20,7 @@ def corrupt() -> CorruptCapture:
     return build_corrupt_capture()
 
 
+@pytest.mark.slow
 @PASSES
 def test_intact_messages_are_recovered(
     tshark: Tshark, scratch: Path, corrupt: CorruptCapture, passes: tuple[str, ...]

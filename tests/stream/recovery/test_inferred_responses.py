@@ -8,6 +8,7 @@ import pytest
 from tests.common.dissection import Dissection, dissect
 from tests.common.expert_names import REQUEST_MISSING, RESPONSE_ASSUMED
 from tests.common.manifest import capture
+from tests.common.marks import sweeps
 from tests.common.messages import (
     api_versions_request,
     api_versions_response,
@@ -179,7 +180,7 @@ def test_assumed_response_is_not_paired(tshark: Tshark, scratch: Path, passes: t
     assert [(pdu.api_key, pdu.number("kafka.request_frame")) for pdu in dissection.pdus][2] == (18, 4)
 
 
-@pytest.mark.parametrize("name", MIN_RATES)
+@pytest.mark.parametrize("name", sweeps(MIN_RATES, quick=3))
 def test_real_captures_without_requests(tshark: Tshark, scratch: Path, name: str) -> None:
     """With only the broker's side of a real capture, no response is misidentified."""
     sample = capture(name)

@@ -13,6 +13,7 @@ import pytest
 
 from tests.common.coverage import omissions
 from tests.common.manifest import capture
+from tests.common.marks import sweeps
 from tests.common.tshark import Tshark, scratch_dir
 from tests.stream.recovery.measure import ObservedPdu, Stats, measure, read
 from tests.stream.recovery.partial_captures import Copy, Source, write
@@ -78,7 +79,7 @@ class ScenarioRun:
         return self.dissect(True)
 
 
-@pytest.fixture(scope="module", params=list(SCENARIOS))
+@pytest.fixture(scope="module", params=sweeps(SCENARIOS, quick=["bytes-1448", "loss", "snaplen"]))
 def run(request: pytest.FixtureRequest, tshark: Tshark) -> ScenarioRun:
     return ScenarioRun(tshark, request.param)
 
@@ -96,11 +97,13 @@ def test_recovered(run: ScenarioRun) -> None:
     check(by_capture, MIN_RATE)
 
 
+@pytest.mark.sweep
 def test_out_of_order(run: ScenarioRun) -> None:
     """With out-of-order reassembly, TCP stalls at a gap, so only contiguous copies have a minimum rate."""
     check(measure(run.out_of_order, run.copies), MIN_RATE if SCENARIOS[run.scenario].contiguous else 0)
 
 
+@pytest.mark.slow
 def test_two_passes(run: ScenarioRun) -> None:
     assert run.dissect(False, "-2") == run.one_pass
 

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.common.marks import PASSES
+from tests.common.marks import PASSES, sweeps
 from tests.common.messages import int32, int64, metadata_request, metadata_response, produce_request
 from tests.common.pcap_writer import CLIENT, SERVER, Capture, Connection
 from tests.common.tshark import Tshark
@@ -45,7 +45,7 @@ def correlation_ids(tshark: Tshark, path: Path, passes: tuple[str, ...], side: s
 
 
 @PASSES
-@pytest.mark.parametrize("topics", [30, 300, 5000], ids=["short", "long", "many-segments"])
+@pytest.mark.parametrize("topics", sweeps([30, 300, 5000], quick=2), ids=["short", "long", "many-segments"])
 def test_responses(tshark: Tshark, scratch: Path, passes: tuple[str, ...], topics: int) -> None:
     capture = Capture()
     for port, tail in enumerate(TAILS, 50000):
@@ -60,7 +60,7 @@ def test_responses(tshark: Tshark, scratch: Path, passes: tuple[str, ...], topic
 
 
 @PASSES
-@pytest.mark.parametrize("size", [1_000, 30_000, 300_000])
+@pytest.mark.parametrize("size", sweeps([1_000, 30_000, 300_000], quick=2))
 def test_requests(tshark: Tshark, scratch: Path, passes: tuple[str, ...], size: int) -> None:
     capture = Capture()
     for port, tail in enumerate(TAILS, 50000):

@@ -54,9 +54,10 @@ def sample_traffic() -> Traffic:
 
 
 @cache
-def failures(tshark: Tshark, options: tuple[str, ...]) -> dict[str, str]:
-    """Runs all scenarios that use these tshark options. Maps each name to a failure message, or "" on success."""
-    scenarios = {name: scenario for name, scenario in SCENARIOS.items() if scenario.options == options}
+def failures(tshark: Tshark, names: tuple[str, ...]) -> dict[str, str]:
+    """Runs scenarios that use the same tshark options. Maps each name to a failure message, or "" on success."""
+    scenarios = {name: SCENARIOS[name] for name in names}
+    options = scenarios[names[0]].options
     replay = Replay(sample_traffic(), {**REFERENCES, **scenarios}, scratch_dir() / "carried.pcapng", options)
     found: dict[str, list[str]] = defaultdict(list)
     # Findings concern the whole capture, so they differ between the copies of a conversation.
@@ -152,9 +153,28 @@ def describe_flow(flow: tuple[int, bool]) -> str:
     return f"connection {flow[0]}, {'client' if flow[1] else 'server'}:"
 
 
+COMMON = (
+    "coalesced, segments of 1448",
+    "VXLAN, IPv6",
+    "retransmitted",
+    "port reuse",
+    "SOCKS 5",
+    "HTTP CONNECT, port 3128",
+    "PROXY 2",
+    "TLS 1.2, records of 1400",
+    "TLS 1.3, key update",
+)
+
+
+def test_common_scenarios(tshark: Tshark) -> None:
+    assert failures(tshark, COMMON) == dict.fromkeys(COMMON, "")
+
+
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", SCENARIOS)
 def test_scenario(tshark: Tshark, name: str) -> None:
-    failure = failures(tshark, SCENARIOS[name].options)[name]
+    names = tuple(other for other, scenario in SCENARIOS.items() if scenario.options == SCENARIOS[name].options)
+    failure = failures(tshark, names)[name]
     if failure:
         pytest.fail(failure, pytrace=False)
 
@@ -188,6 +208,7 @@ def test_tables_name_the_cause_of_missing_messages(tshark: Tshark, name: str) ->
     assert causes == {kind for start, kind in WARNINGS.items() if name.startswith(start)}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("options", sorted({s.options for name, s in SCENARIOS.items() if name not in LOSSY}))
 def test_tables_do_not_warn_if_nothing_is_missing(tshark: Tshark, options: tuple[str, ...]) -> None:
     names = [name for name, scenario in SCENARIOS.items() if scenario.options == options and name not in LOSSY]

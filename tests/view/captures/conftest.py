@@ -8,9 +8,13 @@ from tests.view.captures.sample import View
 
 REORDERED = {"hard-reorder"}
 PLAINTEXT = [capture for capture in captures() if not capture.tls]
-# These take longest and have no golden file.
-SLOW = {"cluster-4.4-leader-change", "cluster-4.4-raft-election", "hard-loss2pct", "hard-mss1448"}
-QUICK = [capture for capture in PLAINTEXT if capture.name not in SLOW]
+# The default run has old and new brokers, each group protocol, errors and truncation.
+QUICK_NAMES = """
+    broker-0.8.2-oldproducer-none broker-0.10.2-sasl-v0-scram broker-0.11.0-java-txn hard-snaplen200 java-4.4-admin
+    java-4.4-consumer-kip848 java-4.4-errors java-4.4-internal-topics java-4.4-share-group java-4.4-streams-kip1071
+    java-4.4-telemetry java-4.4-transactions node-kafkajs-4.4 raw-4.4-pipelined zkcluster-3.9-two-brokers
+""".split()
+QUICK = [capture for capture in PLAINTEXT if capture.name in QUICK_NAMES]
 
 
 @pytest.fixture(scope="session", params=sweeps(PLAINTEXT, QUICK), ids=lambda capture: capture.name)

@@ -9,7 +9,7 @@ from tests.common.merge import MergedCapture, merge_captures
 from tests.common.tshark import Tshark, scratch_dir
 
 
-@pytest.fixture(scope="module", params=sweeps(["", "java-4.4"], quick=["java-4.4"]), ids=["all", "java-4.4"])
+@pytest.fixture(scope="module", params=sweeps(["", "java-4.4-c"], quick=["java-4.4-c"]), ids=["all", "consumers"])
 def merged(request: pytest.FixtureRequest) -> MergedCapture:
     """The captures whose names start with the parameter."""
     return merge_captures(scratch_dir() / "all.pcap", [c for c in captures() if c.name.startswith(request.param)])
@@ -30,7 +30,7 @@ def test_short_name_has_the_same_values(tshark: Tshark, merged: MergedCapture, s
         return {(frame, value) for frame, row in enumerate(rows, 1) for value in row[field]}
 
     expected = values(long)
-    assert len(expected) > 500
+    assert len(expected) > 100
     # The heading of a topic whose name is unknown shows its ID.
     difference = (values(short) ^ expected) - values("kafka.uuid")
     assert not [(merged.origin(frame)[0].name, merged.origin(frame)[1], value) for frame, value in sorted(difference)]

@@ -3,7 +3,7 @@
 
 import pytest
 
-from tests.common.manifest import captures
+from tests.common.manifest import SampleCapture, captures
 from tests.common.tshark import Tshark
 from tests.view.compatibility.compare import (
     Comparison,
@@ -25,14 +25,11 @@ def series(program: Tshark) -> str:
     return f"{major}.{minor}"
 
 
-@pytest.fixture(scope="module")
-def comparison(tshark: Tshark, builtin: Tshark) -> Comparison:
+def compare(tshark: Tshark, builtin: Tshark, samples: list[SampleCapture]) -> Comparison:
     result = Comparison()
     allowed = exemptions(series(builtin))
     filters = sorted(builtin_filters())
-    for capture in captures():
-        if capture.tls or capture.name.startswith(EXCLUDED_PREFIXES):
-            continue
+    for capture in samples:
         theirs, malformed = pdus_of(builtin, capture)
         ours, _ = pdus_of(tshark, capture)
         for frame, pdus in theirs.items():
@@ -51,6 +48,17 @@ def comparison(tshark: Tshark, builtin: Tshark) -> Comparison:
     return result
 
 
+@pytest.fixture(scope="module")
+def comparison(tshark: Tshark, builtin: Tshark) -> Comparison:
+    return compare(tshark, builtin, [c for c in captures() if not c.tls and not c.name.startswith(EXCLUDED_PREFIXES)])
+
+
+def test_one_capture(tshark: Tshark, builtin: Tshark) -> None:
+    result = compare(tshark, builtin, [c for c in captures() if c.name == "broker-2.3-java-txn"])
+    assert result.compared and not result.different
+
+
+@pytest.mark.sweep
 def test_same_values(comparison: Comparison) -> None:
     kinds = {(name, message) for name, message, *_ in comparison.different}
     shown = [next(d for d in comparison.different if d[:2] == kind) for kind in sorted(kinds)]
@@ -58,6 +66,7 @@ def test_same_values(comparison: Comparison) -> None:
     assert not lines, "\n".join([f"{len(comparison.different)} differences", *lines])
 
 
+@pytest.mark.sweep
 def test_coverage(comparison: Comparison) -> None:
     """Guards against a vacuous comparison. Run pytest with -rP to see the coverage."""
     uncovered = sorted(builtin_filters().keys() - comparison.compared.keys())
@@ -66,6 +75,7 @@ def test_coverage(comparison: Comparison) -> None:
     assert len(comparison.messages) >= MIN_MESSAGES
 
 
+@pytest.mark.sweep
 def test_documented_differences_are_real(comparison: Comparison, builtin: Tshark) -> None:
     """A row in docs/filters.md that no capture exercises is stale."""
     unused: list[Exemption] = [e for e in exemptions(series(builtin)) if not comparison.exempted[e]]

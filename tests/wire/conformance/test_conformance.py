@@ -97,6 +97,7 @@ def test_characters_forbidden_in_xml(tshark: Tshark, scratch: Path) -> None:
     assert shown.item.display_values("kafka.topic_name") == [odd]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["03-Metadata-4.4.0", "55-DescribeQuorum-4.4.0", "88-StreamsGroupHeartbeat-4.4.0"])
 def test_comparison_detects_every_mutation(tshark: Tshark, scratch: Path, name: str) -> None:
     """Self-test: any change to an expected offset, length or value is reported as a difference."""

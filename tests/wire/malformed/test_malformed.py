@@ -615,6 +615,7 @@ def test_null_is_distinguished_from_empty(tshark: Tshark, scratch: Path) -> None
     assert (null.size, empty.size) == (2, 2)
 
 
+@pytest.mark.slow
 def test_array_of_a_million_empty_elements(tshark: Tshark, scratch: Path) -> None:
     """A huge but valid array stays within the item limit and the timeout."""
     count = 1_000_000

@@ -4,6 +4,8 @@
 from collections.abc import Sequence
 from pathlib import Path
 
+import pytest
+
 from tests.common.manifest import capture
 from tests.common.marks import PASSES
 from tests.common.record_capture import RecordCapture
@@ -43,6 +45,7 @@ def test_transaction_markers(tshark: Tshark, passes: tuple[str, ...]) -> None:
         assert matching_frames(tshark, path, expression, passes) == with_markers
 
 
+@pytest.mark.slow
 @PASSES
 def test_every_field_of_control_values(tshark: Tshark, passes: tuple[str, ...]) -> None:
     """Each filter matches exactly the frames whose visible tree contains the field."""

@@ -20,6 +20,8 @@ from tests.common.pdus import pdus
 from tests.common.record_tree import Message, Row, rows
 from tests.common.tshark import Item, Packet, Tshark, scratch_dir
 
+pytestmark = pytest.mark.slow
+
 CAPTURES = [
     "broker-0.8.2-oldproducer-none",
     "broker-0.8.2-newproducer-codecs",

@@ -13,6 +13,8 @@ from tests.common.record_tree import Message, Row, child, messages, milliseconds
 from tests.common.tshark import Tshark, scratch_dir
 from tests.wire.records.corpus import RecordSet, record_sets, with_hashes
 
+pytestmark = pytest.mark.slow
+
 SETS = list(record_sets())
 LARGEST = "size-1000000"  # sent only once, in a Fetch response
 FETCH_VERSIONS = {

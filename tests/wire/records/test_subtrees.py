@@ -12,6 +12,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.common.marks import sweeps
 from tests.common.messages import metadata_response
 from tests.common.record_capture import RecordCapture
 from tests.common.records import GZIP, Batch, LegacyRecord, Record, compressed_batch, legacy_wrapper
@@ -41,6 +42,7 @@ def records() -> list[Record]:
     return [Record(i, headers=[(b"name", b"value")]) for i in range(MANY)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "sets",
     [
@@ -69,13 +71,16 @@ def test_subtree_types_are_spread_out(sets: list[bytes | None]) -> None:
 
 @pytest.mark.parametrize(
     "record_set",
-    [
-        bytes(Batch(records())),
-        bytes(compressed_batch(records(), GZIP)),
-        bytes(legacy_wrapper([LegacyRecord(i) for i in range(MANY)])),
-        b"".join(bytes(LegacyRecord(i)) for i in range(MANY)),
-        b"".join(bytes(Batch([Record(0)], base_offset=i)) for i in range(MANY)),
-    ],
+    sweeps(
+        [
+            bytes(Batch(records())),
+            bytes(compressed_batch(records(), GZIP)),
+            bytes(legacy_wrapper([LegacyRecord(i) for i in range(MANY)])),
+            b"".join(bytes(LegacyRecord(i)) for i in range(MANY)),
+            b"".join(bytes(Batch([Record(0)], base_offset=i)) for i in range(MANY)),
+        ],
+        quick=2,
+    ),
     ids=["records", "compressed records", "legacy wrapper", "legacy records", "batches"],
 )
 def test_long_lists_are_grouped(tshark: Tshark, record_set: bytes) -> None:
