@@ -14,9 +14,9 @@ from pygments.token import Comment, String
 
 SOURCE_SUFFIXES = {".c", ".h", ".py", ".sh", ".js"}
 # The words are separated by a space or a line break, which may continue a comment or a string. The first may be
-# capitalized. Parts of paths and identifiers are not words, nor are declarations: "long long" and "Type type = 1".
+# capitalized. Parts of paths and identifiers are not words, nor is code: "long long", "Type type = 1", Lua's "end".
 REPEATED = re.compile(
-    r"(?<![\w./$%\\-])(?!long )([A-Za-z][a-z]*)"
+    r"(?<![\w./$%\\-])(?!long |end\n)([A-Za-z][a-z]*)"
     r'(?: |\n *(?:[*#] )?| "\n *f?")'
     r"(?=[a-z])(?i:\1)(?![\w/(-]|\.\w| ?=)"
 )
