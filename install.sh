@@ -133,6 +133,7 @@ is_foreign() {
 remove_plugins() {
     local directory file
     for directory in "$@"; do
+        [[ $directory =~ /[0-9]+[.-][0-9]+$ ]] || continue # Other folders are the user's, such as a backup.
         for file in "$directory/epan/kafka.so" "$directory/wiretap/kafka_segment.so"; do
             if [ ! -f "$file" ]; then
                 continue
@@ -316,7 +317,7 @@ echo "Decoding a sample: tshark -r $sample -Y kafka"
 # Discard stderr, where tshark warns about running as root. The output is validated below.
 messages=$("$tshark" -r "$sample" -Y kafka 2>/dev/null) || fail "tshark could not read $sample."
 for plugin in "$installed" "${installed%/epan/*}/wiretap/kafka_segment.so"; do
-    "$tshark" -G plugins 2>/dev/null | grep -q "[[:space:]]$plugin\$" ||
+    "$tshark" -G plugins 2>/dev/null | grep -F "$plugin" >/dev/null ||
         fail "$tshark did not load $plugin. (Help → About Wireshark → Plugins lists what it loads.)"
 done
 case $messages in

@@ -22,7 +22,9 @@ string(
     "tshark | wireshark, libwireshark-data (>= ${KAFKA_WIRESHARK_SERIES}), "
     "libwireshark-data (<< ${Wireshark_MAJOR_VERSION}.${KAFKA_NEXT_MINOR}~)")
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS python3-venv)
-set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA "${CMAKE_SOURCE_DIR}/packaging/postinst" "${CMAKE_SOURCE_DIR}/packaging/prerm")
+set(
+    CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA
+    "${CMAKE_SOURCE_DIR}/packaging/preinst" "${CMAKE_SOURCE_DIR}/packaging/postinst" "${CMAKE_SOURCE_DIR}/packaging/prerm")
 
 # Only the package contains these. install.sh prepares the directories guides and kafka-pcap.
 set(package_only COMPONENT package EXCLUDE_FROM_ALL)

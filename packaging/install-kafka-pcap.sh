@@ -58,7 +58,8 @@ give_up() {
 }
 
 install() {
-    local pip=("$environment/bin/python" -m pip --disable-pip-version-check) link sources=(./kafka_pcap-*.whl)
+    local pip=("$environment/bin/python" -m pip --disable-pip-version-check --no-cache-dir)
+    local link sources=(./kafka_pcap-*.whl)
     [ -e "${sources[0]}" ] || sources=(../tools/kafka-pcap)
     if exists "$environment" && [ ! -e "$marker" ]; then
         echo "$environment was not created by this installer; rename it first" >&2 && exit 1

@@ -14,10 +14,8 @@ checksums() (
     cd "$profile" && find . ! -type d ! -path ./recent ! -path ./.checksums -exec cksum {} + 2>&1 | sort
 )
 
-# A profile also counts if it is empty, as after a package has replaced its files and then removed them.
 is_unmodified() {
-    [ ! -L "$profile" ] && [ -f "$profile/.checksums" ] &&
-        { [ -z "$(checksums)" ] || [ "$(checksums)" = "$(cat "$profile/.checksums")" ]; }
+    [ ! -L "$profile" ] && [ -f "$profile/.checksums" ] && [ "$(checksums)" = "$(cat "$profile/.checksums")" ]
 }
 
 if is_unmodified; then

@@ -56,7 +56,7 @@ remove() {
             echo "Removed $file"
         fi
     done
-    for file in "${plugins%/*}"/*/epan/kafka.so; do
+    for file in "${plugins%/*}"/[0-9][.-][0-9]/epan/kafka.so; do
         if [ -f "$file" ] && ! is_foreign "$file"; then
             echo "Kept the profile and kafka-pcap for the plugin of another Wireshark series: $file"
             return

@@ -95,6 +95,9 @@ check_package() {
     for other in /mnt/*.deb; do
         [[ $other = *"+wireshark$series"_* ]] || expect_refusal libwireshark-data apt-get install --simulate "$other"
     done
+    install -D /dev/null /usr/share/wireshark/profiles/Kafka/preferences
+    expect_refusal "would overwrite" dpkg --unpack "$1"
+    rm -r /usr/share/wireshark/profiles/Kafka
     DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends "$1" >/dev/null
     diff -r profile/Kafka /usr/share/wireshark/profiles/Kafka
     check_decoding captures/java-4.4-produce-fetch-none.pcapng

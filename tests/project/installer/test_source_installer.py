@@ -94,6 +94,7 @@ def test_files_of_others_with_the_same_names_are_kept(system: System) -> None:
     for plugins in system.plugins, system.user_plugins:
         script(plugins / "4.0/epan/kafka.so", "another plugin")
         script(plugins / "4.2/epan/kafka.so/notes", "a folder")
+        copy_plugins(plugins / "4.0 backup")
     for profile in system.profile, system.user_profile:
         script(profile / "preferences", "the site's")
         assert "Kept the profile" in system.install_profile(profile)
