@@ -194,10 +194,10 @@ def test_every_port_is_remedied(scratch: Path) -> None:
 
 
 def test_every_tunnel_is_remedied(scratch: Path) -> None:
-    path = tunneled_writes(8472, 14789, 4789).write(scratch / "tunnels.pcap")
+    path = tunneled_writes(24789, 14789, 4789).write(scratch / "tunnels.pcap")
     result = kafka_pcap("summary", path, "--format=json")
     assert (result.rows[0]["requests"], len(remedies(result))) == (3, 2)
-    preference = "vxlan.udp.port:4789,14789,8472"
+    preference = "vxlan.udp.port:4789,24789,14789"
     assert f"use --pref {preference}\n" in kafka_pcap("ingest", path, "-o", scratch / "tables").stderr
     assert len(table(path, "topics", ["-o", preference])) == 3
 

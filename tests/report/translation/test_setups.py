@@ -53,7 +53,7 @@ def test_tunnel_whose_traffic_is_also_captured_outside(scratch: Path) -> None:
     assert [row["records"] for row in table(Capture(frames=both).write(scratch / "node.pcap"), "topics")] == [20]
 
 
-@pytest.mark.parametrize("ports", [(8472, 4789), (8472, 14789, 8472, 4789)], ids=str)
+@pytest.mark.parametrize("ports", [(24789, 4789), (24789, 14789, 24789, 4789)], ids=str)
 def test_advice_covers_every_unread_tunnel(scratch: Path, ports: tuple[int, ...]) -> None:
     path = tunneled_writes(*ports).write(scratch / "tunnels.pcap")
     rows, (warning,) = table_with_warnings(path, "topics")
@@ -62,10 +62,10 @@ def test_advice_covers_every_unread_tunnel(scratch: Path, ports: tuple[int, ...]
 
 
 def test_tunnel_with_only_its_last_connection_captured_outside(scratch: Path) -> None:
-    traffic = tunneled_writes(8472, 8472)
+    traffic = tunneled_writes(24789, 24789)
     traffic.frames += [(time, data[VXLAN_OVERHEAD:]) for time, data in traffic.frames[len(traffic.frames) // 2 :]]
     _, (warning,) = table_with_warnings(traffic.write(scratch / "node.pcap"), "topics")
-    assert warning.endswith("; use -d udp.port==8472,vxlan")
+    assert warning.endswith("; use -d udp.port==24789,vxlan")
 
 
 def test_one_direction(scratch: Path) -> None:

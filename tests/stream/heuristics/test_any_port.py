@@ -147,8 +147,10 @@ def test_inside_tls(tshark: Tshark, scratch: Path, conversation: Conversation, p
 
 @PASSES
 @pytest.mark.parametrize("is_coalesced", [False, True])
-def test_length_in_its_own_tls_record(tshark: Tshark, scratch: Path, is_coalesced: bool, passes) -> None:
+def test_length_in_its_own_tls_record(scratch: Path, is_coalesced: bool, passes) -> None:
     """Java clients before 2.8 write the length separately."""
+    # Wireshark 4.0 takes some of the other protocols for RDP, and then leaks memory, also without the plugin.
+    tshark = Tshark(extra_env=(("LSAN_OPTIONS", "detect_leaks=0"),))
     pcap = Capture()
     key_log = scratch / "keys"
     for number, conversation in enumerate([KAFKA, *(build() for build in CONVERSATIONS.values())]):
