@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Usage: scripts/tidy.sh [--changed] [BUILD_DIR]
+# Usage: scripts/tidy.sh [--changed | --shallow] [BUILD_DIR]
 # Runs clang-tidy on the plugin, the unit tests and the preload library, or only on the changed files. A changed header
 # is checked through the source file of the same name, or else the first one that includes it.
+# With --shallow, the static analyzer follows fewer paths through each function.
 # BUILD_DIR (default: build) must have been configured.
 set -euo pipefail
 
@@ -10,10 +11,11 @@ cd "$(dirname "$0")/.."
 . scripts/system.sh
 
 scope=
-if [ "${1:-}" = --changed ]; then
-    scope=$1
-    shift
-fi
+options=(--quiet)
+case ${1:-} in
+    --changed) scope=$1 && shift ;;
+    --shallow) options+=('--extra-arg='{-Xclang,-analyzer-config,-Xclang,max-nodes=10000}) && shift ;;
+esac
 dir=${1:-build}
 
 command -v clang-tidy >/dev/null || install_packages clang-tidy
@@ -28,4 +30,4 @@ source_files "$scope" | while IFS= read -r file; do
                 grep -rlF --include='*.c' "#include \"${name#tests/unit/}\"" plugin tests/unit | sort | sed -n 1p || true
             ;;
     esac
-done | sort -u | xargs -r -d '\n' -n 1 -P "$(nproc)" clang-tidy --quiet -p "$dir"
+done | sort -u | xargs -r -d '\n' -n 1 -P "$(nproc)" clang-tidy "${options[@]}" -p "$dir"
