@@ -38,6 +38,8 @@ from tests.kafka_pcap.record import icmp, peers
 from tests.kafka_pcap.test_kills import has_ended
 
 CACHE = scratch_dir()
+# Disables the protocols that would take a TLS connection if the kernel happens to choose their port for it.
+WITHOUT_EPHEMERAL_PORT_OWNERS = [f"--disable-protocol={name}" for name in ("cbsp", "irc", "pcp", "pmproxy")]
 
 
 class Recorder:
@@ -104,7 +106,8 @@ class Recorder:
 
     def values(self) -> list[str]:
         """With several CPUs, the segments of a large message can be captured out of order."""
-        return [row["payload"] for row in table(self.capture, "records", OUT_OF_ORDER, check_stderr=False)]
+        options = [*OUT_OF_ORDER, *WITHOUT_EPHEMERAL_PORT_OWNERS]
+        return [row["payload"] for row in table(self.capture, "records", options, check_stderr=False)]
 
 
 @pytest.fixture
@@ -115,6 +118,7 @@ def recorder(installed) -> Iterator[Recorder]:
         yield recorder
         with contextlib.suppress(ProcessLookupError):
             if recorder.process:
+                print(recorder.messages)  # pytest shows this if the test failed.
                 os.killpg(recorder.process.pid, signal.SIGKILL)
 
 
