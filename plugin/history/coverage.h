@@ -28,7 +28,7 @@ enum kafka_omitted_kind {
     /* Bytes. */
     KAFKA_OMITTED_STALLED, /* held back behind a gap by out-of-order reassembly */
     KAFKA_OMITTED_SKIPPED, /* captured, but not recognized as messages */
-    /* Connections. The TLS kinds must come last. */
+    /* Connections. */
     KAFKA_OMITTED_ONE_WAY,
     KAFKA_OMITTED_OTHER_DISSECTOR,
     KAFKA_OMITTED_TLS_NO_KEYS,

@@ -48,41 +48,51 @@ static void append_duration(wmem_strbuf_t *text, int64_t nanoseconds)
     }
 }
 
-const char *kafka_cause_text(wmem_allocator_t *scope, const struct kafka_cause *cause)
+/* Returns "TEXT (frame 10)", or only the text. */
+static const char *cite(wmem_allocator_t *scope, const char *text, uint32_t frame, bool cites_frames)
+{
+    return cites_frames ? wmem_strdup_printf(scope, "%s (frame %u)", text, frame) : text;
+}
+
+const char *kafka_cause_text(wmem_allocator_t *scope, const struct kafka_cause *cause, bool cites_frames)
 {
     switch (cause->kind) {
     case KAFKA_CAUSE_THROTTLING:
-        return wmem_strdup_printf(scope, "throttled (frame %u)", cause->frame);
+        return cite(scope, "throttled", cause->frame, cites_frames);
     case KAFKA_CAUSE_NETWORK:
-        return wmem_strdup_printf(scope, "network (TCP retransmission, frame %u)", cause->frame);
     case KAFKA_CAUSE_LATE_ACK:
-        return wmem_strdup_printf(scope, "network (late TCP ACK, frame %u)", cause->frame);
+        return wmem_strdup_printf(scope, "network (%s%s)",
+                                  cause->kind == KAFKA_CAUSE_NETWORK ? "TCP retransmission" : "late TCP ACK",
+                                  cites_frames ? wmem_strdup_printf(scope, ", frame %u", cause->frame) : "");
     case KAFKA_CAUSE_FOLLOWER:
-        return wmem_strdup_printf(scope, "waiting for follower %d (frame %u)", cause->follower, cause->frame);
+        return cite(scope, wmem_strdup_printf(scope, "waiting for follower %d", cause->follower), cause->frame,
+                    cites_frames);
     case KAFKA_CAUSE_STALLED_FOLLOWER:
-        return wmem_strdup_printf(scope, "waiting for follower %d (stalled after frame %u)", cause->follower,
-                                  cause->frame);
+        return wmem_strdup_printf(scope, "waiting for follower %d (stalled%s)", cause->follower,
+                                  cites_frames ? wmem_strdup_printf(scope, " after frame %u", cause->frame) : "");
     default:
         return "";
     }
 }
 
-static void append_queued(wmem_allocator_t *scope, wmem_strbuf_t *text, const struct kafka_times *times)
+static void append_queued(wmem_allocator_t *scope, wmem_strbuf_t *text, const struct kafka_times *times,
+                          bool cites_frames)
 {
     const struct kafka_api *api = kafka_api_find(times->queued_api);
 
     if (times->queued_cause.kind != KAFKA_CAUSE_NONE) {
-        wmem_strbuf_append_printf(text, "queued: %s", kafka_cause_text(scope, &times->queued_cause));
+        wmem_strbuf_append_printf(text, "queued: %s", kafka_cause_text(scope, &times->queued_cause, cites_frames));
         return;
     }
-    wmem_strbuf_append_printf(text, "queued behind %s (frame %u)", api != NULL ? api->name : "unknown request",
-                              times->queued_frame);
+    wmem_strbuf_append_printf(
+        text, "queued behind %s",
+        cite(scope, api != NULL ? api->name : "unknown request", times->queued_frame, cites_frames));
 }
 
 static void append_throttled(wmem_strbuf_t *text, const struct kafka_times *times, uint32_t frame)
 {
     wmem_strbuf_append(text, "throttled");
-    if (times->throttled_frame != frame) {
+    if (frame != 0 && times->throttled_frame != frame) {
         wmem_strbuf_append_printf(text, " since frame %u", times->throttled_frame);
     }
 }
@@ -109,7 +119,7 @@ const char *kafka_times_reason(wmem_allocator_t *scope, const struct kafka_times
     append_duration(text, parts[largest]);
     switch (largest) {
     case PART_QUEUED:
-        append_queued(scope, text, times);
+        append_queued(scope, text, times, frame != 0);
         break;
     case PART_THROTTLED:
         append_throttled(text, times, frame);
@@ -121,10 +131,10 @@ const char *kafka_times_reason(wmem_allocator_t *scope, const struct kafka_times
         wmem_strbuf_append(text, times->includes_replication ? "processing or replication" : "broker processing");
         break;
     case PART_FOLLOWERS:
-        wmem_strbuf_append(text, kafka_cause_text(scope, &times->replication));
+        wmem_strbuf_append(text, kafka_cause_text(scope, &times->replication, frame != 0));
         break;
     case PART_NETWORK:
-        wmem_strbuf_append(text, kafka_cause_text(scope, &network));
+        wmem_strbuf_append(text, kafka_cause_text(scope, &network, frame != 0));
         break;
     default:
         wmem_strbuf_append(text,

@@ -56,6 +56,7 @@ static unsigned max_response_size = DEFAULT_MAX_RESPONSE_SIZE;
 static unsigned max_items = DEFAULT_MAX_ITEMS;
 static unsigned slow_response = DEFAULT_SLOW_RESPONSE;
 static unsigned overlap_frames;
+static kafka_pref_bool cite_frames = true;
 static pref_t *relative_sequence_numbers;
 static pref_t *string_lengths;
 
@@ -217,6 +218,9 @@ void kafka_preferences_register(void)
             "Set by kafka-pcap. Warnings about unread traffic skip this many frames, and include "
             "later messages that began before the first frame.",
             10, &overlap_frames);
+        prefs_register_bool_preference(
+            module, "cite_frames", "Internal: frame numbers in the tables' texts",
+            "Turned off by kafka-pcap when it joins or divides files, which changes the numbers.", &cite_frames);
     }
     string_lengths = prefs_find_preference(module, "show_string_bytes_lengths");
     relative_sequence_numbers = find_preference("tcp", "relative_sequence_numbers");
@@ -256,6 +260,11 @@ uint32_t kafka_hard_item_limit(void)
 uint32_t kafka_overlap_frames(void)
 {
     return overlap_frames;
+}
+
+bool kafka_cites_frames(void)
+{
+    return cite_frames;
 }
 
 const char *kafka_schema_folder(void)

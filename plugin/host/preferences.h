@@ -36,6 +36,9 @@ bool kafka_decodes_payloads(void);
 /* Returns the value of the preference kafka.overlap_frames. */
 uint32_t kafka_overlap_frames(void);
 
+/* Returns whether a text in a table may contain frame numbers (kafka.cite_frames). */
+bool kafka_cites_frames(void);
+
 /* Returns the value of the preference tcp.relative_sequence_numbers. */
 bool kafka_tcp_uses_relative_sequence(void);
 

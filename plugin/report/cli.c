@@ -23,7 +23,7 @@ enum { STATUS_USAGE = 1, STATUS_FAILED = 2 };
 /* For fail=, indexed by enum kafka_outcome. */
 static const int outcome_statuses[] = {[KAFKA_OUTCOME_UNREADABLE] = 21, [KAFKA_OUTCOME_FINDING] = 20};
 
-static GSList *reports; /* in the order given; without the finished ones */
+static GSList *reports; /* in the order given; empty when they are finished */
 static struct kafka_report_period period = {.first_frame = 1};
 static bool has_reset;
 
@@ -100,20 +100,32 @@ static tap_packet_status on_frame(void *data _U_, packet_info *pinfo, epan_disse
     return TAP_PACKET_DONT_REDRAW;
 }
 
+/* Sorts kafka,warnings after the reports whose warnings it lists. */
+static int compare_reports(const void *one, const void *other)
+{
+    return ((const struct kafka_report *)one)->table->lists_warnings -
+           ((const struct kafka_report *)other)->table->lists_warnings;
+}
+
 /* tshark draws its listeners in reverse order, so the first call finishes all reports. */
 static void on_draw(void *data _U_)
 {
     enum kafka_outcome outcome = KAFKA_OUTCOME_NONE;
 
     kafka_progress_end();
-    for (; reports != NULL; reports = g_slist_delete_link(reports, reports)) {
-        struct kafka_report *report = reports->data;
-        kafka_report_finish(report, has_reset ? &period : NULL);
+    reports = g_slist_sort(reports, compare_reports);
+    for (const GSList *item = reports; item != NULL; item = item->next) {
+        struct kafka_report *report = item->data;
+        report->all = reports;
+        kafka_report_finish(report, has_reset && !report->table->lists_warnings ? &period : NULL);
         close_output(report);
-        kafka_warnings_print(&report->warnings, report->table->name);
+        if (!report->table->lists_warnings) {
+            kafka_warnings_print(&report->warnings, report->table->name);
+        }
         exit_on_error(report, STATUS_FAILED);
         outcome = MAX(outcome, report->outcome);
     }
+    g_slist_free(g_steal_pointer(&reports));
     if (outcome != KAFKA_OUTCOME_NONE) {
         kafka_set_exit_status(outcome_statuses[outcome]);
     }
@@ -140,6 +152,9 @@ static void on_cleanup(void)
     period.ends_with_reset = true;
     for (const GSList *item = reports; item != NULL; item = item->next) {
         struct kafka_report *report = item->data;
+        if (report->table->lists_warnings) {
+            continue;
+        }
         kafka_report_finish(report, &period);
         kafka_warnings_print(&report->warnings, report->table->name);
         exit_on_error(report, STATUS_FAILED);
@@ -180,6 +195,10 @@ static void start_report(const char *argument, const struct kafka_table *table)
     exit_on_error(report, STATUS_USAGE);
     if (g_strcmp0(report->arguments.filter, "help") == 0) {
         kafka_print_help(report, stdout);
+        exit(EXIT_SUCCESS);
+    }
+    if (g_strcmp0(report->arguments.filter, "columns") == 0) {
+        kafka_print_columns(table, stdout);
         exit(EXIT_SUCCESS);
     }
     report->is_live = table->lists_events && kafka_has_flag('l') && !kafka_has_flag('2');

@@ -8,80 +8,121 @@
 #include "host/preferences.h"
 #include "host/tcp_hook.h"
 
-/* A warning reads "[at least] <count> <unit>[s] [to port <port>] was|were <text>". */
-static const struct wording {
+#define KEY_LOG_OPTION "-o tls.keylog_file:FILE"
+#define COPY_COMMAND   "tshark -r FILE -w NEW -Y '{filter}'"
+
+static const struct {
+    const char *noun;
     const char *unit;
-    const char *text;
-    enum { EXACT, AT_LEAST, WITH_PORT } form;
-    const char *text_with_key_log; /* replaces `text` if a key log is set; may be NULL */
-} wordings[KAFKA_OMISSION_KINDS] = {
-    [KAFKA_OMITTED_LOST] = {"message",
-                            "not read because TCP segments are missing from the capture; capture again with a larger "
-                            "buffer (tcpdump -B) or a narrower filter",
-                            .form = AT_LEAST},
-    [KAFKA_OMITTED_REORDERED] = {"message",
-                                 "not reassembled because TCP segments were reordered or retransmitted; use -o "
-                                 "tcp.reassemble_out_of_order:TRUE",
-                                 .form = AT_LEAST},
-    [KAFKA_OMITTED_NO_REASSEMBLY] = {"message",
-                                     "read only in part because reassembly is off; enable tcp.desegment_tcp_streams "
-                                     "and tls.desegment_ssl_application_data, and disable tcp.check_checksum",
-                                     .form = AT_LEAST},
-    [KAFKA_OMITTED_BEFORE_OVERLAP] = {"message",
-                                      "not read because the overlap between chunks is too short; increase --overlap",
-                                      .form = AT_LEAST},
-    [KAFKA_OMITTED_ONLY_IN_COPY] = {"message",
-                                    "not read because one leg of a translated connection ends early; keep the longer "
-                                    "leg with tshark -r FILE -w NEW -Y",
-                                    .form = AT_LEAST},
-    [KAFKA_OMITTED_INCOMPLETE] = {"message", "incomplete when the connection ended; see -z kafka,unanswered",
-                                  .form = EXACT},
-    [KAFKA_OMITTED_UNKNOWN] = {"message", "not read because the API or version is unknown; update the plugin",
-                               .form = EXACT},
-    [KAFKA_OMITTED_UNIDENTIFIED] =
-        {"response",
-         "not identified because no matching request had been captured; inspect with -Y kafka.request_missing",
-         .form = EXACT},
-    [KAFKA_OMITTED_UNCHECKED] = {"Kafka message",
-                                 "not checked for packet loss because the plugin saw no TCP header; read the original "
-                                 "capture, without a Decode As rule for ip.proto 6",
-                                 .form = EXACT},
-    [KAFKA_OMITTED_TRUNCATED] = {"packet", "truncated by the snapshot length; capture again with tcpdump -s 0",
-                                 .form = EXACT},
-    [KAFKA_OMITTED_TRUNCATED_UPSTREAM] =
-        {"packet", "truncated before the capture; if a traffic mirror did this, raise its MTU or capture on the host",
-         .form = EXACT},
-    [KAFKA_OMITTED_STALLED] = {"byte",
-                               "held back behind a missing TCP segment; use -o tcp.reassemble_out_of_order:FALSE",
-                               .form = EXACT},
-    [KAFKA_OMITTED_SKIPPED] = {"byte",
-                               "skipped because no message was recognized there; check -z expert, and that "
-                               "kafka.tcp.ports lists the brokers' ports",
-                               .form = EXACT},
-    [KAFKA_OMITTED_ONE_WAY] =
-        {"connection", "captured in one direction only; capture again with a filter and interface that see both",
-         .form = WITH_PORT},
-    [KAFKA_OMITTED_OTHER_DISSECTOR] = {"Kafka connection", "not decoded as Kafka", .form = WITH_PORT},
-    [KAFKA_OMITTED_TLS_NO_KEYS] =
-        {"TLS connection", "not decrypted; if this is Kafka traffic, supply its keys with -o tls.keylog_file:FILE",
-         WITH_PORT,
-         "not decrypted; if this is Kafka traffic, the key log may lack its keys: start logging before clients "
-         "connect"},
-    [KAFKA_OMITTED_TLS_NO_HANDSHAKE] =
-        {"TLS connection",
-         "not decrypted because the capture lacks the handshake; start capturing before the clients connect",
-         .form = WITH_PORT},
-    [KAFKA_OMITTED_TLS_PARTIAL] =
-        {"TLS connection",
-         "only partly decrypted; decryption needs every segment in order, TCP reassembly and a complete key log",
-         .form = WITH_PORT},
-    [KAFKA_OMITTED_TLS_FAILED] = {"TLS connection", "not established; -z kafka,errors lists failed handshakes",
-                                  .form = WITH_PORT},
-    [KAFKA_OMITTED_TLS_OTHER] =
-        {"TLS connection",
-         "not decrypted or carried no Kafka messages; decryption needs the handshake and -o tls.keylog_file:FILE",
-         WITH_PORT,
-         "not decrypted or carried no Kafka messages; decryption needs the handshake and its keys in the key log"},
+    bool has_port;
+} gaps[] = {
+    [KAFKA_GAP_UNREAD_MESSAGES] = {"message", "messages", false},
+    [KAFKA_GAP_UNIDENTIFIED_RESPONSES] = {"response", "messages", false},
+    [KAFKA_GAP_UNCHECKED_MESSAGES] = {"Kafka message", "messages", false},
+    [KAFKA_GAP_TRUNCATED_PACKETS] = {"packet", "packets", false},
+    [KAFKA_GAP_UNREAD_BYTES] = {"byte", "bytes", false},
+    [KAFKA_GAP_ONE_WAY_CONNECTIONS] = {"connection", "connections", true},
+    [KAFKA_GAP_UNREAD_CONNECTIONS] = {"Kafka connection", "connections", true},
+    [KAFKA_GAP_TLS_CONNECTIONS] = {"TLS connection", "connections", true},
+};
+
+/* Each problem continues the sentence "3 messages were" or "1 connection to port 9092 was". */
+static const struct {
+    enum kafka_gap_class gap;
+    struct kafka_warning warning;
+} omissions[KAFKA_OMISSION_KINDS] = {
+    [KAFKA_OMITTED_LOST] = {KAFKA_GAP_UNREAD_MESSAGES,
+                            {.kind = "missing-segments",
+                             "not read because TCP segments are missing from the capture",
+                             "capture again with a larger buffer (tcpdump -B) or a narrower filter",
+                             .is_minimum = true}},
+    [KAFKA_OMITTED_REORDERED] = {KAFKA_GAP_UNREAD_MESSAGES,
+                                 {.kind = "reordered-segments",
+                                  "not reassembled because TCP segments were reordered or retransmitted",
+                                  "use {option}",
+                                  .option = "-o tcp.reassemble_out_of_order:TRUE",
+                                  .is_minimum = true}},
+    [KAFKA_OMITTED_NO_REASSEMBLY] =
+        {KAFKA_GAP_UNREAD_MESSAGES,
+         {.kind = "reassembly-off",
+          "read only in part because reassembly is off",
+          "enable tcp.desegment_tcp_streams and tls.desegment_ssl_application_data, and disable tcp.check_checksum",
+          .option = "-o tcp.desegment_tcp_streams:TRUE -o tls.desegment_ssl_application_data:TRUE -o "
+                    "tcp.check_checksum:FALSE",
+          .is_minimum = true}},
+    [KAFKA_OMITTED_BEFORE_OVERLAP] = {KAFKA_GAP_UNREAD_MESSAGES,
+                                      {.kind = "short-overlap",
+                                       "not read because the overlap between chunks is too short",
+                                       "increase --overlap",
+                                       .is_minimum = true}},
+    [KAFKA_OMITTED_ONLY_IN_COPY] = {KAFKA_GAP_UNREAD_MESSAGES,
+                                    {.kind = "short-leg",
+                                     "not read because one leg of a translated connection ends early",
+                                     "keep the longer leg with " COPY_COMMAND,
+                                     .is_minimum = true}},
+    [KAFKA_OMITTED_INCOMPLETE] = {KAFKA_GAP_UNREAD_MESSAGES,
+                                  {.kind = "incomplete-messages",
+                                   "incomplete when the connection ended",
+                                   "see {option}",
+                                   .option = "-z kafka,unanswered"}},
+    [KAFKA_OMITTED_UNKNOWN] = {KAFKA_GAP_UNREAD_MESSAGES,
+                               {.kind = "unknown-api",
+                                "not read because the API or version is unknown",
+                                "update the plugin"}},
+    [KAFKA_OMITTED_UNIDENTIFIED] = {KAFKA_GAP_UNIDENTIFIED_RESPONSES,
+                                    {.kind = "unidentified-responses",
+                                     "not identified because no matching request had been captured",
+                                     "inspect with {option}",
+                                     .option = "-Y kafka.request_missing"}},
+    [KAFKA_OMITTED_UNCHECKED] = {KAFKA_GAP_UNCHECKED_MESSAGES,
+                                 {.kind = "no-tcp-header",
+                                  "not checked for packet loss because the plugin saw no TCP header",
+                                  "read the original capture, without a Decode As rule for ip.proto 6"}},
+    [KAFKA_OMITTED_TRUNCATED] = {KAFKA_GAP_TRUNCATED_PACKETS,
+                                 {.kind = "snapshot-length",
+                                  "truncated by the snapshot length",
+                                  "capture again with tcpdump -s 0"}},
+    [KAFKA_OMITTED_TRUNCATED_UPSTREAM] = {KAFKA_GAP_TRUNCATED_PACKETS,
+                                          {.kind = "truncated-upstream",
+                                           "truncated before the capture",
+                                           "if a traffic mirror did this, raise its MTU or capture on the host"}},
+    [KAFKA_OMITTED_STALLED] = {KAFKA_GAP_UNREAD_BYTES,
+                               {.kind = "stalled-reassembly",
+                                "held back behind a missing TCP segment",
+                                "use {option}",
+                                .option = "-o tcp.reassemble_out_of_order:FALSE"}},
+    [KAFKA_OMITTED_SKIPPED] = {KAFKA_GAP_UNREAD_BYTES,
+                               {.kind = "unrecognized-bytes",
+                                "skipped because no message was recognized there",
+                                "check {option}, and that kafka.tcp.ports lists the brokers' ports",
+                                .option = "-z expert"}},
+    [KAFKA_OMITTED_ONE_WAY] = {KAFKA_GAP_ONE_WAY_CONNECTIONS,
+                               {.kind = "one-direction",
+                                "captured in one direction only",
+                                "capture again with a filter and interface that see both"}},
+    [KAFKA_OMITTED_OTHER_DISSECTOR] = {KAFKA_GAP_UNREAD_CONNECTIONS,
+                                       {.kind = "other-dissector", "not decoded as Kafka", "use {option}"}},
+    [KAFKA_OMITTED_TLS_NO_KEYS] = {KAFKA_GAP_TLS_CONNECTIONS,
+                                   {.kind = "tls-no-keys",
+                                    "not decrypted",
+                                    "if this is Kafka traffic, supply its keys with {option}",
+                                    .option = KEY_LOG_OPTION}},
+    [KAFKA_OMITTED_TLS_NO_HANDSHAKE] = {KAFKA_GAP_TLS_CONNECTIONS,
+                                        {.kind = "tls-no-handshake",
+                                         "not decrypted because the capture lacks the handshake",
+                                         "start capturing before the clients connect"}},
+    [KAFKA_OMITTED_TLS_PARTIAL] = {KAFKA_GAP_TLS_CONNECTIONS,
+                                   {.kind = "tls-partial",
+                                    "only partly decrypted",
+                                    "decryption needs every segment in order, TCP reassembly and a complete key log"}},
+    [KAFKA_OMITTED_TLS_FAILED] =
+        {KAFKA_GAP_TLS_CONNECTIONS,
+         {.kind = "tls-failed", "not established", "{option} lists failed handshakes", .option = "-z kafka,errors"}},
+    [KAFKA_OMITTED_TLS_OTHER] = {KAFKA_GAP_TLS_CONNECTIONS,
+                                 {.kind = "tls-other",
+                                  "not decrypted or carried no Kafka messages",
+                                  "decryption needs the handshake and {option}",
+                                  .option = KEY_LOG_OPTION}},
 };
 
 /* Fewer equal batches may be a coincidence, unless there are no others. */
@@ -120,54 +161,76 @@ static bool is_same_route(const struct kafka_endpoint one[2], const struct kafka
     return kafka_addresses_equal(&one[0], &other[0]) && kafka_endpoints_equal(&one[1], &other[1]);
 }
 
-/* Appends a quoted display filter that removes the short legs. Adjacent ones with the same route share a term. */
-static void append_leg_filter(GString *line, const struct kafka_coverage *coverage)
+/* Returns a display filter that removes the short legs. Adjacent ones with the same route share a term. */
+static const char *leg_filter(wmem_allocator_t *scope, const struct kafka_coverage *coverage)
 {
+    wmem_strbuf_t *filter = wmem_strbuf_new(scope, "");
+
     for (unsigned i = 0; i < coverage->short_leg_count; i++) {
         const struct kafka_endpoint *ends = coverage->short_legs[i];
         if (i > 0 && is_same_route(ends, coverage->short_legs[i - 1])) {
-            g_string_append_printf(line, ",%u", ends[0].port);
+            wmem_strbuf_append_printf(filter, ",%u", ends[0].port);
             continue;
         }
-        g_string_append(line, i == 0 ? " '!(" : "}) && !(");
+        wmem_strbuf_append(filter, i == 0 ? "!(" : "}) && !(");
         for (size_t side = 0; side < 2; side++) {
-            char *text = kafka_format_address(NULL, &ends[side]);
             const char *field = !kafka_addresses_equal(&ends[0], &ends[1]) ? "addr" : side == 0 ? "src" : "dst";
-            g_string_append_printf(line, "%s.%s == %s && ", ends[side].length == 4 ? "ip" : "ipv6", field, text);
-            wmem_free(NULL, text);
+            wmem_strbuf_append_printf(filter, "%s.%s == %s && ", ends[side].length == 4 ? "ip" : "ipv6", field,
+                                      kafka_format_address(scope, &ends[side]));
         }
-        g_string_append_printf(line, "tcp.port == %u && tcp.port in {%u", ends[1].port, ends[0].port);
+        wmem_strbuf_append_printf(filter, "tcp.port == %u && tcp.port in {%u", ends[1].port, ends[0].port);
     }
-    g_string_append(line, "})'");
+    wmem_strbuf_append(filter, "})");
+    return wmem_strbuf_get_str(filter);
 }
 
-static char *describe(const struct kafka_coverage *coverage, enum kafka_omitted_kind kind)
+/* Returns the warning of a kind, with the remedy that suits this capture. */
+static struct kafka_warning select_warning(wmem_allocator_t *scope, const struct kafka_coverage *coverage,
+                                           enum kafka_omitted_kind kind)
+{
+    const struct kafka_omitted *omitted = coverage->omitted;
+    struct kafka_warning warning = omissions[kind].warning;
+    bool needs_keys = kind == KAFKA_OMITTED_TLS_NO_KEYS || kind == KAFKA_OMITTED_TLS_OTHER;
+
+    if (needs_keys && coverage->is_redacted) {
+        warning = (struct kafka_warning){.kind = "tls-redacted",
+                                         "not decrypted, and overwritten by the redaction",
+                                         "do not share the keys, but redact the original again with --keylog"};
+    } else if (needs_keys && has_key_log()) {
+        warning.option = NULL;
+        warning.remedy =
+            kind == KAFKA_OMITTED_TLS_OTHER
+                ? "decryption needs the handshake and its keys in the key log"
+                : "if this is Kafka traffic, the key log may lack its keys: start logging before clients connect";
+    } else if (kind == KAFKA_OMITTED_REORDERED &&
+               omitted[KAFKA_OMITTED_LOST].count + omitted[KAFKA_OMITTED_TRUNCATED].count > 0) {
+        warning.kind = "reordered-with-gaps";
+        warning.remedy = "use {option} and compare, because it drops everything after a missing or truncated segment";
+    } else if (kind == KAFKA_OMITTED_ONLY_IN_COPY) {
+        warning.filter = leg_filter(scope, coverage);
+    } else if (kind == KAFKA_OMITTED_OTHER_DISSECTOR) {
+        warning.option = wmem_strdup_printf(scope, "-d tcp.port==%u,kafka", omitted[kind].port);
+    }
+    return warning;
+}
+
+static void warn_about_omission(struct kafka_warnings *warnings, wmem_allocator_t *scope,
+                                const struct kafka_coverage *coverage, enum kafka_omitted_kind kind)
 {
     const struct kafka_omitted *omitted = &coverage->omitted[kind];
-    const struct wording *wording = &wordings[kind];
-    GString *line = g_string_new(wording->form == AT_LEAST ? "at least " : "");
+    struct kafka_warning warning = select_warning(scope, coverage, kind);
+    enum kafka_gap_class gap = omissions[kind].gap;
+    const char *place = "";
 
-    g_string_append_printf(line, "%" PRIu64 " %s%s", omitted->count, wording->unit, omitted->count == 1 ? "" : "s");
-    if (wording->form == WITH_PORT) {
-        g_string_append_printf(line, " to port %u%s", omitted->port, omitted->has_other_ports ? " and others" : "");
+    if (gaps[gap].has_port) {
+        warning.port = omitted->port;
+        place = omitted->has_other_ports ? " to port {port} and others" : " to port {port}";
     }
-    const char *text = wording->text_with_key_log != NULL && has_key_log() ? wording->text_with_key_log : wording->text;
-    if (wording->text_with_key_log != NULL && coverage->is_redacted) {
-        text = "not decrypted, and overwritten by the redaction; do not share the keys, but redact the original again "
-               "with --keylog";
-    }
-    g_string_append_printf(line, " %s %s", omitted->count == 1 ? "was" : "were", text);
-    if (kind == KAFKA_OMITTED_REORDERED &&
-        (coverage->omitted[KAFKA_OMITTED_LOST].count > 0 || coverage->omitted[KAFKA_OMITTED_TRUNCATED].count > 0)) {
-        g_string_append(line, " and compare, because it drops everything after a missing or truncated segment");
-    }
-    if (kind == KAFKA_OMITTED_ONLY_IN_COPY) {
-        append_leg_filter(line, coverage);
-    }
-    if (kind == KAFKA_OMITTED_OTHER_DISSECTOR) {
-        g_string_append_printf(line, "; use -d tcp.port==%u,kafka", omitted->port);
-    }
-    return g_string_free(line, FALSE);
+    warning.count = omitted->count;
+    warning.unit = gaps[gap].unit;
+    warning.problem =
+        wmem_strdup_printf(scope, "{count} %s{|s}%s {was|were} %s", gaps[gap].noun, place, warning.problem);
+    kafka_warnings_add(warnings, &warning);
 }
 
 /* Appends a value to a display filter's set, unless it has it already. */
@@ -181,9 +244,8 @@ static void add_to_set(wmem_strbuf_t *set, const char *value, wmem_allocator_t *
 }
 
 /* The advice removes the leg from the relay to the brokers. A sidecar's legs differ only in that one is on loopback. */
-static char *describe_relay(const struct kafka_relay *relay)
+static void warn_about_relay(struct kafka_warnings *warnings, wmem_allocator_t *scope, const struct kafka_relay *relay)
 {
-    wmem_allocator_t *scope = wmem_allocator_new(WMEM_ALLOCATOR_SIMPLE);
     wmem_strbuf_t *addresses = wmem_strbuf_new(scope, "");
     wmem_strbuf_t *ports = wmem_strbuf_new(scope, "");
     const struct kafka_relay_route *first = relay->routes;
@@ -203,96 +265,100 @@ static char *describe_relay(const struct kafka_relay *relay)
         add_to_set(addresses, kafka_format_address(scope, &route->broker), scope);
         add_to_set(ports, wmem_strdup_printf(scope, "%u", route->broker.port), scope);
     }
-    char *line = g_strdup_printf(
-        "counts are doubled because a relay at %s repeats the batches; keep one leg with tshark -r "
-        "FILE -w NEW -Y '!(%s)'",
-        source,
-        shares_endpoints ? "sll.hatype == 772 || frame.interface_name == \"lo\""
-                         : wmem_strdup_printf(scope, "%s == %s && %s in {%s} && tcp.port in {%s}", field, source, field,
-                                              wmem_strbuf_get_str(addresses), wmem_strbuf_get_str(ports)));
-    wmem_destroy_allocator(scope);
-    return line;
+    const char *filter = shares_endpoints
+                             ? "!(sll.hatype == 772 || frame.interface_name == \"lo\")"
+                             : wmem_strdup_printf(scope, "!(%s == %s && %s in {%s} && tcp.port in {%s})", field, source,
+                                                  field, wmem_strbuf_get_str(addresses), wmem_strbuf_get_str(ports));
+    KAFKA_WARN(warnings, "relay",
+               wmem_strdup_printf(scope, "counts are doubled because a relay at %s repeats the batches", source),
+               "keep one leg with " COPY_COMMAND, .filter = filter);
 }
 
-static void add_setup_warnings(GPtrArray *lines, const struct kafka_coverage *coverage)
+static void warn_about_setup(struct kafka_warnings *warnings, wmem_allocator_t *scope,
+                             const struct kafka_coverage *coverage)
 {
-    if (coverage->tunnel_count > 0) {
-        GString *line = g_string_new("Kafka traffic in a VXLAN tunnel was not read; use");
-        for (unsigned i = 0; i < coverage->tunnel_count; i++) {
-            g_string_append_printf(line, " -d udp.port==%u,vxlan", coverage->tunnel_ports[i]);
-        }
-        g_ptr_array_add(lines, g_string_free(line, FALSE));
+    wmem_strbuf_t *option = wmem_strbuf_new(scope, "");
+
+    for (unsigned i = 0; i < coverage->tunnel_count; i++) {
+        wmem_strbuf_append_printf(option, "%s-d udp.port==%u,vxlan", i > 0 ? " " : "", coverage->tunnel_ports[i]);
     }
+    KAFKA_WARN(warnings, "unread-tunnel", "Kafka traffic in a VXLAN tunnel was not read", "use {option}",
+               .option = wmem_strbuf_get_str(option), .count = coverage->tunnel_count, .unit = "tunnels",
+               .port = coverage->tunnel_ports[0]);
     if (coverage->relay.messages >= MIN_RELAYED_MESSAGES ||
         (coverage->relay.messages > 0 && 2 * coverage->relay.messages == coverage->relay.examined)) {
-        g_ptr_array_add(lines, describe_relay(&coverage->relay));
+        warn_about_relay(warnings, scope, &coverage->relay);
     }
     if (coverage->has_copies) {
-        g_ptr_array_add(
-            lines, g_strdup(KAFKA_NOTE_PREFIX
-                            "connections were captured before and after address translation; the copies were omitted"));
+        KAFKA_NOTE(warnings, "address-translation",
+                   "connections were captured before and after address translation; the copies were omitted");
     }
 }
 
 /* Wireshark silently ignores a key log that it cannot open. */
-static void check_key_log(GPtrArray *lines)
+static void check_key_log(struct kafka_warnings *warnings, wmem_allocator_t *scope)
 {
     const char *path = kafka_tls_key_log();
     const int readable = 4; /* R_OK, which Windows does not define */
 
     int error = g_access(path, readable) != 0 ? errno : g_file_test(path, G_FILE_TEST_IS_DIR) ? EISDIR : 0;
     if (error != 0) {
-        g_ptr_array_add(lines, g_strdup_printf("the TLS key log \"%s\" cannot be read (%s); correct tls.keylog_file",
-                                               path, g_strerror(error)));
+        KAFKA_WARN(warnings, "unreadable-key-log", "the TLS key log cannot be read", "correct tls.keylog_file",
+                   .detail = wmem_strdup_printf(scope, "\"%s\" (%s)", path, g_strerror(error)));
     }
 }
 
-char **kafka_coverage_warnings(enum kafka_extent extent)
+static void warn_about_absence(struct kafka_warnings *warnings, const struct kafka_coverage *coverage)
+{
+    const struct kafka_omitted *omitted = coverage->omitted;
+    bool is_empty = before_resets.messages == 0 && !coverage->has_kafka && coverage->tunnel_count == 0;
+
+    if (kafka_options().use_builtin) {
+        KAFKA_WARN(warnings, "builtin-dissector",
+                   "no Kafka messages were read because the built-in dissector is selected", "use {option}",
+                   .option = "-o kafka.use_builtin:FALSE");
+    } else if (is_empty &&
+               omitted[KAFKA_OMITTED_TLS_NO_KEYS].count + omitted[KAFKA_OMITTED_TLS_NO_HANDSHAKE].count > 0) {
+        KAFKA_WARN(warnings, "only-tls", "no Kafka messages were found outside TLS");
+    } else if (is_empty) {
+        KAFKA_WARN(warnings, "no-messages", "no Kafka messages were found",
+                   "check the capture filter, and that kafka.tcp.ports lists the brokers' ports");
+    }
+}
+
+void kafka_warn_about_input(struct kafka_warnings *warnings, enum kafka_extent extent)
 {
     const struct kafka_coverage coverage = kafka_coverage_counts(extent);
-    GPtrArray *lines = g_ptr_array_new();
-    bool has_tls = false;
+    wmem_allocator_t *scope = wmem_allocator_new(WMEM_ALLOCATOR_SIMPLE);
+    unsigned earlier = g_slist_length(warnings->items);
 
-    if (coverage.messages == 0 && kafka_options().use_builtin) {
-        g_ptr_array_add(lines, g_strdup("no Kafka messages were read because the built-in dissector is selected; use "
-                                        "-o kafka.use_builtin:FALSE"));
-    } else if (coverage.messages == 0 && before_resets.messages == 0 && !coverage.has_kafka &&
-               coverage.tunnel_count == 0) {
-        bool is_encrypted =
-            coverage.omitted[KAFKA_OMITTED_TLS_NO_KEYS].count + coverage.omitted[KAFKA_OMITTED_TLS_NO_HANDSHAKE].count >
-            0;
-        g_ptr_array_add(
-            lines,
-            g_strconcat("no Kafka messages were found",
-                        is_encrypted ? " outside TLS"
-                                     : "; check the capture filter, and that kafka.tcp.ports lists the brokers' ports",
-                        NULL));
+    if (coverage.messages == 0) {
+        warn_about_absence(warnings, &coverage);
     }
-    add_setup_warnings(lines, &coverage);
+    warn_about_setup(warnings, scope, &coverage);
     for (enum kafka_omitted_kind kind = 0; kind < KAFKA_OMISSION_KINDS; kind++) {
-        if (coverage.omitted[kind].count > 0) {
-            g_ptr_array_add(lines, describe(&coverage, kind));
-            has_tls = kind >= KAFKA_OMITTED_TLS_NO_KEYS;
-        }
+        warn_about_omission(warnings, scope, &coverage, kind);
     }
-    if (has_tls && has_key_log()) {
-        check_key_log(lines);
+    if (kafka_coverage_total(&coverage, KAFKA_GAP_TLS_CONNECTIONS) > 0 && has_key_log()) {
+        check_key_log(warnings, scope);
     }
-    if (extent == KAFKA_WHOLE_INPUT && reset_count > 0) {
-        g_ptr_array_add(lines, g_strdup_printf("tshark reset its state %u time%s; messages that span a reset may be "
-                                               "missing or unmatched (omit -M and -b, or raise their values)",
-                                               reset_count, reset_count == 1 ? "" : "s"));
+    if (extent == KAFKA_WHOLE_INPUT) {
+        KAFKA_WARN(warnings, "state-resets", "tshark reset its state {count} time{|s}",
+                   "messages that span a reset may be missing or unmatched (omit -M and -b, or raise their values)",
+                   .count = reset_count, .unit = "resets");
     }
-    g_ptr_array_add(lines, NULL);
-    return (char **)g_ptr_array_free(lines, FALSE);
+    for (const GSList *item = g_slist_nth(warnings->items, earlier); item != NULL; item = item->next) {
+        ((struct kafka_warning *)item->data)->is_about_input = true;
+    }
+    wmem_destroy_allocator(scope);
 }
 
-uint64_t kafka_coverage_total(const struct kafka_coverage *coverage, const char *unit)
+uint64_t kafka_coverage_total(const struct kafka_coverage *coverage, enum kafka_gap_class gap)
 {
     uint64_t total = 0;
 
     for (size_t kind = 0; kind < KAFKA_OMISSION_KINDS; kind++) {
-        total += strcmp(wordings[kind].unit, unit) == 0 ? coverage->omitted[kind].count : 0;
+        total += omissions[kind].gap == gap ? coverage->omitted[kind].count : 0;
     }
     return total;
 }

@@ -6,9 +6,7 @@
 #include "compat.h"
 
 #include "history/coverage.h"
-
-/* Starts a line that is only informational: the result is still complete. */
-#define KAFKA_NOTE_PREFIX "note: "
+#include "report/warnings.h"
 
 /* The two are the same unless tshark resets its state (-M). */
 enum kafka_extent { KAFKA_WHOLE_INPUT, KAFKA_SINCE_RESET };
@@ -19,13 +17,22 @@ void kafka_coverage_count_reset(void);
 /* Returns the counts for the packets read so far. If the result is complete, `messages` is the only nonzero count. */
 struct kafka_coverage kafka_coverage_counts(enum kafka_extent extent);
 
-/*
- * Returns one sentence for each kind of omission, with its count and remedy, and none if the result is complete. Free
- * the NULL-terminated array with g_strfreev().
- */
-char **kafka_coverage_warnings(enum kafka_extent extent);
+/* Adds the warnings about the input, which concern every table and export. Call after its last packet. */
+void kafka_warn_about_input(struct kafka_warnings *warnings, enum kafka_extent extent);
 
-/* Sums the omissions that the warnings count in one unit, such as "message" or "TLS connection". */
-uint64_t kafka_coverage_total(const struct kafka_coverage *coverage, const char *unit);
+/* The classes of omissions whose counts can be added. */
+enum kafka_gap_class {
+    KAFKA_GAP_UNREAD_MESSAGES,
+    KAFKA_GAP_UNIDENTIFIED_RESPONSES,
+    KAFKA_GAP_UNCHECKED_MESSAGES,
+    KAFKA_GAP_TRUNCATED_PACKETS,
+    KAFKA_GAP_UNREAD_BYTES,
+    KAFKA_GAP_ONE_WAY_CONNECTIONS,
+    KAFKA_GAP_UNREAD_CONNECTIONS,
+    KAFKA_GAP_TLS_CONNECTIONS,
+};
+
+/* Returns the sum of the omissions of one class. */
+uint64_t kafka_coverage_total(const struct kafka_coverage *coverage, enum kafka_gap_class gap);
 
 #endif

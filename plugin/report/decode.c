@@ -89,17 +89,15 @@ struct kafka_cell kafka_decoder_guid(const struct kafka_decoder *decoder)
 
 void kafka_warn_about_unchecked(const struct kafka_unchecked *unchecked, struct kafka_warnings *warnings)
 {
-    if (unchecked->count > 0) {
-        kafka_warn(warnings, "%" PRIu64 " %s could not be decoded or checked (first in frame %u): %s", unchecked->count,
-                   plurality(unchecked->count, "key or value", "keys or values"), unchecked->first_frame,
-                   unchecked->first_reason);
-    }
+    KAFKA_WARN(warnings, "unchecked-payloads", "{count} {key or value|keys or values} could not be decoded or checked",
+               .count = unchecked->count, .unit = "payloads", .frame = unchecked->first_frame,
+               .detail = unchecked->first_reason);
 }
 
 void kafka_decoder_warn(const struct kafka_decoder *decoder, struct kafka_warnings *warnings)
 {
     kafka_warn_about_unchecked(&decoder->unchecked, warnings);
     if (decoder->schema_problem[0] != '\0') {
-        kafka_warn(warnings, "schemas may be missing: %s", decoder->schema_problem);
+        KAFKA_WARN(warnings, "missing-schemas", "schemas may be missing", .detail = decoder->schema_problem);
     }
 }

@@ -98,8 +98,9 @@ static void list_warnings(const struct export_context *ctx)
         kafka_warn_about_input(&warnings, KAFKA_WHOLE_INPUT);
     }
     kafka_scan_warn(&scan, &warnings);
-    for (const GSList *line = warnings.lines; line != NULL; line = line->next) {
-        add_file(ctx, g_strconcat("WARNING: ", line->data, NULL), "warning", line->data, strlen(line->data));
+    for (const GSList *item = warnings.items; item != NULL; item = item->next) {
+        const char *text = ((const struct kafka_warning *)item->data)->message;
+        add_file(ctx, g_strconcat("WARNING: ", text, NULL), "warning", text, strlen(text));
     }
     kafka_warnings_clear(&warnings);
 }
@@ -153,12 +154,9 @@ static void print_warnings(void *context _U_)
         kafka_scan_warn(&scan, &warnings);
         kafka_tap_warn_about_aborts(&warnings);
         kafka_warn_about_input(&warnings, KAFKA_WHOLE_INPUT);
-        if (without_status > 0) {
-            kafka_warn(&warnings,
-                       KAFKA_NOTE_PREFIX "the status of %" PRIu64
-                                         " produced record%s is unknown; use -2 to mark failed and duplicate ones",
-                       without_status, without_status == 1 ? "" : "s");
-        }
+        KAFKA_NOTE(&warnings, "no-status", "the status of {count} produced record{|s} is unknown",
+                   "use {option} to mark failed and duplicate ones", .count = without_status, .unit = "records",
+                   .option = "-2");
         kafka_warnings_print(&warnings, "kafka export");
         kafka_warnings_clear(&warnings);
     }

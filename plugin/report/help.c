@@ -65,3 +65,23 @@ void kafka_print_help(const struct kafka_report *report, FILE *file)
         print_column(&report->table->columns[i], file);
     }
 }
+
+static void print_column_json(const struct kafka_column *column, const char *suffix, enum kafka_cell_type type,
+                              FILE *file)
+{
+    fprintf(file, "{\"name\":\"%s%s\",\"type\":\"%s\",\"is_optional\":%s}\n", column->name, suffix, type_names[type],
+            column->only_with != NULL ? "true" : "false");
+}
+
+void kafka_print_columns(const struct kafka_table *table, FILE *file)
+{
+    for (const struct kafka_column *column = table->columns; column < table->columns + table->column_count; column++) {
+        if (column->text == KAFKA_SHOW_EXCLUSIVELY) {
+            continue;
+        }
+        print_column_json(column, "", column->type, file);
+        if (kafka_companion_of(column->type) != NULL) {
+            print_column_json(column, kafka_companion_of(column->type)->suffix, KAFKA_CELL_STRING, file);
+        }
+    }
+}

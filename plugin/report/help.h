@@ -11,4 +11,7 @@ void kafka_print_usage(const struct kafka_report *report, FILE *file);
 /* Prints a line for each option and column. */
 void kafka_print_help(const struct kafka_report *report, FILE *file);
 
+/* For kafka-pcap: prints a JSON object for each column that CSV can have, with its name, type and is_optional. */
+void kafka_print_columns(const struct kafka_table *table, FILE *file);
+
 #endif

@@ -2,6 +2,7 @@
 #include "report/inferences.h"
 
 #include "containers/hash.h"
+#include "host/preferences.h"
 
 #define MAX_LISTED_NAMES 20
 
@@ -52,7 +53,10 @@ void kafka_warn_about_inferences(struct kafka_warnings *warnings, bool is_stream
         const struct kafka_topic *name = kafka_topic_named(item->data);
         uint32_t frame = kafka_topic_inferred_frame(item->data);
         if (frame != 0 && inferred++ < MAX_LISTED_NAMES) {
-            g_string_append_printf(names, "%s%s (frame %u)", names->len > 0 ? ", " : "", name->text, frame);
+            g_string_append_printf(names, "%s%s", names->len > 0 ? ", " : "", name->text);
+            if (kafka_cites_frames()) {
+                g_string_append_printf(names, " (frame %u)", frame);
+            }
         }
         if (is_streaming && name != g_hash_table_lookup(first_names, item->data) && withdrawn++ == 0) {
             first_withdrawn = item->data;
@@ -60,20 +64,23 @@ void kafka_warn_about_inferences(struct kafka_warnings *warnings, bool is_stream
     }
     if (first_withdrawn != NULL) {
         const struct kafka_topic *name = g_hash_table_lookup(first_names, first_withdrawn);
-        kafka_warn(warnings,
-                   "%u topic name%s inferred and later withdrawn (first: %s for topic ID %s), so earlier rows may be "
-                   "wrong; use -2",
-                   withdrawn, withdrawn == 1 ? " was" : "s were", name->text, first_withdrawn->text);
+        char *example = g_strdup_printf("%s for topic ID %s%s", name->text, first_withdrawn->text,
+                                        withdrawn > 1 ? ", and others" : "");
+        KAFKA_WARN(warnings, "withdrawn-names",
+                   "{count} topic name{ was|s were} inferred and later withdrawn, so earlier rows may be wrong",
+                   "use {option}", .count = withdrawn, .unit = "topics", .option = "-2", .detail = example);
+        g_free(example);
     }
     if (inferred > MAX_LISTED_NAMES) {
-        g_string_append_printf(names, " and %u more; see -z kafka,topic_ids", inferred - MAX_LISTED_NAMES);
+        g_string_append_printf(names, " and %u more", inferred - MAX_LISTED_NAMES);
     }
-    if (names->len > 0) {
-        kafka_warn(warnings, KAFKA_NOTE_PREFIX "topic names inferred from the traffic: %s", names->str);
-    }
+    KAFKA_NOTE(warnings, "inferred-names", "topic names inferred from the traffic",
+               inferred > MAX_LISTED_NAMES ? "see {option}" : NULL, .count = inferred, .unit = "topics",
+               .detail = names->str, .option = "-z kafka,topic_ids");
     if (has_marked_id) {
-        kafka_warn(warnings, KAFKA_NOTE_PREFIX "to name the topics shown by ID, copy their names from kafka-topics.sh "
-                                               "--describe to the preference kafka.topic_ids");
+        KAFKA_NOTE(warnings, "unnamed-topics",
+                   "to name the topics shown by ID, copy their names from kafka-topics.sh --describe to the preference "
+                   "kafka.topic_ids");
         has_marked_id = false;
     }
     g_string_free(names, TRUE);

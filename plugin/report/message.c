@@ -55,13 +55,9 @@ static void count_late_abort(const struct kafka_tapped *message)
 
 void kafka_tap_warn_about_aborts(struct kafka_warnings *warnings)
 {
-    if (late_aborts > 0) {
-        kafka_warn(
-            warnings,
-            "the records of %" PRIu64
-            " aborted transaction%s were treated as stored; use -2, or keep the .txnindex file next to the log file",
-            late_aborts, late_aborts == 1 ? "" : "s");
-    }
+    KAFKA_WARN(warnings, "late-aborts", "the records of {count} aborted transaction{|s} were treated as stored",
+               "use {option}, or keep the .txnindex file next to the log file", .count = late_aborts,
+               .unit = "transactions", .option = "-2");
 }
 
 void kafka_tap_message(packet_info *pinfo, const struct kafka_tapped *message)

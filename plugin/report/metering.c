@@ -72,11 +72,8 @@ void kafka_metering_warn(struct kafka_report *report)
 {
     const struct kafka_metering *metering = report->state;
 
-    if (metering->without_group > 0) {
-        kafka_warn(&report->warnings,
-                   "group= skipped %" PRIu64 " row%s of consumers whose group is unknown; omit it to see them",
-                   metering->without_group, metering->without_group == 1 ? "" : "s");
-    }
+    KAFKA_WARN(&report->warnings, "no-group", "group= skipped {count} row{|s} of consumers whose group is unknown",
+               "omit it to see them", .count = metering->without_group, .unit = "rows");
 }
 
 struct kafka_elements kafka_list_codecs(const struct kafka_totals *totals)

@@ -124,7 +124,7 @@ void kafka_elements_add(struct kafka_elements *list, const struct kafka_topic *t
     G_GNUC_PRINTF(3, 4);
 void kafka_elements_clear(struct kafka_elements *list);
 
-/* An empty list is not null. The elements of an integer list must be formatted as decimal numbers. */
+/* An empty list is not null. The elements of an integer list must be decimal numbers or "null". */
 struct kafka_cell kafka_cell_strings(const struct kafka_elements *list);
 struct kafka_cell kafka_cell_integers(const struct kafka_elements *list);
 

@@ -108,39 +108,52 @@ void kafka_scan_records(const struct kafka_tapped *message, struct kafka_entries
                        callback, context);
 }
 
-static void warn(struct kafka_warnings *warnings, struct kafka_omission *omission, const char *noun, const char *plural,
-                 const char *remedy)
+/* Adds a warning with the count and first frame of an omission, and resets the count. */
+static void warn(struct kafka_warnings *warnings, struct kafka_omission *omission, struct kafka_warning warning)
 {
-    if (omission->count > 0) {
-        kafka_warn(warnings, "%" PRIu64 " %s%s could not be read completely (first in frame %u); %s", omission->count,
-                   noun, omission->count == 1 ? "" : plural, omission->first_frame, remedy);
-    }
+    warning.count = omission->count;
+    warning.frame = omission->first_frame;
+    kafka_warnings_add(warnings, &warning);
     omission->count = 0;
-}
-
-/* `subject` is "offset" or "index", as in the name of the expert info. */
-static void warn_about_log(struct kafka_warnings *warnings, struct kafka_omission *chunks, const char *subject)
-{
-    if (chunks->count > 0) {
-        kafka_warn(warnings,
-                   "the log file has a bad %s in %" PRIu64 " frame%s (first in frame %u); see the expert information "
-                   "(-z expert) or filter on kafka.segment.bad_%s",
-                   subject, chunks->count, chunks->count == 1 ? "" : "s", chunks->first_frame, subject);
-    }
-    chunks->count = 0;
 }
 
 void kafka_scan_warn(struct kafka_scan *scan, struct kafka_warnings *warnings)
 {
-    warn(warnings, &scan->messages, "malformed message", "s", "see the expert information (-z expert)");
-    warn(warnings, &scan->entries[KAFKA_READ_CORRUPT], "corrupt batch", "es",
-         "see the expert information (-z expert), or ignore bad checksums with -o kafka.verify_checksums:FALSE");
-    warn(warnings, &scan->entries[KAFKA_READ_TRUNCATED], "truncated batch", "es",
-         "capture whole packets, or copy the whole log file");
-    warn(warnings, &scan->entries[KAFKA_READ_OVERSIZED], "oversized batch", "es",
-         "raise kafka.max_decompressed_batch, kafka.max_decompressed_packet or kafka.max_items");
-    warn_about_log(warnings, &scan->bad_offsets, "offset");
-    warn_about_log(warnings, &scan->bad_indexes, "index");
+    warn(warnings, &scan->messages,
+         (struct kafka_warning){.kind = "malformed-messages",
+                                "{count} malformed message{|s} could not be read completely",
+                                "see the expert information ({option})",
+                                .option = "-z expert",
+                                .unit = "messages"});
+    warn(warnings, &scan->entries[KAFKA_READ_CORRUPT],
+         (struct kafka_warning){
+             .kind = "corrupt-batches",
+             "{count} corrupt batch{|es} could not be read completely",
+             "see the expert information ({option}), or ignore bad checksums with -o kafka.verify_checksums:FALSE",
+             .option = "-z expert",
+             .unit = "batches"});
+    warn(warnings, &scan->entries[KAFKA_READ_TRUNCATED],
+         (struct kafka_warning){.kind = "truncated-batches",
+                                "{count} truncated batch{|es} could not be read completely",
+                                "capture whole packets, or copy the whole log file",
+                                .unit = "batches"});
+    warn(warnings, &scan->entries[KAFKA_READ_OVERSIZED],
+         (struct kafka_warning){.kind = "oversized-batches",
+                                "{count} oversized batch{|es} could not be read completely",
+                                "raise kafka.max_decompressed_batch, kafka.max_decompressed_packet or kafka.max_items",
+                                .unit = "batches"});
+    warn(warnings, &scan->bad_offsets,
+         (struct kafka_warning){.kind = "bad-log-offsets",
+                                "the log file has a bad offset in {count} frame{|s}",
+                                "see the expert information ({option}) or filter on kafka.segment.bad_offset",
+                                .option = "-z expert",
+                                .unit = "frames"});
+    warn(warnings, &scan->bad_indexes,
+         (struct kafka_warning){.kind = "bad-log-index",
+                                "the log file has a bad index in {count} frame{|s}",
+                                "see the expert information ({option}) or filter on kafka.segment.bad_index",
+                                .option = "-z expert",
+                                .unit = "frames"});
 }
 
 void kafka_scan_clear(struct kafka_scan *scan)

@@ -23,7 +23,8 @@ static void print_warnings(void *context _U_)
     struct kafka_warnings warnings = {0};
 
     if (is_log_file) {
-        kafka_warn(&warnings, "kafka,srt and kafka,tree do not apply to log files; try kafka,records or kafka,batches");
+        KAFKA_WARN(&warnings, "not-for-logs", "kafka,srt and kafka,tree do not apply to log files",
+                   "try kafka,records or kafka,batches");
     }
     kafka_warn_about_input(&warnings, KAFKA_WHOLE_INPUT);
     kafka_warnings_print(&warnings, "kafka");

@@ -419,10 +419,9 @@ static void warn_about_hidden_names(struct kafka_report *report)
 {
     uint64_t count = report->has_hidden_name ? kafka_doubts_count(kafka_report_history()) : 0;
 
-    if (count > 0) {
-        kafka_warn(&report->warnings, "%" PRIu64 " unconfirmed message%s may be record contents, so names were omitted",
-                   count, count == 1 ? "" : "s");
-    }
+    KAFKA_WARN(&report->warnings, "unconfirmed-names",
+               "{count} unconfirmed message{|s} may be record contents, so names were omitted", .count = count,
+               .unit = "messages");
 }
 
 static void finish_period(struct kafka_report *report)
@@ -456,7 +455,8 @@ static void finish_period(struct kafka_report *report)
     kafka_warn_about_input(&report->warnings, KAFKA_SINCE_RESET);
     warn_about_hidden_names(report);
     if (report->has_topic_from_path) {
-        kafka_warn(&report->warnings, KAFKA_NOTE_PREFIX "the topic and partition are inferred from the directory name");
+        KAFKA_NOTE(&report->warnings, "topic-from-path",
+                   "the topic and partition are inferred from the directory name");
     }
     kafka_warn_about_inferences(&report->warnings, table->is_streaming || report->is_live);
 }
@@ -468,7 +468,8 @@ void kafka_report_finish(struct kafka_report *report, const struct kafka_report_
 
     if (report->is_inapplicable) {
         if (is_last) {
-            kafka_warn(warnings, "this table does not apply to log files; try kafka,records or kafka,batches");
+            KAFKA_WARN(warnings, "not-for-logs", "this table does not apply to log files",
+                       "try kafka,records or kafka,batches");
         }
         return;
     }
@@ -482,10 +483,8 @@ void kafka_report_finish(struct kafka_report *report, const struct kafka_report_
         warnings->period = NULL;
     }
     if (period != NULL && is_last) {
-        if (warnings->omitted > 0) {
-            kafka_warn(warnings, "omitted %" PRIu64 " similar warning%s about later periods", warnings->omitted,
-                       warnings->omitted == 1 ? "" : "s");
-        }
+        KAFKA_WARN(warnings, "omitted-warnings", "omitted {count} similar warning{|s} about later periods",
+                   .count = warnings->omitted, .unit = "warnings");
         kafka_warn_about_input(warnings, KAFKA_WHOLE_INPUT);
     }
 }

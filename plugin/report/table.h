@@ -6,11 +6,11 @@
 #ifndef KAFKA_REPORT_TABLE_H
 #define KAFKA_REPORT_TABLE_H
 
+#include "report/coverage.h"
 #include "report/message.h"
 #include "report/options.h"
 #include "report/output/writer.h"
 #include "report/topic_selection.h"
-#include "report/warnings.h"
 #include "report/scan.h"
 
 struct kafka_report;
@@ -47,7 +47,8 @@ struct kafka_table {
     /* Tables whose results this one presents, or NULL. The array ends with NULL. Options of the same name are shared.
      */
     const struct kafka_table *const *parts;
-    bool lists_events; /* with tshark -l, the report is live */
+    bool lists_events;   /* with tshark -l, the report is live */
+    bool lists_warnings; /* it is finished once, after the other tables, and prints no warnings */
     /* Rows are written at once, with the names known so far. Otherwise they are stored and resolved at the end. */
     bool is_streaming;
     bool reads_records;      /* calls kafka_scan_entries() */
@@ -86,6 +87,7 @@ struct kafka_report {
     struct kafka_scan scan;                   /* its omissions become warnings */
     const struct kafka_report_period *period; /* set during finish, unless tshark never reset its state */
     struct kafka_report **parts;              /* indexed like the table's; their rows are stored and never written */
+    const GSList *all;                        /* in tshark, during the last finish: the reports of all tables */
     bool is_part;
     bool hides_names;           /* contents=no: during update and finish, doubtful names read KAFKA_HIDDEN_NAME */
     bool has_hidden_name;       /* the output lacks a name for that reason */

@@ -79,10 +79,21 @@ bool kafka_topic_selection_includes(struct kafka_topic_selection *selection, con
     return false;
 }
 
+/* Adds a warning whose problem continues the sentence "topic= skipped 3 rows". */
+static void warn(const struct kafka_topic_selection *selection, struct kafka_warnings *warnings,
+                 struct kafka_warning warning)
+{
+    char *problem = g_strconcat("topic= skipped {count} ", selection->counts_batches ? "batch{|es} " : "row{|s} ",
+                                warning.problem, NULL);
+
+    warning.problem = problem;
+    warning.unit = selection->counts_batches ? "batches" : "rows";
+    kafka_warnings_add(warnings, &warning);
+    g_free(problem);
+}
+
 void kafka_topic_selection_warn(const struct kafka_topic_selection *selection, struct kafka_warnings *warnings)
 {
-    const char *singular = selection->counts_batches ? "batch" : "row";
-    const char *plural = selection->counts_batches ? "batches" : "rows";
     uint64_t late = 0;
     uint64_t unnamed = 0;
     GHashTableIter iterator;
@@ -93,23 +104,25 @@ void kafka_topic_selection_warn(const struct kafka_topic_selection *selection, s
         if (matches(selection, topic)) {
             late += GPOINTER_TO_SIZE(count);
         } else if (topic == NULL && count != NULL) {
-            kafka_warn(warnings,
-                       "topic= skipped %zu %s without a topic; omit it, or keep a log file in its TOPIC-PARTITION "
-                       "directory",
-                       GPOINTER_TO_SIZE(count), plurality(GPOINTER_TO_SIZE(count), singular, plural));
+            warn(selection, warnings,
+                 (struct kafka_warning){.kind = "no-topic",
+                                        "without a topic",
+                                        "omit it, or keep a log file in its TOPIC-PARTITION directory",
+                                        .count = GPOINTER_TO_SIZE(count)});
         } else if (topic != NULL && kafka_use_topic_name(topic)->ref.is_id && !selection->has_seen_id) {
             unnamed += GPOINTER_TO_SIZE(count);
         }
     }
-    if (late > 0) {
-        kafka_warn(warnings,
-                   "topic= skipped %" PRIu64 " %s of this topic before its ID was matched with its name; use -2", late,
-                   plurality(late, singular, plural));
-    }
-    if (unnamed > 0) {
-        kafka_warn(warnings,
-                   "topic= skipped %" PRIu64 " %s of topics known only by ID; use topic=ID (see -z kafka,topics) "
-                   "or name them in the preference kafka.topic_ids",
-                   unnamed, plurality(unnamed, singular, plural));
-    }
+    warn(selection, warnings,
+         (struct kafka_warning){.kind = "topic-named-late",
+                                "of this topic before its ID was matched with its name",
+                                "use {option}",
+                                .option = "-2",
+                                .count = late});
+    warn(selection, warnings,
+         (struct kafka_warning){.kind = "topic-only-by-id",
+                                "of topics known only by ID",
+                                "use topic=ID (see {option}) or name them in the preference kafka.topic_ids",
+                                .option = "-z kafka,topics",
+                                .count = unnamed});
 }

@@ -83,10 +83,11 @@ static void discard_report(struct menu_item *item)
 }
 
 /* Wireshark shows the title of an empty table as a row that spans all columns. The leading space sorts it first. */
-static void show_warning(void *line, void *context)
+static void show_warning(void *item, void *context)
 {
     stat_tap_table_ui *ui = context;
-    char *title = g_strconcat(g_str_has_prefix(line, KAFKA_NOTE_PREFIX) ? " " : " Warning: ", line, NULL);
+    const struct kafka_warning *warning = item;
+    char *title = g_strconcat(warning->is_note ? " note: " : " Warning: ", warning->message, NULL);
 
     stat_tap_add_table(ui, stat_tap_init_table(g_intern_string(title), (int)ui->nfields, 0, NULL));
     g_free(title);
@@ -98,19 +99,19 @@ static void show_report(struct menu_item *item)
 
     kafka_report_finish(report, NULL);
     if (report->error != NULL) {
-        kafka_warn(&report->warnings, "%s", report->error);
+        KAFKA_WARN(&report->warnings, "failed", "the table failed", .detail = report->error);
     }
     if (report->writer->is_full) {
-        kafka_warn(&report->warnings, "only the first %d rows are shown; apply a display filter or use tshark",
-                   KAFKA_WINDOW_MAX_ROWS);
+        KAFKA_WARN(&report->warnings, "row-limit", "only the first {count} rows are shown",
+                   "apply a display filter or use tshark", .count = KAFKA_WINDOW_MAX_ROWS, .unit = "rows");
     }
     /* The dialog does not tell the plugin about clicks. */
     if (report->writer->row_count > 0 && strcmp(report->table->columns[0].name, "frame") == 0) {
-        kafka_warn(&report->warnings, KAFKA_NOTE_PREFIX
+        KAFKA_NOTE(&report->warnings, "legend",
                    "to see a row's packet, enter its frame under Go \xe2\x86\x92 Go to Packet in the main window");
     }
     g_hash_table_remove(item->retained, item->dialog);
-    g_slist_foreach(report->warnings.lines, show_warning, &item->ui);
+    g_slist_foreach(report->warnings.items, show_warning, &item->ui);
     stat_tap_add_table(&item->ui, kafka_window_table_new(report->writer, item->table->title));
     discard_report(item);
 }

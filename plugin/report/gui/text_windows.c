@@ -57,16 +57,16 @@ static void complete(struct pass *pass)
 
     kafka_report_finish(report, NULL);
     if (report->error != NULL) {
-        kafka_warn(&report->warnings, "%s", report->error);
+        KAFKA_WARN(&report->warnings, "failed", "the table failed", .detail = report->error);
     }
-    kafka_warn(&report->warnings, KAFKA_NOTE_PREFIX "this window covers frames 1 to %u and is not updated",
-               pass->last_frame);
-    for (const GSList *node = report->warnings.lines; node != NULL; node = node->next) {
-        const char *line = node->data;
-        if (g_str_has_prefix(line, KAFKA_NOTE_PREFIX)) {
-            g_string_append_printf(notes, "\nNote: %s", line + strlen(KAFKA_NOTE_PREFIX));
+    KAFKA_NOTE(&report->warnings, "legend", "this window covers frames 1 to {count} and is not updated",
+               .count = pass->last_frame);
+    for (const GSList *node = report->warnings.items; node != NULL; node = node->next) {
+        const struct kafka_warning *warning = node->data;
+        if (warning->is_note) {
+            g_string_append_printf(notes, "\nNote: %s", warning->message);
         } else {
-            g_string_append_printf(pass->text, "Warning: %s\n\n", line);
+            g_string_append_printf(pass->text, "Warning: %s\n\n", warning->message);
         }
     }
     g_string_append(pass->text, report->writer->output->str);

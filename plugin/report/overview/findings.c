@@ -13,7 +13,6 @@
 #include "report/output/cell.h"
 #include "report/overview/finding_text.h"
 #include "report/overview/findings.h"
-#include "report/overview/measured.h"
 
 enum {
     COLUMN_RANK,
@@ -41,6 +40,8 @@ enum {
     COLUMN_IDENTITY,
     COLUMN_SUBJECTS,
     COLUMN_EFFECT_SUBJECTS,
+    COLUMN_SIMILAR_COUNTS,
+    COLUMN_EFFECT_COUNTS,
     COLUMN_STATUS,
     COLUMN_STATUS_TIME,
     COLUMN_TEXT,
@@ -79,6 +80,9 @@ static const struct kafka_column columns[COLUMNS] = {
     [COLUMN_EFFECT_SUBJECTS] = {"effect_subjects", KAFKA_CELL_STRINGS,
                                 "For each effect, its subjects joined by tabs; each starts with kind=",
                                 KAFKA_SHOW_NEVER},
+    [COLUMN_SIMILAR_COUNTS] = {"similar_counts", KAFKA_CELL_INTEGERS, "`count` of each similar finding",
+                               KAFKA_SHOW_NEVER},
+    [COLUMN_EFFECT_COUNTS] = {"effect_counts", KAFKA_CELL_INTEGERS, "`count` of each effect", KAFKA_SHOW_NEVER},
     [COLUMN_STATUS] = {"status", KAFKA_CELL_STRING, "new, ended, withdrawn or ongoing", .only_with = "interval="},
     [COLUMN_STATUS_TIME] = {"status_time", KAFKA_CELL_TIME, "Time of the packet at which the status was determined",
                             .only_with = "interval="},
@@ -186,6 +190,15 @@ static void add_subject(struct kafka_elements *list, wmem_allocator_t *scope, co
     g_string_free(text, TRUE);
 }
 
+static void add_count(struct kafka_elements *list, const struct kafka_finding *finding)
+{
+    if (finding->count >= 0) {
+        kafka_elements_add(list, NULL, "%" PRId64, finding->count);
+    } else {
+        kafka_elements_add(list, NULL, "null");
+    }
+}
+
 static void add_row(struct kafka_report *report, const struct kafka_watched *watched, unsigned rank)
 {
     const struct findings *state = report->state;
@@ -203,11 +216,13 @@ static void add_row(struct kafka_report *report, const struct kafka_watched *wat
         kafka_elements_add(&lists[COLUMN_EFFECTS], NULL, "%s", effect->title);
         kafka_elements_add(&lists[COLUMN_EFFECT_KINDS], NULL, "%s", kafka_finding_types[effect->kind].name);
         add_subject(&lists[COLUMN_EFFECT_SUBJECTS], state->scopes[0], effect, effect->similar);
+        add_count(&lists[COLUMN_EFFECT_COUNTS], effect);
     }
     add_subject(&lists[COLUMN_SUBJECTS], state->scopes[0], finding, NULL);
     KAFKA_FOR_EACH (const struct kafka_finding, other, finding->similar) {
         add_subject(&lists[COLUMN_SUBJECTS], state->scopes[0], other, NULL);
         kafka_elements_add(&lists[COLUMN_SIMILAR], NULL, "%s", other->title);
+        add_count(&lists[COLUMN_SIMILAR_COUNTS], other);
     }
     const struct kafka_cell row[COLUMNS] = {
         [COLUMN_RANK] = kafka_cell_if(!report->is_live, kafka_cell_integer(rank)),
@@ -236,6 +251,8 @@ static void add_row(struct kafka_report *report, const struct kafka_watched *wat
             strings_cell(&lists[COLUMN_IDENTITY], kafka_finding_identity(state->scopes[0], finding, finding->similar)),
         [COLUMN_SUBJECTS] = kafka_cell_strings(&lists[COLUMN_SUBJECTS]),
         [COLUMN_EFFECT_SUBJECTS] = kafka_cell_strings(&lists[COLUMN_EFFECT_SUBJECTS]),
+        [COLUMN_SIMILAR_COUNTS] = kafka_cell_integers(&lists[COLUMN_SIMILAR_COUNTS]),
+        [COLUMN_EFFECT_COUNTS] = kafka_cell_integers(&lists[COLUMN_EFFECT_COUNTS]),
         [COLUMN_STATUS] = kafka_cell_string(kafka_watch_status_name(watched->status)),
         [COLUMN_STATUS_TIME] = kafka_cell_if(report->is_live, kafka_cell_time(&report->now)),
         [COLUMN_TEXT] = kafka_cell_string(text),
@@ -341,16 +358,16 @@ static const char *list_gaps(const struct kafka_report *report, const struct kaf
     const struct kafka_coverage coverage = kafka_coverage_counts(KAFKA_SINCE_RESET);
 
     append_count(list,
-                 kafka_coverage_total(&coverage, "message") + kafka_coverage_total(&coverage, "response") +
-                     report->scan.messages.count,
+                 kafka_coverage_total(&coverage, KAFKA_GAP_UNREAD_MESSAGES) +
+                     kafka_coverage_total(&coverage, KAFKA_GAP_UNIDENTIFIED_RESPONSES) + report->scan.messages.count,
                  "unread message", "s");
-    append_count(list, kafka_coverage_total(&coverage, "Kafka message"), "unchecked message", "s");
-    append_count(list, kafka_coverage_total(&coverage, "packet"), "truncated packet", "s");
-    append_count(list, kafka_coverage_total(&coverage, "byte"), "unread byte", "s");
-    append_count(list, kafka_coverage_total(&coverage, "connection"), "one-way connection", "s");
-    append_count(list, kafka_coverage_total(&coverage, "Kafka connection"), "unread connection", "s");
+    append_count(list, kafka_coverage_total(&coverage, KAFKA_GAP_UNCHECKED_MESSAGES), "unchecked message", "s");
+    append_count(list, kafka_coverage_total(&coverage, KAFKA_GAP_TRUNCATED_PACKETS), "truncated packet", "s");
+    append_count(list, kafka_coverage_total(&coverage, KAFKA_GAP_UNREAD_BYTES), "unread byte", "s");
+    append_count(list, kafka_coverage_total(&coverage, KAFKA_GAP_ONE_WAY_CONNECTIONS), "one-way connection", "s");
+    append_count(list, kafka_coverage_total(&coverage, KAFKA_GAP_UNREAD_CONNECTIONS), "unread connection", "s");
     append_count(list, coverage.tunnel_count, "unread tunnel", "s");
-    append_count(list, kafka_coverage_total(&coverage, "TLS connection"), "encrypted connection", "s");
+    append_count(list, kafka_coverage_total(&coverage, KAFKA_GAP_TLS_CONNECTIONS), "encrypted connection", "s");
     append_count(list, entries[KAFKA_READ_TRUNCATED].count + entries[KAFKA_READ_OVERSIZED].count, "unread batch", "es");
     append_count(list, history->findings_unchecked.count, "unchecked payload", "s");
     append_count(list, kafka_backlogs_count_late_names(history), "late topic name", "s");
@@ -396,14 +413,19 @@ static void append_absence(const struct kafka_report *report, const struct kafka
     g_string_free(amounts, TRUE);
 }
 
-/* CSV and JSON just have no rows. */
+/* In CSV and JSON, the sentence is a note. */
 static void report_absence(struct kafka_report *report, const struct kafka_examined *examined)
 {
+    GString *text = g_string_new(NULL);
+
+    append_absence(report, examined, text);
     if (report->writer->format == &paragraph_format) {
-        g_string_append(report->writer->line, report->writer->row_count > 0 ? "\n" : "");
-        append_absence(report, examined, report->writer->line);
+        g_string_append_printf(report->writer->line, "%s%s", report->writer->row_count > 0 ? "\n" : "", text->str);
         kafka_writer_end_line(report->writer, "\n");
+    } else if (report->period == NULL) {
+        KAFKA_NOTE(&report->warnings, "no-findings", text->str);
     }
+    g_string_free(text, TRUE);
 }
 
 /* Text output ends with the measurements. Other formats have them as notes, so that their rows are all findings. */
@@ -415,11 +437,13 @@ static void write_footer(struct kafka_report *report)
         return;
     }
     if (report->writer->format == &paragraph_format) {
-        kafka_measured_write(report->writer, result->measured_title, result->measured);
+        kafka_writer_end_line(report->writer, "\n");
+        kafka_measured_write(report->writer, result->measured);
         return;
     }
-    for (const char *const *line = result->measured; *line != NULL; line++) {
-        kafka_warn(&report->warnings, KAFKA_NOTE_PREFIX "measured %s", *line);
+    KAFKA_FOR_EACH (const struct kafka_measured_line, line, result->measured->lines) {
+        KAFKA_NOTE(&report->warnings, "measured", wmem_strdup_printf(report->scope, "measured %s", line->section),
+                   .detail = line->text);
     }
 }
 
@@ -448,25 +472,17 @@ static void warn(struct kafka_report *report, const struct kafka_history *histor
 {
     const struct findings *state = report->state;
 
-    if (state->hidden > 0) {
-        kafka_warn(&report->warnings, KAFKA_NOTE_PREFIX "the filter hides %" PRIu64 " finding%s", state->hidden,
-                   state->hidden == 1 ? "" : "s");
-    }
+    KAFKA_NOTE(&report->warnings, "filtered-findings", "the filter hides {count} finding{|s}", .count = state->hidden,
+               .unit = "findings");
     kafka_focus_warn(state->result.focus, &report->warnings);
     kafka_warn_about_unchecked(&history->findings_unchecked, &report->warnings);
     uint32_t late_names = kafka_backlogs_count_late_names(history);
-    if (late_names > 0) {
-        kafka_warn(&report->warnings,
-                   "%u topic name%s arrived too late to apply to all messages, so findings may be missing; add the "
-                   "names to the kafka.topic_ids preference",
-                   late_names, late_names == 1 ? "" : "s");
-    }
-    if (history->findings_dropped > 0) {
-        kafka_warn(&report->warnings,
-                   "%" PRIu64
-                   " items exceeded the detectors' limits, so findings may be missing; split the capture by host",
-                   history->findings_dropped);
-    }
+    KAFKA_WARN(&report->warnings, "late-names",
+               "{count} topic name{|s} arrived too late to apply to all messages, so findings may be missing",
+               "add the names to the kafka.topic_ids preference", .count = late_names, .unit = "topics");
+    KAFKA_WARN(&report->warnings, "detector-limits",
+               "{count} item{|s} exceeded the detectors' limits, so findings may be missing",
+               "split the capture by host", .count = history->findings_dropped, .unit = "items");
 }
 
 static bool is_unreadable(void)
@@ -500,12 +516,9 @@ static void measure(struct kafka_report *report, const struct kafka_finding_repo
     struct findings *state = report->state;
     struct kafka_findings_result *result = &state->result;
 
-    result->measured = kafka_measured_lines(detected);
-    result->measured_title =
-        wmem_strdup_printf(report->scope, "%s%s", kafka_measured_title(detected),
-                           result->selection != NULL || result->focus != NULL ? ", without the filter" : "");
-    for (const char *const *line = result->measured; *line != NULL; line++) {
-        report->has_hidden_name |= report->hides_names && strstr(*line, KAFKA_HIDDEN_NAME) != NULL;
+    result->measured = kafka_measure(detected, result->selection != NULL || result->focus != NULL);
+    KAFKA_FOR_EACH (const struct kafka_measured_line, line, result->measured->lines) {
+        report->has_hidden_name |= report->hides_names && strstr(line->text, KAFKA_HIDDEN_NAME) != NULL;
     }
 }
 
@@ -528,8 +541,9 @@ static void finish(struct kafka_report *report)
     result->absence = state->selected == NULL ? describe_absence(report, examined) : NULL;
     set_outcome(report);
     if (!kafka_wants_findings()) {
-        kafka_warn(&report->warnings,
-                   "findings are turned off; set \"Detect findings\" (kafka.detect_findings) to auto");
+        KAFKA_WARN(&report->warnings, "findings-off", "findings are turned off",
+                   "set \"Detect findings\" (kafka.detect_findings) to auto",
+                   .option = "-o kafka.detect_findings:auto");
     } else if (!report->is_part) {
         add_findings(report);
         if (result->absence != NULL && report->rows->len == 0) {

@@ -5,6 +5,7 @@
 
 #include "report/overview/finding_selection.h"
 #include "report/overview/focus.h"
+#include "report/overview/measured.h"
 #include "report/overview/watch.h"
 #include "report/table.h"
 
@@ -25,8 +26,7 @@ struct kafka_findings_result {
     /* Set by finish; NULL if there is nothing to state. */
     const char *absence; /* why there are no findings, such as "No findings in what could be read" */
     const char *gaps;    /* what may hide a finding, such as "2 unread messages" */
-    const char *measured_title;
-    const char *const *measured; /* see kafka_measured_lines() */
+    const struct kafka_measured *measured;
 };
 
 const struct kafka_findings_result *kafka_findings_result(const struct kafka_report *findings);

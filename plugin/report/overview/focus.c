@@ -126,9 +126,9 @@ bool kafka_focus_includes_finding(const struct kafka_focus *focus, const struct 
 void kafka_focus_warn(const struct kafka_focus *focus, struct kafka_warnings *warnings)
 {
     if (focus != NULL && focus->topic->text != NULL && !focus->may_have_topic) {
-        kafka_warn(warnings, KAFKA_NOTE_PREFIX "no producer or consumer of this topic was seen; check its name");
+        KAFKA_NOTE(warnings, "topic-not-seen", "no producer or consumer of this topic was seen", "check its name");
     }
     if (focus != NULL && focus->group != NULL && !focus->may_have_group) {
-        kafka_warn(warnings, KAFKA_NOTE_PREFIX "no consumer of this group was seen; check its name");
+        KAFKA_NOTE(warnings, "group-not-seen", "no consumer of this group was seen", "check its name");
     }
 }

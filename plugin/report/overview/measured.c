@@ -34,9 +34,10 @@ struct context {
     const struct kafka_finding_report *report;
     const struct kafka_measurements *measured;
     struct kafka_links links;
-    struct kafka_lru *hosts; /* client ID → the number of its addresses */
-    struct kafka_lru *names; /* client → its name in the lines */
-    const char *gap;         /* what keeps messages from being measured, or NULL */
+    struct kafka_lru *hosts;          /* client ID → the number of its addresses */
+    struct kafka_lru *names;          /* client → its name in the lines */
+    const char *gap;                  /* what keeps messages from being measured, or NULL */
+    struct kafka_measured_line *line; /* receives the values */
 };
 
 static void add(struct standout *standout, int64_t term, const char *name)
@@ -91,6 +92,30 @@ static const char *duration(const struct context *context, int64_t nanoseconds)
                               kafka_describe_duration(context->report, ABS(nanoseconds)));
 }
 
+static void put(const struct context *context, struct kafka_measured_value value)
+{
+    const void *copy = wmem_memdup(context->report->scope, &value, sizeof value);
+
+    kafka_list_add(&context->line->values, context->report->scope, (const void *)&copy, sizeof copy);
+}
+
+static void put_count(const struct context *context, const char *name, int64_t count)
+{
+    put(context, (struct kafka_measured_value){name, .value = kafka_cell_integer(count)});
+}
+
+static void put_sum(const struct context *context, const char *name, const struct standout *sum)
+{
+    put(context, (struct kafka_measured_value){name, kafka_cell_integer(sum->total), sum->name,
+                                               kafka_cell_integer(sum->largest)});
+}
+
+/* Adds the value of one client or group, or null if `owner` is NULL. */
+static void put_own(const struct context *context, const char *name, struct kafka_cell value, const char *owner)
+{
+    put(context, (struct kafka_measured_value){name, kafka_cell_if(owner != NULL, value), owner, value});
+}
+
 /* Appends ", 3 failed (checkout)" or ", 5 failed (checkout: 3)", unless the total is 0. */
 static void append_count(wmem_strbuf_t *line, const struct standout *count, const char *label)
 {
@@ -104,35 +129,34 @@ static void append_count(wmem_strbuf_t *line, const struct standout *count, cons
     wmem_strbuf_append_c(line, ')');
 }
 
-static void append_ages(const struct context *context, wmem_strbuf_t *line, wmem_array_t *rows)
+/* Appends the highest median age of the records, and the first client that mostly uses one partition. */
+static void append_records(const struct context *context, wmem_strbuf_t *line, wmem_array_t *rows)
 {
-    const struct kafka_topic_row *oldest = NULL;
+    const char *oldest = NULL;
+    const char *skewed = NULL;
     int64_t age = 0;
+    int64_t share = 0;
 
     KAFKA_FOR_EACH (const struct kafka_topic_row, row, rows) {
         int64_t median = kafka_histogram_median(&row->activity.ages);
         if (row->activity.ages.count > 0 && (oldest == NULL || median > age)) {
-            oldest = row;
+            oldest = name_of(context, row->key.client);
             age = median;
         }
-    }
-    if (oldest != NULL) {
-        wmem_strbuf_append_printf(
-            line, "; median age up to %s (%s)",
-            duration(context, CLAMP(age, INT64_MIN / 2 / KAFKA_MILLISECOND, INT64_MAX / 2 / KAFKA_MILLISECOND) *
-                                  KAFKA_MILLISECOND),
-            name_of(context, oldest->key.client));
-    }
-}
-
-static void append_skew(const struct context *context, wmem_strbuf_t *line, wmem_array_t *rows)
-{
-    KAFKA_FOR_EACH (const struct kafka_topic_row, row, rows) {
-        if (kafka_is_skewed(row->top_records, row->records, row->used)) {
-            wmem_strbuf_append_printf(line, "; %" PRId64 " %% in one partition (%s)", kafka_top_share(row),
-                                      name_of(context, row->key.client));
-            return;
+        if (skewed == NULL && kafka_is_skewed(row->top_records, row->records, row->used)) {
+            skewed = name_of(context, row->key.client);
+            share = kafka_top_share(row);
         }
+    }
+    put_own(context, "max_median_age", kafka_cell_milliseconds(age), oldest);
+    put_own(context, "skew_percent", kafka_cell_integer(share), skewed);
+    if (oldest != NULL) {
+        age = CLAMP(age, INT64_MIN / 2 / KAFKA_MILLISECOND, INT64_MAX / 2 / KAFKA_MILLISECOND);
+        wmem_strbuf_append_printf(line, "; median age up to %s (%s)", duration(context, age * KAFKA_MILLISECOND),
+                                  oldest);
+    }
+    if (skewed != NULL) {
+        wmem_strbuf_append_printf(line, "; %" PRId64 " %% in one partition (%s)", share, skewed);
     }
 }
 
@@ -144,6 +168,7 @@ static void append_gap(const struct context *context, wmem_strbuf_t *line, const
     }
     if (context->gap != NULL) {
         wmem_strbuf_append_printf(line, "; %s", context->gap);
+        context->line->is_partial = true;
     }
 }
 
@@ -180,12 +205,18 @@ static void describe_connections(const struct context *context, wmem_strbuf_t *l
         opened += link->client->syn.frame != 0 || link->server->syn.frame != 0;
         one_way += link->tcp->talker != NULL && (link->client->last.frame == 0 || link->server->last.frame == 0);
     }
+    put_count(context, "seen", seen);
+    put_count(context, "new", opened);
+    put_sum(context, "failed", &failed);
+    put_sum(context, "closed_by_broker", &closed);
+    put_count(context, "one_direction", one_way);
+    context->line->is_partial = !context->report->history->tcp->has_empty_segments;
     if (seen == 0) {
         wmem_strbuf_append(line, "none seen");
         return;
     }
     wmem_strbuf_append_printf(line, "%" PRId64 " seen", seen);
-    if (!context->report->history->tcp->has_empty_segments) {
+    if (context->line->is_partial) {
         wmem_strbuf_append(line, "; no handshakes or closes captured");
         return;
     }
@@ -209,6 +240,8 @@ static void append_lookups(const struct context *context, wmem_strbuf_t *line)
             unused = count >= MIN_LOOKUPS && (unused == NULL || count > unused->activity.lookups.count) ? row : unused;
         }
     }
+    put_own(context, "unused_topic_lookups", kafka_cell_integer(unused != NULL ? unused->activity.lookups.count : 0),
+            unused != NULL ? name_of(context, unused->key.client) : NULL);
     if (unused != NULL) {
         wmem_strbuf_append_printf(line, "; %s looked up %" PRId64 " times but not seen in use (%s)",
                                   kafka_describe_topic(context->report, unused->key.topic),
@@ -231,6 +264,12 @@ static void describe_requests(const struct context *context, wmem_strbuf_t *line
         add(&errors, row->errors, name_of(context, row->key.client));
         slowest = row->slowest > (slowest != NULL ? slowest->slowest : 0) ? row : slowest;
     }
+    put_count(context, "sent", requests);
+    put_count(context, "answered", responses);
+    put_count(context, "without_acks", without_acks);
+    put_sum(context, "errors", &errors);
+    put_own(context, "max_processing_time", kafka_cell_nanoseconds(slowest != NULL ? slowest->slowest : 0),
+            slowest != NULL ? name_of(context, slowest->key.client) : NULL);
     if (requests > 0) {
         wmem_strbuf_append_printf(line, "%" PRId64 " sent, %" PRId64 " answered", requests, responses);
         if (without_acks > 0) {
@@ -270,6 +309,13 @@ static void describe_writes(const struct context *context, wmem_strbuf_t *line)
         is_incomplete |= row->activity.lacks_records;
         failing = failing == NULL && row->records == 0 && totals->records[KAFKA_STATUS_FAILED] > 0 ? row : failing;
     }
+    put_sum(context, "sent", &sent);
+    put_count(context, "acknowledged", acknowledged);
+    put_sum(context, "without_acks", &without_acks);
+    put_sum(context, "already_stored", &duplicates);
+    put_sum(context, "failed", &failed);
+    put_sum(context, "unanswered", &unanswered);
+    context->line->is_partial = is_incomplete;
     const char *bound = is_incomplete ? "at least " : "";
     if (sent.name != NULL && acknowledged == 0 && without_acks.total == 0 && duplicates.total == 0) {
         wmem_strbuf_append_printf(
@@ -291,8 +337,7 @@ static void describe_writes(const struct context *context, wmem_strbuf_t *line)
                                       name_of(context, failing->key.client));
         }
     }
-    append_ages(context, line, context->measured->producers);
-    append_skew(context, line, context->measured->producers);
+    append_records(context, line, context->measured->producers);
     append_gap(context, line, "no records seen");
 }
 
@@ -312,6 +357,7 @@ static void append_pause(const struct context *context, wmem_strbuf_t *line)
         }
         add(&silent, row->is_member && row->assigned != 0 && row->fetches == 0, name_of(context, row->key.client));
     }
+    put_own(context, "fetch_pause", kafka_cell_nanoseconds(pause.largest), pause.name);
     if (pause.name != NULL) {
         wmem_strbuf_append_printf(line, "; no Fetch in the last %s (%s)", duration(context, pause.largest), pause.name);
     }
@@ -326,6 +372,7 @@ static void describe_reads(const struct context *context, wmem_strbuf_t *line)
     struct standout redelivered = {0};
     struct standout lag = {0};
     int64_t delivered = 0;
+    bool has_lag = false;
     bool has_consumer = false;
     bool is_incomplete = false;
 
@@ -335,19 +382,26 @@ static void describe_reads(const struct context *context, wmem_strbuf_t *line)
         is_incomplete |= row->records < 0;
         add_to(&redelivered, sums, row->redelivered, group_or_client(context, row));
         add_to(&lag, sums, row->end_lag, group_or_client(context, row));
+        has_lag |= row->end_lag >= 0;
     }
-    if (has_consumer) {
-        wmem_strbuf_append(line, delivered == 0 && (is_incomplete || context->gap != NULL)
-                                     ? "deliveries unknown"
-                                     : wmem_strdup_printf(context->report->scope, "%s%" PRId64 " consumed",
-                                                          is_incomplete ? "at least " : "", delivered));
-        append_count(line, &redelivered, "redelivered");
-        append_ages(context, line, context->measured->consumers);
-        append_skew(context, line, context->measured->consumers);
-        if (lag.largest >= MIN_LAG) {
-            wmem_strbuf_append_printf(line, "; committed lag of at least %" PRId64 " (%s)", lag.largest, lag.name);
-        }
-        append_pause(context, line);
+    put_count(context, "consumed", delivered);
+    put_sum(context, "redelivered", &redelivered);
+    put(context,
+        (struct kafka_measured_value){"max_committed_lag", kafka_cell_if(has_lag, kafka_cell_integer(lag.largest)),
+                                      lag.name, kafka_cell_integer(lag.largest)});
+    context->line->is_partial = is_incomplete;
+    wmem_strbuf_append(line, delivered == 0 && (is_incomplete || context->gap != NULL)
+                                 ? "deliveries unknown"
+                                 : wmem_strdup_printf(context->report->scope, "%s%" PRId64 " consumed",
+                                                      is_incomplete ? "at least " : "", delivered));
+    append_count(line, &redelivered, "redelivered");
+    append_records(context, line, context->measured->consumers);
+    if (lag.largest >= MIN_LAG) {
+        wmem_strbuf_append_printf(line, "; committed lag of at least %" PRId64 " (%s)", lag.largest, lag.name);
+    }
+    append_pause(context, line);
+    if (!has_consumer) {
+        wmem_strbuf_truncate(line, 0);
     }
     append_gap(context, line, "no consumer seen");
 }
@@ -373,6 +427,11 @@ static void describe_groups(const struct context *context, wmem_strbuf_t *line)
         add(&idle, row->idle, row->key.group->id);
         silent = silent == NULL && kafka_has_silent_members(row) ? row : silent;
     }
+    put_count(context, "members", members);
+    put_sum(context, "without_partitions", &idle);
+    put_sum(context, "rebalances", &rebalances);
+    put_own(context, "committing_members", kafka_cell_integer(silent != NULL ? silent->committing : 0),
+            silent != NULL ? silent->key.group->id : NULL);
     if (kafka_list_count(context->measured->groups) > 0) {
         wmem_strbuf_append_printf(line, "%" PRId64 " member%s at the end", members, kafka_plural(members));
         append_count(line, &idle, "without partitions");
@@ -388,9 +447,16 @@ static void describe_groups(const struct context *context, wmem_strbuf_t *line)
 
 static void describe_path(const struct context *context, wmem_strbuf_t *line)
 {
-    static const char *const labels[KAFKA_TCP_DELAY_KINDS] = {[KAFKA_TCP_DELAY_LOSS] = "retransmission delay",
-                                                              [KAFKA_TCP_DELAY_LATE_ACK] = "late ACK",
-                                                              [KAFKA_TCP_DELAY_ZERO_WINDOW] = "zero window"};
+    static const struct {
+        const char *label;
+        const char *count_name;
+        const char *longest_name;
+    } kinds[KAFKA_TCP_DELAY_KINDS] = {
+        [KAFKA_TCP_DELAY_LOSS] = {"retransmission delay", "retransmission_delays", "max_retransmission_delay"},
+        [KAFKA_TCP_DELAY_LATE_ACK] = {"late ACK", "late_acks", "max_late_ack"},
+        [KAFKA_TCP_DELAY_ZERO_WINDOW] = {"zero window", "zero_windows", "max_zero_window"},
+    };
+    bool has_acks = context->report->history->tcp->has_empty_segments;
     struct standout longest[KAFKA_TCP_DELAY_KINDS] = {0};
     int64_t counts[KAFKA_TCP_DELAY_KINDS] = {0};
     struct standout stuck = {0};
@@ -399,8 +465,8 @@ static void describe_path(const struct context *context, wmem_strbuf_t *line)
     for (const struct kafka_link *link = context->links.begin; link < context->links.end; link++) {
         for (const struct kafka_tcp_flow *flow = link->tcp->flows; flow < link->tcp->flows + 2; flow++) {
             segments += flow->segments;
-            add(&stuck, kafka_flow_stuck_time(flow), host_of(context, link));
-            for (enum kafka_tcp_delay_kind kind = 0; kind < KAFKA_TCP_DELAY_KINDS; kind++) {
+            add(&stuck, has_acks ? kafka_flow_stuck_time(flow) : 0, host_of(context, link));
+            for (enum kafka_tcp_delay_kind kind = 0; has_acks && kind < KAFKA_TCP_DELAY_KINDS; kind++) {
                 const struct kafka_tcp_delays delays = kafka_flow_delays(flow, kind);
                 counts[kind] += delays.count;
                 add(&longest[kind], delays.longest, host_of(context, link));
@@ -408,17 +474,21 @@ static void describe_path(const struct context *context, wmem_strbuf_t *line)
         }
     }
     wmem_strbuf_append_printf(line, "%" PRId64 " TCP segment%s with data", segments, kafka_plural(segments));
-    if (segments > 0 && !context->report->history->tcp->has_empty_segments) {
+    put_count(context, "segments", segments);
+    context->line->is_partial = !has_acks;
+    if (segments > 0 && !has_acks) {
         wmem_strbuf_append(line, "; delays unknown without the ACKs");
-        return;
     }
     for (enum kafka_tcp_delay_kind kind = 0; kind < KAFKA_TCP_DELAY_KINDS; kind++) {
+        put_count(context, kinds[kind].count_name, counts[kind]);
+        put_own(context, kinds[kind].longest_name, kafka_cell_nanoseconds(longest[kind].largest), longest[kind].name);
         if (longest[kind].name != NULL) {
-            wmem_strbuf_append_printf(line, "; %" PRId64 " %s%s, up to %s (%s)", counts[kind], labels[kind],
+            wmem_strbuf_append_printf(line, "; %" PRId64 " %s%s, up to %s (%s)", counts[kind], kinds[kind].label,
                                       kafka_plural(counts[kind]), duration(context, longest[kind].largest),
                                       longest[kind].name);
         }
     }
+    put_own(context, "max_undelivered_time", kafka_cell_nanoseconds(stuck.largest), stuck.name);
     if (stuck.name != NULL) {
         wmem_strbuf_append_printf(line, "; data not delivered for %s (%s)", duration(context, stuck.largest),
                                   stuck.name);
@@ -428,7 +498,7 @@ static void describe_path(const struct context *context, wmem_strbuf_t *line)
 static const char *describe_gap(const struct context *context)
 {
     const struct kafka_coverage coverage = kafka_coverage_counts(KAFKA_SINCE_RESET);
-    uint64_t unread = kafka_coverage_total(&coverage, "message");
+    uint64_t unread = kafka_coverage_total(&coverage, KAFKA_GAP_UNREAD_MESSAGES);
     wmem_strbuf_t *text = wmem_strbuf_new(context->report->scope, "");
     int64_t encrypted = 0;
     int64_t expected = 0;
@@ -461,51 +531,67 @@ static const char *describe_gap(const struct context *context)
     return wmem_strbuf_get_len(text) > 0 ? wmem_strbuf_get_str(text) + strlen(", ") : NULL;
 }
 
-static const char *describe_redaction(const struct kafka_finding_report *report)
+/* Leaves the line empty unless the capture is redacted. */
+static void describe_contents(const struct context *context, wmem_strbuf_t *line)
 {
-    uint64_t count = report->uncompared_records;
+    int64_t count = (int64_t)context->report->uncompared_records;
 
-    return wmem_strdup_printf(
-        report->scope, "contents: redacted, so poison-pill could not run%s",
-        count == 0
-            ? ""
-            : wmem_strdup_printf(report->scope, "; %" PRIu64 " record%s not compared for duplicates, loops or keys",
-                                 count, kafka_plural((int64_t)count)));
+    if (!context->report->history->is_redacted) {
+        return;
+    }
+    put_count(context, "uncompared_records", count);
+    wmem_strbuf_append(line, "redacted, so poison-pill could not run");
+    if (count > 0) {
+        wmem_strbuf_append_printf(line, "; %" PRId64 " record%s not compared for duplicates, loops or keys", count,
+                                  kafka_plural(count));
+    }
 }
 
-const char *const *kafka_measured_lines(const struct kafka_finding_report *report)
+static void set_title(const struct context *context, bool is_filtered)
+{
+    const struct kafka_tcp_connections *tcp = context->report->history->tcp;
+    int64_t length = MAX(kafka_time_between(&tcp->first_time, &tcp->last_time), 0);
+
+    context->line->section = "capture";
+    context->line->text = wmem_strdup_printf(context->report->scope, "Measured in %s%s", duration(context, length),
+                                             is_filtered ? ", without the filter" : "");
+    put(context, (struct kafka_measured_value){"duration", .value = kafka_cell_nanoseconds(length)});
+}
+
+const struct kafka_measured *kafka_measure(const struct kafka_finding_report *report, bool is_filtered)
 {
     static const struct {
         const char *label;
         void (*describe)(const struct context *context, wmem_strbuf_t *line);
     } subjects[] = {{"connections", describe_connections}, {"requests", describe_requests},
                     {"writes", describe_writes},           {"reads", describe_reads},
-                    {"groups", describe_groups},           {"path", describe_path}};
-    const char **lines = wmem_alloc0_array(report->scope, const char *, array_length(subjects) + 2);
-    struct context context = {report, report->measurements, kafka_links_collect(report),
+                    {"groups", describe_groups},           {"path", describe_path},
+                    {"contents", describe_contents}};
+    struct kafka_measured *result = wmem_new0(report->scope, struct kafka_measured);
+    struct context context = {report,
+                              report->measurements,
+                              kafka_links_collect(report),
                               .hosts = kafka_lru_new_totals(report->scope, sizeof(int64_t)),
-                              .names = kafka_lru_new_totals(report->scope, sizeof(const char *))};
+                              .names = kafka_lru_new_totals(report->scope, sizeof(const char *)),
+                              .line = &result->title};
 
     KAFKA_FOR_EACH (const struct kafka_client_row, row, context.measured->clients) {
         ++*(int64_t *)kafka_lru_get(context.hosts, &(struct kafka_key){.name = row->key.client->id});
     }
     context.gap = describe_gap(&context);
+    set_title(&context, is_filtered);
     for (size_t i = 0; i < array_length(subjects); i++) {
-        wmem_strbuf_t *line = wmem_strbuf_new(report->scope, "");
-        subjects[i].describe(&context, line);
-        lines[i] = wmem_strdup_printf(report->scope, "%s: %s", subjects[i].label, wmem_strbuf_get_str(line));
+        wmem_strbuf_t *text = wmem_strbuf_new(report->scope, "");
+        context.line = wmem_new0(report->scope, struct kafka_measured_line);
+        subjects[i].describe(&context, text);
+        context.line->section = subjects[i].label;
+        context.line->text = wmem_strbuf_get_str(text);
+        if (wmem_strbuf_get_len(text) > 0) {
+            kafka_list_add(&result->lines, report->scope, (const void *)&context.line,
+                           sizeof(struct kafka_measured_line *));
+        }
     }
-    lines[array_length(subjects)] = report->history->is_redacted ? describe_redaction(report) : NULL;
-    return lines;
-}
-
-const char *kafka_measured_title(const struct kafka_finding_report *report)
-{
-    const struct kafka_tcp_connections *tcp = report->history->tcp;
-
-    return wmem_strdup_printf(
-        report->scope, "Measured in %s",
-        kafka_describe_duration(report, MAX(kafka_time_between(&tcp->first_time, &tcp->last_time), 0)));
+    return result;
 }
 
 /* Returns the length of the first phrase of a text, up to and including its comma or semicolon. */
@@ -520,16 +606,15 @@ static size_t phrase_length(const char *text)
 }
 
 /* A long line continues after a comma or semicolon. */
-static void write_line(struct kafka_writer *writer, const char *line)
+static void write_line(struct kafka_writer *writer, const struct kafka_measured_line *line)
 {
     GString *out = writer->line;
-    const char *first = strchr(line, ':') + strlen(": ");
     size_t start = out->len;
 
-    g_string_append_printf(out, "  %-*.*s", LABEL_WIDTH, (int)strcspn(line, ":"), line);
-    for (const char *text = first; *text != '\0';) {
+    g_string_append_printf(out, "  %-*s", LABEL_WIDTH, line->section);
+    for (const char *text = line->text; *text != '\0';) {
         size_t length = phrase_length(text);
-        if (text > first && out->len - start + length > LINE_WIDTH) {
+        if (text > line->text && out->len - start + length > LINE_WIDTH) {
             start = out->len + 1;
             g_string_append_printf(out, "\n %*s", LABEL_WIDTH, "");
         }
@@ -539,11 +624,11 @@ static void write_line(struct kafka_writer *writer, const char *line)
     kafka_writer_end_line(writer, "\n");
 }
 
-void kafka_measured_write(struct kafka_writer *writer, const char *title, const char *const *lines)
+void kafka_measured_write(struct kafka_writer *writer, const struct kafka_measured *measured)
 {
-    g_string_append_printf(writer->line, "\n%s", title);
+    g_string_append(writer->line, measured->title.text);
     kafka_writer_end_line(writer, "\n");
-    for (; *lines != NULL; lines++) {
-        write_line(writer, *lines);
+    KAFKA_FOR_EACH (const struct kafka_measured_line, line, measured->lines) {
+        write_line(writer, line);
     }
 }

@@ -6,16 +6,32 @@
 #include "findings/report.h"
 #include "report/output/writer.h"
 
-/*
- * Returns a NULL-terminated array of lines such as "reads: 594 consumed, 117 redelivered (log-shippers)", which the
- * report owns. They contain untrusted names. The report must come from kafka_findings_report().
- */
-const char *const *kafka_measured_lines(const struct kafka_finding_report *report);
+struct kafka_measured_value {
+    const char *name;        /* stable identifier, listed in docs/scripts.md */
+    struct kafka_cell value; /* an integer, seconds or null */
+    const char *standout;    /* the client or group with the largest part, or NULL */
+    struct kafka_cell standout_value;
+};
 
-/* Returns "Measured in 59 s", which the report owns. */
-const char *kafka_measured_title(const struct kafka_finding_report *report);
+struct kafka_measured_line {
+    const char *section;  /* stable identifier, such as "reads" */
+    const char *text;     /* such as "594 consumed, 117 redelivered (log-shippers)" */
+    wmem_array_t *values; /* struct kafka_measured_value *; the same names for any capture */
+    bool is_partial;      /* some traffic could not be measured */
+};
+
+struct kafka_measured {
+    struct kafka_measured_line title; /* such as "Measured in 59 s" */
+    wmem_array_t *lines;              /* struct kafka_measured_line * */
+};
+
+/*
+ * The report must come from kafka_findings_report(). It owns the result, which contains untrusted names. If
+ * `is_filtered`, the title says that the table's filter does not apply.
+ */
+const struct kafka_measured *kafka_measure(const struct kafka_finding_report *report, bool is_filtered);
 
 /* Writes the title and the lines as aligned, wrapped text. */
-void kafka_measured_write(struct kafka_writer *writer, const char *title, const char *const *lines);
+void kafka_measured_write(struct kafka_writer *writer, const struct kafka_measured *measured);
 
 #endif

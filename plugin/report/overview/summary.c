@@ -450,8 +450,9 @@ static void collect_findings(const struct kafka_report *report, struct subject *
 
     capture->cells[KAFKA_SUMMARY_TITLE] = kafka_cell_string(result->absence);
     capture->cells[KAFKA_SUMMARY_GAPS] = kafka_cell_string(result->gaps);
-    for (const char *const *line = result->measured; line != NULL && *line != NULL; line++) {
-        kafka_elements_add(measured, NULL, "%s", *line);
+    wmem_array_t *lines = result->measured != NULL ? result->measured->lines : NULL;
+    KAFKA_FOR_EACH (const struct kafka_measured_line, line, lines) {
+        kafka_elements_add(measured, NULL, "%s: %s", line->section, line->text);
         capture->cells[KAFKA_SUMMARY_MEASURED] = kafka_cell_strings(measured);
     }
     for (unsigned i = 0; i < result->findings->len; i++) {

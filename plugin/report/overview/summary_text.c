@@ -183,7 +183,8 @@ void kafka_summary_write_text(struct kafka_report *report, const struct kafka_fi
     write_omitted(writer, findings, MAX_FINDINGS, "kafka,findings");
     write_statement(writer, "", &capture[KAFKA_SUMMARY_TITLE]);
     if (result->measured != NULL) {
-        kafka_measured_write(writer, result->measured_title, result->measured);
+        kafka_writer_end_line(writer, "\n");
+        kafka_measured_write(writer, result->measured);
     }
     kafka_writer_remove_columns(writer);
     g_ptr_array_set_size(report->rows, 0);

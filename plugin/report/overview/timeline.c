@@ -371,17 +371,11 @@ static void finish(struct kafka_report *report)
     const struct timeline *timeline = report->state;
 
     add_rows(report, true);
-    if (timeline->omitted > 0) {
-        kafka_warn(
-            &report->warnings,
-            "omitted %" PRIu64
-            " apparent leader or ISR change%s of topics that exist in several clusters; capture one cluster at a time",
-            timeline->omitted, timeline->omitted == 1 ? "" : "s");
-    }
-    if (timeline->hidden > 0) {
-        kafka_warn(&report->warnings, KAFKA_NOTE_PREFIX "the filter hides %" PRIu64 " event%s", timeline->hidden,
-                   timeline->hidden == 1 ? "" : "s");
-    }
+    KAFKA_WARN(&report->warnings, "several-clusters",
+               "omitted {count} apparent leader or ISR change{|s} of topics that exist in several clusters",
+               "capture one cluster at a time", .count = timeline->omitted, .unit = "events");
+    KAFKA_NOTE(&report->warnings, "filtered-events", "the filter hides {count} event{|s}", .count = timeline->hidden,
+               .unit = "events");
 }
 
 static void init(struct kafka_report *report)

@@ -366,23 +366,18 @@ static void finish(struct kafka_report *report)
 {
     struct changes *changes = report->state;
 
-    if (changes->undecided > 0) {
-        kafka_warn(&report->warnings,
-                   "omitted %" PRIu64
-                   " truncated OffsetCommit or WriteTxnMarkers request%s that may be routine; capture whole packets",
-                   changes->undecided, changes->undecided == 1 ? "" : "s");
-    }
+    KAFKA_WARN(&report->warnings, "truncated-changes",
+               "omitted {count} truncated OffsetCommit or WriteTxnMarkers request{|s} that may be routine",
+               "capture whole packets", .count = changes->undecided, .unit = "messages");
     if (!kafka_report_ends_with_reset(report)) {
         g_hash_table_foreach(changes->pending, mark_unanswered, NULL);
     }
     for (unsigned i = 0; i < changes->all->len; i++) {
         add_row(report, changes->all->pdata[i]);
     }
-    if (changes->repeated > 0) {
-        kafka_warn(&report->warnings,
-                   KAFKA_NOTE_PREFIX "omitted %" PRIu64 " routine commit%s by clients outside their groups",
-                   changes->repeated, changes->repeated == 1 ? "" : "s");
-    }
+    KAFKA_NOTE(&report->warnings, "routine-commits",
+               "omitted {count} routine commit{|s} by clients outside their groups", .count = changes->repeated,
+               .unit = "messages");
 }
 
 static void clear_change(void *change)

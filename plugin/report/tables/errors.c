@@ -185,12 +185,10 @@ static void finish(struct kafka_report *report)
 {
     const struct unlisted *unlisted = report->state;
 
-    if (unlisted->count > 0) {
-        kafka_warn(&report->warnings,
-                   "%s%" PRIu64 " failed TLS %s not listed; if a port such as %u is Kafka's, add it to kafka.tcp.ports",
-                   kafka_coverage_counts(KAFKA_SINCE_RESET).messages > 0 ? KAFKA_NOTE_PREFIX : "", unlisted->count,
-                   unlisted->count == 1 ? "handshake was" : "handshakes were", unlisted->port);
-    }
+    KAFKA_WARN(&report->warnings, "unlisted-handshakes", "{count} failed TLS handshake{ was|s were} not listed",
+               "if a port such as {port} is Kafka's, add it to kafka.tcp.ports", .count = unlisted->count,
+               .unit = "connections", .port = unlisted->port,
+               .is_note = kafka_coverage_counts(KAFKA_SINCE_RESET).messages > 0);
 }
 
 const struct kafka_table kafka_errors_table = {

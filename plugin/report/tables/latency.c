@@ -230,8 +230,9 @@ static void finish(struct kafka_report *report)
     kafka_report_add_sorted(report, merged, compare_series, add_row);
     g_hash_table_destroy(merged);
     if (report->rows->len > 0 && kafka_format_is_text(report->writer->format)) {
-        kafka_warn(&report->warnings, KAFKA_NOTE_PREFIX "min to max are seconds of processing by the broker, which "
-                                                        "excludes a Fetch's wait for data; the other times are totals");
+        KAFKA_NOTE(&report->warnings, "legend",
+                   "min to max are seconds of processing by the broker, which excludes a Fetch's wait for data; the "
+                   "other times are totals");
     }
 }
 

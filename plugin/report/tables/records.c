@@ -420,28 +420,17 @@ static void finish(struct kafka_report *report)
     kafka_tap_warn_about_aborts(&report->warnings);
     kafka_decoder_warn(&records->decoder, &report->warnings);
     g_hash_table_foreach(records->unmarked, count_missed_pills, &missed_pills);
-    if (missed_pills > 0) {
-        kafka_warn(&report->warnings,
-                   "decode_error is missing for %" PRIu64
-                   " poison pill%s that only later records revealed; see -z kafka,schemas",
-                   missed_pills, plurality(missed_pills, "", "s"));
-    }
-    if (records->without_offset > 0) {
-        kafka_warn(&report->warnings,
-                   "offsets= skipped %" PRIu64 " produced record%s, because offsets come from the response; use -2",
-                   records->without_offset, plurality(records->without_offset, "", "s"));
-    }
-    if (records->without_timestamp > 0) {
-        kafka_warn(&report->warnings,
-                   "from= or to= skipped %" PRIu64 " record%s without a timestamp; filter on frame.time instead",
-                   records->without_timestamp, plurality(records->without_timestamp, "", "s"));
-    }
-    if (records->without_partition > 0) {
-        kafka_warn(&report->warnings,
-                   "partition= skipped %" PRIu64
-                   " record%s without a partition; omit it, or keep a log file in its TOPIC-PARTITION directory",
-                   records->without_partition, plurality(records->without_partition, "", "s"));
-    }
+    KAFKA_WARN(&report->warnings, "late-poison-pills",
+               "decode_error is missing for {count} poison pill{|s} that only later records revealed", "see {option}",
+               .count = missed_pills, .unit = "records", .option = "-z kafka,schemas");
+    KAFKA_WARN(&report->warnings, "no-offset",
+               "offsets= skipped {count} produced record{|s}, because offsets come from the response", "use {option}",
+               .count = records->without_offset, .unit = "records", .option = "-2");
+    KAFKA_WARN(&report->warnings, "no-timestamp", "from= or to= skipped {count} record{|s} without a timestamp",
+               "filter on frame.time instead", .count = records->without_timestamp, .unit = "records");
+    KAFKA_WARN(&report->warnings, "no-partition", "partition= skipped {count} record{|s} without a partition",
+               "omit it, or keep a log file in its TOPIC-PARTITION directory", .count = records->without_partition,
+               .unit = "records");
 }
 
 static void init(struct kafka_report *report)

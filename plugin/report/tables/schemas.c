@@ -259,10 +259,8 @@ static void finish(struct kafka_report *report)
     revise_groups(report);
     g_tree_foreach(schemas->groups, add_row, report);
     kafka_decoder_warn(&schemas->decoder, &report->warnings);
-    if (schemas->omitted > 0) {
-        kafka_warn(&report->warnings, "%" PRIu64 " keys and values did not fit in %d rows; add a filter",
-                   schemas->omitted, MAX_ROWS);
-    }
+    KAFKA_WARN(&report->warnings, "row-limit", "{count} keys and values did not fit in " G_STRINGIFY(MAX_ROWS) " rows",
+               "add a filter", .count = schemas->omitted, .unit = "payloads");
 }
 
 static void init(struct kafka_report *report)

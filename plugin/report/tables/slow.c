@@ -4,6 +4,7 @@
 #include "report/tables/tables.h"
 
 #include "history/slow_reason.h"
+#include "host/preferences.h"
 
 enum {
     COLUMN_FRAME,
@@ -109,7 +110,7 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
         .topics = topics,
         .client = kafka_identity_name(message, KAFKA_IDENTITY_CLIENT_ID),
         .broker = kafka_report_broker(&message->connection->broker),
-        .reason = g_strdup(kafka_times_reason(pinfo->pool, &times, &elapsed, pinfo->num)),
+        .reason = g_strdup(kafka_times_reason(pinfo->pool, &times, &elapsed, kafka_cites_frames() ? pinfo->num : 0)),
     };
     g_array_insert_val(slow->responses, rank, response);
     if (slow->responses->len > slow->limit) {

@@ -14,6 +14,7 @@ extern const struct kafka_table kafka_errors_table;
 extern const struct kafka_table kafka_findings_table;
 extern const struct kafka_table kafka_groups_table;
 extern const struct kafka_table kafka_latency_table;
+extern const struct kafka_table kafka_measurements_table;
 extern const struct kafka_table kafka_messages_table;
 extern const struct kafka_table kafka_partitions_table;
 extern const struct kafka_table kafka_producers_table;
@@ -26,6 +27,7 @@ extern const struct kafka_table kafka_topic_ids_table;
 extern const struct kafka_table kafka_topics_table;
 extern const struct kafka_table kafka_transactions_table;
 extern const struct kafka_table kafka_unanswered_table;
+extern const struct kafka_table kafka_warnings_table;
 
 /* Registers all tables with tshark or Wireshark. Call once, when the protocol is registered. */
 void kafka_tables_register(void);

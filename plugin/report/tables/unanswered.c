@@ -186,11 +186,8 @@ static void finish(struct kafka_report *report)
         };
         kafka_report_add_row(report, row);
     }
-    if (polls > 0) {
-        kafka_warn(&report->warnings,
-                   KAFKA_NOTE_PREFIX "omitted %u long poll%s within the maximum wait; polls=yes lists them", polls,
-                   polls == 1 ? "" : "s");
-    }
+    KAFKA_NOTE(&report->warnings, "long-polls", "omitted {count} long poll{|s} within the maximum wait",
+               "polls=yes lists them", .count = polls, .unit = "messages");
 }
 
 static void init(struct kafka_report *report)

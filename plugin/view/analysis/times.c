@@ -76,7 +76,7 @@ void kafka_times_show(struct kafka_show *show, proto_item *time_item, const stru
     }
     show_part(show, tree, hf_queued, times.queued, hf_queued_frame, times.queued_frame);
     if (times.queued_cause.kind != KAFKA_CAUSE_NONE && kafka_is_wanted(show, hf_queued_cause)) {
-        const char *cause = kafka_cause_text(show->pinfo->pool, &times.queued_cause);
+        const char *cause = kafka_cause_text(show->pinfo->pool, &times.queued_cause, true);
         proto_item_set_generated(proto_tree_add_string(tree, hf_queued_cause, show->tvb, 0, 0, cause));
     }
     show_part(show, tree, hf_network, times.network, hf_network_frame, times.network_frame);
