@@ -16,7 +16,7 @@ from tests.kafka_pcap import forked_tshark
 
 # Every ingest asks tshark the same questions. Remembering the answers saves five starts each time.
 WRAPPER = """#!/bin/sh
-case $* in *,help | '-G folders' | '-G plugins')
+case $* in *,columns | '-G folders' | '-G plugins')
     answer="$0 $(echo "$*" | cksum)"
     [ -e "$answer" ] || {{ {tshark} "$@" >"$0.$$" && mv "$0.$$" "$answer"; }} || exit
     exec cat "$answer"

@@ -10,6 +10,7 @@ import pytest
 
 from kafka_pcap.captures import CODECS, discover, index
 from kafka_pcap.chunks import Chunk, plan
+from kafka_pcap.rings import check_files
 from tests.common.tshark import REPO
 
 SIZE, OVERLAP = 20_000, 5_000
@@ -28,9 +29,10 @@ def divide(folder: Path, files: dict[str, bytes], size: int = SIZE, keylog: bool
     for name, content in files.items():
         (folder / name).write_bytes(content)
     captures = [index(folder / name, folder / "scratch", size, OVERLAP) for name in sorted(files)]
-    chunks, notes, warnings = plan(captures, size, OVERLAP, keylog)
+    chunks, notes = plan(captures, size, OVERLAP, keylog)
+    warnings = [each.message for each in check_files(captures)]
     notes = [note for note in notes if "as one capture" not in note]
-    return chunks, warnings + notes, [capture.error for capture in captures if capture.error]
+    return chunks, warnings + notes, [capture.problem.problem for capture in captures if capture.error]
 
 
 def content(chunk: Chunk) -> bytes:
@@ -59,7 +61,7 @@ def test_compressed(tmp_path, codec):
     assert all(span.copy for span in chunks[-1].body)
 
     chunks, _, (error,) = divide(tmp_path, {"a": compressed[:-2000]})
-    assert error == f"cut short after frame {len(packets(chunks)) // PACKET}"
+    assert error == f"truncated after frame {len(packets(chunks)) // PACKET}"
     assert packets(chunks) and data[24:].startswith(packets(chunks))
 
 
@@ -86,7 +88,7 @@ def test_rings(tmp_path, rings):
 
 
 @pytest.mark.parametrize(
-    ("tail", "error"), [(b"abc", "cut short"), (bytes(64), "corrupt (invalid length)")], ids=["short", "zeros"]
+    ("tail", "error"), [(b"abc", "truncated"), (bytes(64), "corrupt (invalid length)")], ids=["short", "zeros"]
 )
 def test_a_ring_continues_after_a_damaged_file(tmp_path, tail, error):
     chunks, _, errors = divide(tmp_path, {"a0": pcap(range(5)) + tail, "a1": pcap(range(5, 9)), "a2": b""})
@@ -137,7 +139,7 @@ def test_discovery(tmp_path):
         (tmp_path / name).parent.mkdir(exist_ok=True)
         (tmp_path / name).write_bytes(data)
     (tmp_path / "host" / "loop").symlink_to(tmp_path)
-    found, skipped = discover([tmp_path, tmp_path / "bad.pcap3"], tmp_path / "out")
+    found, skipped = discover([tmp_path, tmp_path / "bad.pcap3"], [tmp_path / "out"])
     assert (found, skipped) == ([tmp_path / "bad.pcap3", tmp_path / "host" / "dump"], [tmp_path / "notes.txt"])
 
 

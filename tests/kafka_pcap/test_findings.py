@@ -108,19 +108,6 @@ def test_a_whole_capture_equals_the_plugin(scratch, name) -> None:
     assert bool(expected) != name.startswith("healthy")
 
 
-def test_the_named_query_has_the_parts_of_the_text_output(scratch) -> None:
-    path = drill("broker-killed-below-min-isr", scratch)
-    found, text = (
-        rows(ingest(path), "findings"),
-        run_table(path, "findings,contents=no,full=99", output_format="text").text,
-    )
-    labels = re.findall(r"^(?:  (?=[A-Z])|(?=\w+: ))(\w+)", text, re.M)
-    assert "Effects" in labels
-    assert [part for (_, part), _ in itertools.groupby((row["rank"], row["part"]) for row in found)] == labels
-    for row in found:
-        assert row["part"] == "When" or row["text"].removesuffix(f" in {path.name}") in " ".join(text.split())
-
-
 @pytest.mark.slow
 def test_each_window_is_measured_like_the_plugin(scratch, capsys) -> None:
     path = drill("healthy-maintenance-at-client", scratch)
@@ -352,7 +339,7 @@ def test_a_failed_window_is_reported_and_resumed(installed, scratch, capsys) -> 
     script.chmod(0o755)
     arguments = path, *in_windows(path), f"--tshark={script}"
     out = ingest(*arguments, status=1)
-    assert "not examined for findings; tshark ended with status -9" in capsys.readouterr().err
+    assert "not examined for findings: tshark ended with status -9" in capsys.readouterr().err
     assert len(rows(out, "FROM windows WHERE measured IS NULL")) == 1
     assert "errors, so rows and findings may be missing" in capsys.readouterr().err
     ingest(*arguments, out=out)
@@ -388,6 +375,7 @@ def finding(*subjects: str, start: int = 0, end: int = 10, kind: str = "k", **co
     parts = [[f"kind={kind}", *subject.split()] for subject in (title, *similar)]
     row = dict.fromkeys(("observed", "cause", "count")) | {"effects": [], "effect_kinds": [], "frames": [1]}
     row["effect_subjects"] = [f"kind={each}" for each in columns.get("effect_kinds", [])]
+    row |= {"similar_counts": [None] * len(similar), "effect_counts": [None] * len(row["effect_subjects"])}
     row |= {"kind": kind, "severity": "warning", "title": title, "similar": similar}
     row |= {"subjects": list(map("\t".join, parts)), "identity": [p for p in parts[0] if all(p in s for s in parts)]}
     row |= {"first_time": start * 10**6, "last_time": end * 10**6} | columns
@@ -456,6 +444,6 @@ def test_the_most_severe_copy_gets_the_period_and_effects_of_all() -> None:
 
 def test_a_merged_finding_has_the_subjects_of_all_copies() -> None:
     first, second, third = "topic=a partition=0", "topic=a partition=1", "topic=b partition=0"
-    row = combine([finding(second), finding(first, second, count=9), finding(second, third)])
+    row = combine([finding(second), finding(first, second, count=9), finding(second, third, similar_counts=[7])])
     assert (row["title"], row["similar"], row["identity"]) == (first, [second, third], ["kind=k"])
-    assert len(row["subjects"]) == 3
+    assert len(row["subjects"]) == 3 and row["similar_counts"] == [None, 7]

@@ -17,7 +17,6 @@ from kafka_pcap import ingest as ingest_module
 from kafka_pcap.captures import Span
 from kafka_pcap.chunks import Chunk
 from kafka_pcap.cli import main
-from kafka_pcap.summary import summarize
 from tests.common.cases import CASES
 from tests.common.records import sample_batch
 from tests.common.tshark import REPO
@@ -59,11 +58,6 @@ def test_advice_about_hidden_traffic_works(ingest, query, name: str) -> None:
     assert query("SELECT sum(records) FROM batches") == "20"
 
 
-def test_command_in_a_warning_is_unchanged() -> None:
-    warning = "counts are doubled; keep one leg with tshark -r FILE -w NEW -Y '!(ip.addr == 10.0.0.1)'"
-    assert summarize([[warning], [warning]]) == [warning]
-
-
 @pytest.mark.slow
 def test_reruns_follow_the_inputs_and_options(ingest, query, scratch, out) -> None:
     capture = Path(shutil.copy(CAPTURE, scratch))
@@ -82,7 +76,7 @@ def test_reruns_follow_the_inputs_and_options(ingest, query, scratch, out) -> No
     for done in 0, 1:
         stderr = ingest(capture, garbage, status=1)
         assert ("reusing 1 of 2 parts" in stderr) == done
-        assert f"error: {capture}: cut short" in stderr
+        assert f"warning: {capture}: truncated after frame" in stderr
         assert f"error: {garbage}: not read" in stderr
     assert query("SELECT sum(records) FROM batches WHERE api = 'Produce'") == "40"
 
@@ -147,15 +141,6 @@ def test_what_is_routine_is_a_note(ingest, query, scratch, out, capsys) -> None:
     assert not re.search("warning|note|responses", capsys.readouterr().err)
 
 
-def test_warnings_do_not_advise_options_of_tshark() -> None:
-    sources = "".join(path.read_text(encoding="utf-8") for path in (REPO / "plugin" / "report").rglob("*.c"))
-    texts = re.findall(r'"([^"\n]*; [^"\n]*)"', re.sub(r'"\s+(PRI\w+\s+)?"', "", sources))
-    options = re.compile(r"(?<!tshark)(use|with|see|check|;) -[2oYz]\b|\(-z")
-    advice = [text for text in texts if options.search(text) and "known only with -2" not in text]
-    assert len(advice) > 10
-    assert [text for text in advice if options.search(summarize([[text]])[0])] == []
-
-
 def test_everything_is_private(ingest, query, scratch, out, monkeypatch) -> None:
     def exposed() -> list[Path]:
         paths = [out, *out.rglob("*"), *scratch.glob("*.csv")]
@@ -218,7 +203,7 @@ def test_values_survive_the_conversion(scratch) -> None:
     )
     kinds = {"frame": "integer", "request_frame": "integer", "time": "Unix time", "text": "string"}
     chunk = Chunk((Span(Path("a"), (0, 0), first_frame=8, packets=2),), (Span(Path("b"), (0, 0)),), False, True)
-    convert.to_parquet(source, [plugin.Column(name, kind, "", "") for name, kind in kinds.items()], chunk)
+    convert.to_parquet(source, [plugin.Column(name, kind) for name, kind in kinds.items()], chunk)
     rows = duckdb.sql(f"SELECT * REPLACE epoch_us(time) AS time FROM '{scratch}/records.parquet' ORDER BY frame")
     assert rows.fetchall() == [
         ("b", 1, "a", 9, 1795993488579241, ""),
@@ -234,14 +219,3 @@ def test_default_workers_fit_in_memory(scratch: Path, monkeypatch: pytest.Monkey
     for limit, cost, expected in ("max", 1000, 8), ("3500", 1000, 3), ("max", 1 << 60, 1):
         (scratch / "memory.max").write_text(limit + "\n")
         assert workers.default_count(cost) == expected
-
-
-def test_warnings_are_condensed() -> None:
-    empty = "no Kafka messages were found"
-    assert summarize([[empty], [empty]]) == [empty]
-    assert summarize([[f"{empty}; check the capture filter"], [f"{empty} outside TLS"]]) == [f"{empty} outside TLS"]
-    assert summarize([["at least 1 message was lost"], [empty], ["at least 12 messages were lost"]]) == [
-        "at least 13 messages were lost"
-    ]
-    assert summarize([["1 connection was lost"], ["3 connections were lost"]]) == ["at least 3 connections were lost"]
-    assert "counts in each" in summarize([["at least 1 message was not read; increase --overlap"]] * 2)[0]

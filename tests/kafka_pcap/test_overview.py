@@ -57,16 +57,16 @@ def test_options_reach_the_table() -> None:
         assert kafka_pcap(name, LOST, IN_WINDOWS, "--format=json", "--topic=positions").rows
         assert not kafka_pcap(name, LOST, IN_WINDOWS, "--format=json", "--topic=other").rows
     assert "--topic can be given only once" in kafka_pcap("findings", LOST, "--topic=a", "--topic=b").stderr
-    assert "--full needs one capture" in kafka_pcap("findings", LOST, IN_WINDOWS, "--full=0").stderr
+    assert re.match(r"error: .*\n\nMeasured", kafka_pcap("findings", LOST, IN_WINDOWS, "--full=0").stdout)
 
 
 @pytest.mark.slow
 def test_merged_tables_explain_a_selection() -> None:
     inputs = LOST, REPO / "captures/deployment/before.pcap.xz"
     misspelled = kafka_pcap("findings", *inputs, "--topic=position").stderr
-    assert "check its name" in misspelled and "note: the filter hides at least 1 finding\n" in misspelled
+    assert "check its name" in misspelled and "note: the filter hides 1 finding\n" in misspelled
     in_one_capture = kafka_pcap("timeline", *inputs, "--topic=orders").stderr
-    assert "check its name" not in in_one_capture and "hides at least 1 event\n" in in_one_capture
+    assert "check its name" not in in_one_capture and "hides 1 event\n" in in_one_capture
 
 
 def test_invalid_options_are_named() -> None:
@@ -87,7 +87,7 @@ def test_invalid_options_are_named() -> None:
 def test_merged_tables_say_why_there_are_no_findings(scratch: Path, path: Path, options: list, sentence: str) -> None:
     assert kafka_pcap("findings", path, *options).stdout.startswith(sentence)
     copy = shutil.copy(path, scratch)
-    assert kafka_pcap("findings", path, copy, *options).stdout == sentence + "\n"
+    assert kafka_pcap("findings", path, copy, *options).stdout.startswith(sentence + "\n\nMeasured in ")
 
 
 @pytest.mark.slow
@@ -115,7 +115,7 @@ def test_truncated_file_is_read_up_to_the_error(runs, scratch: Path, compress, o
     path = scratch / "truncated.pcap"
     path.write_bytes(compress(case("measured/all-writes-fail").read_bytes())[:-41])
     result = kafka_pcap("findings", path, "--format=json", *options)
-    assert result.status == 2 and f"error: {path}" in result.stderr and result.rows
+    assert result.status == 0 and f"warning: {path}: truncated after frame" in result.stderr and result.rows
     assert bool(runs) != bool(options)
 
 
@@ -132,6 +132,7 @@ def test_large_capture_and_ingested_folder(runs, scratch: Path) -> None:
         assert pick(row, "kind", "file") == ("acked-records-lost", str(LOST))
         assert "acknowledged records of positions-0 were lost" in kafka_pcap("findings", *inputs).stdout
         assert "leader changed from broker 3 to broker 1" in kafka_pcap("timeline", *inputs).stdout
+    for inputs in [LOST, IN_WINDOWS], [scratch / "out"]:
         summary = kafka_pcap("summary", *inputs)
         assert summary.status == 1 and f"run: kafka-pcap report {inputs[0]}" in summary.stderr
     assert not runs
@@ -197,7 +198,7 @@ def test_every_tunnel_is_remedied(scratch: Path) -> None:
     path = tunneled_writes(24789, 14789, 4789).write(scratch / "tunnels.pcap")
     result = kafka_pcap("summary", path, "--format=json")
     assert (result.rows[0]["requests"], len(remedies(result))) == (3, 2)
-    preference = "vxlan.udp.port:4789,24789,14789"
+    preference = "vxlan.udp.port:4789,8472,24789,14789"
     assert f"use --pref {preference}\n" in kafka_pcap("ingest", path, "-o", scratch / "tables").stderr
     assert len(table(path, "topics", ["-o", preference])) == 3
 

@@ -9,7 +9,7 @@ import duckdb
 import pytest
 
 from kafka_pcap.cli import main
-from kafka_pcap.sql import QUERIES, summary
+from kafka_pcap.sql import QUERIES, WARNING_COLUMNS, summary
 from tests.common.fetch import fetch_request, fetch_response, offset_commit
 from tests.common.messages import array, int32, request, string
 from tests.common.pcap_writer import Capture, Connection
@@ -148,4 +148,5 @@ def test_outdated_tables_are_reported(tables, scratch, capsys) -> None:
 
 def test_documented_columns(tables) -> None:
     sections = {text.split()[0]: re.findall(r"^\| `(\w+)`", text, re.M) for text in PAGE.split("\n### ")[1:]}
+    assert sections.pop("warnings") == list(WARNING_COLUMNS)
     assert sections == {path.stem: duckdb.read_parquet(str(path)).columns for path in tables.glob("tables/*.parquet")}

@@ -395,7 +395,11 @@ def test_notes_and_topic_ids_are_explained(report, scratch) -> None:
     unnamed = [topic_name(row) for row in plugin(path, "summary") if row["section"] == "topic" and not row["topic"]]
     assert main(["ingest", str(path), "-o", str(folder)]) == 0
     warnings = folder / "tables" / "warnings.json"
-    warnings.write_text(json.dumps([*json.loads(warnings.read_bytes()), "note: used --ports 1234"]))
+    warnings.write_text(
+        json.dumps(
+            [*json.loads(warnings.read_bytes()), {"severity": "note", "kind": "remedy", "problem": "used --ports 1234"}]
+        )
+    )
     shown = report(folder)
     assert unnamed and set(unnamed) <= {row["Topic"] for row in shown.table("topics")}
     assert "used --ports 1234" in shown.text("#notes") and "kafka_topic_ids" in shown.text("#notes")

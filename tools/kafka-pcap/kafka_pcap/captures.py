@@ -2,23 +2,28 @@
 """Finds capture files and indexes their framing, as defined by the IETF drafts opsawg-pcap and opsawg-pcapng."""
 
 import bz2
+import codecs
 import glob
 import gzip
 import lzma
-import math
 import os
 import re
 import struct
 import sys
 import uuid
 import zlib
-from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, field
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
 from io import BufferedIOBase, BufferedReader
 from pathlib import Path
 from types import ModuleType
+from urllib.parse import unquote
 
 import lz4.frame
+
+from kafka_pcap.console import Unreadable, printable
+from kafka_pcap.problems import Problem
 
 if sys.version_info >= (3, 14):
     from compression import zstd as zstd
@@ -28,6 +33,9 @@ else:
 PACKET_COST = 1024  # Bytes that tshark keeps for a packet, in addition to its payload.
 MAX_BLOCK = 16 << 20
 MAX_HEADER = 1 << 20
+SAMPLE_SIZE = 4096  # The bytes that explain_damage() needs.
+PIPE_SIZE = 1 << 16  # The capacity of a pipe.
+PIPE_FOLDER = "kafka-pcap-pipes-"  # Begins the name of the folder with the copies of pipes.
 CODECS = {b"\x1f\x8b": gzip, b"\xfd7zXZ": lzma, b"BZh": bz2, b"\x28\xb5\x2f\xfd": zstd, b"\x04\x22\x4d\x18": lz4.frame}
 READ_ERRORS = (OSError, EOFError, ValueError, RuntimeError, struct.error, zlib.error, lzma.LZMAError, zstd.ZstdError)
 PCAP = {
@@ -38,6 +46,7 @@ PCAP = {
 PCAPNG = b"\n\r\r\n"
 INTERFACE, OLD_PACKET, SIMPLE_PACKET, NAMES, STATISTICS, PACKET, SECRETS = 1, 2, 3, 4, 5, 6, 10
 SECTION = 0x0A0D0D0A
+SECTION_BODY = struct.pack("<IHHq", 0x1A2B3C4D, 1, 0, -1)  # Little-endian, version 1.0, of unknown length.
 TLS_KEY_LOG = 0x544C534B  # A type of secrets.
 TIME_RESOLUTION = 9  # The option if_tsresol.
 COMPRESSED_SUFFIX = r"(\.(gz|xz|bz2|zst|lz4))?$"
@@ -83,10 +92,53 @@ class Capture:
     longest_pause: float = 0  # Between consecutive packets, in seconds.
     has_secrets: bool = False
     error: str | None = None  # Why the rest is unreadable.
+    hint: str | None = None  # What probably caused the error.
+    is_truncated: bool = False  # The error is that the file ends early, as when tcpdump is killed.
+    is_joinable: bool = True  # It is pcap, or little-endian pcapng with enhanced packet blocks.
+
+    @property
+    def problem(self) -> Problem | None:
+        if self.error is None:
+            return None
+        frames = sum(span.packets for span in self.spans)
+        severity, kind = ("warning", "truncated-file") if self.is_truncated else ("error", "unreadable-file")
+        place = f" after frame {frames}" if frames else " before its first packet" * self.is_truncated
+        return Problem(severity, kind, self.error + place, self.hint, label(self.path))
+
+    def add_packet(self, previous: float) -> None:
+        """Accounts for the packet at `end`, given the time of the previous one."""
+        if self.start is None:
+            self.start = self.end
+        elif self.end - previous > self.longest_pause:
+            self.longest_pause = self.end - previous
 
 
 class UnknownFraming(Exception):
     """Only tshark can split this file into frames."""
+
+
+def label(path: Path, is_short: bool = False) -> str:
+    """Returns the path or only the name of a file for the user. The copy of a pipe has the name of the pipe."""
+    is_copy = path.parent.name.startswith(PIPE_FOLDER)
+    return printable(unquote(path.name) if is_copy else path.name if is_short else str(path))
+
+
+def locate_problem(problem: Problem, locate: Callable[[int], tuple[Path, int]]) -> Problem:
+    """Replaces the frame number of tshark with a file and the number in it."""
+    if problem.frame is None:
+        return problem
+    path, frame = locate(problem.frame)
+    return replace(problem, frame=frame, file=label(path, is_short=True))
+
+
+def explain_damage(start: bytes) -> str | None:
+    """Given the start of an unreadable capture, returns advice if it was converted like text."""
+    if start.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        return "it is UTF-16 text: in Windows PowerShell, save a capture with -w FILE, not with >"
+    restored = start.replace(b"\r\n", b"\n")
+    if start.count(b"\n") == start.count(b"\r\n") > 0 and any(magic in restored for magic in (*PCAP, PCAPNG)):
+        return "it was probably written through a terminal: omit -t from docker, kubectl or ssh"
+    return None
 
 
 def _codec(path: Path) -> ModuleType | None:
@@ -113,14 +165,14 @@ def _is_capture(path: Path) -> bool:
         return True  # It may be one, so index() reports it.
 
 
-def discover(inputs: Iterable[Path], exclude: Path | None = None) -> tuple[list[Path], list[Path]]:
+def discover(inputs: Iterable[Path], exclude: Iterable[Path] = ()) -> tuple[list[Path], list[Path]]:
     """Returns the absolute paths of the captures among files and folders, and of what it skipped in the folders.
 
-    The folder `exclude` is not searched. Raises OSError if an input is missing or a folder is unreadable.
+    In folders, the paths in `exclude` are ignored. Raises OSError if an input is missing or a folder is unreadable.
     """
     found: set[Path] = set()
     skipped: set[Path] = set()
-    visited = {exclude and Path(os.path.realpath(exclude))}
+    visited = {Path(os.path.realpath(path)) for path in exclude}
 
     def search(folder: Path) -> None:
         visited.add(folder)
@@ -132,7 +184,7 @@ def discover(inputs: Iterable[Path], exclude: Path | None = None) -> tuple[list[
 
     for path in inputs:
         (search if path.is_dir() else found.add)(Path(os.path.realpath(path, strict=True)))
-    return sorted(found), sorted(skipped - found)
+    return sorted(found), sorted(skipped - found - visited)
 
 
 def _read(file: BufferedIOBase, size: int) -> bytes:
@@ -177,6 +229,14 @@ def pcapng_blocks(file: BufferedIOBase) -> Iterator[tuple[str, int, bytes]]:
         head = file.read(12)
 
 
+def pcapng_block(kind: int, body: bytes, *options: tuple[int, bytes]) -> bytes:
+    """Returns a little-endian block. Each option is a code and a value."""
+    body += bytes(-len(body) % 4)
+    for code, value in (*options, (0, b"")) if options else ():
+        body += struct.pack("<HH", code, len(value)) + value + bytes(-len(value) % 4)
+    return struct.pack("<II", kind, len(body) + 12) + body + struct.pack("<I", len(body) + 12)
+
+
 def options(block: bytes, offset: int, order: str) -> Iterator[tuple[int, bytes]]:
     """Yields the code and value of each option of a pcapng block, starting at `offset`."""
     while offset + 8 < len(block):
@@ -197,6 +257,7 @@ def _pcapng_blocks(file: BufferedIOBase, capture: Capture) -> Iterator[Block]:
     for order, kind, data in pcapng_blocks(file):
         if kind == SECTION:
             header, units = b"", []
+            capture.is_joinable &= order == "<"
         if kind == PACKET:
             interface, high, low, captured = struct.unpack_from(order + "IIII", data, 8)
             if interface >= len(units) or captured > len(data) - 32:
@@ -209,14 +270,15 @@ def _pcapng_blocks(file: BufferedIOBase, capture: Capture) -> Iterator[Block]:
                 units.append(time_unit(data, order))
         elif kind in (OLD_PACKET, SIMPLE_PACKET, NAMES, STATISTICS, SECRETS):
             capture.has_secrets |= kind == SECRETS
+            capture.is_joinable &= kind not in (OLD_PACKET, SIMPLE_PACKET)
             yield header, offset, data, kind in (OLD_PACKET, SIMPLE_PACKET)
         else:
             raise UnknownFraming  # Whether other blocks have frame numbers depends on Wireshark's version.
         offset += len(data)
 
 
-def _blocks(capture: Capture) -> Iterator[Block]:
-    """Yields the blocks up to the first error, which it records."""
+def blocks(capture: Capture) -> Iterator[Block]:
+    """Yields the blocks up to the first error, which it records. Raises UnknownFraming."""
     try:
         with open_capture(capture.path) as file:
             magic = file.read(4)
@@ -224,36 +286,64 @@ def _blocks(capture: Capture) -> Iterator[Block]:
                 yield from _pcap_blocks(file, magic, capture)
             elif magic == PCAPNG:
                 yield from _pcapng_blocks(file, capture)
+            elif hint := explain_damage(magic + file.read(SAMPLE_SIZE)):
+                capture.error, capture.hint = "not a capture file", hint
             elif magic:
                 raise UnknownFraming
     except (EOFError, struct.error):
-        capture.error = "cut short"
+        capture.error, capture.is_truncated = "truncated", True
     except READ_ERRORS as error:
         capture.error = f"corrupt ({error})"
+        with suppress(*READ_ERRORS), open_capture(capture.path) as file:
+            capture.hint = explain_damage(file.read(SAMPLE_SIZE))
 
 
-def measure(path: Path, limit: int) -> tuple[int | None, int]:
-    """Returns the decompressed size and Span.cost of a file, in bytes, but stops reading when the cost exceeds `limit`.
+def opaque(path: Path) -> Capture:
+    """Returns a capture that is left to tshark without reading it. Raises OSError."""
+    return Capture(path, [Span(path, _version(path))], is_joinable=False)
 
-    If only tshark can read the file, the size is None and the cost 0.
-    """
-    size = cost = 0
+
+def scan(path: Path, limit: int) -> Capture | None:
+    """Returns a file with its packets as one span, or None if its cost exceeds `limit` bytes. Raises OSError."""
+    if not path.is_file():
+        return Capture(path, error="not a regular file")
+    path.open("rb").close()
+    capture, first, size, packets, previous = Capture(path), b"", 0, 0, 0.0
     try:
-        for _, offset, data, is_packet in _blocks(Capture(path)):
-            size = offset + len(data)
-            cost += len(data) + is_packet * PACKET_COST
-            if cost > limit:
-                break
+        for header, offset, data, is_packet in blocks(capture):
+            first, size = first or header, offset + len(data)
+            if is_packet:
+                capture.add_packet(previous)
+                packets, previous = packets + 1, capture.end
+            if size + packets * PACKET_COST > limit:
+                return None
     except UnknownFraming:
-        return (sys.maxsize if _codec(path) not in (None, gzip) else None), 0
-    return size, cost
+        return opaque(path)
+    capture.spans = [Span(path, _version(path), first, size=size, packets=packets)] if packets else []
+    return capture
+
+
+def scan_all(paths: list[Path], limit: int) -> list[Capture] | None:
+    """Like scan(), with one limit for all files. Raises Unreadable if none has a packet, except for one valid file."""
+    scanned = []
+    for path in paths:
+        if (capture := scan(path, limit)) is None:
+            return None
+        limit -= sum(span.cost for span in capture.spans if span.header)
+        scanned.append(capture)
+    is_valid = len(scanned) == 1 and not scanned[0].error and paths[0].stat().st_size > 0
+    if not is_valid and not any(each.spans for each in scanned):
+        raise Unreadable(
+            "\n".join(each.problem.message if each.problem else f"{label(each.path)}: no packets" for each in scanned)
+        )
+    return scanned
 
 
 def _runs(capture: Capture, cost: int) -> Iterator[tuple[bytes, int, bytearray, list[float]]]:
     """Joins adjacent blocks up to a cost. Yields the header, offset, content and the time of each packet."""
-    header, start, run, previous = b"", 0, bytearray(), math.inf
+    header, start, run, previous = b"", 0, bytearray(), 0.0
     times: list[float] = []
-    for block_header, offset, data, is_packet in _blocks(capture):
+    for block_header, offset, data, is_packet in blocks(capture):
         if offset != start + len(run) or len(run) + len(times) * PACKET_COST >= cost:
             if run:
                 yield header, start, run, times
@@ -261,10 +351,7 @@ def _runs(capture: Capture, cost: int) -> Iterator[tuple[bytes, int, bytearray, 
         run += data
         if is_packet:
             times.append(capture.end)
-            if capture.start is None:
-                capture.start = capture.end
-            if capture.end - previous > capture.longest_pause:
-                capture.longest_pause = capture.end - previous
+            capture.add_packet(previous)
             previous = capture.end
     if run:
         yield header, start, run, times
@@ -305,6 +392,4 @@ def index(path: Path, scratch: Path, chunk_size: int, overlap: int) -> Capture:
         indexes = sorted(path.parent.glob(glob.escape(path.name.partition(".")[0]) + ".*index*"))
         checksum = zlib.crc32(ascii([version, *(_version(file) for file in indexes if file.exists())]).encode())
         return Capture(path, [Span(path, version, checksum=checksum)])
-    if capture.error:
-        capture.error += f" after frame {frame - 1}"
     return capture

@@ -16,7 +16,7 @@ from functools import cached_property
 from pathlib import Path
 
 from kafka_pcap.captures import READ_ERRORS, Capture, Span, open_capture, zstd
-from kafka_pcap.rings import describe, find_holes, find_rings
+from kafka_pcap.rings import describe, find_rings
 
 CHUNK_SIZE = 640 << 20
 OVERLAP = 128 << 20
@@ -132,18 +132,16 @@ def _split(spans: list[Span], chunk_size: int, overlap: int) -> Iterator[Chunk]:
 
 def plan(
     captures: list[Capture], chunk_size: int, overlap: int, keylog: bool, window_size: int | None = None
-) -> tuple[list[Chunk], list[str], list[str]]:
-    """Returns the chunks, notes on how the files are read, and warnings about empty and missing files.
+) -> tuple[list[Chunk], list[str]]:
+    """Returns the chunks, and notes on how the files are read.
 
     `window_size` is None unless the user has set it.
     """
     chunks, notes = [], []
-    warnings = [f"{capture.path}: no packets" for capture in captures if not capture.spans and not capture.error]
     for ring in find_rings(captures):
         name = describe([capture.path for capture in ring])
         if len(ring) > 1:
             notes.append(f"{name}: {len(ring)} files are read as one capture")
-        warnings += [f"files may be missing between {a.path} and {b.path.name}" for a, b in find_holes(ring)]
         spans = [span for capture in ring for span in capture.spans]
         if keylog or any(capture.has_secrets for capture in ring):
             reason = "TLS decryption needs each connection's handshake"
@@ -156,7 +154,7 @@ def plan(
         chunks.append(Chunk((), tuple(spans), True, True))
         despite = " despite --window-size" if window_size else ""
         notes.append(f"{name}: processed whole{despite}, so memory grows with its size; {reason}")
-    return chunks, notes, warnings
+    return chunks, notes
 
 
 def by_ring(chunks: list[Chunk]) -> list[list[Chunk]]:

@@ -23,6 +23,7 @@ COMMANDS = (
     ("findings", overview.findings, "show what is wrong"),
     ("summary", overview.summary, "show who is in a capture"),
     ("timeline", overview.timeline, "show what happened when"),
+    ("measurements", overview.measurements, "show the totals for requests, writes, reads and the network"),
     ("compare", compare, "show what differs between two captures"),
     ("report", report, "write an HTML report"),
     ("record", record, "run an application and capture its traffic, with the TLS keys"),

@@ -10,6 +10,10 @@ class Error(Exception):
     """A failure that the user can remedy, shown without a traceback."""
 
 
+class Unreadable(Error):
+    """No input has a readable packet."""
+
+
 def printable(text: str) -> str:
     """Escapes control characters, because captures and their names are untrusted."""
     return text if text.isprintable() else "".join(c if c.isprintable() else ascii(c)[1:-1] for c in text)

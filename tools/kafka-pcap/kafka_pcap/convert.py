@@ -5,31 +5,25 @@ import glob
 import hashlib
 import json
 import os
-import re
 import shutil
 import subprocess
 import uuid
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from functools import cached_property
 from pathlib import Path
 from typing import Any
 
 import duckdb
 
-from kafka_pcap import plugin
+from kafka_pcap import captures, plugin, problems
 from kafka_pcap.chunks import Chunk
-from kafka_pcap.console import Error, printable
+from kafka_pcap.console import Error
+from kafka_pcap.problems import Problem
 from kafka_pcap.rings import describe
 
-# Status 2 has other causes too, such as a full disk. These do not go away in a second attempt.
-BAD_CAPTURE = re.compile(r"cut short|damaged or corrupt|isn't a capture file|doesn't support|from a pipe")
-MEASURED = re.compile(r"kafka,findings: note: measured (.*)")
-UNKNOWN_NAME = "check its name"  # Ends the note on a selected topic or group that was not seen.
-HIDDEN = "the filter hides"  # Begins the note that counts what a selection omits.
 # The notes of the plugin that describe the capture or the selection.
-KEPT_NOTE = re.compile(rf"note: (.* address translation.*|.* {UNKNOWN_NAME}|{HIDDEN} .*)")
-# A cheap table. What it warns about in a window concerns the packets, so the chunks have reported it.
-BASELINE = "topic_ids"
+KEPT_NOTES = ("address-translation", *problems.NOT_SEEN, *problems.FILTERED)
+WARNINGS = "warnings.json"
 
 
 @dataclass(frozen=True)
@@ -55,14 +49,18 @@ class Job:
         return self.directory / "chunks" / f"{chunk.id}-{self.fingerprint}"
 
     def report(self, chunk: Chunk) -> dict[str, Any] | None:
-        """Returns the chunk's `files`, `warnings`, `notes`, `errors`, `measured` and `unreadable`, or None."""
+        """Returns the chunk's `files`, `problems`, `absence` and `unreadable`, or None."""
         path = self.folder(chunk) / "chunk.json"
         return json.loads(path.read_bytes()) if path.exists() else None
+
+    def problems(self, chunk: Chunk) -> list[Problem]:
+        """Returns the errors, warnings and notes that are stored with a chunk."""
+        return [Problem(**each) for each in (self.report(chunk) or {}).get("problems", [])]
 
     def tables_of(self, chunk: Chunk) -> list[str]:
         """The tables that tshark writes for a chunk."""
         if chunk.is_window:
-            return [*plugin.EXAMINATIONS, BASELINE]
+            return list(plugin.EXAMINATIONS)
         return [table for table in self.tables if chunk.is_examined or table not in plugin.EXAMINATIONS]
 
     def sql_types(self, table: str) -> dict[str, str]:
@@ -78,12 +76,13 @@ class Job:
 
 
 def _run_tshark(job: Job, chunk: Chunk, work: Path) -> tuple[int, list[str]]:
-    """Writes TABLE.csv to `work`. Returns tshark's exit status and diagnostics."""
+    """Writes TABLE.csv and WARNINGS to `work`. Returns tshark's exit status and diagnostics."""
     by_path = chunk.body[0].is_read_by_path
     command = [plugin.find_tshark(job.tshark), *job.arguments, "-n", "-q", "-r", chunk.files[0] if by_path else "-"]
     if by_path and ".log" in chunk.files[0].name:
         command.append("-2")  # A transaction's outcome follows its records.
-    command += ["-o", f"kafka.overlap_frames:{chunk.overlap_frames}"]
+    command += ["-o", f"kafka.overlap_frames:{chunk.overlap_frames}", *plugin.WITHOUT_FRAMES]
+    command += ["-z", f"kafka,warnings,format=json,output={plugin.quote(work / WARNINGS)}"]
     for topic_id, name in chunk.topic_names:
         command += ["-o", f'uat:kafka_topic_ids:"{topic_id}","{name}"']
     for table in job.tables_of(chunk):
@@ -142,7 +141,7 @@ def to_parquet(source: Path, columns: list[plugin.Column], chunk: Chunk) -> None
         db.execute("SET enable_progress_bar = false; SET preserve_insertion_order = false")
         db.execute("CREATE TABLE files (low BIGINT, high BIGINT, path VARCHAR, shift BIGINT)")
         for (start, path, frame), end in zip(starts, ends, strict=True):
-            db.execute("INSERT INTO files VALUES (?, ?, ?, ?)", [start, end, printable(str(path)), frame - start])
+            db.execute("INSERT INTO files VALUES (?, ?, ?, ?)", [start, end, captures.label(path), frame - start])
         db.execute(
             f"""COPY (
                 SELECT {", ".join(_select(name, kinds[name]) for name in names)}
@@ -161,28 +160,21 @@ def to_parquet(source: Path, columns: list[plugin.Column], chunk: Chunk) -> None
     source.unlink()
 
 
-def _report(chunk: Chunk, status: int, lines: list[str]) -> dict[str, Any]:
-    def original_frame(match: re.Match[str]) -> str:
-        path, frame = chunk.locate(int(match[1]))
-        return f"in frame {frame} of {path.name}"
-
-    warnings: dict[str, None] = {}
-    notes: dict[str, None] = {}
-    errors, measured = [], []
-    for line in lines:
-        text = re.sub(r"^(kafka,\w+|tshark): ", "", line)
-        if status != 0 and not line.startswith("kafka,"):
-            errors.append(f"{describe(chunk.files)}: {text.replace('The standard input', 'the file')}")
-        elif match := MEASURED.fullmatch(line):
-            measured.append(match[1])
-        elif match := KEPT_NOTE.fullmatch(text):
-            notes[match[1]] = None
-        elif chunk.is_window and f"kafka,{BASELINE}: {text}" in lines:
-            continue
-        elif not text.startswith(("note: ", "this table does not apply to log files")):
-            warnings[re.sub(r"in frame ([1-9]\d*)", original_frame, text)] = None  # Every table repeats them.
-    files = list(map(str, chunk.files))
-    return {"files": files, "warnings": list(warnings), "notes": list(notes), "errors": errors, "measured": measured}
+def _report(chunk: Chunk, status: int, found: list[Problem]) -> dict[str, Any]:
+    """Returns the content of chunk.json, given the problems of the plugin and tshark."""
+    kept = [
+        captures.locate_problem(each, chunk.locate)
+        for each in found
+        if (each.kind in KEPT_NOTES if each.severity == "note" else each.kind != "not-for-logs")
+        # The chunks have reported what concerns the packets of a window.
+        and not (chunk.is_window and each.table is None and each.severity != "error")
+    ]
+    return {
+        "files": list(map(str, chunk.files)),
+        "problems": list(map(asdict, kept)),
+        "absence": next((each.problem for each in found if each.kind == "no-findings"), None),
+        "unreadable": status == plugin.STATUS_UNREADABLE,
+    }
 
 
 def _publish(work: Path, folder: Path) -> None:
@@ -197,7 +189,7 @@ def _publish(work: Path, folder: Path) -> None:
             raise
 
 
-def convert(job: Job, chunk: Chunk) -> str | None:
+def convert(job: Job, chunk: Chunk) -> Problem | None:
     """Creates job.folder(chunk) with TABLE.parquet and chunk.json, or returns why this chunk failed.
 
     Raises Error for problems that would affect all chunks.
@@ -208,27 +200,30 @@ def convert(job: Job, chunk: Chunk) -> str | None:
         return None
     work = job.scratch / uuid.uuid4().hex
     work.mkdir()
-    failure = f"{describe(chunk.files)}: {'not examined for findings' if chunk.is_window else 'not read'}"
+
+    def failure(reason: str) -> Problem:
+        text = f"{'not examined for findings' if chunk.is_window else 'not read'}: {reason}"
+        return Problem("error", "failed-part", text, source=describe(chunk.files))
+
     try:
         status, lines = _run_tshark(job, chunk, work)
-        is_unreadable = status == plugin.STATUS_UNREADABLE
-        if is_unreadable or status == plugin.STATUS_FINDING:  # These replace tshark's own status.
-            status = 2 if any(line.startswith("tshark: ") and BAD_CAPTURE.search(line) for line in lines) else 0
-        if status != 0:
+        found = plugin.tshark_problems(lines, status, chunk.files)
+        if status not in (0, plugin.STATUS_FINDING, plugin.STATUS_UNREADABLE):
             plugin.columns(job.tshark, "messages", job.arguments)  # Checks the installation on this worker.
-            reason = " ".join([line for line in lines if not line.startswith("kafka,")][-3:])
-            reason = reason.replace("tshark: The standard input", "the file")
-            if status < 0 or not BAD_CAPTURE.search(reason) or "-z " in reason or not any(work.glob("*.csv")):
-                hint = "if memory ran out, use fewer --workers or a smaller --chunk-size"
-                hint = "if memory ran out, use a smaller --window-size" if chunk.is_window else hint
-                return f"{failure}; tshark ended with status {status}: {reason or hint}"
+            # Only a bad file is stored with its rows so far. Other failures may go away in a second attempt.
+            is_bad_file = any(each.kind != "tshark" for each in found) and not any("-z " in line for line in lines)
+            if status < 0 or not is_bad_file or not any(work.glob("*.csv")):
+                hint = "a smaller --window-size" if chunk.is_window else "fewer --workers or a smaller --chunk-size"
+                reason = " ".join(each.problem for each in found[-3:])
+                return failure(reason if lines else f"{reason}; if memory ran out, use {hint}")
         for table in job.tables_of(chunk):
             to_parquet(work / f"{table}.csv", job.tables[table], chunk)
-        report = _report(chunk, status, lines) | {"unreadable": is_unreadable}
+        report = _report(chunk, status, problems.read_table(work / WARNINGS) + found)
+        (work / WARNINGS).unlink()
         (work / "chunk.json").write_text(json.dumps(report), encoding="utf-8")
         _publish(work, job.folder(chunk))
     except (OSError, duckdb.Error) as error:
-        return f"{failure}: {str(error).splitlines()[0]}"  # Further lines may quote records.
+        return failure(str(error).splitlines()[0])  # Further lines may quote records.
     finally:
         shutil.rmtree(work, ignore_errors=True)
     return None

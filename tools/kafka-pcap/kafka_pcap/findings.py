@@ -12,9 +12,10 @@ from pathlib import Path
 
 import duckdb
 
+from kafka_pcap.captures import label
 from kafka_pcap.chunks import Chunk
-from kafka_pcap.console import printable
 from kafka_pcap.convert import Job
+from kafka_pcap.joined import Joined
 from kafka_pcap.parquet import Row, create_table, read_parquet
 
 SEVERITIES = ["error", "warning", "note"]
@@ -22,20 +23,18 @@ MAX_GAP = 5_000_000  # Microseconds between the periods of copies, which allows 
 COPIED_COLUMNS = ("title", "observed", "similar", "effects")  # What `other_evidence` keeps of each copy.
 EVIDENCE = """STRUCT(file VARCHAR, filter VARCHAR, title VARCHAR, observed VARCHAR, "similar" VARCHAR[],
     effects VARCHAR[])[]"""
+ADDED_COLUMNS = {"file": "VARCHAR", "window_length": "DOUBLE", "other_evidence": EVIDENCE}
 
 Subject = frozenset[str]  # The parts of an identity, such as "group=billing".
 
-QUERIES = {
-    "findings": "FROM merged_findings ORDER BY rank",
-    "windows": "SELECT * EXCLUDE (source) FROM examined_windows ORDER BY file, start_time",
-}
+QUERIES = {"findings": "FROM merged_findings ORDER BY rank"}
 
 
 @dataclass
 class Finding:
     """A finding as one window reported it."""
 
-    window: Chunk
+    window: Chunk | Joined
     row: Row  # Its frames are numbered as in the window.
     subjects: list[Subject]  # Its own, and then those of the similar findings.
 
@@ -44,8 +43,8 @@ class Finding:
         """The files with their evidence frames, starting with the file that has the most."""
         files = defaultdict(list)
         for path, frame in map(self.window.locate, self.row["frames"] or []):
-            files[printable(str(path))].append(frame)
-        return sorted(files.items(), key=lambda item: -len(item[1])) or [(printable(str(self.window.files[0])), [])]
+            files[label(path)].append(frame)
+        return sorted(files.items(), key=lambda item: -len(item[1])) or [(label(self.window.files[0]), [])]
 
     @property
     def duration(self) -> int:
@@ -118,10 +117,12 @@ def _filter(frames: list[int]) -> str | None:
 
 def _add_similar(row: Row, copy: Finding, known: set[Subject]) -> None:
     titles = copy.row["title"], *copy.row["similar"]
-    for subject, text, title in zip(copy.subjects, copy.row["subjects"], titles, strict=True):
+    counts = copy.row["count"], *copy.row["similar_counts"]
+    for subject, text, title, count in zip(copy.subjects, copy.row["subjects"], titles, counts, strict=True):
         if subject not in known and not any(_is_same(subject, other) for other in known):
             known.add(subject)
             row["similar"], row["subjects"] = [*row["similar"], title], [*row["subjects"], text]
+            row["similar_counts"] = [*row["similar_counts"], count]
             row["identity"] = [part for part in row["identity"] if part in subject]
 
 
@@ -147,7 +148,7 @@ def combine(copies: list[Finding]) -> Row:
     for copy in others:
         _add_similar(row, copy, subjects)
         is_new = [kind not in row["effect_kinds"] for kind in copy.row["effect_kinds"]]
-        for name in "effects", "effect_kinds", "effect_subjects":
+        for name in "effects", "effect_kinds", "effect_subjects", "effect_counts":
             row[name] = [*row[name], *compress(copy.row[name], is_new)]
     return row
 
@@ -166,9 +167,9 @@ def _read(db: duckdb.DuckDBPyConnection, job: Job, window: Chunk) -> list[Row]:
 
 def _window_row(job: Job, window: Chunk) -> Row:
     start, end = (round(time * 1e6) for time in window.period) if window.period else (None, None)
-    report = job.report(window) or {"measured": None, "unreadable": True}
-    row = {"file": printable(str(window.files[0])), "start_time": start, "end_time": end, "whole": window.is_whole}
-    return row | {"measured": report["measured"] or None, "unreadable": report["unreadable"]}
+    report = job.report(window) or {"absence": None, "unreadable": True}
+    row = {"file": label(window.files[0]), "start_time": start, "end_time": end, "whole": window.is_whole}
+    return row | {"absence": report["absence"], "unreadable": report["unreadable"]}
 
 
 def create_tables(db: duckdb.DuckDBPyConnection, job: Job, windows: list[Chunk], scratch: Path) -> None:
@@ -179,10 +180,10 @@ def create_tables(db: duckdb.DuckDBPyConnection, job: Job, windows: list[Chunk],
     rows = sorted(map(combine, group_copies(found)), key=lambda row: (SEVERITIES.index(row["severity"]), row["rank"]))
     for rank, row in enumerate(rows, 1):
         row["rank"] = rank
-    types = job.sql_types("findings") | {"file": "VARCHAR", "window_length": "DOUBLE", "other_evidence": EVIDENCE}
+    types = job.sql_types("findings") | ADDED_COLUMNS
     create_table(db, "merged_findings", types, rows, scratch)
 
     types = {"file": "VARCHAR", "start_time": "TIMESTAMPTZ", "end_time": "TIMESTAMPTZ", "whole": "BOOLEAN"}
-    types |= {"measured": "VARCHAR[]", "unreadable": "BOOLEAN", "source": "BIGINT"}
+    types |= {"absence": "VARCHAR", "unreadable": "BOOLEAN", "source": "BIGINT"}
     rows = [_window_row(job, window) | {"source": source} for source, window in enumerate(windows)]
     create_table(db, "examined_windows", types, rows, scratch)

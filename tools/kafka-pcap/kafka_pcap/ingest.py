@@ -9,40 +9,26 @@ import re
 import shlex
 import shutil
 import uuid
-from collections.abc import Callable, Iterator
+from collections.abc import Iterable, Iterator
 from concurrent.futures import Executor, ThreadPoolExecutor
 from contextlib import AbstractContextManager, contextmanager
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
 import filelock
 
-from kafka_pcap import captures, plugin, remedies, workers
+from kafka_pcap import captures, plugin, problems, remedies, workers
 from kafka_pcap.chunks import CHUNK_SIZE, OVERLAP, Chunk, by_ring, plan, plan_windows
-from kafka_pcap.console import Error, log
-from kafka_pcap.convert import UNKNOWN_NAME, Job, convert
-from kafka_pcap.merge import ERROR, NOTE, UNFINISHED, certain_topic_names, check_path, merge
+from kafka_pcap.console import Error, Unreadable, log
+from kafka_pcap.convert import Job, convert
+from kafka_pcap.merge import UNFINISHED, certain_topic_names, check_path, merge
 from kafka_pcap.ports import format_ports, parse_ports
-from kafka_pcap.rings import describe
-from kafka_pcap.summary import summarize
+from kafka_pcap.problems import Problem
+from kafka_pcap.rings import check_files, describe
 
-FORMAT = 5  # Increment this to invalidate the chunks of earlier versions.
+FORMAT = 6  # Increment this to invalidate the chunks of earlier versions.
 MARKER = ".kafka-pcap"
-
-
-@dataclass
-class Problems:
-    """Sentences for the user. An error means that a part of the input was not read or examined. Notes are routine."""
-
-    warnings: list[str] = field(default_factory=list)
-    errors: list[str] = field(default_factory=list)
-    notes: list[str] = field(default_factory=list)
-
-    def add(self, other: "Problems") -> None:
-        self.warnings += [text for text in other.warnings if text not in self.warnings]
-        self.errors += other.errors
-        self.notes += other.notes
 
 
 def _size(text: str) -> int:
@@ -62,17 +48,17 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     add = parser.add_argument
     add("-o", "--output", required=True, type=Path, metavar="DIR", help="folder for the tables")
     add("--records", action="store_true", help="also store the keys, values and headers of records")
-    add_options(parser)
+    add_options(parser, reads_pipes=False)
     parser.usage = "%(prog)s -o DIR [OPTION]... CAPTURE..."
     parser.set_defaults(uses_remedies=False)  # A later run must find the same chunks.
 
 
-def add_options(parser: argparse.ArgumentParser, takes_several: bool = True) -> None:
+def add_options(parser: argparse.ArgumentParser, reads_pipes: bool = True) -> None:
     """Adds the arguments that ingest() needs. Record contents are omitted unless the caller sets `records`."""
     parser.set_defaults(records=False, uses_remedies=True)
-    parser.usage = "%(prog)s [OPTION]... CAPTURE" + "..." * takes_several
+    parser.usage = "%(prog)s [OPTION]... CAPTURE..."
     add = parser.add_argument
-    inputs = "a capture, possibly compressed" + ", or a folder of them" * takes_several
+    inputs = "a capture, possibly compressed, or a folder of them" + "; - is the standard input" * reads_pipes
     add("captures", nargs="+", type=Path, metavar="CAPTURE", help=inputs)
     add_tshark_options(parser, "TLS key log; each capture or ring is then processed whole")
     group = parser.add_argument_group("tuning for large captures")
@@ -172,7 +158,7 @@ def _pool(args: argparse.Namespace, count: int) -> AbstractContextManager[Execut
     return workers.cluster(args.scheduler) if args.scheduler else workers.local(count)
 
 
-def _convert_missing(pool: Executor, title: str, job: Job, chunks: list[Chunk]) -> list[str]:
+def _convert_missing(pool: Executor, title: str, job: Job, chunks: list[Chunk]) -> list[Problem]:
     """Returns the errors that are not stored with a chunk."""
     missing = [chunk for chunk in chunks if not job.folder(chunk).exists()]
     if len(missing) < len(chunks):
@@ -181,7 +167,9 @@ def _convert_missing(pool: Executor, title: str, job: Job, chunks: list[Chunk]) 
     return list(dict.fromkeys(filter(None, failures)))
 
 
-def _decode(job: Job, paths: list[Path], args: argparse.Namespace, count: int) -> tuple[Job, list[Chunk], Problems]:
+def _decode(
+    job: Job, paths: list[Path], args: argparse.Namespace, count: int
+) -> tuple[Job, list[Chunk], list[Problem]]:
     """Returns the job with any remedies, all chunks, and the problems that are not stored with one.
 
     `count` is the number of workers.
@@ -190,64 +178,61 @@ def _decode(job: Job, paths: list[Path], args: argparse.Namespace, count: int) -
     index = partial(captures.index, scratch=job.scratch, chunk_size=args.chunk_size, overlap=shortest)
     with _pool(args, count) as pool:
         indexed = workers.run(pool, "Indexing", index, paths, [p.stat().st_size if p.exists() else 0 for p in paths])
-        chunks, notes, warnings = plan(
-            indexed, args.chunk_size, args.overlap, find_keylog(args) is not None, args.window_size
-        )
+        chunks, notes = plan(indexed, args.chunk_size, args.overlap, find_keylog(args) is not None, args.window_size)
         for note in notes:
             log(note)
 
-        def attempt(arguments: remedies.Arguments) -> tuple[tuple[Job, list[str]], list[str]]:
+        def attempt(arguments: remedies.Arguments) -> tuple[tuple[Job, list[Problem]], list[Problem]]:
             tried = replace(job, arguments=arguments)
             failures = _convert_missing(pool, "Decoding", tried, chunks)
-            reports = filter(None, map(tried.report, chunks)) if args.uses_remedies else []
-            return (tried, failures), [warning for report in reports for warning in report["warnings"]]
+            return (tried, failures), [each for chunk in chunks if args.uses_remedies for each in tried.problems(chunk)]
 
-        (final, failures), notes = remedies.apply(attempt, job.arguments)
-    for note in notes:
-        log(NOTE + note)
-    errors = [f"{capture.path}: {capture.error}" for capture in indexed if capture.error]
-    return final, chunks, Problems(warnings, errors + failures, notes)
+        (final, failures), applied = remedies.apply(attempt, job.arguments)
+    return final, chunks, applied + check_files(indexed) + [each.problem for each in indexed if each.problem] + failures
 
 
-def _describe_windows(ring: list[Chunk], size: int) -> str:
+def _describe_windows(ring: list[Chunk], size: int) -> Problem:
     shortest = min((end - start for start, end in filter(None, (window.period for window in ring))), default=0)
     option = f"{size >> 10}K" if size % (1 << 20) else f"{size >> 20}M"
-    return (
-        f"{_name(ring)}: findings and events come from {len(ring)} overlapping windows of {shortest:.1f} s or more, so "
-        f"what takes longer to show may be missed; if memory allows, raise --window-size (now {option})"
+    text = (
+        f"findings and events come from {len(ring)} overlapping windows of {shortest:.1f} s or more, so what takes "
+        "longer to show may be missed"
     )
+    remedy = f"if memory allows, raise --window-size (now {option})"
+    return Problem("warning", "windows", text, remedy, _name(ring), count=len(ring), unit="windows")
 
 
-def _examine(job: Job, chunks: list[Chunk], args: argparse.Namespace, count: int) -> tuple[list[Chunk], Problems]:
+def _examine(job: Job, chunks: list[Chunk], args: argparse.Namespace, count: int) -> tuple[list[Chunk], list[Problem]]:
     """Returns the windows of the rings whose chunks are not examined, and the problems that are not stored with one."""
     chunk_cost = args.chunk_size + args.overlap
     size = args.window_size or workers.window_size(count, chunk_cost)
     if not (windows := plan_windows(chunks, size)):
-        return [], Problems()
+        return [], []
     names = certain_topic_names(job, chunks)
     windows = [replace(window, topic_names=names) for window in windows]
     warnings = [_describe_windows(ring, size) for ring in by_ring(windows) if len(ring) > 1]
     largest = max(window.cost for window in windows)
     with _pool(args, workers.window_count(count, chunk_cost, largest)) as pool:
-        return windows, Problems(warnings, _convert_missing(pool, "Examining", job, windows))
+        return windows, warnings + _convert_missing(pool, "Examining", job, windows)
 
 
 def _name(ring: list[Chunk]) -> str:
     return describe([ring[0].files[0], ring[-1].files[-1]])
 
 
-def _stored_problems(job: Job, chunks: list[Chunk]) -> Problems:
-    problems = Problems()
+def _stored_problems(job: Job, chunks: list[Chunk]) -> list[Problem]:
+    """Returns the errors, one warning of each kind for each ring, and one note of each kind."""
+
+    def stored(some: list[Chunk], severity: str) -> list[list[Problem]]:
+        return [[each for each in job.problems(one) if each.severity == severity] for one in some if job.report(one)]
+
+    found = [each for errors in stored(chunks, "error") for each in errors]
     for ring in by_ring(chunks):
-        reports = list(filter(None, map(job.report, ring)))
-        problems.warnings += [f"{_name(ring)}: {text}" for text in summarize([each["warnings"] for each in reports])]
-        problems.errors += [text for report in reports for text in report["errors"]]
-        problems.notes = list(dict.fromkeys(problems.notes + [text for report in reports for text in report["notes"]]))
-    examined = [report["notes"] for chunk in chunks if chunk.is_examined and (report := job.report(chunk))]
-    problems.notes = [
-        text for text in problems.notes if not text.endswith(UNKNOWN_NAME) or all(text in notes for notes in examined)
-    ]
-    return problems
+        found += [replace(each, source=_name(ring)) for each in problems.summarize(stored(ring, "warning"))]
+    # A topic or group was seen if any window has it.
+    examined = [{each.kind for each in notes} for notes in stored([one for one in chunks if one.is_examined], "note")]
+    seen = [kind for kind in problems.NOT_SEEN if not all(kind in kinds for kinds in examined)]
+    return found + [each for each in problems.summarize(stored(chunks, "note")) if each.kind not in seen]
 
 
 def _prune(job: Job, current: list[Path], paths: list[Path]) -> None:
@@ -260,41 +245,48 @@ def _prune(job: Job, current: list[Path], paths: list[Path]) -> None:
         log(f"captures of an earlier run that are no longer in the tables: {len(dropped)}, such as {min(dropped)}")
 
 
-def ingest(
-    args: argparse.Namespace, output: Path, selections: dict[str, str] | None = None, warn: Callable[[str], None] = log
-) -> Problems:
-    """Replaces `output`/tables, given the options of add_options(). Logs its progress; `warn` gets the problems.
-
-    `selections` are as in Job. With errors, the tables lack a part of the input. Raises Error or OSError if no
-    tables could be written.
-    """
-    paths, skipped = captures.discover(args.captures, exclude=output)
-    warnings = [f"skipped files that are not captures: {len(skipped)}, such as {skipped[0]}"] if skipped else []
+def find_captures(inputs: list[Path], exclude: Iterable[Path] = ()) -> tuple[list[Path], list[Problem]]:
+    """Like captures.discover(), but with warnings about what was skipped. Raises Error if there are no captures."""
+    paths, skipped = captures.discover(inputs, exclude)
+    warnings = []
+    if skipped:
+        text = f"skipped files that are not captures: {len(skipped)}, such as {skipped[0]}"
+        warnings.append(Problem("warning", "skipped-files", text, count=len(skipped), unit="files"))
     if logs := [path for path in skipped if path.suffix == ".log" and path.stem.isdigit()]:
-        warnings.append(f"log segments are read only if named individually, as in {logs[0].parent / '*.log'}")
+        text = f"log segments are read only if named individually, as in {logs[0].parent / '*.log'}"
+        warnings.append(Problem("warning", "skipped-logs", text, count=len(logs), unit="files"))
     if not paths:
-        raise Error("; ".join(["no captures were found", *warnings]))
-    job, problems, count = _job(args, output, selections or {}), Problems(warnings), _worker_count(args)
+        raise Error("; ".join(["no captures were found", *(each.message for each in warnings)]))
+    return paths, warnings
+
+
+def ingest(
+    inputs: list[Path],
+    args: argparse.Namespace,
+    output: Path,
+    selections: dict[str, str] | None = None,
+    exclude: Iterable[Path] = (),
+) -> list[Problem]:
+    """Replaces `output`/tables, given the options of add_options(). Logs its progress, but not the problems.
+
+    `selections` are as in Job. The files in `exclude` are ignored in folders. With errors, the tables lack a part of
+    the input. Raises Error or OSError if no tables could be written.
+    """
+    paths, skipping = find_captures(inputs, [output, *exclude])
+    job, count = _job(args, output, selections or {}), _worker_count(args)
     with _claim(job):
         job, chunks, decoding = _decode(job, paths, args, count)
+        if not any(map(job.report, chunks)):
+            raise Unreadable("\n".join(each.message for each in decoding))
         windows, examining = _examine(job, chunks, args, count)
         chunks += windows
-        for more in decoding, examining, _stored_problems(job, chunks):
-            problems.add(more)
-        try:
-            stored = [ERROR + text for text in problems.errors] + problems.warnings
-            gaps, notes = merge(job, chunks, stored + [NOTE + text for text in problems.notes])
-            problems.add(Problems(gaps, notes=notes))
-            _prune(job, list(map(job.folder, chunks)), paths)
-        finally:
-            for line in [f"warning: {text}" for text in problems.warnings] + [ERROR + text for text in problems.errors]:
-                warn(line)
-    return problems
+        found = merge(job, chunks, problems.distinct(skipping + decoding + examining + _stored_problems(job, chunks)))
+        _prune(job, list(map(job.folder, chunks)), paths)
+    return found
 
 
 def run(args: argparse.Namespace) -> int:
-    problems = ingest(args, args.output)
-    for text in problems.notes:
-        log(NOTE + text)
+    found = ingest(args.captures, args, args.output)
+    problems.log_all(found)
     log(f"wrote the tables; start with: kafka-pcap findings {shlex.quote(str(args.output))}")
-    return 1 if problems.errors else 0
+    return 1 if problems.has_error(found) else 0

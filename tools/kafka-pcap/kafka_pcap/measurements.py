@@ -12,13 +12,23 @@ from kafka_pcap.parquet import create_table, read_parquet
 
 QUERIES = {
     table: f"""
-    SELECT w.file, w.start_time, w.end_time, t.* EXCLUDE (source) REPLACE (
+    SELECT w.file, w.start_time, w.end_time, t.* EXCLUDE (source, position) REPLACE (
         coalesce(names.topic, t.topic) AS topic, if(NOT names.inferred, NULL, t.topic_id) AS topic_id)
     FROM window_{table} t JOIN examined_windows w USING (source) LEFT JOIN names USING (topic_id)
     ORDER BY w.file, w.start_time, source, t.client_id, t.address, coalesce(names.topic, t.topic), t.topic_id
     """
-    for table in plugin.MEASUREMENTS
+    for table in ("summary", "producers", "consumers")
 }
+QUERIES["measurements"] = """
+    SELECT w.file, w.start_time, w.end_time, t.* EXCLUDE (source, position)
+    FROM window_measurements t JOIN examined_windows w USING (source) ORDER BY w.start_time, w.file, source, position
+    """
+QUERIES["windows"] = """
+    SELECT file, start_time, end_time, whole, measured, unreadable, absence FROM examined_windows LEFT JOIN (
+        SELECT source, list(section || ': ' || text ORDER BY position) AS measured FROM window_measurements
+        WHERE section <> 'capture' GROUP BY source
+    ) USING (source) ORDER BY file, start_time
+    """
 # Its rows are responses, which overlapping windows share.
 QUERIES["slow"] = """
     SELECT file, frame, time, duration, api, topics, client_id, broker, broker_address, reason FROM window_slow
@@ -29,8 +39,9 @@ QUERIES["slow"] = """
 def create_tables(db: duckdb.DuckDBPyConnection, job: Job, windows: list[Chunk], scratch: Path) -> None:
     """Creates what QUERIES read. Call findings.create_tables() first, with the same windows."""
     for table in plugin.MEASUREMENTS:
-        added = {"source": "BIGINT"} | ({"file": "VARCHAR"} if table == "slow" else {})
+        added = {"source": "BIGINT", "position": "BIGINT"} | ({"file": "VARCHAR"} if table == "slow" else {})
         create_table(db, f"window_{table}", job.sql_types(table) | added, [], scratch)
         for source, window in enumerate(windows):
             if (path := job.folder(window) / f"{table}.parquet").exists():
-                db.execute(f"INSERT INTO window_{table} BY NAME SELECT *, {source} AS source FROM {read_parquet(path)}")
+                rows = f"SELECT *, {source} AS source, file_row_number AS position FROM {read_parquet(path)}"
+                db.execute(f"INSERT INTO window_{table} BY NAME {rows}")

@@ -8,6 +8,8 @@ import json
 import os
 import re
 import tempfile
+from collections.abc import Iterator
+from dataclasses import asdict
 from pathlib import Path
 
 import duckdb
@@ -17,10 +19,9 @@ from kafka_pcap.chunks import Chunk
 from kafka_pcap.console import Error
 from kafka_pcap.convert import Job
 from kafka_pcap.parquet import connect_limited, read_parquet
+from kafka_pcap.problems import Problem
 
 UNFINISHED = ".unfinished"  # A file that exists from the start of an ingest until its tables are published.
-ERROR = "error: "  # Begins the errors in warnings.json.
-NOTE = "note: "  # Begins its notes.
 COMMAND_LINE = 24_000 if os.name == "nt" else 200_000  # Characters for topic names.
 NAME_OVERHEAD = 60  # Characters for the option and the ID.
 CONNECTION = "client_address, client_port, broker_address"
@@ -98,30 +99,42 @@ SELECT t.* EXCLUDE (chunk, chunk_row) REPLACE (
 FROM kept t LEFT JOIN rejoined request USING ({CONNECTION}, response_key) LEFT JOIN brokers USING (broker_address)
 """
 
-# How each warning begins, and the rows that it counts. The plugin warns about the packets that are missing.
+# By kind: how each warning begins, and the rows that it counts. The plugin warns about the packets that are missing.
 GAPS = {
-    "keys that several messages share, so their copies from other hosts remain and joins mix them": "reused",
-    "responses whose request precedes the overlap, so with null latency (try a larger --overlap)": "rejoined",
-    "responses that were not decoded completely, so their partitions, batches and errors may be missing": (
-        "messages WHERE status = 'answered' AND errors IS NULL"
+    "reused-keys": (
+        "keys that several messages share, so their copies from other hosts remain and joins mix them",
+        "reused",
+    ),
+    "request-before-overlap": (
+        "responses whose request precedes the overlap, so with null latency (try a larger --overlap)",
+        "rejoined",
+    ),
+    "partly-decoded": (
+        "responses that were not decoded completely, so their partitions, batches and errors may be missing",
+        "messages WHERE status = 'answered' AND errors IS NULL",
     ),
 }
 # The same for notes, which count what healthy, complete captures have too.
 ROUTINE = {
-    "responses that may be unreadable without their request, as when it was sent before the capture began": (
-        "messages WHERE status = 'request_missing'"
+    "request-missing": (
+        "responses that may be unreadable without their request, as when it was sent before the capture began",
+        "messages WHERE status = 'request_missing'",
     ),
-    "responses that were cut off, as when a client disconnects or the capture ends": (
-        "messages WHERE status = 'response_incomplete'"
+    "response-incomplete": (
+        "responses that were cut off, as when a client disconnects or the capture ends",
+        "messages WHERE status = 'response_incomplete'",
     ),
-    "responses for which the broker's work cannot be told from waiting, as for a consumer's first fetch": (
-        "messages WHERE latency IS NOT NULL AND processing IS NULL"
+    "unknown-processing": (
+        "responses for which the broker's work cannot be told from waiting, as for a consumer's first fetch",
+        "messages WHERE latency IS NOT NULL AND processing IS NULL",
     ),
-    "fetches from a partition at an unknown offset, as when the client asked for it before the capture began": (
-        "partitions WHERE api = 'Fetch' AND fetch_offset IS NULL"
+    "unknown-fetch-offset": (
+        "fetches from a partition at an unknown offset, as when the client asked for it before the capture began",
+        "partitions WHERE api = 'Fetch' AND fetch_offset IS NULL",
     ),
-    "uses of a topic that is known only by its ID, as when the client looked it up before the capture began": (
-        "partitions WHERE topic IS NULL AND topic_id IS NOT NULL"
+    "unknown-topic-name": (
+        "uses of a topic that is known only by its ID, as when the client looked it up before the capture began",
+        "partitions WHERE topic IS NULL AND topic_id IS NOT NULL",
     ),
 }
 
@@ -191,20 +204,19 @@ def _write_tables(
         db.execute(f"CREATE VIEW {table} AS FROM {read_parquet(path)}")
 
 
-def _count(db: duckdb.DuckDBPyConnection, sentences: dict[str, str]) -> list[str]:
-    counts = {text: db.execute(f"SELECT count(*) FROM {rows}").fetchall()[0][0] for text, rows in sentences.items()}
-    return [f"{text}: {count}" for text, count in counts.items() if count]
+def _count(db: duckdb.DuckDBPyConnection, severity: str, kinds: dict[str, tuple[str, str]]) -> Iterator[Problem]:
+    for kind, (text, rows) in kinds.items():
+        if count := db.execute(f"SELECT count(*) FROM {rows}").fetchall()[0][0]:
+            yield Problem(severity, kind, f"{text}: {count}", count=count, unit="rows", at_least=False)
 
 
-def merge(job: Job, chunks: list[Chunk], problems: list[str]) -> tuple[list[str], list[str]]:
+def merge(job: Job, chunks: list[Chunk], problems: list[Problem]) -> list[Problem]:
     """Replaces the folder job.directory/tables, which is always either complete or absent. Raises Error or OSError.
 
-    `chunks` includes the windows and whatever failed. Returns the warnings and the notes that count unknown values,
-    and stores them after `problems` in warnings.json.
+    `chunks` includes the windows and whatever failed. Returns `problems` with those that count unknown values, the
+    most severe first, and stores them in warnings.json.
     """
     folders = [job.folder(chunk) for chunk in chunks if not chunk.is_window and job.folder(chunk).exists()]
-    if not folders:
-        raise Error("no packets were read, so no tables were written")
     with tempfile.TemporaryDirectory(dir=job.scratch) as work:
         output, tables = Path(work, "new"), job.directory / "tables"
         output.mkdir()
@@ -212,11 +224,11 @@ def merge(job: Job, chunks: list[Chunk], problems: list[str]) -> tuple[list[str]
             with connect_limited(Path(work, "spill")) as db:
                 db.execute("SET enable_progress_bar = false; SET preserve_insertion_order = false")
                 _write_tables(db, job, folders, [chunk for chunk in chunks if chunk.is_examined], output)
-                gaps, notes = _count(db, GAPS), _count(db, ROUTINE)
+                stored = [*problems, *_count(db, "warning", GAPS), *_count(db, "note", ROUTINE)]
         except duckdb.Error as error:
             raise Error(f"cannot merge the chunks: {str(error).splitlines()[0]}") from error
-        stored = problems + gaps + [NOTE + text for text in notes]
-        (output / "warnings.json").write_text(json.dumps(stored, indent=2), encoding="utf-8")
+        stored.sort(key=lambda problem: findings.SEVERITIES.index(problem.severity))
+        (output / "warnings.json").write_text(json.dumps(list(map(asdict, stored)), indent=2), encoding="utf-8")
         for path in output.iterdir():
             with path.open("r+b") as file:
                 os.fsync(file.fileno())
@@ -224,4 +236,4 @@ def merge(job: Job, chunks: list[Chunk], problems: list[str]) -> tuple[list[str]
             tables.rename(Path(work, "old"))
         output.rename(tables)
     (job.directory / UNFINISHED).unlink(missing_ok=True)
-    return gaps, notes
+    return stored

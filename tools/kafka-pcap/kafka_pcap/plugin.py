@@ -2,6 +2,7 @@
 """Finds tshark and asks the plugin for the columns of its tables."""
 
 import functools
+import json
 import os
 import re
 import shutil
@@ -12,11 +13,13 @@ from pathlib import Path
 
 from kafka_pcap import __version__
 from kafka_pcap.console import Error, log
+from kafka_pcap.problems import Problem
+from kafka_pcap.rings import describe
 
 # Each table with the options that make it complete.
 TABLES = {"messages": "", "partitions": "", "batches": "", "topic_ids": "", "records": ",followers=yes,source=yes"}
 # The tables that are stored for each window, without merging.
-MEASUREMENTS = ("summary", "producers", "consumers", "slow")
+MEASUREMENTS = ("summary", "producers", "consumers", "slow", "measurements")
 # The tables that need a whole window.
 EXAMINATIONS = ("findings", "timeline", *MEASUREMENTS)
 SQL_TYPES = {
@@ -36,6 +39,10 @@ MISSING = (
     "(as root, tshark ignores personal plugins and WIRESHARK_PLUGIN_DIR)"
 )
 STATUS_FINDING, STATUS_UNREADABLE = 20, 21  # With the option fail=.
+WITHOUT_FRAMES = "-o", "kafka.cite_frames:FALSE"  # For input whose frames are not numbered as in the files.
+# The messages of tshark itself about a bad file. Its status does not tell them from others, such as a full disk.
+TRUNCATED = "cut short"
+BAD_CAPTURE = re.compile(r"damaged or corrupt|isn't a capture file|doesn't support|from a pipe")
 TIMEOUT = 120  # Seconds.
 # The installers for macOS and Windows do not extend PATH.
 INSTALL_FOLDER = r"C:\Program Files\Wireshark" if os.name == "nt" else "/Applications/Wireshark.app/Contents/MacOS"
@@ -45,13 +52,7 @@ INSTALL_FOLDER = r"C:\Program Files\Wireshark" if os.name == "nt" else "/Applica
 class Column:
     name: str
     type: str  # a key of SQL_TYPES
-    unit: str  # may be empty
-    description: str
-
-    @property
-    def is_optional(self) -> bool:
-        """Whether only text output or an option adds it."""
-        return bool(re.search(r"\((only in text output|with \w+=\w*)\)", self.description))
+    is_optional: bool = False  # Only an option adds it.
 
 
 def find_tshark(name: str) -> str:
@@ -67,9 +68,29 @@ def quote(value: object) -> str:
 
 
 def diagnostics(stderr: bytes) -> list[str]:
-    """Returns the lines of tshark's standard error that concern the user."""
+    """Returns tshark's own lines that concern the user. Those of the tables are also in kafka,warnings."""
     lines = stderr.decode(errors="replace").splitlines()
-    return [line for line in lines if line.strip() and not line.startswith("Running as user")]
+    return [line for line in lines if line.strip() and not line.startswith(("Running as user", "kafka,"))]
+
+
+def check_presence(tshark: str, lines: list[str]) -> None:
+    """Raises Error if the diagnostics show that tshark does not know a table or the internal preference."""
+    if any("Invalid -z argument" in line or WITHOUT_FRAMES[1] in line for line in lines):
+        raise Error(MISSING.format(tshark=tshark))
+
+
+def tshark_problems(lines: list[str], status: int, files: list[Path]) -> list[Problem]:
+    """Classifies the diagnostics of a run on `files`. The kind "tshark" is for those that are not about the input."""
+    has_failed, source, found = status not in (0, STATUS_FINDING, STATUS_UNREADABLE), describe(files), []
+    for line in lines:
+        text = re.sub(r'^The (standard input|file ".*")', "the file", line.removeprefix("tshark: "))
+        if TRUNCATED in text:
+            found.append(Problem("warning", "truncated-file", "truncated in its last packet", source=source))
+        elif BAD_CAPTURE.search(text):
+            found.append(Problem("error", "unreadable-file", text, source=source))
+        else:
+            found.append(Problem("error" if has_failed else "warning", "tshark", text))
+    return found or [Problem("error", "tshark", f"tshark ended with status {status}")] * has_failed
 
 
 def ask(tshark: str, *arguments: str, capture: bytes = EMPTY_PCAP) -> str:
@@ -80,8 +101,7 @@ def ask(tshark: str, *arguments: str, capture: bytes = EMPTY_PCAP) -> str:
         result = subprocess.run(command, input=capture, capture_output=True, start_new_session=True, timeout=TIMEOUT)
     except subprocess.TimeoutExpired as error:
         raise Error(f"{tshark} did not finish in {TIMEOUT} seconds") from error
-    if b"Invalid -z argument" in result.stderr:
-        raise Error(MISSING.format(tshark=tshark))
+    check_presence(tshark, diagnostics(result.stderr))
     if result.returncode != 0:
         raise Error(" ".join(diagnostics(result.stderr)[:3]) or f"{tshark} failed with status {result.returncode}")
     return result.stdout.decode(errors="replace")
@@ -95,16 +115,11 @@ def check_version(tshark: str) -> None:
         log(f"warning: the plugin is version {found[1]}, but kafka-pcap is {__version__}; install the same version")
 
 
-def parse_columns(help_text: str) -> list[Column]:
-    """Parses the output of -z kafka,TABLE,help, which also lists columns that only some options or formats produce."""
-    matches = re.findall(r"^  (\w+) \(([^,)]+)(?:, (.*?))?\): ([^\r\n]*)", help_text.partition("Columns:")[2], re.M)
-    return [Column(*match) for match in matches]
-
-
 @functools.cache
 def columns(tshark: str, table: str, arguments: tuple[str, ...] = ()) -> list[Column]:
     """Returns a table's columns. Raises Error if tshark or the plugin is missing, or if `arguments` are invalid."""
-    return parse_columns(ask(tshark, *arguments, "-n", "-q", "-r", "-", "-z", f"kafka,{table},help"))
+    lines = ask(tshark, *arguments, "-n", "-q", "-r", "-", "-z", f"kafka,{table},columns").splitlines()
+    return [Column(**json.loads(line)) for line in lines]
 
 
 @functools.cache

@@ -2,22 +2,23 @@
 """Reads a capture again with the options that the plugin's warnings recommend."""
 
 import functools
-import re
 from collections.abc import Callable, Iterable
 from typing import NamedTuple, TypeVar
+
+from kafka_pcap.problems import Problem
 
 Result = TypeVar("Result")
 Arguments = tuple[str, ...]
 
-# Each round takes one port from a warning, and a tunnel hides the other problems of the traffic in it.
+# A warning names only one TCP port, and a tunnel hides the other problems of the traffic in it.
 MAX_ROUNDS = 8
-# The end of a warning, and what its option does. If the capture has gaps, the warning about reordering ends otherwise.
+# The kinds of warnings whose option is safe to apply, and what it does.
 RULES = {
-    r"; use (-o) (tcp\.reassemble_out_of_order):(TRUE)": "reassembled TCP segments that were out of order",
-    r"; use (-o) (tcp\.reassemble_out_of_order):(FALSE)": "continued after missing TCP segments",
-    r"; use (-o) (kafka\.use_builtin):(FALSE)": "used the plugin instead of the built-in dissector",
-    r"; use (?:-d \S+ )*(-d) (udp\.port==\d+),(vxlan)": "read the traffic in a VXLAN tunnel",
-    r"; use (-d) (tcp\.port==\d+),(kafka)": "read Kafka traffic on another protocol's port",
+    "reordered-segments": "reassembled TCP segments that were out of order",
+    "stalled-reassembly": "continued after missing TCP segments",
+    "builtin-dissector": "used the plugin instead of the built-in dissector",
+    "unread-tunnel": "read the traffic in a VXLAN tunnel",
+    "other-dissector": "read Kafka traffic on another protocol's port",
 }
 
 
@@ -26,17 +27,19 @@ class Remedy(NamedTuple):
     description: str
 
 
-def _recommended(warnings: Iterable[str]) -> dict[str, Remedy]:
+def _recommended(warnings: Iterable[Problem]) -> dict[str, Remedy]:
     """Returns the remedies by the preference or port that they set."""
-    return {
-        match[2]: Remedy(tuple(match[0].split()[-2:]), description)
-        for warning in warnings
-        for pattern, description in RULES.items()
-        if (match := re.search(pattern + "$", warning))
-    }
+    found = {}
+    for warning in warnings:
+        words = warning.option.split() if warning.option and warning.kind in RULES else []
+        for flag, value in zip(words[::2], words[1::2], strict=True):
+            found[value.partition(":")[0]] = Remedy((flag, value), RULES[warning.kind])
+    return found
 
 
-def apply(attempt: Callable[[Arguments], tuple[Result, list[str]]], arguments: Arguments) -> tuple[Result, list[str]]:
+def apply(
+    attempt: Callable[[Arguments], tuple[Result, list[Problem]]], arguments: Arguments
+) -> tuple[Result, list[Problem]]:
     """Returns the final result, and a note for each remedy that it used.
 
     `attempt` reads the capture with the given arguments of tshark, and returns a result and the plugin's warnings. A
@@ -46,7 +49,7 @@ def apply(attempt: Callable[[Arguments], tuple[Result, list[str]]], arguments: A
     used: dict[str, Remedy] = {}
     settled = {argument.partition(":")[0] for argument in arguments}
 
-    def run() -> tuple[Result, list[str]]:
+    def run() -> tuple[Result, list[Problem]]:
         return attempt(arguments + tuple(word for remedy in used.values() for word in remedy.arguments))
 
     for _ in range(MAX_ROUNDS):
@@ -54,4 +57,7 @@ def apply(attempt: Callable[[Arguments], tuple[Result, list[str]]], arguments: A
         used = {setting: remedy for setting, remedy in used.items() if recommended.get(setting, remedy) == remedy}
         used |= {setting: remedy for setting, remedy in recommended.items() if setting not in settled}
         settled |= used.keys()
-    return run()[0], [f"{remedy.description} ({' '.join(remedy.arguments)})" for remedy in used.values()]
+    options = {" ".join(remedy.arguments): remedy.description for remedy in used.values()}
+    return run()[0], [
+        Problem("note", "remedy", f"{text} ({option})", option=option) for option, text in options.items()
+    ]

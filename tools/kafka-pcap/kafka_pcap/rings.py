@@ -1,13 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Recognizes the files that one run of tcpdump or dumpcap wrote in succession."""
 
+import math
 import re
 from collections import defaultdict
 from collections.abc import Iterable
 from itertools import pairwise
 from pathlib import Path
 
-from kafka_pcap.captures import COMPRESSED_SUFFIX, PCAPNG, Capture
+from kafka_pcap.captures import COMPRESSED_SUFFIX, PCAPNG, Capture, label
+from kafka_pcap.problems import Problem
 
 MAX_PAUSE = 600  # Seconds. By default, brokers close connections that are idle for longer.
 # Names from `tcpdump -C` end with the counter. Those from `dumpcap -b` and `editcap -c` have a counter and a time.
@@ -21,15 +23,20 @@ def _name_parts(capture: Capture) -> tuple[str, ...]:
     return (*re.split(r"(\d+)", stem), name[len(stem) :])
 
 
-def _continues(before: Capture, after: Capture) -> bool:
+def follows(before: Capture, after: Capture, limit: float = math.inf) -> bool:
+    """Returns whether a file starts when another has ended, at most `limit` seconds later."""
     assert before.start is not None and after.start is not None
     # Packets from different interfaces or processors are written slightly out of order.
     tolerance = min(1, abs(before.end - before.start) / 4, abs(after.end - after.start) / 4)
+    return -tolerance <= after.start - before.end <= limit
+
+
+def _continues(before: Capture, after: Capture) -> bool:
     limit: float = MAX_PAUSE
     if not RING_NAME.search(before.path.name) and not RING_NAME.search(after.path.name):
         # Separate captures are numbered too, so the pause must be normal for this traffic.
         limit = min(limit, 2 * max(before.longest_pause, after.longest_pause))
-    return -tolerance <= after.start - before.end <= limit
+    return follows(before, after, limit)
 
 
 def _join(captures: list[Capture], host: slice) -> list[list[Capture]]:
@@ -70,13 +77,24 @@ def find_rings(captures: Iterable[Capture]) -> list[list[Capture]]:
 
 def describe(files: list[Path]) -> str:
     """Names consecutive files of a ring."""
-    return str(files[0]) + (f" to {files[-1].name}" if files[-1] != files[0] else "")
+    return label(files[0]) + (f" to {label(files[-1], is_short=True)}" if files[-1] != files[0] else "")
 
 
-def find_holes(ring: list[Capture]) -> list[tuple[Capture, Capture]]:
+def _find_holes(ring: list[Capture]) -> list[tuple[Capture, Capture]]:
     """Returns the neighbors between which the ring's counter skips a number."""
     for numbers in zip(*(_name_parts(capture)[1::2] for capture in ring), strict=True):
         steps = [int(after or 0) - int(before or 0) for before, after in pairwise(numbers)]
         if 1 in steps and 0 not in steps:
             return [pair for pair, step in zip(pairwise(ring), steps, strict=True) if step > 1]
     return []
+
+
+def check_files(captures: list[Capture]) -> list[Problem]:
+    """Returns warnings about empty files, and about files that are missing from a ring."""
+    empty = [capture for capture in captures if not capture.spans and not capture.error]
+    holes = [
+        (label(a.path), label(b.path, is_short=True)) for ring in find_rings(captures) for a, b in _find_holes(ring)
+    ]
+    return [Problem("warning", "empty-file", "no packets", source=label(capture.path)) for capture in empty] + [
+        Problem("warning", "missing-files", f"files may be missing between {a} and {b}") for a, b in holes
+    ]

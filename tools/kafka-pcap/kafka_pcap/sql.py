@@ -8,15 +8,16 @@ import re
 import shlex
 import sys
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
 import duckdb
 
 from kafka_pcap.console import Error, log, printable, use_utf8_output
-from kafka_pcap.merge import ERROR, NOTE, UNFINISHED, check_path
-from kafka_pcap.parquet import read_parquet
+from kafka_pcap.merge import UNFINISHED, check_path
+from kafka_pcap.parquet import Row, create_table, read_parquet
+from kafka_pcap.problems import Problem, has_error
 
 QUERIES = {path.stem: path for path in sorted(Path(__file__).with_name("queries").glob("*.sql"))}
 MAX_PADDING = 100
@@ -25,11 +26,10 @@ TIME_TYPE = re.compile(r"TIMESTAMP[\w ]*")
 TEXT_TIME = "strftime({}, '%Y-%m-%d %H:%M:%S.%g UTC')"
 UNIX_TIME = "epoch_us({})::DECIMAL(24, 0) * 0.000001"
 NEEDS_QUOTES = re.compile(r'^$|[",\r\n]')
-WARNINGS = """
-CREATE TABLE warnings AS SELECT coalesce(nullif(regexp_extract(text, $prefix, 1), ''), 'warning') AS severity,
-    regexp_replace(text, $prefix, '') AS message
-FROM unnest($texts::VARCHAR[]) problems(text)
-"""
+WARNING_COLUMNS = dict.fromkeys(["severity", "kind", "message", "source", "option", "filter", "unit"], "VARCHAR")
+WARNING_COLUMNS |= {"count": "BIGINT", "at_least": "BOOLEAN"}
+
+Cells = Iterable[Sequence[str | None]]  # The header and the rows of a table.
 
 
 def summary(name: str) -> str:
@@ -43,13 +43,18 @@ def _strings(result: duckdb.DuckDBPyRelation) -> Iterator[tuple[str | None, ...]
     return itertools.chain([tuple(result.columns)], result.project(casts).iter_rows())
 
 
-def _text(result: duckdb.DuckDBPyRelation) -> Iterator[str]:
-    aligns = [str.rjust if NUMERIC_TYPE.fullmatch(str(kind)) else str.ljust for kind in result.types]
-    rows = (["-" if cell is None else printable(cell) for cell in row] for row in _strings(result))
-    first = list(itertools.islice(rows, 1000))
+def align(cells: Cells, are_numbers: list[bool]) -> Iterator[str]:
+    """Yields the lines of a text table. The first rows determine the widths."""
+    pads = [str.rjust if is_number else str.ljust for is_number in are_numbers]
+    texts = (["-" if cell is None else printable(cell) for cell in row] for row in cells)
+    first = list(itertools.islice(texts, 1000))
     widths = [min(MAX_PADDING, max(map(len, column))) for column in zip(*first, strict=True)]
-    for row in itertools.chain(first, rows):
-        yield "  ".join(align(cell, width) for align, cell, width in zip(aligns, row, widths, strict=True)).rstrip()
+    for row in itertools.chain(first, texts):
+        yield "  ".join(pad(cell, width) for pad, cell, width in zip(pads, row, widths, strict=True)).rstrip()
+
+
+def _text(result: duckdb.DuckDBPyRelation) -> Iterator[str]:
+    return align(_strings(result), [bool(NUMERIC_TYPE.fullmatch(str(kind))) for kind in result.types])
 
 
 def _csv_cell(cell: str | None) -> str:
@@ -59,9 +64,13 @@ def _csv_cell(cell: str | None) -> str:
     return '"' + cell.replace('"', '""') + '"' if NEEDS_QUOTES.search(cell) else cell
 
 
-def _csv(result: duckdb.DuckDBPyRelation) -> Iterator[str]:
-    lines = (",".join(map(_csv_cell, row)) for row in _strings(result))
+def csv_lines(cells: Cells) -> Iterator[str]:
+    lines = (",".join(map(_csv_cell, row)) for row in cells)
     return map(printable, lines) if sys.stdout.isatty() else lines
+
+
+def _csv(result: duckdb.DuckDBPyRelation) -> Iterator[str]:
+    return csv_lines(_strings(result))
 
 
 def _json(result: duckdb.DuckDBPyRelation) -> Iterator[str]:
@@ -91,60 +100,74 @@ def query_text(query: str) -> str:
     return query
 
 
-def read_problems(directory: Path) -> list[str]:
+def read_problems(directory: Path) -> list[Problem]:
     """Returns the errors, warnings and notes of the ingest."""
     path = directory / "tables" / "warnings.json"
     if not path.is_file():
         raise Error(f"{directory} has no tables; run kafka-pcap ingest to create them or to resume")
     if (directory / UNFINISHED).exists():
         log("warning: the latest ingest has not finished, so these tables are from an earlier one")
-    problems: list[str] = json.loads(path.read_bytes())
-    return problems
+    if not path.with_name("measurements.parquet").exists():
+        raise Error(f"the tables in {directory} are from an earlier version; run kafka-pcap ingest again")
+    return [Problem(**each) for each in json.loads(path.read_bytes())]
 
 
-def _mention(problems: list[str], directory: Path) -> None:
+def _mention(problems: list[Problem], directory: Path) -> None:
     command = f"kafka-pcap sql {shlex.quote(str(directory))} warnings"
-    if any(text.startswith(ERROR) for text in problems):
+    if has_error(problems):
         log(f"warning: the ingest had errors, so rows and findings may be missing; see: {command}")
-    elif count := sum(not text.startswith(NOTE) for text in problems):
+    elif count := sum(each.severity == "warning" for each in problems):
         log(f"the ingest had {count} warning{'s' * (count > 1)}; see: {command}")
 
 
-def state_limits(db: duckdb.DuckDBPyConnection) -> None:
+def _state_limits(db: duckdb.DuckDBPyConnection) -> None:
     """Keeps an empty list of findings from being mistaken for a healthy capture."""
     windows = [lines for (lines,) in db.execute("SELECT measured FROM windows").fetchall()]
     if not any(windows):
         log("nothing was measured, so findings may be missing")
     elif len(windows) > 1:
-        log(f"{len(windows)} parts were examined separately; kafka-pcap report has their measurements")
+        log(f"{len(windows)} parts were examined separately; see kafka-pcap measurements")
     else:
         for line in windows[0]:
             log(f"measured {line}")
 
 
 @contextmanager
-def connect(directory: Path, problems: list[str]) -> Iterator[duckdb.DuckDBPyConnection]:
+def connect(directory: Path, problems: list[Problem]) -> Iterator[duckdb.DuckDBPyConnection]:
     """Provides a database with the tables of an ingest, given the result of read_problems()."""
     check_path(Path(tempfile.gettempdir()))
     with tempfile.TemporaryDirectory() as spill, duckdb.connect(config={"temp_directory": spill}) as db:
         db.execute("SET enable_progress_bar = false; SET TimeZone = 'UTC'")
-        db.execute(WARNINGS, {"texts": [printable(text) for text in problems], "prefix": "^(error|note): "})
+        warnings = (
+            {name: getattr(each, name) for name in WARNING_COLUMNS} | {"message": printable(each.message)}
+            for each in problems
+        )
+        create_table(db, "warnings", WARNING_COLUMNS, warnings, Path(spill))
         for path in (directory / "tables").glob("*.parquet"):
             if path.stem.isidentifier():
                 db.execute(f'CREATE VIEW "{path.stem}" AS FROM {read_parquet(path)}')
         yield db
 
 
-def write(result: duckdb.DuckDBPyRelation, format_name: str) -> None:
-    """Prints the rows in one of FORMATS, with times as in the plugin's tables."""
+def _format(result: duckdb.DuckDBPyRelation, format_name: str) -> Iterator[str]:
+    """Returns the rows in one of FORMATS, with times as in the plugin's tables."""
     if any(TIME_TYPE.fullmatch(str(kind)) for kind in result.types):
         time, columns = TEXT_TIME if format_name == "text" else UNIX_TIME, []
         for index, (name, kind) in enumerate(zip(result.columns, result.types, strict=True), 1):
             value = time.format(f"#{index}") if TIME_TYPE.fullmatch(str(kind)) else f"#{index}"
             columns.append(duckdb.SQLExpression(value).alias(name))
         result = result.project(*columns)
+    return FORMATS[format_name](result)
+
+
+def rows(result: duckdb.DuckDBPyRelation) -> list[Row]:
+    """Returns the rows as in JSON output, so with Unix times in seconds."""
+    return list(map(json.loads, _format(result, "json")))
+
+
+def write_lines(lines: Iterable[str]) -> None:
     use_utf8_output()
-    sys.stdout.writelines(line + "\n" for line in FORMATS[format_name](result))
+    sys.stdout.writelines(line + "\n" for line in lines)
 
 
 def run(args: argparse.Namespace) -> int:
@@ -157,9 +180,9 @@ def run(args: argparse.Namespace) -> int:
     with connect(directory, problems) as db:
         try:
             if args.query == "findings":
-                state_limits(db)
+                _state_limits(db)
             if (result := db.sql(query)) is not None:
-                write(result, args.format)
+                write_lines(_format(result, args.format))
         except duckdb.Error as error:
             if re.search(r'Table with name "?records"? does not exist', str(error)):
                 raise Error("the table records needs kafka-pcap ingest --records") from error

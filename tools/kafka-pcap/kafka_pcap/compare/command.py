@@ -4,17 +4,17 @@
 import argparse
 import json
 import sys
-import tempfile
 from collections import Counter
 from collections.abc import Iterator
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from pathlib import Path
 
-from kafka_pcap import files, ingest, plugin, remedies, workers
+from kafka_pcap import captures, ingest, pipes, problems, workers
 from kafka_pcap.compare import differences
 from kafka_pcap.compare.differences import Difference
 from kafka_pcap.compare.subjects import TABLES, Tables
 from kafka_pcap.console import Error, log, printable, use_utf8_output
+from kafka_pcap.joined import Joined
 from kafka_pcap.overview import whole
 
 MAX_CATEGORY_LINES = 15
@@ -34,23 +34,26 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     ingest.add_tshark_options(parser, "TLS key log for both captures")
 
 
-def _read(capture: whole.Input, args: argparse.Namespace) -> tuple[Tables, int]:
+def _scan(path: Path) -> captures.Capture:
+    if path.is_dir():
+        raise Error(f"{path} is a folder; give one capture")
+    if scanned := captures.scan_all([path], workers.available_memory()):
+        return scanned[0]
+    name = captures.label(path)
+    raise Error(f"{name}: compare needs a capture that fits in memory; select a period with editcap -A and -B")
+
+
+def _read(capture: captures.Capture, args: argparse.Namespace) -> tuple[Tables, int]:
     """Returns the tables and the exit status. Logs the warnings."""
-
-    def attempt(arguments: remedies.Arguments) -> tuple[Tables, whole.Run]:
-        with tempfile.TemporaryDirectory(prefix="kafka-pcap-") as folder:
-            paths = {name: Path(folder, name) for name in TABLES}
-            for name, path in paths.items():
-                arguments += ("-z", f"kafka,{name},format=json,output={plugin.quote(path)}")
-            ran = whole.run(capture, args.tshark, arguments)
-            lines = {name: path.read_bytes().splitlines() if path.exists() else [] for name, path in paths.items()}
-        return {name: list(map(json.loads, each)) for name, each in lines.items()}, ran
-
-    tables, ran, notes = whole.read(args, attempt)
-    for severity, text in notes + [(severity, text) for severity, text in ran.messages() if severity != "note"]:
-        log(f"{severity}: {capture.path.name}: {text.removeprefix(f'{capture.path}: ')}")
+    ran = whole.read(
+        Joined([capture]), args.tshark, ingest.tshark_arguments(args), dict.fromkeys(TABLES, ",format=json")
+    )
+    tables, name = {table: ran.rows(table) for table in TABLES}, captures.label(capture.path, is_short=True)
+    problems.log_all(
+        replace(each, source=name) for each in ran.problems if each.severity != "note" or each.kind == "remedy"
+    )
     if not (tables["summary"] and tables["summary"][0]["duration"] and (tables["clients"] or tables["findings"])):
-        raise Error(f"{capture.path} has too little readable Kafka traffic to compare")
+        raise Error(f"{captures.label(capture.path)} has too little readable Kafka traffic to compare")
     return tables, ran.status
 
 
@@ -71,16 +74,9 @@ def _text(found: list[Difference]) -> Iterator[str]:
 
 def run(args: argparse.Namespace) -> int:
     """Returns 0, or 2 if a part of a file could not be read. Raises Error or OSError."""
-    opened = [whole.open_if_small(path, workers.available_memory()) for path in (args.before, args.after)]
-    captures = []
-    for path, capture in zip((args.before, args.after), opened, strict=True):
-        if path.is_dir():
-            raise Error(f"{path} is a folder; give one capture")
-        if capture is None:
-            raise Error(f"{path}: compare needs a capture that fits in memory; select a period with editcap -A and -B")
-        captures.append(capture)
-    with files.interruptible():
-        (before, old_status), (after, new_status) = (_read(capture, args) for capture in captures)
+    with pipes.as_files([args.before, args.after]) as paths:
+        scanned = list(map(_scan, paths))
+        (before, old_status), (after, new_status) = (_read(capture, args) for capture in scanned)
     found, unknown = differences.find(before, after)
     use_utf8_output()
     if args.format == "json":

@@ -1,24 +1,48 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The commands summary, findings and timeline, which print the plugin's tables of the same names."""
+"""The commands summary, findings, measurements and timeline, which print the plugin's tables of the same names.
+
+The plugin prints the table of one file. Several files that fit in memory are joined, and anything else is ingested.
+In those two cases, the rows get the names of their files and are printed here.
+"""
 
 import argparse
-import re
+import json
 import shlex
 import sys
 import tempfile
-from dataclasses import dataclass
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 
-import duckdb
-
-from kafka_pcap import files, ingest, plugin, sql
-from kafka_pcap.console import Error, log, plural
-from kafka_pcap.convert import HIDDEN, UNKNOWN_NAME
-from kafka_pcap.findings import SEVERITIES
-from kafka_pcap.merge import ERROR, NOTE, check_path
-from kafka_pcap.overview import whole
+from kafka_pcap import captures, ingest, pipes, plugin, problems, rings, sql
+from kafka_pcap.console import Error, Unreadable, log, printable, use_utf8_output
+from kafka_pcap.findings import ADDED_COLUMNS, SEVERITIES, Finding, combine
+from kafka_pcap.joined import Joined, join
+from kafka_pcap.merge import ROUTINE, check_path
+from kafka_pcap.overview import layout, whole
+from kafka_pcap.parquet import Row
+from kafka_pcap.problems import Problem
+from kafka_pcap.report.text import common_folder
 
 SELECTIONS = ("topic", "group")
+OPTIONS = (*SELECTIONS, "fail", "full", "merge")
+DEFAULT_FULL = 5
+MAX_WINDOWS = 3  # Whose measurements follow the findings.
+
+
+@dataclass(frozen=True)
+class Result:
+    """A table about several files. Its frames are numbered as in their files."""
+
+    columns: list[str]
+    rows: list[Row]
+    measurements: list[Row]
+    problems: list[Problem]
+    files: list[str]
+    start: float | None  # Unix time of the first packet. None if the files were examined in several parts.
+    absence: str | None  # The plugin's sentence if there are no findings. Likewise None for several parts.
+    is_readable: bool
 
 
 def _options(args: argparse.Namespace, *names: str) -> str:
@@ -27,23 +51,40 @@ def _options(args: argparse.Namespace, *names: str) -> str:
     return "".join(f",{name}={plugin.quote(value)}" for name, value in values.items() if value is not None)
 
 
-def _describe_absence(db: duckdb.DuckDBPyConnection, is_filtered: bool) -> str:
-    """Returns the plugin's sentence for merged tables without findings."""
-    is_readable, has_gaps = db.execute(
-        "SELECT EXISTS (FROM messages) OR EXISTS (FROM batches), EXISTS (FROM warnings WHERE severity <> 'note')"
-    ).fetchall()[0]
-    if not is_readable:
+def _describe_absence(result: Result, noun: str) -> str:
+    """Returns the sentence for a table without rows."""
+    if result.absence and noun == "findings":
+        return result.absence
+    if not result.is_readable:
         return "No Kafka messages could be read"
-    return "No findings" + " match the filter" * is_filtered + " in what could be read" * bool(has_gaps)
+    is_filtered = any(each.kind == f"filtered-{noun}" for each in result.problems)
+    has_gaps = any(each.severity != "note" for each in result.problems)
+    return f"No {noun}" + " match the filter" * is_filtered + " in what could be read" * has_gaps
 
 
-def _selection_notes(problems: list[str], noun: str) -> list[str]:
-    """Returns the notes on --topic and --group. Windows overlap, so their counts cannot be added."""
-    notes = [text for text in problems if text.endswith(UNKNOWN_NAME)]
-    counts = [int(match[1]) for text in problems if (match := re.match(rf"{NOTE}{HIDDEN} (\d+) {noun}", text))]
-    if counts:
-        notes.append(f"{NOTE}{HIDDEN} at least {plural(max(counts), noun, noun + 's')}")
-    return notes
+def _column_names(args: argparse.Namespace, table: str) -> list[str]:
+    """Only CSV needs the names, and asking for them takes a start of tshark."""
+    columns = plugin.columns(args.tshark, table) if args.format == "csv" else []
+    return [column.name for column in columns if not column.is_optional]
+
+
+def _write_rows(columns: list[str], rows: list[Row], format_name: str) -> None:
+    """Prints CSV or JSON as the plugin does."""
+
+    def encode(value: object) -> str:
+        return f"{value:.6f}" if isinstance(value, float) else json.dumps(value, separators=(",", ":"))
+
+    table = (
+        [each if each is None or isinstance(each, str) else encode(each) for each in map(row.get, columns)]
+        for row in rows
+    )
+    sql.write_lines(sql.csv_lines([columns, *table]) if format_name == "csv" else map(encode, rows))
+
+
+def _number(text: str) -> int:
+    if not text.isdecimal():
+        raise argparse.ArgumentTypeError("expected a number")
+    return int(text)
 
 
 class _Once(argparse.Action):
@@ -67,69 +108,158 @@ class Command:
         add = parser.add_argument
         add("--format", choices=sql.FORMATS, default="text", help="output format (default: text)")
         add("--fail", choices=SEVERITIES, help="exit with 20 for a finding this severe, or 21 if too little was read")
-        for name in SELECTIONS if self.table != "summary" else ():
+        for name in SELECTIONS if self.table in ("findings", "timeline") else ():
             add(f"--{name}", action=_Once, metavar="NAME", help=f"hide what concerns only other {name}s")
         if self.table == "findings":
-            add("--full", type=int, metavar="N", help="findings to show in full (default: 5)")
+            add("--full", type=_number, metavar="N", help=f"findings to show in full (default: {DEFAULT_FULL})")
             add("--merge", choices=("no", "yes"), help="list similar findings as one (default: yes)")
-        ingest.add_options(parser, takes_several=self.table != "summary")
+        ingest.add_options(parser)
 
     def run(self, args: argparse.Namespace) -> int:
         """Returns the exit status. Raises Error or OSError."""
-        directory = ingest.find_ingested(args)
-        if len(args.captures) == 1 and (capture := whole.open_if_small(args.captures[0], ingest.window_size(args))):
-            return self._print_whole(capture, args)
+        use_utf8_output()
+        try:
+            if directory := ingest.find_ingested(args):
+                if _options(args, *SELECTIONS, "merge"):
+                    raise Error(
+                        "--topic, --group and --merge need the captures; query these tables with kafka-pcap sql"
+                    )
+                self._check_mergeable(args)
+                return self._print_merged(directory, args)
+            with pipes.as_files(args.captures) as inputs:
+                return self._print_files(inputs, args)
+        except Unreadable as error:
+            for line in str(error).splitlines():
+                log(f"error: {line}")
+            return whole.STATUS_UNREADABLE_FILE
+
+    def _check_mergeable(self, args: argparse.Namespace) -> None:
         if self.table == "summary":
             names = shlex.join(map(str, args.captures))
-            raise Error(f"summary needs one capture file that fits in memory; run: kafka-pcap report {names}")
-        if _options(args, "full"):
-            raise Error("--full needs one capture that fits in memory; --format json has every finding in full")
-        selection = _options(args, *SELECTIONS, "merge")
-        if directory and selection:
-            raise Error("--topic, --group and --merge need the captures; query these tables with kafka-pcap sql")
-        if directory:
-            return self._print_merged(directory, args, is_new=False)
-        with files.interruptible(), tempfile.TemporaryDirectory(prefix="kafka-pcap-") as temporary:
+            raise Error(f"summary needs capture files that fit in memory; run: kafka-pcap report {names}")
+
+    def _print_files(self, inputs: list[Path], args: argparse.Namespace) -> int:
+        paths, found = ingest.find_captures(inputs)
+        scanned = captures.scan_all(paths, ingest.window_size(args))
+        if scanned and len(scanned) == 1:
+            return self._print_whole(Joined(scanned), args, found)
+        if scanned:
+            found += rings.check_files(scanned) + [each.problem for each in scanned if each.problem and not each.spans]
+            groups, reason = join([each for each in scanned if each.spans])
+            if reason:
+                log(f"note: the files are examined separately, because {reason}")
+            if len(groups) == 1 and self.table in ("findings", "timeline"):
+                return self._print_joined(groups[0], args, found)
+            if len(groups) == 1:
+                return self._print_whole(groups[0], args, found)
+            if groups and self.table == "summary":
+                return self._print_each(groups, args, found)
+        self._check_mergeable(args)
+        selections = {self.table: _options(args, *SELECTIONS), "findings": _options(args, *SELECTIONS, "merge")}
+        with tempfile.TemporaryDirectory(prefix="kafka-pcap-") as temporary:
             directory = check_path(Path(temporary)) / "ingest"
-            ingest.ingest(args, directory, {self.table: _options(args, *SELECTIONS), "findings": selection})
-            return self._print_merged(directory, args, is_new=True)
+            ingest.ingest(inputs, args, directory, selections)
+            return self._print_merged(directory, args)
 
-    def _print_whole(self, capture: whole.Input, args: argparse.Namespace) -> int:
-        table = f"kafka,{self.table}{_options(args, *SELECTIONS, 'format', 'fail', 'full', 'merge')}"
-        _, ran, notes = whole.read(args, lambda more: (None, whole.run(capture, args.tshark, (*more, "-z", table))))
-        sys.stdout.buffer.write(ran.output)
-        sys.stdout.flush()
-        for severity, text in notes + ran.messages():
-            log(f"{severity}: {text}")
-        return ran.status
+    def _read(self, source: Joined, args: argparse.Namespace, format_name: str, **others: str) -> whole.Run:
+        """Runs this command's table, and the `others` with their options."""
+        tables = {self.table: f"{_options(args, *OPTIONS)},format={format_name}"} | others
+        return whole.read(source, args.tshark, ingest.tshark_arguments(args), tables)
 
-    def _print_merged(self, directory: Path, args: argparse.Namespace, is_new: bool) -> int:
-        """If the tables are new, ingest has just logged their problems."""
-        problems = sql.read_problems(directory)
-        with sql.connect(directory, problems) as db:
-            for severity, message in [] if is_new else db.execute("FROM warnings WHERE severity <> 'note'").fetchall():
-                log(f"{severity}: {message}")
-            severities = {severity for (severity,) in db.execute("SELECT severity FROM findings").fetchall()}
-            if args.format != "text":
-                sql.write(db.sql(f"FROM {self.table}"), args.format)
-            elif severities or self.table != "findings":
-                sql.write(db.sql(sql.query_text(self.table)), args.format)
+    def _print_whole(self, source: Joined, args: argparse.Namespace, found: list[Problem]) -> int:
+        """Prints the plugin's output. `found` has the problems that are known so far."""
+        ran = self._read(source, args, args.format)
+        sys.stdout.buffer.write(ran.outputs[self.table])
+        return _finish(ran.status, found + ran.problems)
+
+    def _print_each(self, groups: list[Joined], args: argparse.Namespace, found: list[Problem]) -> int:
+        """Prints a table for each group under a heading, or the rows of all with their first `file`."""
+        rows, statuses = [], set[int]()
+        for group in groups:
+            name = rings.describe(group.files)
+            ran = self._read(group, args, "text" if args.format == "text" else "json")
+            if args.format == "text":
+                sql.write_lines([""] * bool(statuses) + [f"== {printable(name)}"])
+                sys.stdout.write(ran.outputs[self.table].decode())
             else:
-                print(_describe_absence(db, is_filtered=bool(_options(args, *SELECTIONS))))
-            sys.stdout.flush()
-            if self.table == "findings":
-                sql.state_limits(db)
-            for note in _selection_notes(problems, "finding" if self.table == "findings" else "event"):
-                log(note)
-            (is_unreadable,) = db.execute("SELECT bool_or(unreadable) FROM windows").fetchall()[0]
+                rows += [{"file": captures.label(group.files[0])} | row for row in ran.rows(self.table)]
+            found = found + [replace(each, source=each.source or name) for each in ran.problems]
+            statuses.add(ran.status)
+        if args.format != "text":
+            _write_rows(["file", *_column_names(args, self.table)], rows, args.format)
+        return _finish(plugin.STATUS_FINDING if plugin.STATUS_FINDING in statuses else max(statuses), found)
+
+    def _print_joined(self, source: Joined, args: argparse.Namespace, found: list[Problem]) -> int:
+        """Prints findings or events, with the file of each frame."""
+        others = {"measurements": ",format=json"} if self.table == "findings" else {}
+        ran = self._read(source, args, "json", **others)
+        rows, columns = ran.rows(self.table), _column_names(args, self.table)
+        if self.table == "findings":
+            rows, columns = [combine([Finding(source, row, [])]) for row in rows], [*columns, *ADDED_COLUMNS]
+        else:
+            columns.insert(0, "file")
+            for row in rows:
+                path, row["frame"] = source.locate(row["frame"]) if row["frame"] else (None, None)
+                row["file"] = path and captures.label(path)
+        absence = next((each.problem for each in ran.problems if each.kind == "no-findings"), None)
+        found = found + [each for each in ran.problems if each.kind not in ("no-findings", "measured")]
+        if not problems.has_error(each for each in found if each.kind == "tshark"):
+            is_readable = not any(each.kind in problems.NO_MESSAGES for each in found)
+            measured, files = ran.rows("measurements") if others else [], list(map(captures.label, source.files))
+            self._print(
+                Result(columns, rows, measured, found, files, source.captures[0].start, absence, is_readable), args
+            )
+        return _finish(ran.status, found)
+
+    def _print_merged(self, directory: Path, args: argparse.Namespace) -> int:
+        """Prints a table of an ingest."""
+        unrelated = "filtered-events" if self.table == "findings" else "filtered-findings"
+        found = [each for each in sql.read_problems(directory) if each.kind not in (*ROUTINE, unrelated)]
+        with sql.connect(directory, found) as db:
+            rows, measured, windows = (sql.rows(db.table(name)) for name in (self.table, "measurements", "windows"))
+            columns = db.table(self.table).columns
+            severities = {severity for (severity,) in db.execute("SELECT severity FROM findings").fetchall()}
+            (is_readable,) = db.execute("SELECT EXISTS (FROM messages) OR EXISTS (FROM batches)").fetchall()[0]
+        only = windows[0] if len(windows) == 1 else {}
+        absence, files = only.get("absence"), [window["file"] for window in windows]
+        self._print(Result(columns, rows, measured, found, files, only.get("start_time"), absence, is_readable), args)
         if args.fail and severities & set(SEVERITIES[: SEVERITIES.index(args.fail) + 1]):
-            return plugin.STATUS_FINDING
-        if args.fail and is_unreadable:
-            return plugin.STATUS_UNREADABLE
-        return whole.STATUS_UNREADABLE_FILE if any(text.startswith(ERROR) for text in problems) else 0
+            return _finish(plugin.STATUS_FINDING, found)
+        is_unreadable = args.fail and any(window["unreadable"] for window in windows)
+        return _finish(plugin.STATUS_UNREADABLE if is_unreadable else 0, found)
+
+    def _print(self, result: Result, args: argparse.Namespace) -> None:
+        if args.format == "text":
+            sql.write_lines(self._text(result, args))
+        else:
+            _write_rows(result.columns, result.rows, args.format)
+
+    def _text(self, result: Result, args: argparse.Namespace) -> Iterator[str]:
+        name = partial(common_folder(result.files).sub, "")
+        if not result.rows:
+            yield _describe_absence(result, "events" if self.table == "timeline" else self.table)
+        elif self.table == "timeline":
+            yield from layout.timeline(result.rows, name)
+        elif self.table == "measurements":
+            yield from layout.measurements(result.rows, name)
+        else:
+            yield from layout.findings(
+                result.rows, DEFAULT_FULL if args.full is None else args.full, result.start, name
+            )
+        if self.table == "findings" and result.measurements:
+            yield ""
+            yield from layout.measurements(result.measurements, name, MAX_WINDOWS, bool(_options(args, *SELECTIONS)))
+
+
+def _finish(status: int, found: list[Problem]) -> int:
+    """Logs the problems after the output, and returns the exit status."""
+    sys.stdout.flush()
+    problems.log_all(found)
+    return status or (whole.STATUS_UNREADABLE_FILE if problems.has_error(found) else 0)
 
 
 MERGED = " Give any number of captures of any size, or the folder that kafka-pcap ingest wrote."
-summary = Command("summary", "Lists the brokers, clients, topics, groups and findings of one capture.")
+summary = Command("summary", "Lists the brokers, clients, topics, groups and findings of captures that fit in memory.")
 findings = Command("findings", "Lists what is wrong, most severe first, with causes and fixes." + MERGED)
+measurements = Command("measurements", "Lists the totals with which the findings end." + MERGED)
 timeline = Command("timeline", "Lists outages, leader changes, rebalances and findings in order of time." + MERGED)

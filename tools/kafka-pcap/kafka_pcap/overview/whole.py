@@ -1,116 +1,116 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Runs tshark on a whole capture."""
 
-import argparse
-import re
+import json
 import subprocess
+import sys
 import tempfile
-from collections.abc import Callable
+from collections.abc import Iterator
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import IO, TypeVar
+from typing import IO
 
 from tqdm import tqdm
 
-from kafka_pcap import captures, ingest, plugin, remedies
+from kafka_pcap import captures, plugin, problems, remedies
 from kafka_pcap.console import Error
-from kafka_pcap.merge import NOTE
-from kafka_pcap.summary import reword
+from kafka_pcap.joined import Joined
+from kafka_pcap.parquet import Row
+from kafka_pcap.problems import Problem
+from kafka_pcap.rings import describe
 
-Result = TypeVar("Result")
-Message = tuple[str, str]  # The severity and the text.
-
-READ_SIZE = 1 << 16  # The capacity of a pipe.
 STATUS_UNREADABLE_FILE = 2  # The status of tshark depends on its version.
-SOURCE = re.compile(r"^kafka,\w+: ")
-
-
-@dataclass(frozen=True)
-class Input:
-    path: Path
-    size: int | None  # Of the decompressed content, in bytes. None if only tshark can read the file.
 
 
 @dataclass(frozen=True)
 class Run:
     status: int
-    output: bytes
-    warnings: list[str]  # Of the plugin, including its notes.
-    errors: list[str]  # Of tshark.
+    outputs: dict[str, bytes]  # By table.
+    problems: list[Problem]
 
-    def messages(self) -> list[Message]:
-        """Returns the warnings, notes and errors for the user."""
-        texts = map(reword, self.warnings)
-        own = [("note", text.removeprefix(NOTE)) if text.startswith(NOTE) else ("warning", text) for text in texts]
-        return own + [("error" if self.status else "warning", text) for text in self.errors]
+    def rows(self, table: str) -> list[Row]:
+        """Parses a table that was written with format=json."""
+        return list(map(json.loads, self.outputs[table].splitlines()))
 
 
-def open_if_small(path: Path, limit: int) -> Input | None:
-    """Returns None for a folder, and if tshark would need over `limit` bytes of memory. Raises Error or OSError."""
-    if path.is_dir():
-        return None
-    if path.exists() and not path.is_file():
-        raise Error(f"{path}: not a regular file")
-    path.open("rb").close()
-    size, cost = captures.measure(path, limit)
-    return Input(path, size) if cost <= limit else None
+def _file_content(capture: captures.Capture) -> Iterator[bytes]:
+    """Yields the decompressed file without a truncated last packet. tshark may accept what scan() found corrupt."""
+    left = capture.spans[0].size if capture.spans and (capture.is_truncated or not capture.error) else sys.maxsize
+    with captures.open_capture(capture.path) as file:
+        while left and (data := file.read1(min(left, captures.PIPE_SIZE))):
+            left -= len(data)
+            yield data
 
 
-def _feed(capture: Input, pipe: IO[bytes]) -> str | None:
-    """Returns why the rest of the file is unreadable, or None."""
-    progress = tqdm.wrapattr(pipe, "write", desc="Reading", total=capture.size, delay=1, leave=False, disable=None)
-    with captures.open_capture(capture.path) as file, progress as counted:
-        while True:
-            try:
-                data = file.read1(READ_SIZE)
-            except captures.READ_ERRORS as error:
-                return f"{capture.path}: {error}"
-            try:
-                if not data or not counted.write(data):
-                    return None
-            except OSError:
-                return None  # tshark has ended, and its status says why.
+def _feed(source: Joined, pipe: IO[bytes]) -> str | None:
+    """Returns why the rest of the input is unreadable, or None."""
+    size = sum(span.size for capture in source.captures for span in capture.spans if span.header)
+    with tqdm.wrapattr(pipe, "write", desc="Reading", total=size, delay=1, leave=False, disable=None) as counted:
+        try:
+            for data in source.read() if len(source.files) > 1 else _file_content(source.captures[0]):
+                try:
+                    counted.write(data)
+                except OSError:
+                    break  # tshark has ended, and its status says why.
+        except captures.READ_ERRORS as error:
+            return str(error)
+    return None
 
 
-def run(capture: Input, tshark: str, arguments: remedies.Arguments) -> Run:
-    """Runs tshark once. Raises Error if it or the plugin is missing, or if it was killed."""
-    source = str(capture.path.absolute()) if capture.size is None else "-"
-    command = [plugin.find_tshark(tshark), "-n", "-q", "-r", source, *arguments]
-    with tempfile.TemporaryFile() as stdout, tempfile.TemporaryFile() as stderr:
-        process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=stdout, stderr=stderr)
+def _file_problems(source: Joined, failure: str | None, of_tshark: list[Problem]) -> list[Problem]:
+    """Returns what is wrong with the files. scan() describes it best, but tshark decides if one file is corrupt."""
+    found = [Problem("error", "unreadable-file", failure, source=describe(source.files))] if failure else of_tshark
+    scanned = [capture.problem for capture in source.captures if capture.problem]
+    if len(source.files) == 1 and problems.has_error(scanned):
+        return scanned if any(each.kind != "tshark" for each in found) else found
+    return scanned + found
+
+
+def run(source: Joined, tshark: str, arguments: remedies.Arguments, tables: dict[str, str]) -> Run:
+    """Runs tshark once. Raises Error if it or the plugin is missing, or if it was killed.
+
+    `tables` has the options of each table, each after a comma.
+    """
+    is_joined = len(source.files) > 1
+    by_path = any(span.is_read_by_path for span in source.captures[0].spans)
+    command = [plugin.find_tshark(tshark), "-n", "-q", "-r", str(source.files[0].absolute()) if by_path else "-"]
+    command += arguments + plugin.WITHOUT_FRAMES * is_joined
+    with tempfile.TemporaryDirectory(prefix="kafka-pcap-") as folder, tempfile.TemporaryFile() as stderr:
+        for name, options in (tables | {"warnings": ",format=json"}).items():
+            command += ["-z", f"kafka,{name}{options},output={plugin.quote(Path(folder, name))}"]
+        process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=stderr, stderr=stderr)
         assert process.stdin
         try:
             plugin.check_version(tshark)  # While the other tshark starts.
-            failure = None if capture.size is None else _feed(capture, process.stdin)
+            failure = None if by_path else _feed(source, process.stdin)
             with suppress(OSError):
                 process.stdin.close()
             status = process.wait()
         finally:
             process.kill()
-        stdout.seek(0)
+            process.wait()
         stderr.seek(0)
-        output, lines = stdout.read(), plugin.diagnostics(stderr.read())
-    if any("Invalid -z argument" in line for line in lines):
-        raise Error(plugin.MISSING.format(tshark=tshark))
-    if status < 0:
-        raise Error(f"tshark ended with signal {-status}, as when memory runs out")
-    warnings = dict.fromkeys(SOURCE.sub("", line) for line in lines if SOURCE.match(line))
-    errors = [line.removeprefix("tshark: ") for line in lines if not SOURCE.match(line)]
-    errors = [failure] if failure else [line.replace("The standard input", str(capture.path)) for line in errors]
-    if (status or failure) and status not in (1, plugin.STATUS_FINDING, plugin.STATUS_UNREADABLE):
-        status = STATUS_UNREADABLE_FILE
-    return Run(status, output, list(warnings), errors)
+        lines = plugin.diagnostics(stderr.read())
+        plugin.check_presence(tshark, lines)
+        if status < 0:
+            raise Error(f"tshark ended with signal {-status}, as when memory runs out")
+        outputs = {name: path.read_bytes() if (path := Path(folder, name)).exists() else b"" for name in tables}
+        found = problems.read_table(Path(folder, "warnings"))
+    if is_joined:
+        found = [captures.locate_problem(each, source.locate) for each in found]
+    found += _file_problems(source, failure, plugin.tshark_problems(lines, status, source.files))
+    if status not in (1, plugin.STATUS_FINDING, plugin.STATUS_UNREADABLE):
+        status = STATUS_UNREADABLE_FILE if problems.has_error(found) else 0
+    return Run(status, outputs, found)
 
 
-def read(
-    args: argparse.Namespace, attempt: Callable[[remedies.Arguments], tuple[Result, Run]]
-) -> tuple[Result, Run, list[Message]]:
-    """Like remedies.apply(), with the user's options. Returns the last result and run, and notes on the remedies."""
+def read(source: Joined, tshark: str, arguments: remedies.Arguments, tables: dict[str, str]) -> Run:
+    """Like run(), but applies the remedies that the warnings suggest, and adds a note on each."""
 
-    def with_warnings(arguments: remedies.Arguments) -> tuple[tuple[Result, Run], list[str]]:
-        result, ran = attempt(arguments)
-        return (result, ran), ran.warnings
+    def attempt(tried: remedies.Arguments) -> tuple[Run, list[Problem]]:
+        ran = run(source, tshark, tried, tables)
+        return ran, ran.problems
 
-    (result, ran), notes = remedies.apply(with_warnings, ingest.tshark_arguments(args))
-    return result, ran, [("note", text) for text in notes]
+    ran, notes = remedies.apply(attempt, arguments)
+    return replace(ran, problems=notes + ran.problems)

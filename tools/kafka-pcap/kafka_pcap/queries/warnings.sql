@@ -1,3 +1,3 @@
 -- SPDX-License-Identifier: GPL-2.0-or-later
 -- What is missing from the tables, and why
-FROM warnings
+SELECT severity, kind, count, unit, option, message FROM warnings

@@ -1,19 +1,19 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Tells the user what was recorded and what is unreadable."""
 
-import json
-import re
 import shlex
-import subprocess
 import sys
-import tempfile
 import time
+from dataclasses import replace
 from pathlib import Path
 
-from kafka_pcap import plugin, remedies, workers
+from kafka_pcap import captures, problems, remedies, workers
 from kafka_pcap.captures import PACKET_COST
 from kafka_pcap.console import Error, log, plural
+from kafka_pcap.joined import Joined
+from kafka_pcap.overview import whole
 from kafka_pcap.packets import Endpoint, describe
+from kafka_pcap.parquet import Row
 from kafka_pcap.ports import format_ports
 from kafka_pcap.record.application import Application
 from kafka_pcap.record.connections import Connection, Connections, Outcome
@@ -28,7 +28,8 @@ REMEDIES = {
         "- any client: log the keys on the broker, and add --keylog FILE (see docs/tls.md)",
     ),
 }
-IRRELEVANT_ADVICE = re.compile(r"; .*(tls\.keylog_file|kafka\.tcp\.ports).*")  # In the plugin's warnings.
+# The kinds of warnings whose remedy does not apply, because the recording has the ports and the keys.
+IRRELEVANT_REMEDIES = ("no-messages", "unrecognized-bytes", "tls-no-keys", "tls-other")
 TLS_COST = 3  # The bytes that tshark keeps for each byte that it decrypts.
 MAX_WARNINGS = 10
 QUIET_TIME = 20  # Seconds without any packet, until the user is warned.
@@ -99,9 +100,8 @@ def print_counts(output: str, connections: Connections, dropped: int | None) -> 
         log(f"{plural(counts.total(), 'connection', 'connections')}: {', '.join(parts)}")
 
 
-def _warn_about_other_ports(summary: Path, ports: list[range]) -> None:
+def _warn_about_other_ports(rows: list[Row], ports: list[range]) -> None:
     """The brokers that Metadata lists need not have the port of the bootstrap server."""
-    rows = map(json.loads, summary.read_bytes().splitlines())
     texts = {(row["address"] or "").rpartition(":")[2] for row in rows if row["section"] == "broker"}
     missing = sorted(int(text) for text in texts if text.isdecimal() and not _includes(ports, int(text)))
     if missing:
@@ -109,39 +109,28 @@ def _warn_about_other_ports(summary: Path, ports: list[range]) -> None:
         log(f"warning: the brokers advertise ports that were not captured; record again with --ports {option}")
 
 
-def _run_findings(command: list[str], ports: list[range]) -> None:
-    with tempfile.TemporaryDirectory(prefix="kafka-pcap-") as folder:
-
-        def attempt(more: remedies.Arguments) -> tuple[tuple[subprocess.CompletedProcess[bytes], Path], list[str]]:
-            summary = Path(tempfile.mkdtemp(dir=folder), "summary.json")
-            table = f"kafka,summary,contents=no,format=json,output={plugin.quote(summary)}"
-            result = subprocess.run([*command, *more, "-z", table], stdin=subprocess.DEVNULL, capture_output=True)
-            return (result, summary), plugin.diagnostics(result.stderr)
-
-        (result, summary), notes = remedies.apply(attempt, ())
-        for note in notes:
-            log(f"note: {note}")
-        for line in plugin.diagnostics(result.stderr):
-            if not line.startswith("kafka,summary: "):
-                line = IRRELEVANT_ADVICE.sub("", line)
-                log(line.replace("kafka,findings: note: ", "").replace("kafka,findings: ", "warning: "))
-        if result.returncode != 0:
-            raise Error(f"tshark ended with status {result.returncode}")
-        _warn_about_other_ports(summary, ports)
-    sys.stderr.buffer.write(result.stdout)
+def _run_findings(tshark: str, capture: Path, arguments: remedies.Arguments, ports: list[range]) -> None:
+    tables = {"findings": "", "summary": ",contents=no,format=json"}
+    ran = whole.read(Joined([captures.opaque(capture)]), tshark, arguments, tables)
+    found = [each for each in ran.problems if each.table != "kafka,summary"]
+    problems.log_all(replace(each, remedy=None) if each.kind in IRRELEVANT_REMEDIES else each for each in found)
+    if ran.status != 0:
+        raise Error("tshark failed")
+    _warn_about_other_ports(ran.rows("summary"), ports)
+    sys.stderr.buffer.write(ran.outputs["findings"])
 
 
 def print_findings(tshark: str, capture: Path, connections: Connections, ports: list[range]) -> None:
     """Prints the findings to standard error, or else why it could not, and the command that does."""
-    options = ["-r", str(capture), "-n", "-q", "-z", "kafka,findings"]
     # Without a single request, only its port shows that a failed connection was meant for Kafka.
-    if used := sorted(port for port in connections.server_ports if _includes(ports, port)):
-        options += ["-o", f"kafka.tcp.ports:{','.join(map(str, used))}"]
+    used = sorted(port for port in connections.server_ports if _includes(ports, port))
+    arguments = ("-o", f"kafka.tcp.ports:{','.join(map(str, used))}") if used else ()
+    options = ["-r", str(capture), "-n", "-q", "-z", "kafka,findings", *arguments]
     try:
         cost = capture.stat().st_size * TLS_COST + connections.packet_count * PACKET_COST
         if cost > workers.available_memory() // 2:
             raise Error("too little memory")
         log("checking the capture; Ctrl+C skips this")
-        _run_findings([plugin.find_tshark(tshark), *options], ports)
+        _run_findings(tshark, capture, arguments, ports)
     except (Error, OSError, KeyboardInterrupt) as error:
         log(f"the capture was not checked ({str(error) or 'interrupted'}); run: {shlex.join([tshark, *options])}")

@@ -18,6 +18,7 @@ from kafka_pcap.captures import (
     SIMPLE_PACKET,
     TIME_RESOLUTION,
     TLS_KEY_LOG,
+    pcapng_block,
 )
 from kafka_pcap.console import Error
 from kafka_pcap.packets import FILLER, LINK_TYPES, TCP_CHECKSUM, Headers, checksum
@@ -35,13 +36,6 @@ Stamp = tuple[int, int, int, int]
 # A stream, an offset and size in it, the offset of the TCP header, and the sum of the pseudo-header or None if the
 # packet is truncated.
 Payload = tuple[Stream, int, int, int, int | None]
-
-
-def _block(kind: int, body: bytes, *options: tuple[int, bytes]) -> bytes:
-    body += bytes(-len(body) % 4)
-    for code, value in (*options, (0, b"")) if options else ():
-        body += struct.pack("<HH", code, len(value)) + value + bytes(-len(value) % 4)
-    return struct.pack("<II", kind, len(body) + 12) + body + struct.pack("<I", len(body) + 12)
 
 
 class Capture:
@@ -64,7 +58,7 @@ class Capture:
     def _add_interface(self, link_type: int, snapshot_length: int, *options: tuple[int, bytes]) -> None:
         self._link_types.append(link_type)
         body = struct.pack("<HHI", link_type, 0, snapshot_length)
-        self._interfaces.append(_block(INTERFACE, body, (DESCRIPTION, MARK), *options))
+        self._interfaces.append(pcapng_block(INTERFACE, body, (DESCRIPTION, MARK), *options))
 
     def _read_pcap(self, file: BufferedIOBase, order: str, unit: float) -> Iterator[tuple[Stamp, bytes]]:
         snapshot_length, link_type = struct.unpack(order + "12xII", file.read(20))
@@ -130,7 +124,10 @@ class Capture:
             try:
                 magic = file.read(4)
                 if magic != captures.PCAPNG and magic not in captures.PCAP:
-                    raise Error(f"{path} is neither pcap nor pcapng; editcap converts other packet captures")
+                    hint = captures.explain_damage(magic + file.read(captures.SAMPLE_SIZE))
+                    raise Error(
+                        f"{path} is neither pcap nor pcapng; {hint or 'editcap converts other packet captures'}"
+                    )
                 pcap = captures.PCAP.get(magic)
                 blocks = self._read_pcap(file, *pcap) if pcap else self._read_pcapng(file)
                 unreported = 0
@@ -152,11 +149,11 @@ class Capture:
 
     def write(self, file: BinaryIO, key_log: bytes, on_progress: Callable[[int], object]) -> None:
         """Writes the packets with the redacted copies of their streams. Reports the number of further packets."""
-        file.write(_block(SECTION, struct.pack("<IHHq", 0x1A2B3C4D, 1, 0, -1), (COMMENT, NOTICE)))
+        file.write(pcapng_block(SECTION, captures.SECTION_BODY, (COMMENT, NOTICE)))
         file.writelines(self._interfaces)
         for start in range(0, len(lines := key_log.splitlines(keepends=True)), PROGRESS_STEP):
             keys = b"".join(lines[start : start + PROGRESS_STEP])
-            file.write(_block(SECRETS, struct.pack("<II", TLS_KEY_LOG, len(keys)) + keys))
+            file.write(pcapng_block(SECRETS, struct.pack("<II", TLS_KEY_LOG, len(keys)) + keys))
         for number, ((interface, high, low, size), headers, captured, payload) in enumerate(self._packets, 1):
             frame = bytearray(headers)
             if payload is not None:

@@ -59,7 +59,7 @@ def examine(command: list[str], capture: Path) -> Iterator[Callable[[], Results]
             status = tshark.wait()
             output.seek(0)
             errors.seek(0)
-            if status != 0 and b"cut short" not in (stderr := errors.read()):
+            if status != 0 and plugin.TRUNCATED.encode() not in (stderr := errors.read()):
                 raise Error(" ".join(plugin.diagnostics(stderr)[-2:]) or f"tshark ended with status {status}")
             rows = [json.loads(line) for line in output]
             findings = Counter(tuple(_describe(row)) for row in rows if "remedy" in row)

@@ -2,8 +2,8 @@
 """Builds the figures for Plotly. All have the same time axis and margins, so that they line up."""
 
 import html
-import re
 from collections import defaultdict
+from collections.abc import Iterator
 from statistics import median
 from typing import Any
 
@@ -34,8 +34,6 @@ SI_PREFIXES = {"tickformat": "~s", "hoverformat": ".3~s"}
 FONT = "-apple-system, Segoe UI, Roboto, Liberation Sans, sans-serif"
 MAX_FINDING_LANES = 6
 LANE_HEIGHT = 19  # pixels
-# A finding that is similar to another, or its effect, has only a title.
-LAG_TITLE = re.compile(r"The lag of (group .*) grew to (?:at least )?(\d+)")
 MIN_LAG = 10  # offsets
 FIRST_FETCH = 2  # intervals in which a consumer may catch up
 DWARFS = 3  # A value that is this many times higher than others flattens them.
@@ -61,6 +59,18 @@ def _bars(spans: list[tuple[int, float, float]], color: str, width: int) -> Figu
         "hoverinfo": "skip",
         "showlegend": False,
     }
+
+
+def _reported_lags(finding: Row) -> Iterator[tuple[str, int, bool]]:
+    """Yields each group's label and lag, and whether that is the finding itself and not a similar one or an effect."""
+    counts = finding["count"], *finding["similar_counts"], *finding["effect_counts"]
+    for index, (subject, count) in enumerate(
+        zip(finding["subjects"] + finding["effect_subjects"], counts, strict=True)
+    ):
+        # An effect may have several subjects. The count is that of the first.
+        parts = dict(part.partition("=")[::2] for part in reversed(subject.split("\t")))
+        if parts["kind"] == "lag-growing" and count is not None:
+            yield f"group {parts.get('group')}", count, index == 0
 
 
 def _steady_peak(series: Series) -> float:
@@ -234,12 +244,10 @@ class Charts:
         """Returns markers for the lags that the first findings report, where their groups' lines reach them."""
         marks: list[Figure] = []
         for number, finding in self._findings:
-            for match in filter(
-                None, map(LAG_TITLE.match, [finding["title"], *finding["similar"], *finding["effects"]])
-            ):
-                lag, series = int(match[2]), (lines.subjects | lines.others).get(match[1], {})
+            for label, lag, is_own in _reported_lags(finding):
+                series = (lines.subjects | lines.others).get(label, {})
                 times = [self._middle(bucket) for bucket, value in series.items() if value == lag]
-                if times or match.string == finding["title"]:
+                if times or is_own:
                     marks.append(
                         {
                             "x": [_date(max(times, default=finding["last_time"]))],

@@ -2,23 +2,21 @@
 """The report command: ingests captures into a temporary folder, and writes the page for its tables."""
 
 import argparse
-import json
 import os
 import re
 import tempfile
+from dataclasses import replace
 from pathlib import Path
 
-from kafka_pcap import files, ingest
+from kafka_pcap import files, ingest, pipes, problems, sql
 from kafka_pcap.console import Error, log
-from kafka_pcap.merge import ERROR, NOTE, ROUTINE, UNFINISHED, check_path
+from kafka_pcap.merge import ROUTINE, UNFINISHED, check_path
 from kafka_pcap.parquet import connect_limited
+from kafka_pcap.problems import Problem
 from kafka_pcap.report import page
 from kafka_pcap.report.data import TABLES, Tables
 from kafka_pcap.report.text import counted
-from kafka_pcap.summary import EMPTY
 
-UNNAMED = "may be record contents, so names were omitted"  # Ends a warning of the plugin.
-EXAMPLE_NAME = re.compile(r" \(first: .* for topic ID .*\)")  # In the warning about inferred names that were withdrawn.
 SIGNATURE = b"Written by kafka-pcap"  # In the footer of a report.
 COMPRESSED = re.compile(r"\.(gz|xz|zst|lz4|bz2)$")
 
@@ -42,7 +40,9 @@ def _default_output(captures: list[Path]) -> Path:
     """Returns a name in the current folder, such as incident.html for /tmp/incident.pcap.gz."""
     name = Path(os.path.abspath(captures[0])).name
     stem = name if captures[0].is_dir() else Path(COMPRESSED.sub("", name)).stem
-    return Path(f"{stem}.html" if stem and len(captures) == 1 else "kafka-report.html")
+    return Path(
+        f"{stem}.html" if stem and len(captures) == 1 and not pipes.is_pipe(captures[0]) else "kafka-report.html"
+    )
 
 
 def _check_output(output: Path) -> Path:
@@ -63,25 +63,31 @@ def _check_tables(directory: Path) -> Path:
     return folder
 
 
-def _ingest(args: argparse.Namespace, directory: Path) -> list[str]:
-    """Returns the warnings and errors instead of logging them, so that a failure takes one line."""
-    lines: list[str] = []
-    try:
-        ingest.ingest(args, directory, warn=lines.append)
-    except Error as error:
-        if str(error).startswith("no packets") and lines:
-            raise Error(lines[-1].removeprefix(ERROR)) from error
-        raise
-    return lines
-
-
-def _check_traffic(tables: Tables, problems: list[str]) -> None:
+def _check_traffic(tables: Tables, found: list[Problem]) -> None:
     """Raises Error unless there is something to report, which may be only connections."""
     totals = tables.totals()
     if not (totals["messages"] or totals["has_tls"] or tables.finding_counts()):
-        raise Error(
-            next((text for text in problems if EMPTY in text), "; ".join([f"{EMPTY} were found", *problems[:1]]))
-        )
+        reasons = [each.message for each in found if each.severity != "note"]
+        default = "; ".join(["no Kafka messages were found", *reasons[:1]])
+        raise Error(next((each.message for each in found if each.kind in problems.NO_MESSAGES), default))
+
+
+def _render(tables: Tables, found: list[Problem]) -> str:
+    """Sorts the problems into the sections of the page. Their details are omitted, because they quote the capture."""
+    gaps, unnamed, notes, unknowns = [], [], [], []
+    for each in found:
+        text = replace(each, detail=None).message
+        if each.kind == "unconfirmed-names":
+            unnamed.append(text)
+        elif each.kind in ROUTINE:
+            unknowns.append(text)
+        elif each.severity == "note":
+            notes.append(text)
+        else:
+            gaps.append(f"error: {text}" if each.severity == "error" else text)
+    if count := tables.unnamed_messages():  # The windows overlap, so their counts are less accurate.
+        unnamed = [f"{counted(count, 'unconfirmed message')} may be record contents, so names were omitted"]
+    return page.render(tables, gaps, unnamed + notes, unknowns)
 
 
 def run(args: argparse.Namespace) -> int:
@@ -91,32 +97,20 @@ def run(args: argparse.Namespace) -> int:
     if not args.output and output.exists() and SIGNATURE not in output.read_bytes():
         raise Error(f"{name} exists and is not a report; choose a name with -o")
     ingested = ingest.find_ingested(args)
-    with files.interruptible(), tempfile.TemporaryDirectory(prefix="kafka-pcap-") as temporary:
+    with pipes.as_files(args.captures) as inputs, tempfile.TemporaryDirectory(prefix="kafka-pcap-") as temporary:
         workspace = check_path(Path(temporary))
         directory = ingested or workspace / "ingest"
-        lines = [] if ingested else _ingest(args, directory)
+        logged = [] if ingested else ingest.ingest(inputs, args, directory, exclude=[output])
         folder = _check_tables(directory)
-        warnings = json.loads((folder / "warnings.json").read_bytes())
-        earlier_report = f"skipped files that are not captures: 1, such as {output}"
-        remarks = [text.removeprefix(NOTE) for text in warnings if text.startswith(NOTE)]
-        unknowns = [text for text in remarks if text.startswith(tuple(ROUTINE))]
-        notes = [text for text in remarks if text not in unknowns]
-        unnamed = [text for text in warnings if text.endswith(UNNAMED)]
-        problems = [
-            EXAMPLE_NAME.sub("", text)
-            for text in warnings
-            if not text.startswith(NOTE) and text not in (earlier_report, *unnamed)
-        ]
+        found = sql.read_problems(directory)
         with connect_limited(workspace / "spill") as db:
             db.execute("SET enable_progress_bar = false; SET TimeZone = 'UTC'")
             tables = Tables(db, folder)
-            _check_traffic(tables, problems)
-            for line in *lines, "writing the report":
-                log(line)
-            if count := tables.unnamed_messages():  # The windows overlap, so their counts are less accurate.
-                unnamed = [f"{counted(count, 'unconfirmed message')} {UNNAMED}"]
-            document = page.render(tables, problems, unnamed + notes, unknowns)
+            _check_traffic(tables, found)
+            problems.log_all(each for each in logged if each.severity != "note" or each.kind == "remedy")
+            log("writing the report")
+            document = _render(tables, found)
         with files.replacing(output) as file:
             file.write(document.encode())
     log(f"wrote {name}")
-    return 1 if any(problem.startswith(ERROR) for problem in problems) else 0
+    return 1 if problems.has_error(found) else 0

@@ -354,10 +354,9 @@ class Tables:
             FROM ranked GROUP BY position ORDER BY position""")
 
     def slowest(self) -> list[Row]:
-        """Returns the first rows of kafka,slow. The frames that a reason cites are numbered by window, so they go."""
-        return self._rows(rf"""
-            SELECT * REPLACE (epoch(time) AS time, regexp_replace(reason,
-                    ' \((stalled after )?frame \d+\)|, frame \d+| since frame \d+', '', 'g') AS reason),
+        """Returns the first rows of kafka,slow."""
+        return self._rows(f"""
+            SELECT * REPLACE (epoch(time) AS time),
                 coalesce('broker ' || broker, broker_address) AS broker_name
             FROM slow ORDER BY duration DESC, file, frame LIMIT {MAX_SLOW}""")
 

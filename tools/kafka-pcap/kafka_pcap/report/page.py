@@ -3,8 +3,6 @@
 
 import base64
 import hashlib
-import os
-import re
 from collections import Counter
 from functools import partial
 from pathlib import Path
@@ -29,15 +27,6 @@ def _finalize(value: Any) -> Any:
     return text.clip(value, MAX_TEXT) if isinstance(value, str) and not isinstance(value, Markup) else value
 
 
-def _common_folder(files: list[str]) -> re.Pattern[str]:
-    """Matches the folder that all captures share, which tells the reader nothing and often has the name of a user."""
-    try:
-        folder = os.path.join(os.path.commonpath([os.path.dirname(file) for file in files]), "")
-    except ValueError:  # There are no files, or they are on different drives.
-        folder = ""
-    return re.compile(r"""(?<![^\s"])""" + re.escape(folder))
-
-
 def _environment(files: list[str]) -> jinja2.Environment:
     environment = jinja2.Environment(
         loader=jinja2.FileSystemLoader(TEMPLATES),
@@ -47,7 +36,7 @@ def _environment(files: list[str]) -> jinja2.Environment:
         trim_blocks=True,
         lstrip_blocks=True,
     )
-    environment.filters["relative"] = partial(_common_folder(files).sub, "")
+    environment.filters["relative"] = partial(text.common_folder(files).sub, "")
     for function in text.clip, text.sentence, text.number, text.counted, text.size, text.duration, text.timestamp:
         environment.filters[function.__name__] = function
     environment.policies["json.dumps_kwargs"] = {"separators": (",", ":")}

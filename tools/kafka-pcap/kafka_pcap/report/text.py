@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Formats values for the page. None, which is unknown, becomes a dash. Nothing here escapes HTML."""
 
+import os
+import re
 from datetime import UTC, datetime, timedelta
 
 from kafka_pcap.console import printable
@@ -56,3 +58,13 @@ def timestamp(time: float | None, precision: str = "milliseconds") -> str:
         return UNKNOWN
     moment = EPOCH + timedelta(seconds=min(max(time, -LAST_TIME / 10), LAST_TIME))
     return moment.replace(tzinfo=None).isoformat(" ", precision)
+
+
+def common_folder(files: list[str]) -> re.Pattern[str]:
+    """Matches the folder that all captures share, which tells the reader nothing and often has the name of a user."""
+    try:
+        folder = os.path.commonpath([os.path.dirname(file) for file in files if os.path.isabs(file)])
+    except ValueError:  # There are no files, or they are on different drives.
+        folder = ""
+    is_root = folder == os.path.dirname(folder)
+    return re.compile(r"""(?<![^\s"])""" + re.escape("" if is_root else os.path.join(folder, "")))
