@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "findings/report.h"
+#include "wire/text/builder.h"
 
 struct kafka_finding *kafka_finding_add(struct kafka_finding_report *report, enum kafka_finding_kind kind,
                                         const struct kafka_key *subject, const struct kafka_evidence *evidence,
@@ -174,12 +175,7 @@ const char *kafka_describe_partition(const struct kafka_finding_report *report, 
 
 const char *kafka_describe_duration(const struct kafka_finding_report *report, int64_t duration)
 {
-    int64_t milliseconds = duration / KAFKA_MILLISECOND;
-    int64_t tenths = (milliseconds + 50) / 100;
-
-    return milliseconds < 1000
-               ? wmem_strdup_printf(report->scope, "%" PRId64 " ms", milliseconds)
-               : wmem_strdup_printf(report->scope, "%" PRId64 ".%" PRId64 " s", tenths / 10, tenths % 10);
+    return kafka_format_duration(wmem_alloc(report->scope, KAFKA_DURATION_SIZE), duration / 1000);
 }
 
 const char *kafka_describe_silence(enum kafka_silence_kind silence)

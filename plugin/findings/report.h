@@ -81,7 +81,7 @@ const char *kafka_describe_topic(const struct kafka_finding_report *report, cons
 const char *kafka_describe_partition(const struct kafka_finding_report *report,
                                      const struct kafka_partition *partition);
 
-/* Formats nanoseconds as "250 ms" or "12.3 s". */
+/* Formats nanoseconds with kafka_format_duration(). */
 const char *kafka_describe_duration(const struct kafka_finding_report *report, int64_t duration);
 
 /* Describes a broker's silence as a sentence without its period. The text is static. */

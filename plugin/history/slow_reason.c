@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/slow_reason.h"
 
-#include <inttypes.h>
-
 #include "wire/schema/schema.h"
-
-#define NANOSECONDS_PER_SECOND INT64_C(1000000000)
+#include "wire/text/builder.h"
 
 enum part {
     PART_QUEUED,
@@ -34,18 +31,6 @@ int64_t kafka_times_busy(const struct kafka_times *times, const nstime_t *elapse
 {
     return times->queued + times->throttled + unknown_part(times) + kafka_times_processing(times, elapsed) +
            followers_part(times) + times->network + times->transfer;
-}
-
-/* Formats as "250 ms " or "1.2 s ". */
-static void append_duration(wmem_strbuf_t *text, int64_t nanoseconds)
-{
-    int64_t tenths = (nanoseconds + NANOSECONDS_PER_SECOND / 20) / (NANOSECONDS_PER_SECOND / 10);
-
-    if (tenths < 10) {
-        wmem_strbuf_append_printf(text, "%d ms ", (int)(nanoseconds / (NANOSECONDS_PER_SECOND / 1000)));
-    } else {
-        wmem_strbuf_append_printf(text, "%" PRId64 ".%d s ", tenths / 10, (int)(tenths % 10));
-    }
 }
 
 /* Returns "TEXT (frame 10)", or only the text. */
@@ -116,7 +101,8 @@ const char *kafka_times_reason(wmem_allocator_t *scope, const struct kafka_times
     for (enum part part = PART_QUEUED; part < PART_COUNT; part++) {
         largest = parts[part] > parts[largest] ? part : largest;
     }
-    append_duration(text, parts[largest]);
+    char duration[KAFKA_DURATION_SIZE];
+    wmem_strbuf_append_printf(text, "%s ", kafka_format_duration(duration, parts[largest] / 1000));
     switch (largest) {
     case PART_QUEUED:
         append_queued(scope, text, times, frame != 0);

@@ -544,5 +544,7 @@ const struct kafka_measurements *kafka_meter_read(const struct kafka_meter *mete
 
 int64_t kafka_top_share(const struct kafka_topic_row *row)
 {
-    return row->records > 0 ? (int64_t)(100.0 * (double)row->top_records / (double)row->records + 0.5) : -1;
+    int64_t share = row->records > 0 ? (int64_t)(100.0 * (double)row->top_records / (double)row->records + 0.5) : -1;
+
+    return row->top_records < row->records ? MIN(share, 99) : share;
 }

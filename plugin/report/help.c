@@ -10,6 +10,7 @@ static const char *const type_names[] = {
     [KAFKA_CELL_SECONDS] = "seconds",
     [KAFKA_CELL_TIME] = "Unix time",
     [KAFKA_CELL_RATE] = "per second",
+    [KAFKA_CELL_SHARE] = "integer, percent",
     [KAFKA_CELL_BOOLEAN] = "boolean",
     [KAFKA_CELL_STRING] = "string",
     [KAFKA_CELL_STRINGS] = "list of strings",
@@ -18,6 +19,17 @@ static const char *const type_names[] = {
     [KAFKA_CELL_JSON] = "JSON",
     [KAFKA_CELL_TOPIC] = "string",
     [KAFKA_CELL_BROKER] = "integer",
+};
+
+static const char *const unit_suffixes[] = {
+    [KAFKA_UNIT_NONE] = "",
+    [KAFKA_UNIT_BYTES] = ", bytes",
+    [KAFKA_UNIT_OFFSETS] = ", offsets",
+    [KAFKA_UNIT_REQUEST_RATE] = ", requests per second",
+    [KAFKA_UNIT_TIMESTAMP] = ", ms since the Unix epoch",
+    [KAFKA_UNIT_ACKS] = "",
+    [KAFKA_UNIT_CONNECTIONS] = "",
+    [KAFKA_UNIT_PARTITIONS] = "",
 };
 
 void kafka_print_usage(const struct kafka_report *report, FILE *file)
@@ -34,11 +46,8 @@ static void print_column(const struct kafka_column *column, FILE *file)
 {
     const struct kafka_companion *companion = kafka_companion_of(column->type);
 
-    fprintf(file, "  %s (%s", column->name, type_names[column->type]);
-    if (column->unit != NULL) {
-        fprintf(file, ", %s", column->unit);
-    }
-    fprintf(file, "): %s", column->description);
+    fprintf(file, "  %s (%s%s): %s", column->name, type_names[column->type], unit_suffixes[column->unit],
+            column->description);
     if (column->only_with != NULL) {
         fprintf(file, " (with %s)", column->only_with);
     }

@@ -67,12 +67,19 @@ struct kafka_cell kafka_cell_time(const nstime_t *time)
 
 struct kafka_cell kafka_cell_rate(struct kafka_cell count, int64_t duration)
 {
-    double hundredths = (double)count.integer * 1e11 / (double)MAX(duration, 1) + 0.5;
+    double thousandths = (double)count.integer * 1e12 / (double)MAX(duration, 1);
 
-    if (count.type == KAFKA_CELL_NULL || duration <= 0 || hundredths < 0 || hundredths > 1e18) {
+    if (count.type == KAFKA_CELL_NULL || duration <= 0 || thousandths < 0 || thousandths > 9e18) {
         return (struct kafka_cell){0};
     }
-    return (struct kafka_cell){KAFKA_CELL_RATE, .integer = (int64_t)hundredths};
+    return (struct kafka_cell){KAFKA_CELL_RATE, .integer = MAX((int64_t)thousandths, count.integer > 0)};
+}
+
+struct kafka_cell kafka_cell_share(int64_t part, int64_t total)
+{
+    int64_t thousandths = total > 0 ? (int64_t)(1000.0 * (double)part / (double)total) : 0;
+
+    return kafka_cell_if(total > 0, (struct kafka_cell){KAFKA_CELL_SHARE, .integer = MAX(thousandths, part > 0)});
 }
 
 static void clear_element(void *element)

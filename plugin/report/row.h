@@ -16,8 +16,9 @@ enum kafka_cell_type {
     KAFKA_CELL_NULL,
     KAFKA_CELL_INTEGER,
     KAFKA_CELL_SECONDS,
-    KAFKA_CELL_TIME, /* seconds since the Unix epoch; a date and time in UTC in text */
-    KAFKA_CELL_RATE, /* per second */
+    KAFKA_CELL_TIME,  /* seconds since the Unix epoch; a date and time in UTC in text */
+    KAFKA_CELL_RATE,  /* per second */
+    KAFKA_CELL_SHARE, /* a whole percentage in CSV and JSON */
     KAFKA_CELL_BOOLEAN,
     KAFKA_CELL_STRING,
     KAFKA_CELL_STRINGS,
@@ -37,6 +38,18 @@ enum kafka_visibility {
     KAFKA_SHOW_EXCLUSIVELY, /* a digest of other columns that only text output has */
 };
 
+/* What an integer column holds, which determines its text. */
+enum kafka_unit {
+    KAFKA_UNIT_NONE,
+    KAFKA_UNIT_BYTES,
+    KAFKA_UNIT_OFFSETS,
+    KAFKA_UNIT_REQUEST_RATE,
+    KAFKA_UNIT_TIMESTAMP, /* milliseconds since the Unix epoch */
+    KAFKA_UNIT_ACKS,
+    KAFKA_UNIT_CONNECTIONS,
+    KAFKA_UNIT_PARTITIONS,
+};
+
 /* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): ordered for positional initializers */
 struct kafka_column {
     const char *name; /* snake_case */
@@ -45,7 +58,7 @@ struct kafka_column {
     enum kafka_visibility text;
     unsigned text_width;   /* approximate limit in text output, in characters; 0 for the type's default */
     bool shows_address;    /* text output shows a broker's address even if its ID is known */
-    const char *unit;      /* NULL if there is none or the type implies it */
+    enum kafka_unit unit;  /* only for KAFKA_CELL_INTEGER */
     const char *only_with; /* "option=value" without which the column does not exist, or NULL */
 };
 
@@ -59,7 +72,7 @@ struct kafka_cell {
     enum kafka_cell_type type;
     uint32_t length; /* bytes in `data`, or number of `elements` */
     union {
-        int64_t integer; /* also Booleans, times in microseconds and rates in hundredths */
+        int64_t integer; /* also Booleans, times in microseconds, and rates and shares in thousandths */
         const char *data;
         const struct kafka_element *elements;
         const struct kafka_topic *topic;
@@ -110,6 +123,9 @@ struct kafka_cell kafka_cell_time(const nstime_t *time);
 
 /* Divides an integer cell by a duration in nanoseconds. Returns null if the cell is null or the duration is 0. */
 struct kafka_cell kafka_cell_rate(struct kafka_cell count, int64_t duration);
+
+/* Returns null unless `total` is positive. Rounds down, so that only the whole reads as 100 % in text. */
+struct kafka_cell kafka_cell_share(int64_t part, int64_t total);
 
 /* Builds the value of a list cell. Must be zero-initialized, and freed with kafka_elements_clear(). */
 struct kafka_elements {

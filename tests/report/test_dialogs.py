@@ -65,6 +65,16 @@ def test_dialog_matches_json(name: str) -> None:
             value = row[column]
             if value is None or isinstance(value, list):
                 assert cell == ", ".join(map(str, value or "-"))
+            elif isinstance(value, float):
+                assert cell == f"{value:.6f} s"  # A column has one unit, so that it sorts.
+            elif column.endswith("bytes"):
+                assert cell == f"{value} B"
+            elif column == "top_share":
+                assert re.fullmatch(r"\d+\.\d %", cell) and abs(float(cell[:-2]) - value) <= 0.5
+            elif column == "ts":
+                assert round(datetime.fromisoformat(cell.replace(" UTC", "Z")).timestamp() * 1000) == value
+            elif column == "acks":
+                assert (cell, value) == ("all", -1)
             else:
                 assert (cell if isinstance(value, str) else json.loads(cell)) == value
 

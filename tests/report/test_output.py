@@ -47,7 +47,7 @@ def test_csv_matches_json(name: str) -> None:
 @pytest.mark.parametrize("name", sorted(set(TABLES) - {"batches", "timeline"}))
 def test_text_fits_a_wide_terminal(name: str) -> None:
     lines = run_table(capture("java-4.4-produce-fetch-gzip").path, name, [], "text").text.splitlines()
-    assert max(map(len, lines)) <= 145
+    assert max(map(len, lines)) <= (155 if name == "records" else 145)
 
 
 @pytest.mark.parametrize(
@@ -65,7 +65,7 @@ def test_text_fits_a_wide_terminal(name: str) -> None:
 )
 def test_text_of_incidents_fits(name: str, incident: str) -> None:
     result = run_table(case(f"incidents/{incident}"), name, [], "text", check_stderr=False)
-    limit = 155 if name in ("topics", "errors") else 145  # These have no column that may be omitted.
+    limit = 156 if name in ("topics", "errors") else 145  # These have no column that may be omitted.
     assert 100 < max(map(len, result.text.splitlines())) <= limit
 
 

@@ -104,7 +104,8 @@ void kafka_cell_append_json(GString *out, const struct kafka_cell *cell)
         append_decimal(out, cell->integer, 6);
         break;
     case KAFKA_CELL_RATE:
-        append_decimal(out, cell->integer, 2);
+    case KAFKA_CELL_SHARE:
+        append_decimal(out, (cell->integer + 5) / 10, cell->type == KAFKA_CELL_RATE ? 2 : 0);
         break;
     case KAFKA_CELL_BOOLEAN:
         g_string_append(out, cell->integer != 0 ? "true" : "false");
@@ -173,18 +174,71 @@ static void append_text_data(GString *out, const struct kafka_cell *cell, size_t
     }
 }
 
-static void append_text_time(GString *out, const struct kafka_cell *cell)
+static void append_quantity(GString *out, int64_t value, int decimals, const char *unit)
 {
-    GDateTime *time = cell->integer >= 0 ? g_date_time_new_from_unix_utc(cell->integer / G_USEC_PER_SEC) : NULL;
+    append_decimal(out, value, decimals);
+    g_string_append(out, unit);
+}
+
+static void append_text_time(GString *out, int64_t milliseconds)
+{
+    GDateTime *time = milliseconds >= 0 ? g_date_time_new_from_unix_utc(milliseconds / 1000) : NULL;
 
     if (time == NULL) {
-        kafka_cell_append_json(out, cell);
+        append_quantity(out, milliseconds, 0, " ms");
         return;
     }
     char *text = g_date_time_format(time, "%F %T");
-    g_string_append_printf(out, "%s.%03d UTC", text, (int)(cell->integer % G_USEC_PER_SEC / 1000));
+    g_string_append_printf(out, "%s.%03d UTC", text, (int)(milliseconds % 1000));
     g_free(text);
     g_date_time_unref(time);
+}
+
+/* Appends thousandths with three significant digits, but with at most two decimals and all of the integer part. */
+static void append_rounded(GString *out, int64_t thousandths, const char *unit)
+{
+    int decimals = thousandths == 0 ? 0 : (thousandths < 9995) + (thousandths < 99950);
+    int64_t step = decimals == 2 ? 10 : decimals == 1 ? 100 : 1000;
+    bool is_tiny = thousandths > 0 && thousandths < 5;
+
+    g_string_append(out, is_tiny ? "<" : "");
+    append_quantity(out, is_tiny ? 1 : (thousandths + step / 2) / step, decimals, unit);
+}
+
+bool kafka_cell_append_with_unit(GString *out, const struct kafka_cell *cell, enum kafka_unit unit, bool is_sortable)
+{
+    static const char *const sizes[] = {" kB", " MB", " GB", " TB"};
+    char duration[KAFKA_DURATION_SIZE];
+    int64_t value = cell->integer;
+
+    unit = cell->type == KAFKA_CELL_INTEGER ? unit : KAFKA_UNIT_NONE;
+    if (cell->type == KAFKA_CELL_SECONDS && is_sortable) {
+        append_quantity(out, value, 6, " s");
+    } else if (cell->type == KAFKA_CELL_SECONDS) {
+        g_string_append(out, kafka_format_duration(duration, value));
+    } else if (cell->type == KAFKA_CELL_RATE) {
+        append_rounded(out, value, "/s");
+    } else if (cell->type == KAFKA_CELL_SHARE) {
+        append_quantity(out, value, 1, " %");
+    } else if (unit == KAFKA_UNIT_BYTES && value >= 1000 && !is_sortable) {
+        size_t prefix = 0;
+        for (; value >= 999500 && prefix + 1 < array_length(sizes); prefix++) {
+            value /= 1000;
+        }
+        append_rounded(out, value, sizes[prefix]);
+    } else if (unit == KAFKA_UNIT_BYTES || unit == KAFKA_UNIT_REQUEST_RATE) {
+        append_quantity(out, value, 0, unit == KAFKA_UNIT_BYTES ? " B" : "/s");
+    } else if (unit == KAFKA_UNIT_CONNECTIONS || unit == KAFKA_UNIT_PARTITIONS) {
+        append_quantity(out, value, 0, unit == KAFKA_UNIT_CONNECTIONS ? " connection" : " partition");
+        g_string_append(out, value == 1 ? "" : "s");
+    } else if (unit == KAFKA_UNIT_TIMESTAMP) {
+        append_text_time(out, value);
+    } else if (unit == KAFKA_UNIT_ACKS && value == -1) {
+        g_string_append(out, "all");
+    } else {
+        return false;
+    }
+    return true;
 }
 
 void kafka_cell_append_text(GString *out, const struct kafka_cell *cell, size_t width, bool shows_address)
@@ -207,7 +261,7 @@ void kafka_cell_append_text(GString *out, const struct kafka_cell *cell, size_t 
         append_text_list(out, &value, width);
         break;
     case KAFKA_CELL_TIME:
-        append_text_time(out, &value);
+        append_text_time(out, value.integer / 1000);
         break;
     default:
         kafka_cell_append_json(out, &value);

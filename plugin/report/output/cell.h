@@ -23,4 +23,10 @@ void kafka_cell_append_json(GString *out, const struct kafka_cell *cell);
 /* Appends a cell for a human reader, shortened to about `width` characters. Null is "-". */
 void kafka_cell_append_text(GString *out, const struct kafka_cell *cell, size_t width, bool shows_address);
 
+/*
+ * Appends a number with its unit, or returns false if it has none. If `is_sortable`, durations and sizes are exact and
+ * always in seconds and bytes, so that they sort as right-aligned strings.
+ */
+bool kafka_cell_append_with_unit(GString *out, const struct kafka_cell *cell, enum kafka_unit unit, bool is_sortable);
+
 #endif

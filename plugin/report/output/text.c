@@ -3,9 +3,12 @@
 
 #include "report/output/writer.h"
 
-#define LINE_WIDTH 140
-#define LIST_WIDTH 40
-#define COLUMN_GAP 2
+#include "wire/text/builder.h"
+
+#define LINE_WIDTH     140
+#define LIST_WIDTH     40
+#define COLUMN_GAP     2
+#define MIN_NAME_WIDTH 15 /* fits an IPv4 address and any column name in the summary */
 
 static bool is_notable(const struct kafka_cell *cell)
 {
@@ -13,6 +16,7 @@ static bool is_notable(const struct kafka_cell *cell)
     case KAFKA_CELL_INTEGER:
     case KAFKA_CELL_SECONDS:
     case KAFKA_CELL_RATE:
+    case KAFKA_CELL_SHARE:
     case KAFKA_CELL_BOOLEAN:
         return cell->integer != 0;
     case KAFKA_CELL_STRINGS:
@@ -56,6 +60,21 @@ static bool is_shown(const struct kafka_output_column *output)
     return output->column->text == KAFKA_SHOW_ALWAYS || output->is_notable;
 }
 
+/* Takes one character from the widest column of names. Returns false if none can spare it. */
+static bool narrow_names(struct kafka_writer *writer)
+{
+    size_t minimum = MIN_NAME_WIDTH;
+    size_t *widest = &minimum;
+
+    for (size_t i = 0; i < writer->column_count; i++) {
+        struct kafka_output_column *output = &writer->columns[i];
+        if (is_shown(output) && !kafka_column_is_numeric(output->column) && output->width > *widest) {
+            widest = &output->width;
+        }
+    }
+    return (*widest)-- > MIN_NAME_WIDTH;
+}
+
 /* Returns the width of a line without its last cell, or 0 if there are no columns. */
 static size_t fit_columns(struct kafka_writer *writer)
 {
@@ -72,6 +91,9 @@ static size_t fit_columns(struct kafka_writer *writer)
             output->is_notable = false;
             width -= output->width + COLUMN_GAP;
         }
+    }
+    while (writer->enforces_width && width > limit + COLUMN_GAP && narrow_names(writer)) {
+        width--;
     }
     for (size_t i = 0; i < writer->column_count; i++) {
         last_width = is_shown(&writer->columns[i]) ? writer->columns[i].width : last_width;
@@ -90,10 +112,17 @@ static void write_line(struct kafka_writer *writer, void *const *texts)
             continue;
         }
         const char *text = texts != NULL ? texts[i] : output->column->name;
-        size_t padding = output->width - (size_t)g_utf8_strlen(text, -1);
+        size_t length = (size_t)g_utf8_strlen(text, -1);
+        size_t padding = output->width - MIN(length, output->width);
         size_t left = kafka_column_is_numeric(output->column) ? padding : 0;
         for (spaces += left; spaces > 0; spaces--) {
             g_string_append_c(writer->line, ' ');
+        }
+        if (length > output->width) {
+            long tail = (long)output->width / 3;
+            const char *end = g_utf8_offset_to_pointer(text, (long)output->width - tail - 1);
+            g_string_append(g_string_append_len(writer->line, text, end - text), KAFKA_ELLIPSIS);
+            text = g_utf8_offset_to_pointer(text, (long)length - tail);
         }
         g_string_append(writer->line, text);
         spaces = padding - left + COLUMN_GAP;

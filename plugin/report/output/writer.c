@@ -95,10 +95,32 @@ void kafka_writer_end_title(struct kafka_writer *writer)
     kafka_writer_end_line(writer, "\n");
 }
 
+/* Breaks long lines at spaces, and indents the rest like the measurements. A word is never split. */
+static void wrap(GString *text, size_t width)
+{
+    static const char line_break[] = "\n              ";
+    size_t start = 0;
+    size_t space = 0;
+
+    for (size_t i = 1; i < text->len; i++) {
+        if (text->str[i] == '\n') {
+            start = i + 1;
+        } else if (text->str[i] == ' ' && !g_ascii_isspace(text->str[i - 1])) {
+            space = i;
+        } else if (space > start && (size_t)g_utf8_strlen(text->str + start, (gssize)(i + 1 - start)) > width) {
+            g_string_insert(text, (gssize)space, line_break);
+            start = space + 1;
+        }
+    }
+}
+
 void kafka_writer_end_line(struct kafka_writer *writer, const char *terminator)
 {
     GString *line = g_string_append(writer->line, terminator);
 
+    if (writer->enforces_width) {
+        wrap(line, writer->line_width);
+    }
     if (writer->title != NULL && writer != last_writer) {
         g_string_prepend_c(line, '\n');
         prepend_title(writer, writer->title);
@@ -114,7 +136,11 @@ void kafka_writer_end_line(struct kafka_writer *writer, const char *terminator)
 void kafka_writer_store(struct kafka_writer *writer, struct kafka_output_column *output, const struct kafka_cell *row,
                         size_t width)
 {
-    kafka_cell_append_text(writer->line, &row[output->index], width, output->column->shows_address);
+    const struct kafka_cell *cell = &row[output->index];
+
+    if (!kafka_cell_append_with_unit(writer->line, cell, output->column->unit, writer->format != &kafka_text_format)) {
+        kafka_cell_append_text(writer->line, cell, width, output->column->shows_address);
+    }
     size_t characters = (size_t)g_utf8_strlen(writer->line->str, -1);
     output->width = MAX(output->width, characters);
     g_ptr_array_add(writer->texts, g_string_chunk_insert(writer->text_storage, writer->line->str));

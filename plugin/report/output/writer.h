@@ -40,6 +40,7 @@ struct kafka_writer {
     const char *title;    /* if set, precedes the lines that follow those of another table */
     size_t line_width;    /* to which text output is fitted; 0 for the default */
     size_t header_width;  /* of the column names that aligned text has last written, or 0 */
+    bool enforces_width;  /* names in columns are shortened to fit line_width, and other lines are wrapped */
     bool is_continuation; /* an earlier writer has written the same columns to the file */
     bool is_full;         /* the format dropped a row and accepts no more */
     int error;            /* errno of the first failed write, or 0 */
@@ -78,7 +79,8 @@ static inline bool kafka_format_is_text(const struct kafka_format *format)
 
 static inline bool kafka_column_is_numeric(const struct kafka_column *column)
 {
-    return column->type == KAFKA_CELL_INTEGER || column->type == KAFKA_CELL_SECONDS || column->type == KAFKA_CELL_RATE;
+    return column->type == KAFKA_CELL_INTEGER || column->type == KAFKA_CELL_SECONDS ||
+           column->type == KAFKA_CELL_RATE || column->type == KAFKA_CELL_SHARE;
 }
 
 #endif

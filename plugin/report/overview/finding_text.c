@@ -24,10 +24,13 @@ static long last_line_width(const GString *out)
 /* Returns the columns that a unit of time needs on the line of its number, or 0 for another word or NULL. */
 static long unit_width(const char *word)
 {
-    size_t length = word != NULL ? strcspn(word, ".,)") : 0;
+    static const char *const units[] = {"ms", "s", "min", "h", "days", NULL};
+    char bare[sizeof "days" + 1] = "";
 
-    return (length == 1 && word[0] == 's') || (length == 2 && g_str_has_prefix(word, "ms")) ? 1 + (long)strlen(word)
-                                                                                            : 0;
+    if (word != NULL) {
+        g_strlcpy(bare, word, MIN(strcspn(word, ".,)") + 1, sizeof bare));
+    }
+    return word != NULL && g_strv_contains(units, bare) ? 1 + (long)strlen(word) : 0;
 }
 
 /* Continues the last line, and indents the following ones. A word is never split. Frees `text`. */

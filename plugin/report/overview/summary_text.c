@@ -117,12 +117,11 @@ static void write_omitted(struct kafka_writer *writer, struct section section, u
 static void write_capture(struct kafka_writer *writer, const struct kafka_cell *row, struct section clusters)
 {
     if (row[KAFKA_SUMMARY_DURATION].type != KAFKA_CELL_NULL) {
-        int64_t tenths = (row[KAFKA_SUMMARY_DURATION].integer + 50000) / 100000;
         append(writer, "Period:   ", &row[KAFKA_SUMMARY_FIRST_TIME], TEXT_WIDTH);
         append(writer, " to ", &row[KAFKA_SUMMARY_LAST_TIME], TEXT_WIDTH);
-        g_string_append_printf(writer->line, " (%" PRId64 ".%d s; rates are per second)", tenths / 10,
-                               (int)(tenths % 10));
-        kafka_writer_end_line(writer, "\n");
+        kafka_cell_append_with_unit(g_string_append(writer->line, " ("), &row[KAFKA_SUMMARY_DURATION], KAFKA_UNIT_NONE,
+                                    false);
+        kafka_writer_end_line(writer, ")\n");
     }
     int64_t requests = row[KAFKA_SUMMARY_REQUESTS].integer;
     g_string_append_printf(writer->line, "Coverage: %" PRId64 " request%s", requests, requests == 1 ? "" : "s");
@@ -138,18 +137,20 @@ static void write_capture(struct kafka_writer *writer, const struct kafka_cell *
     write_omitted(writer, clusters, MAX_CLUSTERS, FULL_OUTPUT);
 }
 
-static void write_table(struct kafka_report *report, struct section section, const int *columns, unsigned limit,
-                        bool has_clusters, const char *remedy)
+static void write_table(struct kafka_report *report, const char *name, const char *heading, const int *columns,
+                        unsigned limit, const char *remedy)
 {
     struct kafka_writer *writer = report->writer;
+    const struct section section = find_section(report, name);
 
     if (section.count == 0) {
         return;
     }
+    g_string_append_printf(writer->line, "\n%s", heading);
     kafka_writer_end_line(writer, "\n");
     kafka_writer_remove_columns(writer);
     for (; *columns != END; columns++) {
-        if (*columns != KAFKA_SUMMARY_CLUSTER_ID || has_clusters) {
+        if (*columns != KAFKA_SUMMARY_CLUSTER_ID || find_section(report, "cluster").count > 1) {
             kafka_writer_add_column(writer, &report->table->columns[*columns], (size_t)*columns);
         }
     }
@@ -164,17 +165,18 @@ void kafka_summary_write_text(struct kafka_report *report, const struct kafka_fi
 {
     struct kafka_writer *writer = report->writer;
     const struct kafka_cell *capture = report->rows->pdata[0];
-    const struct section clusters = find_section(report, "cluster");
+    bool has_roles = find_section(report, "producer").count + find_section(report, "consumer").count > 0;
     const struct section findings = find_section(report, "finding");
 
-    write_capture(writer, capture, clusters);
-    write_table(report, find_section(report, "broker"), broker_columns, MAX_BROKERS, clusters.count > 1, FULL_OUTPUT);
-    write_table(report, find_section(report, "producer"), producer_columns, MAX_ROWS, false, "kafka,producers");
-    write_table(report, find_section(report, "consumer"), consumer_columns, MAX_ROWS, false, "kafka,consumers");
-    write_table(report, find_section(report, "client"), client_columns, MAX_ROWS, false, "kafka,clients");
-    write_table(report, find_section(report, "topic"), topic_columns, MAX_ROWS, false, FULL_OUTPUT);
-    write_table(report, find_section(report, "group"), group_columns, MAX_ROWS, false, FULL_OUTPUT);
-    kafka_writer_end_line(writer, "\n");
+    writer->enforces_width = true;
+    write_capture(writer, capture, find_section(report, "cluster"));
+    write_table(report, "broker", "Brokers", broker_columns, MAX_BROKERS, FULL_OUTPUT);
+    write_table(report, "producer", "Producers (in records)", producer_columns, MAX_ROWS, "kafka,producers");
+    write_table(report, "consumer", "Consumers (in records)", consumer_columns, MAX_ROWS, "kafka,consumers");
+    write_table(report, "client", has_roles ? "Other clients" : "Clients", client_columns, MAX_ROWS, "kafka,clients");
+    write_table(report, "topic", "Topics", topic_columns, MAX_ROWS, FULL_OUTPUT);
+    write_table(report, "group", "Groups", group_columns, MAX_ROWS, FULL_OUTPUT);
+    kafka_writer_end_line(writer, findings.count > 0 ? "\nFindings\n" : "\n");
     for (unsigned i = 0; i < MIN(findings.count, MAX_FINDINGS); i++) {
         kafka_finding_append_title(writer->line, g_array_index(result->findings, struct kafka_watched, i).finding,
                                    i + 1);

@@ -366,11 +366,35 @@ static void update(struct kafka_report *report)
     add_rows(report, false);
 }
 
+/* Replaces the column names of an empty table with a sentence, which includes what may hide an event. */
+static void write_absence(const struct kafka_report *report)
+{
+    const struct kafka_findings_result *result = kafka_findings_result(report->parts[PART_FINDINGS]);
+    const struct kafka_history *history = kafka_report_history();
+    GString *line = report->writer->line;
+
+    if (history == NULL || history->findings == NULL || kafka_findings_examined(history->findings)->messages == 0) {
+        g_string_append(line, result->absence != NULL ? result->absence : "No Kafka messages could be read");
+    } else {
+        g_string_append_printf(line, "No events%s%s",
+                               result->selection != NULL || result->focus != NULL ? " match the filter" : "",
+                               result->gaps != NULL ? " in what could be read" : "");
+    }
+    if (report->period != NULL) {
+        g_string_append_printf(line, " for %s", report->warnings.period);
+    }
+    kafka_writer_end_line(report->writer, "\n");
+    kafka_writer_remove_columns(report->writer);
+}
+
 static void finish(struct kafka_report *report)
 {
     const struct timeline *timeline = report->state;
 
     add_rows(report, true);
+    if (report->rows->len == 0 && report->writer->row_count == 0 && report->writer->format == &kafka_text_format) {
+        write_absence(report);
+    }
     KAFKA_WARN(&report->warnings, "several-clusters",
                "omitted {count} apparent leader or ISR change{|s} of topics that exist in several clusters",
                "capture one cluster at a time", .count = timeline->omitted, .unit = "events");

@@ -56,7 +56,7 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
                        "In a Produce response, what became of the records: acknowledged, duplicate or failed",
                        .text = KAFKA_SHOW_NEVER},
     [COLUMN_BYTES] = {"bytes", KAFKA_CELL_INTEGER, "Size of the batches, including a partial one at the end of a Fetch",
-                      .text = KAFKA_SHOW_IF_ROOM, .unit = "bytes"},
+                      .text = KAFKA_SHOW_IF_ROOM, .unit = KAFKA_UNIT_BYTES},
     [COLUMN_BASE_OFFSET] = {"base_offset", KAFKA_CELL_INTEGER,
                             "Offset that a Produce response assigns to the first record", .text = KAFKA_SHOW_NEVER},
     [COLUMN_FETCH_OFFSET] = {"fetch_offset", KAFKA_CELL_INTEGER, "Offset that the client asked for",

@@ -74,7 +74,7 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_TSTYPE] = {"tstype", KAFKA_CELL_STRING, "Who set the timestamp: create (producer) or logappend (broker)",
                        .text = KAFKA_SHOW_NEVER},
     [COLUMN_TS] = {"ts", KAFKA_CELL_INTEGER, "Record timestamp", .text = KAFKA_SHOW_ALWAYS,
-                   .unit = "ms since the Unix epoch"},
+                   .unit = KAFKA_UNIT_TIMESTAMP},
     [COLUMN_AGE] = {"age", KAFKA_CELL_SECONDS, "Time from the record's CreateTime to the packet",
                     .text = KAFKA_SHOW_IF_NOTABLE},
     [COLUMN_KEY] = {"key", KAFKA_CELL_BYTES, "Record key", .text = KAFKA_SHOW_ALWAYS, .text_width = 20},

@@ -75,6 +75,11 @@ void kafka_text_labeled(struct kafka_text *text, const char *label, int64_t numb
 /* Appends a string to a list, using its reserve if necessary. Returns false, appending nothing, if it does not fit. */
 bool kafka_text_suffix(struct kafka_text *text, const char *string);
 
+#define KAFKA_DURATION_SIZE 32
+
+/* Formats as "0.206 ms", "3.4 ms", "250 ms", "12.3 s", "22.7 min", "5.0 h" or "2.5 days". Returns `out`. */
+const char *kafka_format_duration(char out[KAFKA_DURATION_SIZE], int64_t microseconds);
+
 /* Returns the length of the longest prefix of `length` bytes of UTF-8 that splits no character and fits `max` bytes. */
 size_t kafka_utf8_prefix(const char *bytes, size_t length, size_t max);
 

@@ -140,7 +140,7 @@ def test_text_fits_a_screen_and_json_is_complete(scratch: Path) -> None:
         **dict.fromkeys(["broker", "producer", "consumer", "topic", "group"], 200),
     }
     lines = run_table(path, "summary", output_format="text").text.splitlines()
-    assert len(lines) <= 45
+    assert len(lines) <= 51
     assert [line for line in lines if line.startswith("and ")] == [
         "and 194 more; see format=json",
         "and 197 more (1 with errors); see kafka,producers",

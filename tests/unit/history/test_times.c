@@ -182,7 +182,7 @@ static void test_huge_duration_saturates(void **state)
 
     assert_int_equal(kafka_times_processing(&times, &elapsed), INT64_C(999999999000000000));
     assert_int_equal(kafka_times_busy(&times, &elapsed), INT64_C(1000000000000000000));
-    assert_string_equal(kafka_times_reason(*state, &times, &elapsed, 6), "999999999.0 s broker processing");
+    assert_string_equal(kafka_times_reason(*state, &times, &elapsed, 6), "11574.1 days broker processing");
 }
 
 int main(void)
