@@ -93,7 +93,7 @@ def test_kinds_are_documented_and_exist() -> None:
     in_plugin = set(re.findall(call, read_sources("plugin/report", "*.c")))
     own = re.findall(
         r'\((?:"error" if \w+ else )?"(?:error|warning|note)", "([\w-]+)"',
-        read_sources("tools/kafka-pcap/kafka_pcap", "*.py"),
+        read_sources("tools", "kafka_pcap/*.py"),
     )
     page = (REPO / "docs/scripts.md").read_text(encoding="utf-8").partition("### Kinds")[2]
     assert set(re.findall(r"`([\w-]+)`(?!:)", page)) == in_plugin.union(own, merge.GAPS, merge.ROUTINE)
