@@ -59,7 +59,7 @@ MODES = {
     "two-pass": Mode("`-2`", {"large": 0.25, "small": 0.35}),
     # The built-in dissector decodes no payloads, so only the first of these compares equal work.
     "verbose-raw": Mode("`-V`, payloads not decoded", {"large": 1.0, "small": 1.0}, use_total_time=True),
-    "verbose": Mode("`-V`", {}, use_total_time=True),
+    "verbose": Mode("`-V`", {"large": 2.0}, use_total_time=True),
 }
 
 
@@ -341,7 +341,7 @@ def row(capture: str, name: str, costs: dict[tuple[str, str, str], Cost]) -> lis
         f"{statistics.median(builtin_net):.2f}",
         f"{statistics.median(plugin_net):.2f}",
         f"**{ratio:.2f}**",
-        f"{mode.targets[capture]:.2f}" if mode.targets else "–",
+        f"{mode.targets[capture]:.2f}" if capture in mode.targets else "–",
         f"{builtin.memory():.0f}",
         f"{plugin.memory():.0f}",
         f"{plugin.memory() / reassembly.memory():.2f}",

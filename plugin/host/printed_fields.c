@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * libwireshark exposes neither the output format nor the -e fields, so they are parsed from the process's command line.
- * That may only save time: if any part of it is not understood, all the work is done, with the same output.
+ * If any part of it is not understood, all the work is done. The output is then the same, except that JSON is expanded.
  */
 #include "compat.h"
 
@@ -26,6 +26,7 @@ struct printed_field {
 static struct {
     bool only_values;     /* only field values are printed */
     bool only_text;       /* trees are printed as plain text, if at all */
+    bool expands_json;    /* -O names the JSON protocol */
     bool no_analysis;     /* nothing that is printed depends on the detectors */
     bool names_findings;  /* an -e field is one of the findings */
     bool reads_findings;  /* the read filter names one of them */
@@ -121,6 +122,10 @@ static void parse_argument(struct command_line *line, wmem_array_t *fields, char
         printed.names_findings |= g_str_has_prefix(argument, "kafka.finding");
     } else if (option == 'R') {
         printed.reads_findings = strstr(argument, "kafka.finding") != NULL;
+    } else if (option == 'O') {
+        char **protocols = g_strsplit(argument, ",", -1);
+        printed.expands_json = g_strv_contains((const char *const *)protocols, "json");
+        g_strfreev(protocols);
     } else if (option == 'X') {
         line->needs_tree = true;
     } else if (option == 'z') {
@@ -199,6 +204,11 @@ bool kafka_shows_hidden_items(void)
 {
     ensure_output_mode();
     return !printed.only_text || prefs.display_hidden_proto_items;
+}
+
+bool kafka_prints_json_as_text(void)
+{
+    return !kafka_shows_hidden_items() && !printed.expands_json;
 }
 
 bool kafka_output_may_use_analysis(void)

@@ -24,6 +24,9 @@ bool kafka_has_flag(char letter);
 /* Returns whether hidden items in a visible tree can appear in the output. By default, "tshark -V" omits them. */
 bool kafka_shows_hidden_items(void);
 
+/* Returns whether a visible tree shows the text of JSON instead of its members, as "tshark -V" does by default. */
+bool kafka_prints_json_as_text(void);
+
 /* Returns false only if the output is known to be the same whether or not the detectors run. */
 bool kafka_output_may_use_analysis(void);
 

@@ -7,7 +7,6 @@
 #include <epan/show_exception.h>
 
 #include "host/registration.h"
-#include "host/preferences.h"
 #include "host/tree.h"
 
 #define TABLE_NAME "kafka.topic"
@@ -83,15 +82,14 @@ void kafka_subdissectors_handoff(void)
     }
 }
 
-dissector_handle_t kafka_json_dissector(proto_tree *tree)
+dissector_handle_t kafka_json_dissector(proto_tree *tree, bool is_displayed)
 {
     if (json == NULL || tree == NULL) {
         return NULL;
     }
     /* proto_field_is_referenced() is true for every protocol while the protocol hierarchy is computed. */
     const header_field_info *protocol = proto_registrar_get_nth((unsigned)dissector_handle_get_protocol_index(json));
-    return (kafka_tree_is_visible(tree) && kafka_decodes_payloads()) || kafka_field_is_referenced(protocol) ? json
-                                                                                                            : NULL;
+    return is_displayed || kafka_field_is_referenced(protocol) ? json : NULL;
 }
 
 bool kafka_has_topic_dissectors(void)

@@ -10,8 +10,8 @@
 void kafka_subdissectors_register(void);
 void kafka_subdissectors_handoff(void);
 
-/* Returns the JSON dissector if `tree` displays payloads or a JSON field is referenced, otherwise NULL. */
-dissector_handle_t kafka_json_dissector(proto_tree *tree);
+/* Returns the JSON dissector if its items are displayed or referenced in `tree`, otherwise NULL. */
+dissector_handle_t kafka_json_dissector(proto_tree *tree, bool is_displayed);
 
 /* Returns whether any topic is assigned to a dissector. It may call others, so every filter can depend on it. */
 bool kafka_has_topic_dissectors(void);

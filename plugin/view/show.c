@@ -43,7 +43,7 @@ bool kafka_is_wanted(const struct kafka_show *show, int hf)
 bool kafka_wants_fields(const packet_info *pinfo, proto_tree *tree)
 {
     if (tree != NULL && (kafka_tree_is_visible(tree) || kafka_field_is_referenced(kafka_protocol) ||
-                         kafka_json_dissector(tree) != NULL || kafka_has_topic_dissectors())) {
+                         kafka_json_dissector(tree, false) != NULL || kafka_has_topic_dissectors())) {
         return true;
     }
     return kafka_wants_expert(pinfo, tree);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "view/payload/decode.h"
 
+#include "host/escape.h"
+#include "host/label.h"
 #include "host/subdissectors.h"
 #include "host/work_counts.h"
 #include "view/capture.h"
@@ -13,6 +15,57 @@
 
 /* Each data source is a tab in the GUI, and Wireshark searches them linearly. */
 #define MAX_DATA_SOURCES 100
+
+/* A line of JSON text that is continued has at least this many bytes. */
+#define MIN_LINE_LENGTH (KAFKA_MAX_LABEL_TEXT * 2 / 3)
+
+static bool is_json(const struct kafka_payload *payload)
+{
+    return payload->is_decodable && payload->format == KAFKA_PAYLOAD_JSON && payload->window == KAFKA_PAYLOAD_BYTES;
+}
+
+/* Returns the length of the next line. It ends after a comma if possible, so that a search finds whole members. */
+static size_t line_length(const char *text, size_t size)
+{
+    for (size_t length = KAFKA_MAX_LABEL_TEXT; length < size && length >= MIN_LINE_LENGTH; length--) {
+        if (text[length - 1] == ',') {
+            return length;
+        }
+    }
+    return kafka_utf8_prefix(text, size, KAFKA_MAX_LABEL_TEXT);
+}
+
+/* Writes valid JSON to the label of the payload's item, and continues it in children. Labels have a fixed size. */
+static void show_json_text(const struct kafka_payload_view *view, const char *name)
+{
+    const char *text = (const char *)view->payload.body;
+    size_t size = view->payload.body_size;
+    tvbuff_t *tvb = view->records->tvb;
+    proto_item *item = view->item;
+    struct kafka_text label;
+
+    /* Escape first, because a line that grew later would be truncated. */
+    if (kafka_printable_length(view->payload.body, size) < size) {
+        text = kafka_printable(view->input.scope, wmem_strndup(view->input.scope, text, size));
+        size = strlen(text);
+    }
+    if (size > KAFKA_MAX_LABEL_TEXT && !kafka_payload_reserve_items(view, size / MIN_LINE_LENGTH)) {
+        kafka_item_label_number(kafka_add_label(view->tree, tvb, view->offset, 0),
+                                "[JSON text omitted: ", (int64_t)view->payload.body_size, " bytes]");
+        return;
+    }
+    while (kafka_label_begin(&label, item)) {
+        size_t length = line_length(text, size);
+        if (item == view->item) {
+            kafka_text_string(&label, name);
+            kafka_text_string(&label, ": ");
+        }
+        kafka_append_text_preview(&label, (const uint8_t *)text, size, length);
+        text += length;
+        size -= length;
+        item = size > 0 ? kafka_add_label(view->tree, tvb, view->offset, 0) : NULL;
+    }
+}
 
 /* Estimates the cost of valid JSON in items. Wireshark stores the full path of every value. */
 static uint64_t json_cost(const uint8_t *bytes, size_t size)
@@ -48,10 +101,19 @@ static uint64_t json_cost(const uint8_t *bytes, size_t size)
 static bool call_json(const struct kafka_payload_view *view)
 {
     const struct kafka_records_view *records = view->records;
+    proto_tree *tree = view->tree;
 
-    return records->payloads.json != NULL &&
-           kafka_payload_reserve_items(view, json_cost(view->payload.body, view->payload.body_size)) &&
-           kafka_call_subdissector(records->payloads.json, NULL, view->body, records->show->pinfo, view->tree);
+    if (records->payloads.json == NULL ||
+        !kafka_payload_reserve_items(view, json_cost(view->payload.body, view->payload.body_size))) {
+        return false;
+    }
+    /* Hide the members that only a filter, column or tap needs. */
+    if (records->payloads.json_as_text) {
+        proto_item *parent = kafka_add_label(tree, view->body, 0, 0);
+        proto_item_set_hidden(parent);
+        tree = proto_item_add_subtree(parent, kafka_subtree_type(&ett_kafka_decoded, 0));
+    }
+    return kafka_call_subdissector(records->payloads.json, NULL, view->body, records->show->pinfo, tree);
 }
 
 /* Passes the whole value to the topic's dissector. Returns whether that accepted it. */
@@ -94,13 +156,13 @@ static const char *show_body(struct kafka_payload_view *view)
 {
     const struct kafka_payload *payload = &view->payload;
     bool has_window = payload->window != KAFKA_PAYLOAD_BYTES;
-    bool is_json = payload->format == KAFKA_PAYLOAD_JSON && !has_window;
     bool is_plain = (payload->format == KAFKA_PAYLOAD_STRING || payload->format == KAFKA_PAYLOAD_BYTES) && !has_window;
     bool is_visible = view->records->payloads.displayed && view->tree != NULL;
 
     view->body = view->tree != NULL ? new_body(view) : NULL;
-    /* Wireshark's JSON dissector does not convert logical types. */
-    bool is_shown = is_plain || (is_json && call_json(view) && !payload->is_envelope && payload->type == NULL);
+    bool shows_json = is_json(payload) && (call_json(view) || view->records->payloads.json_as_text);
+    /* Neither the text nor Wireshark's JSON dissector converts logical types. */
+    bool is_shown = is_plain || (shows_json && !payload->is_envelope && payload->type == NULL);
     return kafka_show_contents(view, is_visible && !is_shown);
 }
 
@@ -149,6 +211,9 @@ static const char *show_children(struct kafka_payload_view *view, proto_item *it
     if (records->payloads.dissector != NULL && view->input.part == KAFKA_PART_VALUE && view->input.size > 0 &&
         call_topic_dissector(view)) {
         return NULL;
+    }
+    if (item != NULL && records->payloads.json_as_text && is_json(&view->payload)) {
+        show_json_text(view, label);
     }
     kafka_show_encoding(view);
     const char *preview = view->payload.is_decodable ? show_body(view) : NULL;

@@ -133,7 +133,8 @@ struct kafka_payload_wants kafka_payload_wants_find(const struct kafka_show *sho
         bool shows_hidden = wants.displayed && kafka_shows_hidden_items();
         wants.values = shows_hidden || is_referenced(show, hf_kafka_decoded);
         wants.paths = shows_hidden || is_referenced(show, hf_kafka_decoded_path);
-        wants.json = kafka_json_dissector(show->tree);
+        wants.json_as_text = wants.displayed && kafka_prints_json_as_text();
+        wants.json = kafka_json_dissector(show->tree, wants.displayed && !wants.json_as_text);
     }
     wants.any = wants.displayed || show->wants_expert || wants.custom || wants.json != NULL ||
                 wants.dissector != NULL || (show->tree != NULL && kafka_any_referenced(&all_fields));

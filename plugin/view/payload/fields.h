@@ -37,6 +37,7 @@ struct kafka_payload_wants {
     bool is_application_data; /* neither an internal topic nor a control batch */
     bool any;                 /* at least one of the members below, a description of the encoding, or its problems */
     bool displayed;           /* the tree is visible, and kafka.decode_payloads is on */
+    bool json_as_text;        /* JSON is displayed as text, and its members are hidden or absent */
     bool values;              /* kafka.decoded, even if hidden */
     bool paths;               /* kafka.decoded.path, even if hidden */
     bool custom;              /* custom fields */

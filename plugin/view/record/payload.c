@@ -15,14 +15,11 @@
 #include "view/record/summary.h"
 #include "wire/text/builder.h"
 
-/* Maximum bytes of a text payload in its own label. */
-#define MAX_LABEL_TEXT 160
-
 /* Maximum bytes of a binary payload in the record label, at two hex digits each. */
 #define MAX_PREVIEW_BYTES 16
 
 /* Buffer size for a payload label, including the field name and an ellipsis. */
-#define LABEL_SIZE (MAX_LABEL_TEXT + 40)
+#define LABEL_SIZE (KAFKA_MAX_LABEL_TEXT + 40)
 
 /* Shorter strings are NUL-terminated on the stack, since Wireshark copies the value anyway. */
 #define STACK_TEXT_SIZE 1024
@@ -115,7 +112,7 @@ static proto_item *add_text(const struct kafka_records_view *view, const struct 
         kafka_text_init(&label, buffer, sizeof buffer);
         kafka_text_string(&label, field->label);
         kafka_text_string(&label, value->length > 0 ? ": " : ": (empty)");
-        kafka_append_text_preview(&label, bytes, value->length, MAX_LABEL_TEXT);
+        kafka_append_text_preview(&label, bytes, value->length, KAFKA_MAX_LABEL_TEXT);
         kafka_item_set_label(item, label.bytes, label.used);
     }
     return item;

@@ -21,6 +21,9 @@ extern const struct kafka_payload_field kafka_key_field;
 extern const struct kafka_payload_field kafka_value_field;
 extern const struct kafka_payload_field kafka_header_value_field;
 
+/* Maximum bytes of a text payload in its own label. */
+#define KAFKA_MAX_LABEL_TEXT 160
+
 /* Maximum bytes of a text or decoded payload in the record label. */
 #define KAFKA_MAX_PREVIEW_TEXT 80
 

@@ -54,7 +54,7 @@ def test_name_of_the_capture(tshark: Tshark, scratch: Path) -> None:
         "-2 -q -z kafka,records,decode=yes",
         "-2 -q -z expert",
         '-2 -o gui.column.format:"P","%Cus:kafka.payload.unframed"',
-        "-O kafka",
+        "-O kafka,json",
     ],
 )
 def test_name_of_the_program(tshark: Tshark, renamed: str, leading_pill: Path, options: str) -> None:
