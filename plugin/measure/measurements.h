@@ -178,7 +178,7 @@ struct kafka_meter;
 /* Returns the numbers so far, which live as long as `scope` and the meter. Takes time linear in the rows. */
 const struct kafka_measurements *kafka_meter_read(const struct kafka_meter *meter, wmem_allocator_t *scope);
 
-/* Returns the percentage of a row's records that are in its busiest partition, or -1. Only all of them are 100. */
+/* Returns the percentage of a row's records that are in its busiest partition, or -1. It is 100 only if all are. */
 int64_t kafka_top_share(const struct kafka_topic_row *row);
 
 /* Returns whether one of several partitions has at least 80 % of 100 records or more. */

@@ -5,20 +5,23 @@
 
 #include "report/output/cell.h"
 
-static const char *const type_names[] = {
-    [KAFKA_CELL_INTEGER] = "integer",
-    [KAFKA_CELL_SECONDS] = "seconds",
-    [KAFKA_CELL_TIME] = "Unix time",
-    [KAFKA_CELL_RATE] = "per second",
-    [KAFKA_CELL_SHARE] = "integer, percent",
-    [KAFKA_CELL_BOOLEAN] = "boolean",
-    [KAFKA_CELL_STRING] = "string",
-    [KAFKA_CELL_STRINGS] = "list of strings",
-    [KAFKA_CELL_INTEGERS] = "list of integers",
-    [KAFKA_CELL_BYTES] = "string",
-    [KAFKA_CELL_JSON] = "JSON",
-    [KAFKA_CELL_TOPIC] = "string",
-    [KAFKA_CELL_BROKER] = "integer",
+static const struct {
+    const char *id; /* for kafka-pcap */
+    const char *name;
+} types[] = {
+    [KAFKA_CELL_INTEGER] = {"integer", "integer"},
+    [KAFKA_CELL_SECONDS] = {"number", "seconds"},
+    [KAFKA_CELL_TIME] = {"time", "Unix time"},
+    [KAFKA_CELL_RATE] = {"number", "per second"},
+    [KAFKA_CELL_SHARE] = {"integer", "integer, percent"},
+    [KAFKA_CELL_BOOLEAN] = {"boolean", "boolean"},
+    [KAFKA_CELL_STRING] = {"string", "string"},
+    [KAFKA_CELL_STRINGS] = {"strings", "list of strings"},
+    [KAFKA_CELL_INTEGERS] = {"integers", "list of integers"},
+    [KAFKA_CELL_BYTES] = {"string", "string"},
+    [KAFKA_CELL_JSON] = {"json", "JSON"},
+    [KAFKA_CELL_TOPIC] = {"string", "string"},
+    [KAFKA_CELL_BROKER] = {"integer", "integer"},
 };
 
 static const char *const unit_suffixes[] = {
@@ -30,6 +33,7 @@ static const char *const unit_suffixes[] = {
     [KAFKA_UNIT_ACKS] = "",
     [KAFKA_UNIT_CONNECTIONS] = "",
     [KAFKA_UNIT_PARTITIONS] = "",
+    [KAFKA_UNIT_RECORDS] = "",
 };
 
 void kafka_print_usage(const struct kafka_report *report, FILE *file)
@@ -46,7 +50,7 @@ static void print_column(const struct kafka_column *column, FILE *file)
 {
     const struct kafka_companion *companion = kafka_companion_of(column->type);
 
-    fprintf(file, "  %s (%s%s): %s", column->name, type_names[column->type], unit_suffixes[column->unit],
+    fprintf(file, "  %s (%s%s): %s", column->name, types[column->type].name, unit_suffixes[column->unit],
             column->description);
     if (column->only_with != NULL) {
         fprintf(file, " (with %s)", column->only_with);
@@ -78,7 +82,7 @@ void kafka_print_help(const struct kafka_report *report, FILE *file)
 static void print_column_json(const struct kafka_column *column, const char *suffix, enum kafka_cell_type type,
                               FILE *file)
 {
-    fprintf(file, "{\"name\":\"%s%s\",\"type\":\"%s\",\"is_optional\":%s}\n", column->name, suffix, type_names[type],
+    fprintf(file, "{\"name\":\"%s%s\",\"type\":\"%s\",\"is_optional\":%s}\n", column->name, suffix, types[type].id,
             column->only_with != NULL ? "true" : "false");
 }
 

@@ -64,7 +64,7 @@ void kafka_warn_about_inferences(struct kafka_warnings *warnings, bool is_stream
     }
     if (first_withdrawn != NULL) {
         const struct kafka_topic *name = g_hash_table_lookup(first_names, first_withdrawn);
-        char *example = g_strdup_printf("%s for topic ID %s%s", name->text, first_withdrawn->text,
+        char *example = g_strdup_printf("topic %s was assumed for ID %s%s", name->text, first_withdrawn->text,
                                         withdrawn > 1 ? ", and others" : "");
         KAFKA_WARN(warnings, "withdrawn-names",
                    "{count} topic name{ was|s were} inferred and later withdrawn, so earlier rows may be wrong",

@@ -48,6 +48,8 @@ enum kafka_unit {
     KAFKA_UNIT_ACKS,
     KAFKA_UNIT_CONNECTIONS,
     KAFKA_UNIT_PARTITIONS,
+    KAFKA_UNIT_RECORDS,
+    KAFKA_UNITS,
 };
 
 /* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): ordered for positional initializers */

@@ -23,7 +23,7 @@ struct kafka_warning {
     uint16_t port;
     bool is_minimum;     /* the true count may be higher */
     bool is_note;        /* it is only informational: the result is still complete */
-    bool is_about_input; /* every table has it */
+    bool is_about_input; /* it concerns the input, not one table */
     const char *message; /* set by kafka_warnings_add(); safe to print */
 };
 

@@ -119,7 +119,7 @@ def test_names_are_marked(tshark: Tshark, scratch: Path) -> None:
 
 def test_withdrawn_name_is_reported(scratch: Path) -> None:
     path = write(scratch, [*SAME_BATCH, (fetch, 2)])
-    assert f"may be wrong: a for topic ID {ID_1}; use -2" in table_with_warnings(path, "records")[1][0]
+    assert f"may be wrong: topic a was assumed for ID {ID_1}; use -2" in table_with_warnings(path, "records")[1][0]
     assert {row["topic"] for row in table(path, "records", ["-2"]) if row["api"] == "Fetch"} == {None}
 
 

@@ -73,6 +73,8 @@ def test_dialog_matches_json(name: str) -> None:
                 assert re.fullmatch(r"\d+\.\d %", cell) and abs(float(cell[:-2]) - value) <= 0.5
             elif column == "ts":
                 assert round(datetime.fromisoformat(cell.replace(" UTC", "Z")).timestamp() * 1000) == value
+            elif isinstance(value, int) and " " in cell:
+                assert re.fullmatch(rf"{value} (record|partition|offset)s?", cell)
             elif column == "acks":
                 assert (cell, value) == ("all", -1)
             else:

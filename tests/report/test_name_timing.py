@@ -561,7 +561,7 @@ def test_a_missing_name_causes_no_other_kind_of_finding(style: str) -> None:
     cases(
         *(
             (name, style, timing, passes)
-            for name in sorted(set(TABLES) - TABLES_ABOUT_NAMES - {"findings"})
+            for name in sorted(set(TABLES) - TABLES_ABOUT_NAMES - {"findings", "warnings"})
             for style, timing in [*((style, timing) for style in STYLES for timing in LATE), ("ids", "never")]
             for passes in (1, 2)
         )

@@ -34,6 +34,7 @@ def values() -> Path:
 @pytest.mark.parametrize("name", TABLES)
 def test_csv_matches_json(name: str) -> None:
     samples = {"changes": "java-4.4-admin", "unanswered": "broker-0.11.0-kcat", "findings": "raw-4.4-slow-responses"}
+    samples["warnings"] = "hard-snaplen200"
     path = capture(samples.get(name, SAMPLE.stem)).path
     rows = table(path, name)
     assert rows
@@ -65,7 +66,7 @@ def test_text_fits_a_wide_terminal(name: str) -> None:
 )
 def test_text_of_incidents_fits(name: str, incident: str) -> None:
     result = run_table(case(f"incidents/{incident}"), name, [], "text", check_stderr=False)
-    limit = 156 if name in ("topics", "errors") else 145  # These have no column that may be omitted.
+    limit = {"topics": 171, "errors": 156}.get(name, 145)  # These have no column that may be omitted.
     assert 100 < max(map(len, result.text.splitlines())) <= limit
 
 

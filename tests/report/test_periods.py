@@ -113,7 +113,8 @@ def test_text_names_each_period(scratch: Path) -> None:
 def test_all_tables(tshark: Tshark, scratch: Path, name: str) -> None:
     options = [word for spec in TABLES for word in z_option(f"{spec},output={scratch / spec}")]
     result = tshark.read(capture(name).path, ["-q", "-M", "7", *options], check_stderr=False)
-    assert result.stderr.count("reset its state") == len(TABLES)
-    for spec in TABLES:
+    assert result.stderr.count("reset its state") == len(TABLES) - 1
+    assert b'"state-resets"' in (scratch / "warnings").read_bytes()
+    for spec in set(TABLES) - {"warnings"}:
         for row in map(json.loads, (scratch / spec).read_text().splitlines()):
             assert [key for key in row if key in PERIOD] == ([] if spec in STREAMING else PERIOD)

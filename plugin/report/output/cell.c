@@ -207,6 +207,10 @@ static void append_rounded(GString *out, int64_t thousandths, const char *unit)
 
 bool kafka_cell_append_with_unit(GString *out, const struct kafka_cell *cell, enum kafka_unit unit, bool is_sortable)
 {
+    static const char *const nouns[KAFKA_UNITS] = {[KAFKA_UNIT_OFFSETS] = " offset",
+                                                   [KAFKA_UNIT_CONNECTIONS] = " connection",
+                                                   [KAFKA_UNIT_PARTITIONS] = " partition",
+                                                   [KAFKA_UNIT_RECORDS] = " record"};
     static const char *const sizes[] = {" kB", " MB", " GB", " TB"};
     char duration[KAFKA_DURATION_SIZE];
     int64_t value = cell->integer;
@@ -228,8 +232,8 @@ bool kafka_cell_append_with_unit(GString *out, const struct kafka_cell *cell, en
         append_rounded(out, value, sizes[prefix]);
     } else if (unit == KAFKA_UNIT_BYTES || unit == KAFKA_UNIT_REQUEST_RATE) {
         append_quantity(out, value, 0, unit == KAFKA_UNIT_BYTES ? " B" : "/s");
-    } else if (unit == KAFKA_UNIT_CONNECTIONS || unit == KAFKA_UNIT_PARTITIONS) {
-        append_quantity(out, value, 0, unit == KAFKA_UNIT_CONNECTIONS ? " connection" : " partition");
+    } else if (nouns[unit] != NULL && (value != 0 || unit != KAFKA_UNIT_OFFSETS)) {
+        append_quantity(out, value, 0, nouns[unit]);
         g_string_append(out, value == 1 ? "" : "s");
     } else if (unit == KAFKA_UNIT_TIMESTAMP) {
         append_text_time(out, value);

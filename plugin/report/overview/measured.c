@@ -580,10 +580,16 @@ const struct kafka_measured *kafka_measure(const struct kafka_finding_report *re
     }
     context.gap = describe_gap(&context);
     set_title(&context, is_filtered);
+    /* Any section may lack values if a whole connection or direction is missing. */
+    const struct kafka_coverage coverage = kafka_coverage_counts(KAFKA_SINCE_RESET);
+    bool lacks_connections = coverage.tunnel_count > 0 ||
+                             kafka_coverage_total(&coverage, KAFKA_GAP_UNREAD_CONNECTIONS) > 0 ||
+                             kafka_coverage_total(&coverage, KAFKA_GAP_ONE_WAY_CONNECTIONS) > 0;
     for (size_t i = 0; i < array_length(subjects); i++) {
         wmem_strbuf_t *text = wmem_strbuf_new(report->scope, "");
         context.line = wmem_new0(report->scope, struct kafka_measured_line);
         subjects[i].describe(&context, text);
+        context.line->is_partial |= lacks_connections;
         context.line->section = subjects[i].label;
         context.line->text = wmem_strbuf_get_str(text);
         if (wmem_strbuf_get_len(text) > 0) {

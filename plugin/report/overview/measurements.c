@@ -13,7 +13,7 @@ static const struct kafka_column columns[COLUMNS] = {
     [COLUMN_SECTION] = {"section", KAFKA_CELL_STRING,
                         "capture, connections, requests, writes, reads, groups, path or contents",
                         .text = KAFKA_SHOW_ALWAYS},
-    [COLUMN_TEXT] = {"text", KAFKA_CELL_STRING, "The line for people", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_TEXT] = {"text", KAFKA_CELL_STRING, "Human-readable text", .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_PARTIAL] = {"partial", KAFKA_CELL_BOOLEAN, "Some traffic could not be measured, so a count of 0 is null",
                         .text = KAFKA_SHOW_NEVER},
     [COLUMN_VALUES] = {"values", KAFKA_CELL_JSON, "The numbers by name; durations are in seconds",

@@ -63,7 +63,7 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
                         "Committed lag at the end, summed over the partitions that this client had last",
                         KAFKA_SHOW_ALWAYS, .unit = KAFKA_UNIT_OFFSETS},
     [COLUMN_ASSIGNED] = {"assigned", KAFKA_CELL_INTEGER, "Partitions of the topic in the client's last assignment",
-                         KAFKA_SHOW_IF_ROOM},
+                         KAFKA_SHOW_IF_ROOM, .unit = KAFKA_UNIT_PARTITIONS},
     [COLUMN_SINCE_FETCH] = {"since_fetch", KAFKA_CELL_SECONDS, "Time from the last Fetch request to the end",
                             KAFKA_SHOW_IF_ROOM},
     [COLUMN_COMMITS] = {"commits", KAFKA_CELL_INTEGER, "Accepted commits, including those of transactions",

@@ -231,7 +231,7 @@ static void finish(struct kafka_report *report)
     g_hash_table_destroy(merged);
     if (report->rows->len > 0 && kafka_format_is_text(report->writer->format)) {
         KAFKA_NOTE(&report->warnings, "legend",
-                   "min to max are seconds of processing by the broker, which excludes a Fetch's wait for data; the "
+                   "min to max are the broker's processing times, without a Fetch's wait for data; the "
                    "other times are totals");
     }
 }

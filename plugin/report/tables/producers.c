@@ -54,7 +54,7 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
                         KAFKA_SHOW_ALWAYS},
     [COLUMN_TIME_P50] = {"time_p50", KAFKA_CELL_SECONDS, "Median response time", KAFKA_SHOW_IF_ROOM},
     [COLUMN_PER_REQUEST] = {"per_request", KAFKA_CELL_INTEGER, "Average number of records in a request",
-                            KAFKA_SHOW_IF_ROOM},
+                            KAFKA_SHOW_IF_ROOM, .unit = KAFKA_UNIT_RECORDS},
     [COLUMN_TOP_SHARE] = {"top_share", KAFKA_CELL_SHARE, "Share of `records` in the busiest partition",
                           KAFKA_SHOW_IF_ROOM},
     [COLUMN_CODEC] = {"codec", KAFKA_CELL_STRINGS, "Compression codecs", KAFKA_SHOW_IF_ROOM},

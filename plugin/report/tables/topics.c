@@ -77,7 +77,7 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
                                .text = KAFKA_SHOW_IF_NOTABLE},
     [COLUMN_ASSUMED] = {"assumed", KAFKA_CELL_INTEGER,
                         "Of `records`, those assumed delivered because the fetch offset was not captured",
-                        .text = KAFKA_SHOW_IF_NOTABLE},
+                        .text = KAFKA_SHOW_IF_NOTABLE, .unit = KAFKA_UNIT_RECORDS},
     [COLUMN_REFETCHED] = {"refetched", KAFKA_CELL_INTEGER,
                           "Of `records`, those delivered to this client before; null if it may be several consumers",
                           .text = KAFKA_SHOW_IF_NOTABLE},

@@ -36,6 +36,11 @@ def test_what_is_encrypted_is_null() -> None:
         assert rows[name]["partial"] and set(rows[name]["values"].values()) == {None}
 
 
+def test_missing_direction_gives_no_zeros() -> None:
+    rows = sections(case("setups/requests-only"))
+    assert (rows["connections"]["values"]["closed_by_broker"], rows["path"]["values"]["zero_windows"]) == (None, None)
+
+
 @pytest.mark.parametrize("name", ["measured/range-assignor", "measured/hot-key", "setups/saturated-uplink"])
 def test_counts_in_the_text_are_values(name: str) -> None:
     text = run_table(case(name), "measurements", [], "text", check_stderr=False).text
