@@ -201,7 +201,7 @@ def test_values_survive_the_conversion(scratch) -> None:
         b'frame,request_frame,time,text\r\n2,1,1.0,"overlap"\r\n3,2,1795993488.579241,""\r\n4,,,\r\n'
         + f'5,5,{1 << 60}.0,"{large}"""\r\n'.encode()
     )
-    kinds = {"frame": "integer", "request_frame": "integer", "time": "Unix time", "text": "string"}
+    kinds = {"frame": "integer", "request_frame": "integer", "time": "time", "text": "string"}
     chunk = Chunk((Span(Path("a"), (0, 0), first_frame=8, packets=2),), (Span(Path("b"), (0, 0)),), False, True)
     convert.to_parquet(source, [plugin.Column(name, kind) for name, kind in kinds.items()], chunk)
     rows = duckdb.sql(f"SELECT * REPLACE epoch_us(time) AS time FROM '{scratch}/records.parquet' ORDER BY frame")

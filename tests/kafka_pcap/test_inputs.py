@@ -134,7 +134,8 @@ def test_directions_in_two_files_are_merged(tshark: Tshark, scratch: Path) -> No
     parts = scratch / "up.pcapng", scratch / "down.pcapng"
     for part, operator in zip(parts, "><", strict=True):
         part.write_bytes(tshark.read(LOST, ["-Y", f"tcp.srcport {operator} tcp.dstport", "-w", "-"]).stdout)
-    assert kafka_pcap("summary", *parts).stdout == kafka_pcap("summary", LOST).stdout
+    merged = kafka_pcap("summary", *parts)
+    assert merged.stdout == kafka_pcap("summary", LOST).stdout and "if their clocks differ" in merged.stderr
     (row,), (expected,) = (kafka_pcap("findings", *each, "--format=json").rows for each in (parts, [LOST]))
     stamps = {str(path): times(path) for path in (*parts, LOST)}
     found = sorted(stamps[file][frame - 1] for file, frame in evidence(row))
@@ -160,6 +161,35 @@ def test_pause_between_captures_is_not_a_stall() -> None:
     result = kafka_pcap("findings", *REPO.glob("captures/deployment/*.pcap.xz"), "--fail=note")
     assert result.status == 0 and "because there is a pause" in result.stderr
     assert re.findall(r"^Measured in \S+ s \((\w+)", result.stdout, re.M) == ["before", "after"]
+
+
+def test_silence_between_files_is_not_a_pause(scratch: Path) -> None:
+    path = case("idle-connections-dropped")
+    editcap("-i", "10", path, scratch / "ring.pcap")
+    parts = [part.rename(scratch / f"kafka-{n:06}.pcap") for n, part in enumerate(sorted(scratch.glob("ring_*")))]
+    assert EVIDENCE.sub("", kafka_pcap("findings", *parts).stdout) == EVIDENCE.sub(
+        "", kafka_pcap("findings", path).stdout
+    )
+
+
+@pytest.mark.slow
+def test_unrelated_capture_leaves_the_others_joined(scratch: Path) -> None:
+    editcap("-r", LOST, scratch / "a", "1-150")
+    editcap(LOST, scratch / "b", "1-150")
+    result = kafka_pcap("findings", scratch / "a", scratch / "b", REPO / "captures/java-4.4-transactions.pcapng")
+    assert "error: 309 acknowledged records" in result.stdout and result.stdout.count("Measured in") == 2
+
+
+@pytest.mark.parametrize(("kind", "length_offset"), [("pcap", 8), ("pcapng", 4)])
+def test_corrupt_length_is_not_a_truncation(scratch: Path, kind: str, length_offset: int) -> None:
+    path = scratch / "corrupt"
+    editcap("-F", kind, "-r", LOST, path, "1-50")
+    content = bytearray(path.read_bytes())
+    _, offset, _, _ = list(captures.blocks(captures.Capture(path)))[38]
+    content[offset + length_offset + 2] = 3
+    path.write_bytes(content)
+    result = kafka_pcap("findings", path)
+    assert result.status == 2 and "corrupt (invalid length) after frame 38" in result.stderr
 
 
 def test_traffic_from_two_hosts_is_not_mixed(scratch: Path) -> None:
@@ -231,6 +261,7 @@ def test_truncated_file_that_only_tshark_reads(scratch: Path) -> None:
 BAD_INPUTS = {
     "empty": (b"", "empty|no packets"),
     "text": (b"Permission denied\n" * 9, "a capture file"),
+    "word": (b"hello\n", "not a capture file"),
     "header": (CONTENT[:10], "truncated before its first packet"),
     "terminal": ((b"tcpdump: listening\n" + CONTENT).replace(b"\n", b"\r\n"), "omit -t"),
     "powershell": (CONTENT.decode("cp437").encode("utf-16"), "PowerShell"),

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from kafka_pcap import convert, merge, plugin, problems, remedies
+from kafka_pcap import convert, merge, problems, remedies
 from kafka_pcap.problems import Problem, summarize
 from kafka_pcap.record.results import IRRELEVANT_REMEDIES
 from tests.common.cases import case
@@ -36,7 +36,7 @@ def reworded(tshark: Tshark) -> str:
     phrases = {text.encode() for text in re.findall(r'"([^"\n]*(?:[a-z] [a-z]|use \{)[^"\n]*)"', sources)}
     for path in folder.rglob("kafka.so"):
         content = path.read_bytes()
-        for phrase in sorted(phrases - set(map(str.encode, plugin.SQL_TYPES)), key=len, reverse=True):
+        for phrase in sorted(phrases, key=len, reverse=True):
             # The last word stays, because the linker may share it with an identifier.
             shouted = re.sub(rb"(?<!\S)[A-Za-z]+(?=[,;]? )", lambda word: word[0].upper(), phrase)
             content = content.replace(b"\0" + phrase, b"\0" + shouted)
@@ -93,7 +93,7 @@ def test_kinds_are_documented_and_exist() -> None:
     in_plugin = set(re.findall(call, read_sources("plugin/report", "*.c")))
     own = re.findall(
         r'\((?:"error" if \w+ else )?"(?:error|warning|note)", "([\w-]+)"',
-        read_sources("tools", "kafka_pcap/*.py"),
+        read_sources("tools", "kafka_pcap/*.py") + read_sources("tools", "kafka_pcap/overview/*.py"),
     )
     page = (REPO / "docs/scripts.md").read_text(encoding="utf-8").partition("### Kinds")[2]
     assert set(re.findall(r"`([\w-]+)`(?!:)", page)) == in_plugin.union(own, merge.GAPS, merge.ROUTINE)

@@ -208,6 +208,8 @@ def test_a_failure_of_tshark_leaves_no_output() -> None:
     without_plugin = subprocess.list2cmdline(Tshark(plugin=False).command([]))
     assert_fails(SAMPLE, "the Kafka plugin is missing", "--tshark", script(f'exec {without_plugin} "$@"'))
     assert_fails(SAMPLE, "tshark failed", "--tshark", script('tshark "$@" | head -c 1000'))
+    only_redaction = 'case $* in *,columns) exec tshark "$@"; esac; tshark "$@" | head -c 1000'
+    assert_fails(SAMPLE, "tshark failed:", "--tshark", script(only_redaction))
 
 
 def test_the_input_is_never_the_output() -> None:
@@ -221,7 +223,7 @@ def test_the_input_is_never_the_output() -> None:
 
 def test_a_signal_leaves_no_output() -> None:
     folder = scratch_dir()
-    tshark = script('case $* in *,help | -G*) exit; esac; echo $$ >>"$0.pids"; exec sleep 600')
+    tshark = script('case $* in *,columns | -G*) exit; esac; echo $$ >>"$0.pids"; exec sleep 600')
     pids = tshark.with_suffix(".pids")
     with subprocess.Popen([*COMMAND, SAMPLE, "-o", folder / "out.pcapng", "--tshark", tshark]) as process:
         wait_until(lambda: pids.exists() and len(pids.read_text().split()) == 2, "tshark")

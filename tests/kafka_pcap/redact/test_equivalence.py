@@ -34,13 +34,13 @@ CHANGED_COLUMNS = {
     "batches": {"crc"},
 }
 TEXT_COLUMNS = {"message", "reason", "value"}  # These may be overwritten.
-WITH_FINDINGS = {"findings", "summary", "timeline"}
+WITH_FINDINGS = {"findings", "measurements", "summary", "timeline"}
 # The tables that differ in other ways.
 EXCEPTIONS = {
     "drills/healthy-capture-gaps": {"latency"},  # After a loss, a response begins in another segment.
     "drills/http-at-broker-port": WITH_FINDINGS,  # HTTP has become text.
     "incidents/throttled": {"latency"},  # The capture starts within a response.
-    "raw-4.4-apiversions-v99": {"summary"},  # The bytes after an invalid length have become text.
+    "raw-4.4-apiversions-v99": {"measurements", "summary"},  # The bytes after an invalid length have become text.
 }
 SAMPLES = {sample.name: sample for sample in captures()}
 RECORDED = [path for folder in ("drills", "incidents", "staged") for path in sorted(CASES.glob(f"{folder}/*.pcap*"))]
@@ -49,7 +49,7 @@ NAMES = [*SAMPLES, *(f"{path.parent.name}/{path.name.partition('.')[0]}" for pat
 
 def read_tables(tshark: Tshark, path: Path, options: Sequence[str]) -> dict[str, list[dict]]:
     """Returns the rows of every table that does not need the contents of records."""
-    folder, names = scratch_dir(), [name for name in TABLES if name != "schemas"]
+    folder, names = scratch_dir(), [name for name in TABLES if name not in ("schemas", "warnings")]
     for name in names:
         contents = ",contents=no" if name in WITH_FINDINGS else ""
         options = [*options, "-z", f"kafka,{name},format=json,output={folder / name}{contents}"]
@@ -93,6 +93,7 @@ def test_tables(tshark: Tshark, name: str) -> None:
     assert redacted.keys() >= {"producers", "consumers"}
     if measured := redacted["summary"][0]["measured"]:
         assert measured.pop().startswith("contents: redacted")
+        assert redacted["measurements"].pop()["section"] == "contents"
     for table, rows in redacted.items():
         if table not in exceptions:
             assert len(rows) == len(original[table]), table

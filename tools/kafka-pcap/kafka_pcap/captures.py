@@ -32,6 +32,8 @@ else:
 
 PACKET_COST = 1024  # Bytes that tshark keeps for a packet, in addition to its payload.
 MAX_BLOCK = 16 << 20
+MAX_PACKET_OVERHEAD = 1024  # Bytes of headers and options that a truncated packet block may plausibly have.
+MIN_FILE_SIZE = 12  # A shorter file is no capture, although tshark may accept it.
 MAX_HEADER = 1 << 20
 SAMPLE_SIZE = 4096  # The bytes that explain_damage() needs.
 PIPE_SIZE = 1 << 16  # The capacity of a pipe.
@@ -188,8 +190,6 @@ def discover(inputs: Iterable[Path], exclude: Iterable[Path] = ()) -> tuple[list
 
 
 def _read(file: BufferedIOBase, size: int) -> bytes:
-    if not 0 <= size <= MAX_BLOCK:
-        raise ValueError("invalid length")
     data = file.read(size)
     if len(data) < size:
         raise EOFError
@@ -200,10 +200,13 @@ def pcap_records(file: BufferedIOBase, order: str) -> Iterator[tuple[int, int, b
     """Yields the seconds, their fraction, and the record with its 16-byte header. Raises one of READ_ERRORS."""
     unpack = struct.Struct(order + "IIII").unpack
     while head := file.read(16):
-        seconds, fraction, size, _ = unpack(head)
+        seconds, fraction, size, wire_size = unpack(head)
         if not 0 < size <= 262144:  # Wireshark's limit for the link types that carry TCP.
             raise ValueError("invalid length")
-        yield seconds, fraction, head + _read(file, size)
+        if len(data := file.read(size)) < size:
+            # A corrupt length can also reach past the end of the file.
+            raise EOFError if size <= wire_size else ValueError("invalid length")
+        yield seconds, fraction, head + data
 
 
 def _pcap_blocks(file: BufferedIOBase, magic: bytes, capture: Capture) -> Iterator[Block]:
@@ -222,7 +225,12 @@ def pcapng_blocks(file: BufferedIOBase) -> Iterator[tuple[str, int, bytes]]:
         if head.startswith(PCAPNG):
             order = "<" if head[8:9] == b"\x4d" else ">"
         kind, size, _ = struct.unpack(order + "III", head)
-        data = head + _read(file, size - 12)
+        if not 12 <= size <= MAX_BLOCK:
+            raise ValueError("invalid length")
+        if len(data := head + file.read(size - 12)) < size:
+            # A corrupt length can also reach past the end of the file.
+            is_plausible = kind != PACKET or size <= struct.unpack_from(order + "I", data, 20)[0] + MAX_PACKET_OVERHEAD
+            raise EOFError if is_plausible else ValueError("invalid length")
         if data[-4:] != head[4:8]:
             raise ValueError("invalid length")
         yield order, kind, data
@@ -286,7 +294,7 @@ def blocks(capture: Capture) -> Iterator[Block]:
                 yield from _pcap_blocks(file, magic, capture)
             elif magic == PCAPNG:
                 yield from _pcapng_blocks(file, capture)
-            elif hint := explain_damage(magic + file.read(SAMPLE_SIZE)):
+            elif (hint := explain_damage(start := magic + file.read(SAMPLE_SIZE))) or 0 < len(start) < MIN_FILE_SIZE:
                 capture.error, capture.hint = "not a capture file", hint
             elif magic:
                 raise UnknownFraming

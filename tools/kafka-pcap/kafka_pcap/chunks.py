@@ -10,13 +10,13 @@ import bisect
 import hashlib
 import itertools
 import zlib
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
 from pathlib import Path
 
 from kafka_pcap.captures import READ_ERRORS, Capture, Span, open_capture, zstd
-from kafka_pcap.rings import describe, find_rings
+from kafka_pcap.rings import describe, file_format, find_rings
 
 CHUNK_SIZE = 640 << 20
 OVERLAP = 128 << 20
@@ -131,14 +131,22 @@ def _split(spans: list[Span], chunk_size: int, overlap: int) -> Iterator[Chunk]:
 
 
 def plan(
-    captures: list[Capture], chunk_size: int, overlap: int, keylog: bool, window_size: int | None = None
+    captures: list[Capture],
+    chunk_size: int,
+    overlap: int,
+    keylog: bool,
+    window_size: int | None = None,
+    lanes: Iterable[list[Path]] = (),
 ) -> tuple[list[Chunk], list[str]]:
     """Returns the chunks, and notes on how the files are read.
 
-    `window_size` is None unless the user has set it.
+    `window_size` is None unless the user has set it. `lanes` are files that are known to follow each other.
     """
     chunks, notes = [], []
-    for ring in find_rings(captures):
+    others = {capture.path: capture for capture in captures if capture.spans}
+    known = [[others.pop(path) for path in lane if path in others] for lane in lanes]
+    rings = [list(ring) for lane in known for _, ring in itertools.groupby(lane, file_format)]
+    for ring in rings + find_rings(others.values()):
         name = describe([capture.path for capture in ring])
         if len(ring) > 1:
             notes.append(f"{name}: {len(ring)} files are read as one capture")

@@ -108,9 +108,9 @@ def _select(name: str, kind: str) -> str:
     value = f'csv."{name}"'
     if name == "frame" or name.endswith("_frame"):
         return f'{name}_map.path AS {name[:-5]}file, {value}::BIGINT + {name}_map.shift AS "{name}"'
-    if kind == "Unix time":
+    if kind == "time":
         return f'try(make_timestamptz(({value}::DECIMAL(18, 6) * 1000000::DECIMAL(19, 0))::BIGINT)) AS "{name}"'
-    return f'{value}{"::JSON" if kind.startswith("list") else ""}::{plugin.SQL_TYPES[kind]} AS "{name}"'
+    return f'{value}{"::JSON" if kind in ("strings", "integers") else ""}::{plugin.SQL_TYPES[kind]} AS "{name}"'
 
 
 def to_parquet(source: Path, columns: list[plugin.Column], chunk: Chunk) -> None:

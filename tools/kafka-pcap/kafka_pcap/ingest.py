@@ -18,7 +18,7 @@ from pathlib import Path
 
 import filelock
 
-from kafka_pcap import captures, plugin, problems, remedies, workers
+from kafka_pcap import captures, pipes, plugin, problems, remedies, workers
 from kafka_pcap.chunks import CHUNK_SIZE, OVERLAP, Chunk, by_ring, plan, plan_windows
 from kafka_pcap.console import Error, Unreadable, log
 from kafka_pcap.convert import Job, convert
@@ -168,7 +168,7 @@ def _convert_missing(pool: Executor, title: str, job: Job, chunks: list[Chunk]) 
 
 
 def _decode(
-    job: Job, paths: list[Path], args: argparse.Namespace, count: int
+    job: Job, paths: list[Path], lanes: Iterable[list[Path]], args: argparse.Namespace, count: int
 ) -> tuple[Job, list[Chunk], list[Problem]]:
     """Returns the job with any remedies, all chunks, and the problems that are not stored with one.
 
@@ -178,7 +178,9 @@ def _decode(
     index = partial(captures.index, scratch=job.scratch, chunk_size=args.chunk_size, overlap=shortest)
     with _pool(args, count) as pool:
         indexed = workers.run(pool, "Indexing", index, paths, [p.stat().st_size if p.exists() else 0 for p in paths])
-        chunks, notes = plan(indexed, args.chunk_size, args.overlap, find_keylog(args) is not None, args.window_size)
+        chunks, notes = plan(
+            indexed, args.chunk_size, args.overlap, find_keylog(args) is not None, args.window_size, lanes
+        )
         for note in notes:
             log(note)
 
@@ -266,16 +268,17 @@ def ingest(
     output: Path,
     selections: dict[str, str] | None = None,
     exclude: Iterable[Path] = (),
+    lanes: Iterable[list[Path]] = (),
 ) -> list[Problem]:
     """Replaces `output`/tables, given the options of add_options(). Logs its progress, but not the problems.
 
-    `selections` are as in Job. The files in `exclude` are ignored in folders. With errors, the tables lack a part of
-    the input. Raises Error or OSError if no tables could be written.
+    `selections` are as in Job, and `lanes` as in plan(). The files in `exclude` are ignored in folders. With errors,
+    the tables lack a part of the input. Raises Error or OSError if no tables could be written.
     """
     paths, skipping = find_captures(inputs, [output, *exclude])
     job, count = _job(args, output, selections or {}), _worker_count(args)
     with _claim(job):
-        job, chunks, decoding = _decode(job, paths, args, count)
+        job, chunks, decoding = _decode(job, paths, lanes, args, count)
         if not any(map(job.report, chunks)):
             raise Unreadable("\n".join(each.message for each in decoding))
         windows, examining = _examine(job, chunks, args, count)
@@ -286,6 +289,8 @@ def ingest(
 
 
 def run(args: argparse.Namespace) -> int:
+    if any(map(pipes.is_pipe, args.captures)):
+        raise Error("ingest cannot read a pipe; save the capture to a file")
     found = ingest(args.captures, args, args.output)
     problems.log_all(found)
     log(f"wrote the tables; start with: kafka-pcap findings {shlex.quote(str(args.output))}")

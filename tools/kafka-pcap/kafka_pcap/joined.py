@@ -11,14 +11,16 @@ import io
 import itertools
 import struct
 from array import array
+from collections import defaultdict
 from collections.abc import Iterator
 from pathlib import Path
 
 from kafka_pcap import captures, rings
 from kafka_pcap.captures import INTERFACE, PACKET, PCAP, SECRETS, SECTION, TIME_RESOLUTION, Capture, pcapng_block
-from kafka_pcap.packets import Headers
+from kafka_pcap.packets import Headers, Segment
 
 MIN_PAUSE = 5  # Seconds between files that always count as continuous.
+MAX_LOOKBACK = 10  # Files before a pause that are searched for the connections after it.
 PACKET_DATA = 28  # The offset of the frame in an enhanced packet block.
 
 Lane = list[Capture]
@@ -71,7 +73,7 @@ class Joined:
     is_whole, period = True, None  # For findings.Finding.
 
     def __init__(self, *lanes: Lane) -> None:
-        self._lanes = lanes
+        self.lanes = lanes
         self.captures = [capture for lane in lanes for capture in lane]
         self.files = [capture.path for capture in self.captures]
         self._paths: list[Path] = []  # For each packet of the latest read(), its file and its number there.
@@ -83,7 +85,7 @@ class Joined:
         counters = {id(capture): itertools.count(1) for capture in self.captures}
         self._paths, self._frames = [], array("L")
         output = bytearray(pcapng_block(SECTION, captures.SECTION_BODY))
-        for _, capture, interface, block in heapq.merge(*map(_lane_blocks, self._lanes), key=lambda each: each[0]):
+        for _, capture, interface, block in heapq.merge(*map(_lane_blocks, self.lanes), key=lambda each: each[0]):
             if interface is not None:
                 if interface not in interfaces:
                     interfaces[interface] = len(interfaces).to_bytes(4, "little")
@@ -102,18 +104,33 @@ class Joined:
         return (self._paths[frame - 1], self._frames[frame - 1]) if self._paths else (self.files[0], frame)
 
 
+def _segments(lane: Lane) -> Iterator[tuple[bytes, Segment]]:
+    """Yields the TCP segments, each with a key for its connection and direction."""
+    for _, _, interface, block in _lane_blocks(lane):
+        if interface is not None:
+            captured, size = struct.unpack_from("<II", block, PACKET_DATA - 8)
+            link_type = int.from_bytes(interface[8:10], "little")
+            if segment := Headers(link_type, block[PACKET_DATA : PACKET_DATA + captured], size).segment:
+                yield segment.source + segment.destination, segment
+
+
 def _share_connections(lanes: list[Lane]) -> bool:
     """Returns whether one direction of a TCP connection is in several lanes."""
     owners: dict[bytes, Lane] = {}
-    for lane in lanes:
-        for _, _, interface, block in _lane_blocks(lane):
-            if interface is not None:
-                captured, size = struct.unpack_from("<II", block, PACKET_DATA - 8)
-                link_type = int.from_bytes(interface[8:10], "little")
-                segment = Headers(link_type, block[PACKET_DATA : PACKET_DATA + captured], size).segment
-                if segment and owners.setdefault(segment.source + segment.destination, lane) is not lane:
-                    return True
-    return False
+    return any(owners.setdefault(key, lane) is not lane for lane in lanes for key, _ in _segments(lane))
+
+
+def _was_silent(before: Lane, after: Capture) -> bool:
+    """Returns whether nothing was sent between the files: connections continue, and none of them skips any bytes."""
+    sent: dict[bytes, set[int]] = defaultdict(set)
+    for key, segment in _segments(before):
+        sent[key].add(segment.sequence + segment.size + 1)  # A SYN or FIN takes one more number.
+    continued = [
+        any((end - segment.sequence) % (1 << 32) < 1 << 31 for end in sent.pop(key))
+        for key, segment in _segments([after])
+        if key in sent
+    ]
+    return bool(continued) and all(continued)
 
 
 def join(files: list[Capture]) -> tuple[list[Joined], str | None]:
@@ -122,7 +139,11 @@ def join(files: list[Capture]) -> tuple[list[Joined], str | None]:
     limit = max([MIN_PAUSE, *(2 * capture.longest_pause for capture in joinable)])
     periods: list[list[Lane]] = []
     for ring in sorted(rings.find_rings(joinable), key=lambda ring: (ring[0].start, ring[0].end, ring[0].path)):
-        if not periods or (ring[0].start or 0) - max(lane[-1].end for lane in periods[-1]) > limit:
+        latest = max(periods[-1], key=lambda lane: lane[-1].end)[-MAX_LOOKBACK:] if periods else []
+        pause = (ring[0].start or 0) - latest[-1].end if latest else 0
+        if pause > limit and _was_silent(latest, ring[0]):
+            limit = 2 * pause  # Such a pause is normal for this traffic.
+        if not latest or pause > limit:
             periods.append([])
         # The lane that ended last is the most likely one to continue.
         if ended := [lane for lane in periods[-1] if rings.follows(lane[-1], ring[0])]:

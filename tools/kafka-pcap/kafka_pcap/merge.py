@@ -121,11 +121,11 @@ ROUTINE = {
         "messages WHERE status = 'request_missing'",
     ),
     "response-incomplete": (
-        "responses that were cut off, as when a client disconnects or the capture ends",
+        "responses that were truncated, as when a client disconnects or the capture ends",
         "messages WHERE status = 'response_incomplete'",
     ),
     "unknown-processing": (
-        "responses for which the broker's work cannot be told from waiting, as for a consumer's first fetch",
+        "responses for which the broker's work and waiting cannot be distinguished, as for a consumer's first fetch",
         "messages WHERE latency IS NOT NULL AND processing IS NULL",
     ),
     "unknown-fetch-offset": (

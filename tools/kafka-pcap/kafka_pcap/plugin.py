@@ -24,14 +24,13 @@ MEASUREMENTS = ("summary", "producers", "consumers", "slow", "measurements")
 EXAMINATIONS = ("findings", "timeline", *MEASUREMENTS)
 SQL_TYPES = {
     "integer": "BIGINT",
-    "seconds": "DOUBLE",
-    "per second": "DOUBLE",
-    "Unix time": "TIMESTAMPTZ",
+    "number": "DOUBLE",
+    "time": "TIMESTAMPTZ",
     "boolean": "BOOLEAN",
     "string": "VARCHAR",
-    "list of strings": "VARCHAR[]",
-    "list of integers": "BIGINT[]",
-    "JSON": "JSON",
+    "strings": "VARCHAR[]",
+    "integers": "BIGINT[]",
+    "json": "JSON",
 }
 EMPTY_PCAP = struct.pack("<IHHiIII", 0xA1B2C3D4, 2, 4, 0, 0, 65535, 1)
 MISSING = (
@@ -118,8 +117,12 @@ def check_version(tshark: str) -> None:
 @functools.cache
 def columns(tshark: str, table: str, arguments: tuple[str, ...] = ()) -> list[Column]:
     """Returns a table's columns. Raises Error if tshark or the plugin is missing, or if `arguments` are invalid."""
-    lines = ask(tshark, *arguments, "-n", "-q", "-r", "-", "-z", f"kafka,{table},columns").splitlines()
-    return [Column(**json.loads(line)) for line in lines]
+    output = ask(tshark, *arguments, "-n", "-q", "-r", "-", "-z", f"kafka,{table},columns")
+    lines = [line for line in output.splitlines() if line.startswith("{")]  # Lua scripts may print others.
+    try:
+        return [Column(**json.loads(line)) for line in lines]
+    except ValueError as error:
+        raise Error(f"tshark failed to list the columns of kafka,{table}") from error
 
 
 @functools.cache

@@ -64,10 +64,12 @@ class Problem:
 
     def with_count(self, count: int, at_least: bool) -> "Problem":
         """Returns a copy with another count, also in its text."""
-        before, placeholder, after = (self.template or "").partition("{count}")
-        if count == 1:  # The template is in the plural.
-            after = self.problem.removeprefix(before).partition("1")[2]
-        text = f"{before}{'at least ' * at_least}{count}{after}" if placeholder else self.problem
+        text = self.problem
+        if self.template and count > 1:  # The template is in the plural.
+            text = self.template.replace("{count}", f"{'at least ' * at_least}{count}")
+        elif self.template and at_least and not self.at_least:
+            start = max(self.template.find("{count}"), 0)
+            text = f"{text[:start]}at least {text[start:]}"
         return replace(self, count=count, at_least=at_least, problem=text)
 
 

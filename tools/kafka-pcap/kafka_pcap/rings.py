@@ -52,6 +52,12 @@ def _join(captures: list[Capture], host: slice) -> list[list[Capture]]:
     return rings
 
 
+def file_format(capture: Capture) -> bytes:
+    """Returns a value that is equal for files whose spans can be concatenated."""
+    header = capture.spans[0].header
+    return PCAPNG if header.startswith(PCAPNG) else header
+
+
 def find_rings(captures: Iterable[Capture]) -> list[list[Capture]]:
     """Groups captures into rings, each in order of time. A file that belongs to none is a ring of its own.
 
@@ -61,9 +67,7 @@ def find_rings(captures: Iterable[Capture]) -> list[list[Capture]]:
     rings, families = [], defaultdict(list)
     for capture in captures:
         if capture.start is not None:
-            header = capture.spans[0].header
-            file_format = PCAPNG if header.startswith(PCAPNG) else header
-            families[capture.path.parent, _name_parts(capture)[::2], file_format].append(capture)
+            families[capture.path.parent, _name_parts(capture)[::2], file_format(capture)].append(capture)
         elif capture.spans:
             rings.append([capture])
     for (_, texts, _), family in families.items():

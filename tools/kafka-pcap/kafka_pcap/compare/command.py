@@ -36,7 +36,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 def _scan(path: Path) -> captures.Capture:
     if path.is_dir():
-        raise Error(f"{path} is a folder; give one capture")
+        raise Error(f"{path} is a folder; give one capture, such as the result of mergecap")
     if scanned := captures.scan_all([path], workers.available_memory()):
         return scanned[0]
     name = captures.label(path)

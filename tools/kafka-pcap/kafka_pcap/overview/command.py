@@ -28,7 +28,7 @@ from kafka_pcap.report.text import common_folder
 SELECTIONS = ("topic", "group")
 OPTIONS = (*SELECTIONS, "fail", "full", "merge")
 DEFAULT_FULL = 5
-MAX_WINDOWS = 3  # Whose measurements follow the findings.
+MAX_WINDOWS = 3  # Maximum number of windows whose measurements follow the findings.
 
 
 @dataclass(frozen=True)
@@ -55,6 +55,8 @@ def _describe_absence(result: Result, noun: str) -> str:
     """Returns the sentence for a table without rows."""
     if result.absence and noun == "findings":
         return result.absence
+    if any(each.kind == "findings-off" for each in result.problems):
+        return "Findings are turned off"
     if not result.is_readable:
         return "No Kafka messages could be read"
     is_filtered = any(each.kind == f"filtered-{noun}" for each in result.problems)
@@ -143,11 +145,17 @@ class Command:
         scanned = captures.scan_all(paths, ingest.window_size(args))
         if scanned and len(scanned) == 1:
             return self._print_whole(Joined(scanned), args, found)
+        groups: list[Joined] = []
         if scanned:
             found += rings.check_files(scanned) + [each.problem for each in scanned if each.problem and not each.spans]
             groups, reason = join([each for each in scanned if each.spans])
             if reason:
                 log(f"note: the files are examined separately, because {reason}")
+            if any(len(group.lanes) > 1 for group in groups) and (len(groups) == 1 or self.table == "summary"):
+                text = "files that overlap in time were merged, so findings may be wrong if their clocks differ"
+                found.append(
+                    Problem("warning", "merged-clocks", text, "kafka-pcap report examines each host separately")
+                )
             if len(groups) == 1 and self.table in ("findings", "timeline"):
                 return self._print_joined(groups[0], args, found)
             if len(groups) == 1:
@@ -158,7 +166,8 @@ class Command:
         selections = {self.table: _options(args, *SELECTIONS), "findings": _options(args, *SELECTIONS, "merge")}
         with tempfile.TemporaryDirectory(prefix="kafka-pcap-") as temporary:
             directory = check_path(Path(temporary)) / "ingest"
-            ingest.ingest(inputs, args, directory, selections)
+            lanes = [[each.path for each in lane] for group in groups for lane in group.lanes if len(lane) > 1]
+            ingest.ingest(inputs, args, directory, selections, lanes=lanes)
             return self._print_merged(directory, args)
 
     def _read(self, source: Joined, args: argparse.Namespace, format_name: str, **others: str) -> whole.Run:
@@ -202,7 +211,8 @@ class Command:
                 path, row["frame"] = source.locate(row["frame"]) if row["frame"] else (None, None)
                 row["file"] = path and captures.label(path)
         absence = next((each.problem for each in ran.problems if each.kind == "no-findings"), None)
-        found = found + [each for each in ran.problems if each.kind not in ("no-findings", "measured")]
+        in_text = ("no-findings", "measured") if args.format == "text" else ()
+        found = found + [each for each in ran.problems if each.kind not in in_text]
         if not problems.has_error(each for each in found if each.kind == "tshark"):
             is_readable = not any(each.kind in problems.NO_MESSAGES for each in found)
             measured, files = ran.rows("measurements") if others else [], list(map(captures.label, source.files))
@@ -261,5 +271,5 @@ def _finish(status: int, found: list[Problem]) -> int:
 MERGED = " Give any number of captures of any size, or the folder that kafka-pcap ingest wrote."
 summary = Command("summary", "Lists the brokers, clients, topics, groups and findings of captures that fit in memory.")
 findings = Command("findings", "Lists what is wrong, most severe first, with causes and fixes." + MERGED)
-measurements = Command("measurements", "Lists the totals with which the findings end." + MERGED)
+measurements = Command("measurements", "Lists the totals for requests, writes, reads and the network." + MERGED)
 timeline = Command("timeline", "Lists outages, leader changes, rebalances and findings in order of time." + MERGED)

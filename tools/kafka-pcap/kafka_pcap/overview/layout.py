@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The plugin's text layout, for rows that come from several files. Tests compare the two.
+"""The plugin's text layout, for rows that come from several files. Tests compare the findings of the two.
 
 Rows are as in the plugin's JSON, with the columns that kafka-pcap ingest adds. The lines are safe to print.
 """
@@ -16,7 +16,7 @@ from kafka_pcap.report import text
 LINE_WIDTH = 100
 MAX_LENGTH = 1000  # Of one text. Names from the capture can be much longer.
 MAX_SIMILAR = 4
-MAX_FILES = 8  # With the evidence of one finding.
+MAX_FILES = 8  # Maximum number of files listed for one finding.
 BETWEEN_WORDS = re.compile(r" (?!(?:ms|s|min|h|days)(?:[ .,)]|$))")  # A unit stays with its number.
 BETWEEN_PHRASES = re.compile(r"(?<=[,;]) ")
 

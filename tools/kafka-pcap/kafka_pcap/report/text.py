@@ -66,5 +66,5 @@ def common_folder(files: list[str]) -> re.Pattern[str]:
         folder = os.path.commonpath([os.path.dirname(file) for file in files if os.path.isabs(file)])
     except ValueError:  # There are no files, or they are on different drives.
         folder = ""
-    is_root = folder == os.path.dirname(folder)
+    is_root = folder in (os.path.dirname(folder), "/dev/fd")
     return re.compile(r"""(?<![^\s"])""" + re.escape("" if is_root else os.path.join(folder, "")))
