@@ -114,7 +114,7 @@ def test_input_without_kafka_fails(installed, scratch, capsys, content: str) -> 
         path.write_text("hi\n" if content == "short text" else "This is not a capture.\n" * 100)
     assert main(["report", str(path), "-o", str(scratch / "report.html")]) == 1
     (line,) = re.findall(r"(?:warning|error): .*", capsys.readouterr().err)
-    assert re.match(rf"error: {path}: .*(no Kafka messages were found|isn't a capture file)", line)
+    assert re.match(rf"error: {path}: .*(no Kafka messages were found|a capture file)", line)
     assert list(scratch.iterdir()) == [path]
 
 

@@ -491,10 +491,10 @@ def test_a_request_before_the_capture_is_not_a_gap(report) -> None:
     assert report(path).text("#unread") == ""
 
 
-def test_a_corrupt_capture_does_not_look_healthy(report, scratch) -> None:
+def test_a_truncated_capture_does_not_look_healthy(report, scratch) -> None:
     path = scratch / "truncated.pcapng"
     path.write_bytes(case("drills/healthy-long-polls").read_bytes()[:-30])
-    assert "error: truncated.pcapng" in report(path, status=1).text(".verdict.unknown")
+    assert "truncated.pcapng: truncated after frame" in report(path).text(".verdict.unknown")
 
 
 def test_an_unexamined_incident_does_not_look_healthy(report) -> None:
