@@ -131,7 +131,7 @@ def test_a_killed_run_resumes(unforked, expected, scratch, capsys) -> None:
         tshark.kill()
         worker.resume()
         assert run.result() == 1
-    assert "not read; tshark ended with status -9" in capsys.readouterr().err
+    assert "not read: tshark ended with status -9" in capsys.readouterr().err
 
     assert main(command) == 0
     assert "reusing 1 of 2 parts" in capsys.readouterr().err
