@@ -60,6 +60,13 @@ typedef gboolean kafka_wmem_result;
 #define kafka_has_data_source(pinfo, name) (get_data_source_tvb_by_name(pinfo, name) != NULL)
 #endif
 
+/* Makes an export of the current packet include an earlier frame. Wireshark 4.0 needs this in every pass. */
+#if KAFKA_WIRESHARK_AT_LEAST(4, 2)
+#define kafka_depend_on_frame(pinfo, frame) mark_frame_as_depended_upon((pinfo)->fd, frame)
+#else
+#define kafka_depend_on_frame(pinfo, frame) mark_frame_as_depended_upon(pinfo, frame)
+#endif
+
 /* Returns the description of the interface on which a packet was captured, or NULL. */
 #if KAFKA_WIRESHARK_AT_LEAST(4, 4)
 #define kafka_interface_description(pinfo)                                                                             \

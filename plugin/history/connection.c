@@ -346,8 +346,7 @@ struct kafka_pdu *kafka_pdu_store(struct kafka_connection *connection, uint32_t 
     return pdu;
 }
 
-/* Returns the index of the first PDU after `frame`, or pdu_count. */
-static uint32_t find_frame_end(const struct kafka_connection *connection, uint32_t frame)
+uint32_t kafka_connection_frame_end(const struct kafka_connection *connection, uint32_t frame)
 {
     uint32_t index;
 
@@ -358,7 +357,7 @@ static uint32_t find_frame_end(const struct kafka_connection *connection, uint32
 const struct kafka_pdu *kafka_connection_find_original(struct kafka_connection *copy, const struct kafka_pdu *pdu)
 {
     const struct kafka_connection *original = kafka_connection_original(copy);
-    uint32_t middle = find_frame_end(original, pdu->frame);
+    uint32_t middle = kafka_connection_frame_end(original, pdu->frame);
     uint32_t end = original != copy ? MIN(original->pdu_count, middle + MAX_COPY_DISTANCE) : 0;
 
     for (uint32_t i = middle - MIN(middle, MAX_COPY_DISTANCE); i < end; i++) {
@@ -375,7 +374,7 @@ uint32_t kafka_connection_find_pdu(const struct kafka_connection *connection, ui
 {
     if (previous == NULL) {
         /* Search backward: the frame number of a packet dropped by a read filter is reused, which leaves stale PDUs. */
-        for (uint32_t i = find_frame_end(connection, frame); i > 0; i--) {
+        for (uint32_t i = kafka_connection_frame_end(connection, frame); i > 0; i--) {
             const struct kafka_pdu *pdu = kafka_connection_pdu(connection, i - 1);
             if (pdu->frame != frame || pdu->key == key) {
                 return pdu->frame == frame ? i - 1 : KAFKA_NO_PDU;

@@ -3,6 +3,7 @@
 
 #include "net/close.h"
 #include "net/copies.h"
+#include "net/reassembly.h"
 #include "wire/tls.h"
 
 /* The port of the TLS listener in Kafka's documentation. */
@@ -69,7 +70,7 @@ static void track_plaintext(const struct kafka_framed *framed, bool is_message)
     flow->source->is_plaintext |= has_request;
     if (is_message && framed->is_complete) {
         kafka_ranges_add(&flow->decoded, flow->tcp->all->scope, framed->span);
-    } else if (is_message || framed->pdu == NULL) {
+    } else if ((is_message || framed->pdu == NULL) && framed->span.end > flow->awaited.start) {
         bool is_same = flow->awaited.start == framed->span.start && flow->awaited_frame != 0;
         flow->awaited_frame = is_same ? flow->awaited_frame : framed->is_certain ? flow->last.frame : 0;
         flow->awaited = framed->span;
@@ -175,11 +176,12 @@ static bool count_capture_errors(const struct counter *counter, const struct kaf
     const struct kafka_tcp_span after_loss = {first_loss(flow, span), span.end};
     bool is_lost = after_loss.start < span.end;
     bool is_truncated = kafka_ranges_overlap(&flow->truncated, span) > 0;
-    bool is_late = !out_of_order && kafka_ranges_overlap(&flow->late, span) > 0;
+    bool is_late = flow->tcp->is_decrypted && !out_of_order && kafka_ranges_overlap(&flow->late, span) > 0;
 
     add(counter, KAFKA_OMITTED_LOST, is_lost);
     add(counter, KAFKA_OMITTED_REORDERED, is_late && !is_lost && !is_truncated);
-    if (out_of_order && span.end == flow->sent.end && !flow->tcp->is_decrypted) {
+    /* Once a connection is recognized, the plugin also reads the segments that TCP holds back. */
+    if (out_of_order && span.end == flow->sent.end && flow->tcp->connection == NULL) {
         add(counter, KAFKA_OMITTED_STALLED, kafka_ranges_overlap(&flow->captured, after_loss));
     }
     return is_lost || is_truncated || is_late;
@@ -198,8 +200,11 @@ static void count_undecoded(const struct counter *counter, const struct kafka_tc
     }
     int64_t bytes =
         kafka_ranges_overlap(&flow->captured, (struct kafka_tcp_span){MAX(span.start, flow->head_end), span.end});
+    const struct kafka_connection *connection = flow->tcp->connection;
     if (flow->lacks_reassembly) {
         add(counter, KAFKA_OMITTED_NO_REASSEMBLY, bytes > 0);
+    } else if (connection != NULL && kafka_stream_has_overflowed(connection->streams[flow == flow->tcp->client])) {
+        add(counter, KAFKA_OMITTED_BUFFER_LIMIT, bytes > 0);
     } else {
         add(counter, KAFKA_OMITTED_SKIPPED, bytes);
     }

@@ -11,9 +11,10 @@
 #include "net/tunnel.h"
 
 enum kafka_omitted_kind {
-    /* Messages. These five are lower bounds, because adjacent ones count as one. */
+    /* Messages. These six are lower bounds, because adjacent ones count as one. */
     KAFKA_OMITTED_LOST,           /* a segment was never captured */
-    KAFKA_OMITTED_REORDERED,      /* all segments were captured, but not in order */
+    KAFKA_OMITTED_REORDERED,      /* all segments of a TLS connection were captured, but not in order */
+    KAFKA_OMITTED_BUFFER_LIMIT,   /* given up because of a limit in net/reassembly.h */
     KAFKA_OMITTED_NO_REASSEMBLY,  /* reassembly was off */
     KAFKA_OMITTED_BEFORE_OVERLAP, /* began before a chunk's overlap and ended after it */
     KAFKA_OMITTED_ONLY_IN_COPY,   /* a copy (net/copies.h) continued after its original had ended */

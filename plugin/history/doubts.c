@@ -43,7 +43,7 @@ static void confirm(const struct kafka_history *history, struct kafka_doubt *dou
 }
 
 void kafka_doubts_track_response(const struct kafka_history *history, struct kafka_connection *connection,
-                                 const struct kafka_pdu *response)
+                                 const struct kafka_pdu *response, struct kafka_doubt *doubt)
 {
     const struct kafka_exchange *exchange = response->exchange;
 
@@ -51,7 +51,7 @@ void kafka_doubts_track_response(const struct kafka_history *history, struct kaf
     if (response->valid_size == 0 && (!kafka_is_unconfirmed(exchange->doubt) ||
                                       (exchange->number == connection->last_answered &&
                                        kafka_connection_peek(connection, exchange->correlation_id) == NULL))) {
-        confirm(history, connection->chains[0].doubt);
+        confirm(history, doubt);
         confirm(history, exchange->doubt);
     }
 }

@@ -34,7 +34,7 @@ struct kafka_doubt *kafka_chain_add(struct kafka_chain *chain, wmem_allocator_t 
 
 /* Confirms the exchange of a tracked response, and the requests that follow it, unless the match may be chance. */
 void kafka_doubts_track_response(const struct kafka_history *history, struct kafka_connection *connection,
-                                 const struct kafka_pdu *response);
+                                 const struct kafka_pdu *response, struct kafka_doubt *doubt);
 
 /*
  * Call these before and after a message is tracked, if its names may have to be hidden. The names that an unconfirmed

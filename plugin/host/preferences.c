@@ -23,6 +23,8 @@
 /* Responses are limited only by the client's memory. */
 #define DEFAULT_MAX_RESPONSE_SIZE (1024U * 1024 * 1024)
 
+#define DEFAULT_MAX_REASSEMBLY_SIZE (512U * 1024 * 1024)
+
 #define DEFAULT_MAX_ITEMS 900000U
 
 /* Items reserved for other protocols. Wireshark reports exceeding its item limit as a dissector bug. */
@@ -53,6 +55,7 @@ static unsigned max_decompressed_packet = DEFAULT_MAX_DECOMPRESSED_PACKET;
 static unsigned max_payload_work = DEFAULT_MAX_PAYLOAD_WORK;
 static unsigned max_request_size = DEFAULT_MAX_REQUEST_SIZE;
 static unsigned max_response_size = DEFAULT_MAX_RESPONSE_SIZE;
+static unsigned max_reassembly_size = DEFAULT_MAX_REASSEMBLY_SIZE;
 static unsigned max_items = DEFAULT_MAX_ITEMS;
 static unsigned slow_response = DEFAULT_SLOW_RESPONSE;
 static unsigned overlap_frames;
@@ -154,6 +157,10 @@ static void register_limits(void)
         &max_request_size);
     prefs_register_uint_preference(module, "max_response_size", "Maximum response size (bytes)",
                                    "Larger responses are treated as malformed", 10, &max_response_size);
+    prefs_register_uint_preference(
+        module, "max_reassembly_size", "Maximum size of reassembly buffers (bytes)",
+        "Memory for the incomplete messages of all connections. Beyond it, the oldest bytes are discarded.", 10,
+        &max_reassembly_size);
     prefs_register_uint_preference(module, "max_records", "Maximum records per packet",
                                    "Records beyond this limit are validated but omitted, with an expert info", 10,
                                    &max_records);
@@ -257,6 +264,11 @@ uint32_t kafka_hard_item_limit(void)
     return limit > RESERVED_ITEMS ? limit - RESERVED_ITEMS / 10 : limit / 2;
 }
 
+uint32_t kafka_max_reassembly_size(void)
+{
+    return max_reassembly_size;
+}
+
 uint32_t kafka_overlap_frames(void)
 {
     return overlap_frames;
@@ -280,6 +292,13 @@ bool kafka_decodes_payloads(void)
 bool kafka_shows_string_lengths(void)
 {
     return string_lengths != NULL && prefs_get_bool_value(string_lengths, pref_current);
+}
+
+bool kafka_tcp_reassembles(void)
+{
+    pref_t *preference = find_preference("tcp", "desegment_tcp_streams");
+
+    return preference != NULL && prefs_get_bool_value(preference, pref_current);
 }
 
 bool kafka_tcp_uses_relative_sequence(void)

@@ -21,6 +21,12 @@ uint32_t kafka_max_items(void);
 /* Returns the item count at which even message headers are omitted, just below gui.max_tree_items. */
 uint32_t kafka_hard_item_limit(void);
 
+/* Returns the bytes that the incomplete messages of all connections may use. */
+uint32_t kafka_max_reassembly_size(void);
+
+/* Returns the preference tcp.desegment_tcp_streams, which the plugin's own reassembly follows. */
+bool kafka_tcp_reassembles(void);
+
 /*
  * Returns whether strings get a length item, as byte arrays always do. This is the built-in dissector's preference
  * kafka.show_string_bytes_lengths.

@@ -30,6 +30,7 @@ static struct {
     bool no_analysis;     /* nothing that is printed depends on the detectors */
     bool names_findings;  /* an -e field is one of the findings */
     bool reads_findings;  /* the read filter names one of them */
+    bool is_single_pass;  /* no packet is dissected twice */
     bool flags[128];      /* the short options without an argument, by letter */
     wmem_array_t *fields; /* struct printed_field; NULL until the command line is parsed */
 } printed;
@@ -176,6 +177,7 @@ static void parse_command_line(char *const *arguments, wmem_array_t *fields)
         }
     }
     bool is_known = line.is_supported && !line.needs_tree;
+    printed.is_single_pass = line.is_supported && !printed.flags['2'];
     printed.only_values = is_known && strcmp(line.format, "fields") == 0 && wmem_array_get_count(fields) > 0;
     printed.only_text = is_known && strcmp(line.format, "text") == 0;
     printed.no_analysis = (printed.only_values || printed.only_text) && !line.uses_analysis && !columns_use_analysis();
@@ -198,6 +200,12 @@ bool kafka_has_flag(char letter)
 {
     ensure_output_mode();
     return printed.flags[(unsigned char)letter];
+}
+
+bool kafka_is_single_pass(void)
+{
+    ensure_output_mode();
+    return printed.is_single_pass;
 }
 
 bool kafka_shows_hidden_items(void)

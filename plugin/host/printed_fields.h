@@ -21,6 +21,9 @@ void kafka_restore_unprinted(proto_tree *tree, bool is_changed);
 /* Returns whether the command line is known to have a short option without an argument, such as 'l' for -l. */
 bool kafka_has_flag(char letter);
 
+/* Returns true only if no packet will be dissected twice, as in tshark without -2. */
+bool kafka_is_single_pass(void);
+
 /* Returns whether hidden items in a visible tree can appear in the output. By default, "tshark -V" omits them. */
 bool kafka_shows_hidden_items(void);
 

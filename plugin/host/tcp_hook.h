@@ -12,6 +12,9 @@
 #include "history/history.h"
 #include "history/coverage.h"
 
+/* Keys of the file-scoped packet data that marks a segment whose length is restored, or that TCP withheld. */
+enum { KAFKA_RESTORED_KEY, KAFKA_WITHHELD_KEY };
+
 typedef void kafka_tls_failure_cb(packet_info *pinfo, const struct kafka_tls_failure *failure);
 
 /* Call once, during handoff. The callback runs in every pass, for each packet in which a TLS handshake failed. */
@@ -27,6 +30,18 @@ void kafka_tcp_hook_on_first_payload(kafka_first_payload_cb *callback);
 void kafka_tcp_hook_on_dissected(void (*callback)(packet_info *pinfo));
 
 typedef void kafka_segment_cb(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree);
+
+/* Sets the function that receives, in every pass, each payload that TCP did not pass to the plugin. */
+void kafka_tcp_hook_on_withheld(kafka_segment_cb *callback);
+
+/* Records that TCP has passed the current payload to the plugin. */
+void kafka_tcp_hook_set_delivered(void);
+
+/*
+ * Sets `*sequence` to the number in the current TCP header plus the payload's length. Returns false if the packet has
+ * no such header or payload.
+ */
+bool kafka_tcp_hook_payload_end(const packet_info *pinfo, uint32_t *sequence);
 
 /* Sets the function that may add to the tree of any segment, even an empty one. It is called last, in every pass. */
 void kafka_tcp_hook_on_annotate(kafka_segment_cb *callback);

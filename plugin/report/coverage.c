@@ -42,6 +42,11 @@ static const struct {
                                   "use {option}",
                                   .option = "-o tcp.reassemble_out_of_order:TRUE",
                                   .is_minimum = true}},
+    [KAFKA_OMITTED_BUFFER_LIMIT] = {KAFKA_GAP_UNREAD_MESSAGES,
+                                    {.kind = "reassembly-limit",
+                                     "not read because a reassembly limit was reached",
+                                     "raise kafka.max_reassembly_size, or sort a merged capture with reordercap",
+                                     .is_minimum = true}},
     [KAFKA_OMITTED_NO_REASSEMBLY] =
         {KAFKA_GAP_UNREAD_MESSAGES,
          {.kind = "reassembly-off",

@@ -13,6 +13,12 @@
  */
 bool kafka_is_first_message(const struct kafka_call *call);
 
+/* Returns whether the connection was recognized as Kafka in the current frame or before. */
+static inline bool kafka_is_claimed(const struct kafka_call *call)
+{
+    return call->connection->first_frame != 0 && call->pinfo->num >= call->connection->first_frame;
+}
+
 /*
  * Returns whether to claim a connection not yet recognized as Kafka. May update the direction's sync state. First pass
  * only.

@@ -95,9 +95,7 @@ const char *kafka_foreign_protocol_or_text(const uint8_t *bytes, size_t length)
  */
 static bool may_be_misidentified(const struct kafka_connection *connection, const packet_info *pinfo)
 {
-    return !pinfo->fd->visited && connection->versions == NULL &&
-           connection->directions[0].sync < KAFKA_SYNC_CONFIRMED &&
-           connection->directions[1].sync < KAFKA_SYNC_CONFIRMED;
+    return !pinfo->fd->visited && connection->versions == NULL && !connection->is_confirmed;
 }
 
 int kafka_try_tls(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data, uint32_t first_frame)

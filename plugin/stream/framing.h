@@ -1,20 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * The dissector entry points, which split a byte stream into length-prefixed PDUs. Both return the number of bytes
- * consumed, or 0 to reject the packet.
- */
+/* Pairs, tracks and shows the messages that locate.c finds, and shows the bytes between them. */
 #ifndef KAFKA_STREAM_FRAMING_H
 #define KAFKA_STREAM_FRAMING_H
 
 #include "compat.h"
 
-/* Dissects a TCP payload. `data` is a struct tcpinfo, or NULL if the caller has none. */
-int kafka_dissect_tcp(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data);
+#include "stream/decide.h"
 
-/* Dissects decrypted TLS data or any other stream without sequence numbers. */
-int kafka_dissect_stream(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data);
+/* Shows the bytes at `offset`. The first pass also tracks and stores them. An incomplete message is only tracked. */
+void kafka_show_boundary(struct kafka_call *call, size_t offset, const struct kafka_boundary *boundary);
 
-/* Adds what TCP does not call a subdissector for: the start of a request, and findings. Call after TCP's dissector. */
-void kafka_annotate_segment(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree);
+/*
+ * Returns the call's tree, or NULL if another PDU header might exceed Wireshark's item limit, which would be reported
+ * as a dissector bug. Adds an expert info the first time this happens in a frame.
+ */
+proto_tree *kafka_tree_unless_full(const struct kafka_call *call);
 
 #endif

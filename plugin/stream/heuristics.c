@@ -21,7 +21,7 @@
 #include "stream/roles.h"
 #include "view/packet.h"
 #include "view/item/fields.h"
-#include "stream/framing.h"
+#include "stream/dissector.h"
 #include "host/preferences.h"
 #include "stream/proxy.h"
 #include "host/takeover.h"
@@ -69,7 +69,8 @@ static void set_sender_as_client(packet_info *pinfo)
     }
 }
 
-static kafka_heuristic_result recognize_tcp(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
+/* Assigns the connection to this dissector if `tvb` starts with an unambiguous request. Returns whether it did. */
+static bool claim_by_request(tvbuff_t *tvb, packet_info *pinfo)
 {
     if (kafka_options().use_builtin || pinfo->flags.in_error_pkt ||
         !is_certain_request(tvb, kafka_proxy_header_size(tvb))) {
@@ -83,7 +84,27 @@ static kafka_heuristic_result recognize_tcp(tvbuff_t *tvb, packet_info *pinfo, p
     conversation_set_dissector_from_frame_number(kafka_conversation_get(pinfo), pinfo->num + (via_proxy ? 1 : 0),
                                                  tcp_handle);
     set_sender_as_client(pinfo);
-    return kafka_dissect_tcp(tvb, pinfo, tree, data) > 0;
+    return true;
+}
+
+static kafka_heuristic_result recognize_tcp(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
+{
+    return claim_by_request(tvb, pinfo) && kafka_dissect_tcp(tvb, pinfo, tree, data) > 0;
+}
+
+bool kafka_heuristics_select(tvbuff_t *tvb, packet_info *pinfo)
+{
+    dissector_handle_t assigned = conversation_get_dissector(kafka_conversation_get(pinfo), pinfo->num);
+    dissector_handle_t by_source = dissector_get_uint_handle(tcp_ports, pinfo->srcport);
+    dissector_handle_t by_destination = dissector_get_uint_handle(tcp_ports, pinfo->destport);
+
+    if (assigned != NULL) {
+        return assigned == tcp_handle;
+    }
+    if (by_source == NULL && by_destination == NULL) {
+        return kafka_heuristic_is_enabled("kafka_tcp") && claim_by_request(tvb, pinfo);
+    }
+    return (by_source == NULL || by_source == tcp_handle) && (by_destination == NULL || by_destination == tcp_handle);
 }
 
 /* Returns whether another half or leg of the connection shows that a broker sends this flow. */

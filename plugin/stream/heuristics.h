@@ -10,4 +10,10 @@
  */
 void kafka_heuristics_handoff(dissector_handle_t tcp, dissector_handle_t stream);
 
+/*
+ * Returns whether a payload that TCP withheld is meant for this dissector, going by the conversation, the ports and the
+ * heuristic. False if a port belongs to another protocol. The heuristic also claims the connection.
+ */
+bool kafka_heuristics_select(tvbuff_t *tvb, packet_info *pinfo);
+
 #endif

@@ -17,16 +17,22 @@
  */
 bool kafka_locate_begin(struct kafka_call *call);
 
-/* Classifies the bytes at `offset`. The caller must show the result before locating the next boundary. */
+/*
+ * Classifies the bytes at `offset`. The caller must show the result before locating the next boundary. Later passes use
+ * this only for decrypted data.
+ */
 struct kafka_boundary kafka_locate(struct kafka_call *call, size_t offset);
 
 /* Returns whether the request just located, `bytes`, may be a false positive of resynchronization. First pass only. */
 bool kafka_locate_is_doubtful(const struct kafka_call *call, const struct kafka_cursor *bytes);
 
-/*
- * Stores `size` bytes at `offset` as a PDU for later passes; the connection owns the result. Needed only for
- * KAFKA_BOUNDARY_PDU, since kafka_locate() stores the non-message kinds itself.
- */
+/* Advances the direction past the call, whose bytes are messages that have been decoded already. First pass only. */
+void kafka_locate_skip_decoded(struct kafka_call *call);
+
+/* Returns the boundary that a stored PDU stands for. */
+struct kafka_boundary kafka_boundary_of_pdu(const struct kafka_pdu *pdu);
+
+/* Stores `size` bytes at `offset` as a PDU for later passes; the connection owns the result. */
 struct kafka_pdu *kafka_locate_store(const struct kafka_call *call, size_t offset, enum kafka_pdu_kind kind,
                                      size_t size, struct kafka_exchange *exchange);
 

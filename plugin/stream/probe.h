@@ -42,12 +42,6 @@ enum kafka_match kafka_probe(struct kafka_call *call, size_t offset, enum kafka_
  */
 bool kafka_is_anchor(const struct kafka_call *call, size_t offset, int32_t length);
 
-/*
- * Returns whether the header identifies a possibly incomplete message: a request has a client ID and nothing that
- * contradicts its schema, or a response has the correlation ID of an in-flight request.
- */
-bool kafka_has_identifying_header(const struct kafka_call *call, size_t offset);
-
 /* Returns whether the message fits its schema exactly if its length is taken to be `length`, whatever the prefix is. */
 bool kafka_fits_length(const struct kafka_call *call, size_t offset, int32_t length);
 

@@ -85,8 +85,8 @@ void kafka_redaction_write_start(const struct kafka_call *call, size_t offset, b
     } else if (!call->to_broker && kafka_read_int32(&bytes, &correlation_id) == KAFKA_OK) {
         pdu.exchange = kafka_connection_peek(call->connection, correlation_id);
     }
-    tvbuff_t *tvb = tvb_new_subset_length_caplen(call->tvb, (int)offset, (int)(bytes.captured - offset),
-                                                 (int)(bytes.limit - offset));
+    tvbuff_t *tvb = tvb_new_child_real_data(call->tvb, call->data + offset, (unsigned)(bytes.captured - offset),
+                                            (int)(bytes.limit - offset));
     kafka_redaction_write(call, offset, tvb, &pdu, NULL);
 }
 

@@ -117,6 +117,9 @@ static void find_client(struct kafka_call *call)
         struct kafka_direction other = connection->directions[0];
         connection->directions[0] = connection->directions[1];
         connection->directions[1] = other;
+        struct kafka_stream *stream = connection->streams[0];
+        connection->streams[0] = connection->streams[1];
+        connection->streams[1] = stream;
     }
 }
 

@@ -85,6 +85,14 @@ static struct frame_state *get_frame_state(packet_info *pinfo)
     return &first_pass;
 }
 
+void kafka_frame_set_pdu(packet_info *pinfo, const struct kafka_connection *connection, uint32_t index)
+{
+    struct frame_state *state = get_revisit_state(pinfo);
+
+    state->connection = connection;
+    state->found = index;
+}
+
 struct kafka_pdu *kafka_pdu_find(const struct kafka_connection *connection, packet_info *pinfo, uint32_t key)
 {
     struct frame_state *state = get_revisit_state(pinfo);
@@ -94,8 +102,7 @@ struct kafka_pdu *kafka_pdu_find(const struct kafka_connection *connection, pack
     if (index == KAFKA_NO_PDU) {
         return NULL;
     }
-    state->connection = connection;
-    state->found = index;
+    kafka_frame_set_pdu(pinfo, connection, index);
     return kafka_connection_pdu(connection, index);
 }
 

@@ -29,12 +29,15 @@ static inline const struct kafka_authentication *kafka_get_authentication(const 
     return pdu != NULL ? kafka_authentications_find(connection->authentications, pdu->authentication) : NULL;
 }
 
-/* Returns the PDU that the first pass stored for this frame under `key`, or NULL. */
+/* Makes the connection's PDU with this index the frame's current one. For later passes. */
+void kafka_frame_set_pdu(packet_info *pinfo, const struct kafka_connection *connection, uint32_t index);
+
+/* Returns the PDU that the first pass stored for this frame under `key` and makes it the current one, or NULL. */
 struct kafka_pdu *kafka_pdu_find(const struct kafka_connection *connection, packet_info *pinfo, uint32_t key);
 
 /*
- * Returns a PDU of the current frame, counting backward from the one that kafka_pdu_find() last returned (index 0), or
- * NULL if the index is out of range. Not available in the first pass.
+ * Returns a PDU of the current frame, counting backward from the current one (index 0), or NULL if the index is out of
+ * range. Not available in the first pass.
  */
 const struct kafka_pdu *kafka_frame_pdu(packet_info *pinfo, uint32_t index_from_end);
 

@@ -1,0 +1,519 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Positions in this file are sequence numbers that are extended to 64 bits, so that they do not wrap. */
+#include "net/reassembly.h"
+
+#include <stddef.h>
+#include <string.h>
+
+/*
+ * After a gap, this many decoded bytes are kept. They may be record values that only resemble messages, in which case
+ * the real message needs them. This is about the default of message.max.bytes.
+ */
+#define MAX_DECODED_KEPT ((size_t)1024 * 1024)
+
+/* How often a piece may pass from one run to another. Segments in reverse order would otherwise take quadratic time. */
+#define MAX_MOVES 32
+
+/* A circular list, or a node of one. Unlike with GQueue, a node can be removed without knowing its list. */
+struct link {
+    struct link *previous;
+    struct link *next;
+};
+
+/* Bytes of one segment. A piece without `bytes` stands for any number of decoded messages. */
+struct piece {
+    struct link in_run;
+    struct link in_pool;
+    struct kafka_stream *stream;
+    struct kafka_frame_time at;
+    uint64_t serial; /* of the segment; frame numbers are not unique under a read filter */
+    int64_t start;
+    int64_t end;
+    int64_t captured_end;
+    size_t cost; /* size of the allocation */
+    const uint8_t *bytes;
+    uint8_t moves;
+    bool is_isolated;
+    bool is_decoded;
+    bool starts_message;
+};
+
+struct kafka_stream_run {
+    struct link in_stream;
+    struct kafka_stream *stream;
+    struct link kept;    /* consumed pieces that an earlier run may need */
+    struct link pending; /* pieces from `consumed` to `end`, except those that were discarded */
+    int64_t start;
+    int64_t consumed;
+    int64_t end;
+    size_t decoded_quota; /* what is left of MAX_DECODED_KEPT */
+    uint32_t needed;
+    bool starts_stream;
+    bool has_boundary;
+    bool is_certain;
+    bool is_skipping; /* the latest piece was one that another run had decoded */
+    void *state;
+};
+
+struct kafka_stream {
+    struct kafka_stream_pool *pool;
+    struct link runs; /* in stream order */
+    unsigned run_count;
+    uint64_t serial;  /* of the latest segment */
+    int64_t position; /* of the latest segment */
+    size_t size;      /* cost of the pieces */
+    size_t max_pending;
+    bool has_overflowed;
+};
+
+struct kafka_stream_pool {
+    wmem_allocator_t *scope;
+    struct link pieces; /* oldest first */
+    size_t size;
+    size_t limit;
+    size_t state_size;
+    kafka_framer *framer; /* of the current kafka_stream_add() */
+    void *context;
+};
+
+static void list_init(struct link *list)
+{
+    *list = (struct link){list, list};
+}
+
+/* Inserts `node` before `next`, which appends it if `next` is a list. */
+static void list_insert(struct link *next, struct link *node)
+{
+    *node = (struct link){next->previous, next};
+    node->previous->next = node;
+    next->previous = node;
+}
+
+static void list_remove(struct link *node)
+{
+    node->previous->next = node->next;
+    node->next->previous = node->previous;
+    list_init(node);
+}
+
+/* Moves all nodes of `other` to the end of `list`. */
+static void list_concatenate(struct link *list, struct link *other)
+{
+    if (other->next != other) {
+        other->next->previous = list->previous;
+        other->previous->next = list;
+        list->previous->next = other->next;
+        list->previous = other->previous;
+        list_init(other);
+    }
+}
+
+/* Returns the piece or run whose first member is `node`, or NULL if `node` is the end of `list`. */
+static void *list_item(const struct link *list, struct link *node)
+{
+    return node != list ? node : NULL;
+}
+
+static void *list_first(const struct link *list)
+{
+    return list_item(list, list->next);
+}
+
+static size_t length_of(const struct piece *piece)
+{
+    return (size_t)(piece->end - piece->start);
+}
+
+static size_t captured_of(const struct piece *piece)
+{
+    return piece->bytes != NULL ? (size_t)(CLAMP(piece->captured_end, piece->start, piece->end) - piece->start) : 0;
+}
+
+/* Returns a copy of the piece up to position `end` that owns its bytes and belongs to no run. */
+static struct piece *copy_piece(struct piece original, int64_t end)
+{
+    original.end = end;
+    size_t captured = captured_of(&original);
+    struct piece *piece = g_malloc(sizeof *piece + captured);
+
+    *piece = original;
+    piece->cost = sizeof *piece + captured;
+    piece->bytes = captured > 0 ? memcpy(piece + 1, original.bytes, captured) : NULL;
+    piece->stream->size += piece->cost;
+    piece->stream->pool->size += piece->cost;
+    list_init(&piece->in_run);
+    list_insert(&piece->stream->pool->pieces, &piece->in_pool);
+    return piece;
+}
+
+static void free_piece(struct piece *piece)
+{
+    piece->stream->size -= piece->cost;
+    piece->stream->pool->size -= piece->cost;
+    list_remove(&piece->in_run);
+    list_remove(&piece->in_pool);
+    g_free(piece);
+}
+
+/* Removes the bytes before position `start` from a piece. */
+static void trim_piece(struct piece *piece, int64_t start)
+{
+    piece->bytes = start < piece->captured_end ? piece->bytes + (start - piece->start) : NULL;
+    piece->start = start;
+    piece->starts_message = false;
+}
+
+static void discard_piece(struct piece *piece)
+{
+    piece->stream->has_overflowed |= !piece->is_decoded;
+    free_piece(piece);
+}
+
+static struct piece *oldest_piece(const struct kafka_stream_pool *pool)
+{
+    return (struct piece *)(void *)((char *)pool->pieces.next - offsetof(struct piece, in_pool));
+}
+
+static bool is_final(const struct piece *piece)
+{
+    return piece->is_isolated || piece->captured_end < piece->end;
+}
+
+/* Keeps what an earlier run may need of a consumed piece, up to position `end`. */
+static void keep(struct kafka_stream_run *run, struct piece piece, int64_t end)
+{
+    struct piece *last = list_item(&run->kept, run->kept.previous);
+    size_t cost = sizeof piece + (size_t)(end - piece.start);
+
+    if (run->starts_stream || (piece.bytes != NULL && (piece.is_isolated || piece.captured_end < end)) ||
+        (piece.bytes == NULL && !piece.is_decoded)) {
+        return;
+    }
+    if (piece.is_decoded) {
+        piece.bytes = cost <= run->decoded_quota ? piece.bytes : NULL;
+        run->decoded_quota -= MIN(cost, run->decoded_quota);
+    }
+    if (piece.bytes == NULL && last != NULL && last->bytes == NULL && last->end == piece.start) {
+        last->end = end;
+    } else {
+        list_insert(&run->kept, &copy_piece(piece, end)->in_run);
+    }
+}
+
+/* Consumes the pending bytes before position `end`. */
+static void consume(struct kafka_stream_run *run, int64_t end, bool is_message)
+{
+    struct piece *piece;
+
+    while ((piece = list_first(&run->pending)) != NULL && piece->start < end) {
+        struct piece part = *piece;
+        if (is_message) {
+            part.is_decoded = true;
+            part.starts_message = piece->start == run->consumed;
+        }
+        keep(run, part, MIN(end, piece->end));
+        if (end < piece->end) {
+            trim_piece(piece, end);
+        } else {
+            free_piece(piece);
+        }
+    }
+    run->consumed = end;
+    run->needed = 0;
+}
+
+void kafka_stream_consume(const struct kafka_stream_data *data, size_t length, bool is_message)
+{
+    consume(data->run, data->run->consumed + (int64_t)length, is_message);
+}
+
+bool kafka_stream_is_repeated(const struct kafka_stream_data *data)
+{
+    const struct piece *piece = list_first(&data->run->pending);
+
+    return piece != NULL && piece->starts_message;
+}
+
+bool kafka_stream_is_in_segment(const struct kafka_stream_data *data, size_t length)
+{
+    const struct piece *piece = list_first(&data->run->pending);
+
+    return piece != NULL && piece->serial == piece->stream->serial && length <= length_of(piece);
+}
+
+struct kafka_fragment *kafka_stream_fragments(const struct kafka_stream_data *data, size_t length,
+                                              wmem_allocator_t *scope, uint32_t *count)
+{
+    const struct link *pending = &data->run->pending;
+    GArray *all = g_array_new(false, false, sizeof(struct kafka_fragment));
+    int64_t end = data->run->consumed + (int64_t)length;
+    uint64_t serial = 0;
+
+    for (const struct piece *piece = list_first(pending); piece != NULL && piece->start < end;
+         piece = list_item(pending, piece->in_run.next)) {
+        if (piece->serial != serial) {
+            g_array_append_vals(all, &(struct kafka_fragment){piece->at, (uint32_t)piece->start, 0}, 1);
+            serial = piece->serial;
+        }
+        g_array_index(all, struct kafka_fragment, all->len - 1).length +=
+            (uint32_t)(MIN(end, piece->end) - piece->start);
+    }
+    struct kafka_fragment *fragments = wmem_memdup(scope, all->data, all->len * sizeof *fragments);
+    *count = all->len;
+    g_array_free(all, true);
+    return fragments;
+}
+
+/* Passes the pending bytes to the framer. `last` is the last of their pieces. */
+static void frame(struct kafka_stream_run *run, const struct piece *last)
+{
+    const struct kafka_stream_pool *pool = run->stream->pool;
+    const struct piece *first = last;
+    const struct piece *piece;
+
+    /* If a piece was discarded, framing resumes after it. */
+    while ((piece = list_item(&run->pending, first->in_run.previous)) != NULL && piece->end == first->start) {
+        first = piece;
+    }
+    consume(run, first->start, false);
+    size_t captured = (size_t)(last->start - run->consumed) + captured_of(last);
+    uint8_t *bytes = g_malloc(captured);
+    struct kafka_stream_data data = {.run = run,
+                                     .state = run->state,
+                                     .sequence = (uint32_t)run->consumed,
+                                     .length = (size_t)(run->end - run->consumed),
+                                     .captured = captured,
+                                     .bytes = bytes,
+                                     .is_final = is_final(last)};
+    if (captured > 0) {
+        for (piece = first; piece != NULL; piece = list_item(&run->pending, piece->in_run.next)) {
+            memcpy(bytes + (piece->start - run->consumed), piece->bytes, captured_of(piece));
+        }
+        pool->framer(pool->context, &data);
+    }
+    g_free(bytes);
+    if (data.is_final) {
+        consume(run, run->end, false);
+    }
+    run->needed = run->consumed < run->end ? data.needed : 0;
+    run->has_boundary = data.has_boundary;
+    run->is_certain = data.is_certain;
+}
+
+/* Returns whether the run's next piece was decoded by another run, and is not known to lie inside a real message. */
+static bool should_skip(const struct kafka_stream_run *run, const struct piece *piece)
+{
+    bool is_at_boundary = run->consumed == run->end && (piece->starts_message || run->is_skipping);
+
+    return piece->is_decoded && (piece->bytes == NULL || !run->is_certain || is_at_boundary);
+}
+
+/* Appends a piece to a run, which takes ownership of it. The piece has at most the bytes that the framer needs. */
+static void append(struct kafka_stream_run *run, struct piece *piece)
+{
+    struct kafka_stream *stream = run->stream;
+
+    run->is_skipping = should_skip(run, piece);
+    if (is_final(piece)) {
+        consume(run, run->end, false);
+    }
+    list_insert(&run->pending, &piece->in_run);
+    run->end = piece->end;
+    if (run->is_skipping) {
+        struct kafka_stream_data data = {run, run->state, (uint32_t)piece->start, .length = length_of(piece)};
+        stream->pool->framer(stream->pool->context, &data);
+        consume(run, run->end, false);
+        run->has_boundary = true;
+        return;
+    }
+    stream->max_pending = MAX(stream->max_pending, (size_t)(run->end - run->consumed));
+    if (run->needed > length_of(piece)) {
+        run->needed -= (uint32_t)length_of(piece);
+    } else {
+        frame(run, piece);
+    }
+}
+
+/* Like append(), for a piece of any length. */
+static void extend(struct kafka_stream_run *run, struct piece *piece)
+{
+    while (run->needed > 0 && run->needed < length_of(piece) && run->needed <= captured_of(piece) &&
+           !piece->is_isolated) {
+        struct piece *front = copy_piece(*piece, piece->start + run->needed);
+        trim_piece(piece, front->end);
+        append(run, front);
+    }
+    append(run, piece);
+}
+
+/* Adds an empty run at position `start`, after `left`. If `left` is NULL, it becomes the first run. */
+static struct kafka_stream_run *add_run(struct kafka_stream *stream, struct kafka_stream_run *left, int64_t start,
+                                        const struct kafka_stream_segment *segment)
+{
+    const struct kafka_stream_pool *pool = stream->pool;
+    struct kafka_stream_run *run = wmem_new(pool->scope, struct kafka_stream_run);
+
+    *run = (struct kafka_stream_run){
+        .stream = stream,
+        .start = start,
+        .consumed = start,
+        .end = start,
+        .decoded_quota = left != NULL || segment->follows_gap ? MAX_DECODED_KEPT : 0,
+        .starts_stream = left == NULL && segment->starts_stream,
+        .state = left != NULL ? wmem_memdup(pool->scope, left->state, pool->state_size)
+                              : wmem_alloc0(pool->scope, pool->state_size),
+    };
+    list_init(&run->kept);
+    list_init(&run->pending);
+    list_insert(left != NULL ? left->in_stream.next : stream->runs.next, &run->in_stream);
+    stream->run_count++;
+    return run;
+}
+
+static struct kafka_stream_run *next_run(const struct kafka_stream_run *run)
+{
+    return list_item(&run->stream->runs, run->in_stream.next);
+}
+
+/* Merges `right` into `left`. If `left` has not read to the end of `right`, it continues with the state of `right`. */
+static void merge(struct kafka_stream_run *left, struct kafka_stream_run *right)
+{
+    const struct kafka_stream_pool *pool = left->stream->pool;
+
+    if (left->end < right->end) {
+        consume(left, left->end, false);
+        list_concatenate(&left->kept, &right->kept);
+        list_concatenate(&left->pending, &right->pending);
+        memcpy(left->state, right->state, pool->state_size);
+        left->consumed = right->consumed;
+        left->end = right->end;
+        left->needed = right->needed;
+        left->has_boundary = right->has_boundary;
+        left->is_certain = right->is_certain;
+        left->is_skipping = false;
+    }
+    list_remove(&right->in_stream);
+    left->stream->run_count--;
+    wmem_free(pool->scope, right->state);
+    wmem_free(pool->scope, right);
+}
+
+/* Closes the gap between two runs. `left` reads the bytes of `right` for as long as it may find more in them. */
+static void join(struct kafka_stream_run *left, struct kafka_stream_run *right)
+{
+    while (left->has_boundary || left->consumed < right->start || left->end > right->consumed) {
+        struct piece *piece = list_first(left->end < right->consumed ? &right->kept : &right->pending);
+        if (piece == NULL || piece->start != left->end) {
+            break;
+        }
+        if (!left->starts_stream && piece->moves >= MAX_MOVES) {
+            left->stream->has_overflowed |= !piece->is_decoded;
+            break;
+        }
+        piece->moves++;
+        list_remove(&piece->in_run);
+        extend(left, piece);
+    }
+    merge(left, right);
+}
+
+/* Discards the earliest bytes and gaps until the stream and its pool are within their limits. */
+static void enforce_limits(struct kafka_stream *stream)
+{
+    struct kafka_stream_run *run = list_first(&stream->runs);
+
+    if (stream->run_count > KAFKA_STREAM_MAX_GAPS + 1) {
+        stream->has_overflowed = true;
+        merge(run, next_run(run));
+    }
+    while (run != NULL && stream->size > KAFKA_STREAM_WINDOW + 2 * stream->max_pending) {
+        struct piece *piece = list_first(list_first(&run->kept) != NULL ? &run->kept : &run->pending);
+        if (piece != NULL) {
+            discard_piece(piece);
+        } else {
+            run = next_run(run);
+        }
+    }
+    while (stream->pool->size > stream->pool->limit) {
+        discard_piece(oldest_piece(stream->pool));
+    }
+}
+
+void kafka_stream_add(struct kafka_stream *stream, const struct kafka_stream_segment *segment, kafka_framer *framer,
+                      void *context)
+{
+    int64_t start = stream->position + (int32_t)(segment->sequence - (uint32_t)stream->position);
+    struct kafka_stream_run *run = list_item(&stream->runs, stream->runs.previous);
+    struct piece rest = {.stream = stream,
+                         .at = segment->at,
+                         .serial = ++stream->serial,
+                         .start = start,
+                         .end = start + segment->length,
+                         .captured_end = start + segment->captured,
+                         .bytes = segment->data,
+                         .is_isolated = segment->is_isolated};
+
+    if (segment->captured == 0) {
+        return;
+    }
+    stream->position = start;
+    stream->pool->framer = framer;
+    stream->pool->context = context;
+    while (run != NULL && run->start > start) {
+        run = list_item(&stream->runs, run->in_stream.previous);
+    }
+    if (run == NULL || run->end < start) {
+        run = add_run(stream, run, start, segment);
+    }
+    while (run->end < rest.captured_end) {
+        struct kafka_stream_run *right = next_run(run);
+        trim_piece(&rest, run->end);
+        extend(run, copy_piece(rest, right != NULL ? MIN(rest.end, right->start) : rest.end));
+        if (right != NULL && run->end == right->start) {
+            join(run, right);
+        }
+    }
+    enforce_limits(stream);
+}
+
+const void *kafka_stream_last_state(const struct kafka_stream *stream)
+{
+    const struct kafka_stream_run *run = list_item(&stream->runs, stream->runs.previous);
+
+    return run != NULL ? run->state : NULL;
+}
+
+bool kafka_stream_has_overflowed(const struct kafka_stream *stream)
+{
+    return stream != NULL && stream->has_overflowed;
+}
+
+struct kafka_stream *kafka_stream_new(struct kafka_stream_pool *pool)
+{
+    struct kafka_stream *stream = wmem_new0(pool->scope, struct kafka_stream);
+
+    stream->pool = pool;
+    list_init(&stream->runs);
+    return stream;
+}
+
+struct kafka_stream_pool *kafka_stream_pool_new(wmem_allocator_t *scope, size_t limit, size_t state_size)
+{
+    struct kafka_stream_pool *pool = wmem_new(scope, struct kafka_stream_pool);
+
+    *pool = (struct kafka_stream_pool){.scope = scope, .limit = limit, .state_size = state_size};
+    list_init(&pool->pieces);
+    return pool;
+}
+
+void kafka_stream_pool_clear(struct kafka_stream_pool *pool)
+{
+    while (pool->size > 0) {
+        free_piece(oldest_piece(pool));
+    }
+}
+
+size_t kafka_stream_pool_size(const struct kafka_stream_pool *pool)
+{
+    return pool->size;
+}

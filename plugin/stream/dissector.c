@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Framing does not use tcp_dissect_pdus(), which waits forever on a zero length, reports short messages as malformed
+ * and cannot skip bytes.
+ */
+#include "compat.h"
+
+#include "stream/dissector.h"
+
+#include <epan/dissectors/packet-tcp.h>
+
+#include "history/track.h"
+#include "host/preferences.h"
+#include "host/tcp.h"
+#include "host/tcp_hook.h"
+#include "report/message.h"
+#include "stream/foreign.h"
+#include "stream/framing.h"
+#include "stream/locate.h"
+#include "stream/plaintext.h"
+#include "stream/proxy.h"
+#include "stream/roles.h"
+#include "view/analysis/findings.h"
+#include "view/capture.h"
+#include "view/packet.h"
+#include "view/pdu/pdu.h"
+#include "view/pdu/request_start.h"
+
+/* Dissects a call without sequence numbers, whose caller reassembles. Returns false if it is not Kafka. */
+static bool dissect_decrypted(struct kafka_call *call)
+{
+    if (!kafka_locate_begin(call)) {
+        return false;
+    }
+    for (size_t offset = 0; offset < call->length;) {
+        const struct kafka_boundary boundary = kafka_locate(call, offset);
+        kafka_show_boundary(call, offset, &boundary);
+        if (boundary.kind == KAFKA_BOUNDARY_WAIT) {
+            call->pinfo->desegment_offset = (int)offset;
+            call->pinfo->desegment_len = boundary.needed;
+            break;
+        }
+        offset += boundary.size;
+    }
+    return true;
+}
+
+/*
+ * Returns the absolute sequence number of the call's first byte. Relative numbers are unsuitable because their base can
+ * change when ports are reused. The built-in PROXY dissector strips its header without adjusting tcp->seq.
+ */
+static uint32_t sequence_of(const struct kafka_call *call, const struct tcpinfo *tcp)
+{
+    bool follows_proxy_header = !tcp->is_reassembled && kafka_proxy_is_at_start(call->connection, call->pinfo) &&
+                                kafka_proxy_is_caller(call->pinfo);
+    uint32_t reported = follows_proxy_header ? tcp->nxtseq - (uint32_t)call->length : tcp->seq;
+    uint32_t end;
+
+    /* Inside a tunnel, only differences between the reported numbers are reliable. */
+    return kafka_tcp_hook_payload_end(call->pinfo, &end)
+               ? end + (reported - tcp->nxtseq)
+               : kafka_tcp_absolute_sequence(call->connection, call->pinfo, reported);
+}
+
+static int dissect(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, const struct tcpinfo *tcp)
+{
+    struct kafka_call call = {
+        .tvb = tvb,
+        .pinfo = pinfo,
+        .tree = tree,
+        .connection = kafka_connection_get(pinfo),
+        .length = tvb_reported_length(tvb),
+        .captured = tvb_captured_length(tvb),
+        .has_sequence = tcp != NULL,
+        .can_reassemble = pinfo->can_desegment > 0,
+        .first_pass = !pinfo->fd->visited,
+        .is_wanted = kafka_pdu_is_wanted(pinfo, tree) || kafka_tap_is_wanted(),
+    };
+
+    if (call.captured == 0) {
+        return 0;
+    }
+    if (tcp != NULL) {
+        call.sequence = sequence_of(&call, tcp);
+        call.segment_sequence = call.sequence;
+        /* A file of exported PDUs has the segments and their sequence numbers, but no TCP header. */
+        call.can_reassemble =
+            call.can_reassemble || (!proto_is_frame_protocol(pinfo->layers, "tcp") && kafka_tcp_reassembles());
+    }
+    call.data = tvb_get_ptr(tvb, 0, (int)call.captured);
+    kafka_find_client(&call);
+    bool is_kafka = tcp != NULL ? kafka_plaintext_dissect(&call) : dissect_decrypted(&call);
+    return is_kafka ? (int)tvb_reported_length(tvb) : 0;
+}
+
+/* Dissects the bytes after a PROXY header of `size` bytes. */
+static void dissect_after_proxy(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, const struct tcpinfo *tcp,
+                                size_t size)
+{
+    tvbuff_t *rest = tvb_new_subset_remaining(tvb, (int)size);
+    struct tcpinfo payload_info = {0};
+
+    if (tvb_captured_length(rest) == 0) {
+        return;
+    }
+    if (tcp != NULL) {
+        payload_info = *tcp;
+        payload_info.seq += (uint32_t)size;
+    }
+    struct tcpinfo *data = tcp != NULL ? &payload_info : NULL;
+    if (kafka_try_tls(rest, pinfo, tree, data, pinfo->num + 1) == 0 && dissect(rest, pinfo, tree, data) == 0) {
+        call_data_dissector(rest, pinfo, tree);
+    }
+    if (pinfo->desegment_len > 0) {
+        pinfo->desegment_offset += (int)size;
+    }
+}
+
+/* Appends the protocol of a rejected packet to TCP's Info text. A dissector that accepts the packet overwrites it. */
+static void append_foreign_info(tvbuff_t *tvb, packet_info *pinfo)
+{
+    int captured = (int)tvb_captured_length(tvb);
+    const char *protocol =
+        captured > 0 ? kafka_foreign_protocol_or_text(tvb_get_ptr(tvb, 0, captured), (size_t)captured) : NULL;
+
+    if (protocol == NULL) {
+        return;
+    }
+    /* TCP may call the dissector twice: once for the conversation and once for the port. */
+    const char *suffix = wmem_strdup_printf(pinfo->pool, " [Not Kafka: looks like %s]", protocol);
+    const char *info = col_get_text(pinfo->cinfo, COL_INFO);
+    if (info == NULL || !g_str_has_suffix(info, suffix)) {
+        col_append_str(pinfo->cinfo, COL_INFO, suffix);
+    }
+}
+
+int kafka_dissect_tcp(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
+{
+    kafka_tcp_hook_set_delivered();
+    /* An ICMP error only quotes the start of an earlier packet. */
+    if (pinfo->flags.in_error_pkt) {
+        return (int)tvb_captured_length(tvb);
+    }
+    /* Fast path: a length below 16 MiB starts with a zero byte, which PROXY headers and TLS records never do. */
+    if (tvb_captured_length(tvb) > 0 && *tvb_get_ptr(tvb, 0, 1) == 0) {
+        return dissect(tvb, pinfo, tree, data);
+    }
+    size_t proxy_size = kafka_proxy_show(tvb, pinfo, tree);
+    if (proxy_size > 0) {
+        dissect_after_proxy(tvb, pinfo, tree, data, proxy_size);
+        return (int)tvb_captured_length(tvb);
+    }
+    if (kafka_proxy_wait(tvb, pinfo)) {
+        return (int)tvb_captured_length(tvb);
+    }
+    int consumed = kafka_try_tls(tvb, pinfo, tree, data, 0);
+    if (consumed == 0) {
+        consumed = dissect(tvb, pinfo, tree, data);
+    }
+    if (consumed == 0) {
+        append_foreign_info(tvb, pinfo);
+    }
+    return consumed;
+}
+
+void kafka_annotate_segment(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
+{
+    const struct kafka_request_start *start =
+        kafka_find_request_start(kafka_capture, &(struct kafka_frame_time){pinfo->num, pinfo->abs_ts});
+
+    if (start != NULL && !pinfo->flags.in_error_pkt) {
+        kafka_request_start_show(tvb, pinfo, tree, start);
+        kafka_tap_request_start(pinfo, start);
+    }
+    kafka_findings_show(tvb, pinfo, tree);
+}
+
+int kafka_dissect_stream(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data _U_)
+{
+    return dissect(tvb, pinfo, tree, NULL);
+}
