@@ -181,7 +181,7 @@ static bool count_capture_errors(const struct counter *counter, const struct kaf
     add(counter, KAFKA_OMITTED_LOST, is_lost);
     add(counter, KAFKA_OMITTED_REORDERED, is_late && !is_lost && !is_truncated);
     /* Once a connection is recognized, the plugin also reads the segments that TCP holds back. */
-    if (out_of_order && span.end == flow->sent.end && flow->tcp->connection == NULL) {
+    if (out_of_order && span.end == flow->sent.end && flow->tcp->connection == NULL && flow->tcp->has_request) {
         add(counter, KAFKA_OMITTED_STALLED, kafka_ranges_overlap(&flow->captured, after_loss));
     }
     return is_lost || is_truncated || is_late;

@@ -54,7 +54,8 @@ static const struct kafka_reassembled *reassemble(const struct kafka_call *call,
 static void show_located(struct kafka_call *segment, const struct kafka_call *call,
                          const struct kafka_stream_data *data, size_t offset, struct kafka_boundary boundary)
 {
-    size_t length = MIN(boundary.size, call->length - offset);
+    /* A wrong length prefix is shown whole, even if the next message starts inside it. */
+    size_t length = MIN(MAX(boundary.size, KAFKA_LENGTH_SIZE), call->length - offset);
     int64_t start = (int32_t)(call->sequence + (uint32_t)offset - segment->sequence);
 
     segment->direction = call->direction;
@@ -62,7 +63,7 @@ static void show_located(struct kafka_call *segment, const struct kafka_call *ca
     if (boundary.kind == KAFKA_BOUNDARY_SKIP) {
         /* Bytes after a gap in a known message are ordinary segments of it. Others are shown in their own frame. */
         bool is_awaited = offset < call->start_offset && call->direction->is_interrupted && kafka_can_wait(call);
-        int64_t size = MIN(start + (int64_t)length, (int64_t)segment->length) - MAX(start, 0);
+        int64_t size = MIN(start + (int64_t)boundary.size, (int64_t)segment->length) - MAX(start, 0);
         if (size > 0 && !is_awaited) {
             boundary.size = (size_t)size;
             kafka_show_boundary(segment, (size_t)MAX(start, 0), &boundary);
