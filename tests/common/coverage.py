@@ -12,6 +12,7 @@ OUT_OF_ORDER = ("-o", "tcp.reassemble_out_of_order:TRUE")
 _KINDS = {
     "lost": r"at least (\d+) messages? \w+ not read because TCP segments are missing",
     "reordered": r"at least (\d+) messages? \w+ not reassembled .*tcp.reassemble_out_of_order:TRUE",
+    "limit": r"at least (\d+) messages? .* reassembly limit",
     "no reassembly": r"at least (\d+) messages? .* reassembly is off",
     "incomplete": r"(\d+) messages? \w+ incomplete when the connection ended",
     "unknown": r"(\d+) messages? .* API or version is unknown",

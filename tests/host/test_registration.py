@@ -88,7 +88,7 @@ def kafka_prefs(tshark: Tshark) -> dict[str, str]:
 def test_common_preferences_come_first(tshark: Tshark) -> None:
     names = [name.removeprefix("kafka.") for name in kafka_prefs(tshark)]
     assert "schema_path" in names[:3]  # after those of the built-in dissector
-    assert names[-9:-7] == ["overlap_frames", "cite_frames"] and all(name.startswith("max_") for name in names[-7:])
+    assert names[-10:-8] == ["overlap_frames", "cite_frames"] and all(name.startswith("max_") for name in names[-8:])
 
 
 def test_builtin_preferences_are_preserved(tshark: Tshark, builtin: Tshark) -> None:

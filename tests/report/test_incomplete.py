@@ -213,7 +213,7 @@ def test_size_is_not_blamed(scratch: Path, start: bytes, answered: bytes, kinds:
     assert not any("socket.request.max.bytes" in row["remedy"] for row in rows)
 
 
-@pytest.mark.parametrize("options", [(), OUT_OF_ORDER], ids=["not reassembled", "reassembled"])
+@pytest.mark.parametrize("options", [(), OUT_OF_ORDER], ids=["default", "out-of-order"])
 def test_time_to_send_is_the_paths(options: tuple[str, ...]) -> None:
     path = case("setups/saturated-uplink")
     (row,) = rows_of(path, "findings", options)

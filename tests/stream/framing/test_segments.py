@@ -6,7 +6,6 @@ from pathlib import Path
 import pytest
 
 from tests.common.dissection import Dissection, dissect, warnings_and_errors
-from tests.common.expert_names import TRUNCATED
 from tests.common.marks import PASSES
 from tests.common.messages import (
     heartbeat_request,
@@ -175,35 +174,16 @@ def capture_with_swapped_segments(every: int) -> tuple[Capture, list[int]]:
 
 @PASSES
 @pytest.mark.parametrize("every", [3, 5, 11])
-def test_reordered_with_out_of_order_reassembly(
-    tshark: Tshark, scratch: Path, every: int, passes: tuple[str, ...]
+@pytest.mark.parametrize("options", [(), OUT_OF_ORDER], ids=["default", "out-of-order"])
+def test_reordered(
+    tshark: Tshark, scratch: Path, every: int, options: tuple[str, ...], passes: tuple[str, ...]
 ) -> None:
     capture, ids = capture_with_swapped_segments(every)
-    dissection = dissect(tshark, capture, scratch, [*OUT_OF_ORDER, *passes])
-    assert dissection.correlation_ids == ids
-    assert [pdu.item.display_values("kafka.topic_name") for pdu in dissection.pdus] == [
-        ["t" * 90, f"topic-{i}"] for i in ids
+    dissection = dissect(tshark, capture, scratch, [*options, *passes])
+    assert sorted((pdu.correlation_id, pdu.item.display_values("kafka.topic_name")) for pdu in dissection.pdus) == [
+        (i, ["t" * 90, f"topic-{i}"]) for i in ids
     ]
     assert [e for e in warnings_and_errors(dissection.experts) if e.name.startswith("kafka")] == []
-
-
-@PASSES
-@pytest.mark.parametrize("every", [3, 5, 11])
-def test_reordered_without_out_of_order_reassembly(
-    tshark: Tshark, scratch: Path, every: int, passes: tuple[str, ...]
-) -> None:
-    """The TCP dissector does not deliver late segments, but the PDUs that are shown must still be correct."""
-    capture, ids = capture_with_swapped_segments(every)
-    dissection = dissect(tshark, capture, scratch, passes)
-    truncated = {expert.frame for expert in dissection.experts if expert.name == TRUNCATED}
-    for pdu in dissection.pdus:
-        assert (pdu.api_key, pdu.api_version) == (3, 1)
-        assert pdu.correlation_id in ids
-        names, expected = pdu.item.display_values("kafka.topic_name"), ["t" * 90, f"topic-{pdu.correlation_id}"]
-        assert names == expected or (pdu.frame in truncated and "\n".join(expected).startswith("\n".join(names)))
-    if every == 11:
-        assert len(dissection.pdus) >= 10
-    assert dissection.malformed == []
 
 
 BEFORE, LATE, AFTER = 4, 6, 7
@@ -225,11 +205,6 @@ def capture_with_late_segment(first: int, last: int) -> Capture:
     return capture
 
 
-def drops_late_segments(tshark: Tshark) -> bool:
-    """Returns whether the TCP dissector drops a late segment even if it belongs to a PDU under reassembly."""
-    return tshark.version() < (4, 6)
-
-
 def requests(dissection: Dissection) -> dict[int | None, int]:
     """Maps correlation IDs to request frames, checking that no request is duplicated or marked as unanswered."""
     pdus = [pdu for pdu in dissection.pdus if pdu.direction == REQUEST]
@@ -245,55 +220,15 @@ def request_frames(dissection: Dissection) -> list[int | None]:
 
 
 @PASSES
-@pytest.mark.parametrize(("first", "last"), [(4, 60), (20, 40), (30, 31)])
-def test_late_segment_ends_a_pdu(tshark: Tshark, scratch: Path, first: int, last: int, passes: tuple[str, ...]) -> None:
+@pytest.mark.parametrize(("first", "last"), [(4, 60), (20, 40), (30, 31), (1, 40), (3, 70), (1, 87), (20, 90), (0, 40)])
+def test_late_segment(tshark: Tshark, scratch: Path, first: int, last: int, passes: tuple[str, ...]) -> None:
     dissection = dissect(tshark, capture_with_late_segment(first, last), scratch, passes)
-    if drops_late_segments(tshark):
-        assert requests(dissection) == {1: BEFORE, 3: AFTER, 4: AFTER}
-        known = BEFORE if first >= 20 else None  # the header is enough for pairing
-        assert request_frames(dissection) == [BEFORE, known, AFTER, AFTER]
-    else:
-        assert requests(dissection) == {1: BEFORE, 2: LATE, 3: AFTER, 4: AFTER}
-        assert request_frames(dissection) == [BEFORE, LATE, AFTER, AFTER]
-        assert [pdu.item.display_values("kafka.topic_name")[1] for pdu in dissection.pdus[:4]] == [
-            f"topic-{i}" for i in (1, 2, 3, 4)
-        ]
-        assert warnings_and_errors(dissection.kafka_experts) == []
-
-
-@PASSES
-@pytest.mark.parametrize(("first", "last", "third"), [(1, 40, AFTER), (3, 70, AFTER), (1, 87, None)])
-def test_late_segment_starts_a_pdu(
-    tshark: Tshark, scratch: Path, first: int, last: int, third: int | None, passes: tuple[str, ...]
-) -> None:
-    """The data after the gap is delivered only once, before the length of the second request is known.
-
-    The third request is still found, unless it starts in the late segment.
-    """
-    dissection = dissect(tshark, capture_with_late_segment(first, last), scratch, passes)
-    known = {} if third is None else {3: third}
-    if drops_late_segments(tshark):
-        assert requests(dissection) == {1: BEFORE, 4: AFTER} | known
-        assert request_frames(dissection) == [BEFORE, None, third, AFTER]
-    else:
-        assert requests(dissection) == {1: BEFORE, 2: LATE, 4: AFTER} | known
-        assert request_frames(dissection) == [BEFORE, LATE, third, AFTER]
-        assert [e.frame for e in dissection.experts if e.name == TRUNCATED] == [LATE]
-
-
-@PASSES
-def test_late_segment_extends_past_a_pdu(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -> None:
-    """Five bytes of the third request are never delivered, so it is not found.
-
-    The TCP dissector of Wireshark 4.6 delivers the late segment only in the first pass (DNS is affected too).
-    """
-    dissection = dissect(tshark, capture_with_late_segment(20, 90), scratch, passes)
-    if drops_late_segments(tshark):
-        assert requests(dissection) == {1: BEFORE, 4: AFTER}
-        assert request_frames(dissection) == [BEFORE, BEFORE, None, AFTER]
-    else:
-        assert requests(dissection) == {1: BEFORE, 4: AFTER} | ({} if passes else {2: LATE})
-        assert request_frames(dissection) == [BEFORE, LATE, None, AFTER]
+    assert requests(dissection) == {1: BEFORE, 2: LATE, 3: AFTER, 4: AFTER}
+    assert request_frames(dissection) == [BEFORE, LATE, AFTER, AFTER]
+    assert [pdu.item.display_values("kafka.topic_name")[1] for pdu in dissection.pdus[:4]] == [
+        f"topic-{i}" for i in (1, 2, 3, 4)
+    ]
+    assert warnings_and_errors(dissection.kafka_experts) == []
 
 
 @PASSES

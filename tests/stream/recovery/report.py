@@ -28,8 +28,8 @@ CORRUPTION_TITLES = {  # keyed by the suffix of the connection names in corrupti
 # These captures already have missing or truncated packets, so they cannot serve as sources.
 INCOMPLETE = {"hard-loss2pct", "hard-reorder", "hard-snaplen200"}
 TABLE_HEADER = [
-    "| Scenario | Complete messages | Decoded | Worst capture | With out-of-order reassembly | Built-in |",
-    "|---|--:|--:|---|--:|--:|",
+    "| Scenario | Complete messages | Decoded | Worst capture | Built-in |",
+    "|---|--:|--:|---|--:|",
 ]
 
 
@@ -67,14 +67,9 @@ def row(scenario: Scenario, count: int, window: int, seed: int) -> str:
         ),
     )
 
-    def run(tshark: Tshark, out_of_order: str) -> Results:
-        options = ["-o", f"kafka.tcp.ports:{ports}", "-o", f"tcp.reassemble_out_of_order:{out_of_order}"]
-        return Results(measure(read(tshark, path, options), copies))
-
-    default = run(Tshark(), "FALSE")
-    reordering = run(Tshark(), "TRUE")
-    builtin = run(Tshark(plugin=False), "FALSE")
-    for wrong in [*default.total.wrong, *reordering.total.wrong]:
+    options = ["-o", f"kafka.tcp.ports:{ports}"]
+    default, builtin = (Results(measure(read(Tshark(plugin=p), path, options), copies)) for p in (True, False))
+    for wrong in default.total.wrong:
         print("wrong:", wrong, file=sys.stderr)
     name, worst = default.worst
     cells = [
@@ -82,7 +77,6 @@ def row(scenario: Scenario, count: int, window: int, seed: int) -> str:
         f"{default.total.complete:,}",
         percent(default.total.rate),
         f"{name}: {percent(worst.rate)} of {worst.complete:,}",
-        percent(reordering.total.rate),
         percent(builtin.total.rate),
     ]
     return f"| {' | '.join(cells)} |"

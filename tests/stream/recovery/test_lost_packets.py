@@ -25,6 +25,6 @@ def test_each_packet_lost(tshark: Tshark, name: str, has_data: bool) -> None:
         found = omissions(tshark, path, [*source.capture.options, *options])
         if has_data:
             assert found["lost"] == len(copies)
-            assert ("stalled" in found) == bool(options)
+            assert "stalled" not in found
         else:
             assert found == {}

@@ -99,8 +99,7 @@ def test_recovered(run: ScenarioRun) -> None:
 
 @pytest.mark.sweep
 def test_out_of_order(run: ScenarioRun) -> None:
-    """With out-of-order reassembly, TCP stalls at a gap, so only contiguous copies have a minimum rate."""
-    check(measure(run.out_of_order, run.copies), MIN_RATE if SCENARIOS[run.scenario].contiguous else 0)
+    check(measure(run.out_of_order, run.copies), MIN_RATE)
 
 
 @pytest.mark.slow

@@ -235,7 +235,6 @@ OUT_OF_ORDER = ("-o", "tcp.reassemble_out_of_order:TRUE")
 SYN_OPTIONS = bytes.fromhex("020405b40402080a000000010000000001030307")
 TIMESTAMP_OPTION = bytes.fromhex("0101080a0000000200000001")
 
-TCP_DROPS_SEGMENTS = "without out-of-order reassembly, the TCP dissector drops late and overlapping segments"
 INCOMPLETE = "the capture is incomplete"
 
 # The baselines that scenarios are compared with. As on loopback, segments are large enough for a complete message.
@@ -267,15 +266,13 @@ SCENARIOS |= {
     "retransmitted": Scenario(fixed(536), transforms=(retransmit(3),)),
     "retransmitted later": Scenario(fixed(536), transforms=(retransmit(40),)),
     "retransmitted, out-of-order reassembly": Scenario(fixed(536), transforms=(retransmit(3),), options=OUT_OF_ORDER),
-    "repacketized": Scenario(fixed(100), transforms=(repacketize,), limitation=TCP_DROPS_SEGMENTS),
+    "repacketized": Scenario(fixed(100), transforms=(repacketize,)),
     "repacketized, out-of-order reassembly": Scenario(fixed(100), transforms=(repacketize,), options=OUT_OF_ORDER),
-    "overlaps": Scenario(fixed(536), transforms=(overlapping,), limitation=TCP_DROPS_SEGMENTS),
-    "overlaps, coalesced": Scenario(
-        fixed(100), coalesced=True, transforms=(overlapping,), limitation=TCP_DROPS_SEGMENTS
-    ),
+    "overlaps": Scenario(fixed(536), transforms=(overlapping,)),
+    "overlaps, coalesced": Scenario(fixed(100), coalesced=True, transforms=(overlapping,)),
     "overlaps, out-of-order reassembly": Scenario(fixed(536), transforms=(overlapping,), options=OUT_OF_ORDER),
-    "late by 1": Scenario(fixed(536), transforms=(reorder(1),), limitation=TCP_DROPS_SEGMENTS),
-    "late by 3": Scenario(fixed(100), transforms=(reorder(3),), limitation=TCP_DROPS_SEGMENTS),
+    "late by 1": Scenario(fixed(536), transforms=(reorder(1),)),
+    "late by 3": Scenario(fixed(100), transforms=(reorder(3),)),
     "late by 3, out-of-order reassembly": Scenario(fixed(100), transforms=(reorder(3),), options=OUT_OF_ORDER),
     "late by 3, coalesced, out-of-order reassembly": Scenario(
         fixed(100), coalesced=True, transforms=(reorder(3),), options=OUT_OF_ORDER
@@ -336,6 +333,10 @@ SCENARIOS |= {
         preamble=http_connect,
         limitation="the HTTP dissector calls no subdissector if the tunnel's target port is the proxy's port",
     ),
+    "HTTP CONNECT, late by 3": Scenario(
+        fixed(100), transforms=(reorder(3),), preamble=http_connect, endpoints=server_at(3128)
+    ),
+    "SOCKS 5, late by 3": Scenario(fixed(100), transforms=(reorder(3),), preamble=socks, endpoints=server_at(1080)),
     "SOCKS 5": Scenario(preamble=socks, endpoints=server_at(1080)),
     "SOCKS 5, small segments": Scenario(fixed(100), preamble=socks, endpoints=server_at(1080)),
     "no reassembly": Scenario(
@@ -358,6 +359,7 @@ SCENARIOS |= {
 for _name, _proxy in (("PROXY 1", proxy_v1), ("PROXY 2", proxy_v2)):
     SCENARIOS |= {
         _name: Scenario(preamble=_proxy),
+        f"{_name}, late by 3": Scenario(fixed(100), transforms=(reorder(3),), preamble=_proxy),
         f"{_name}, another port": Scenario(preamble=_proxy, endpoints=server_at(OTHER_PORT)),
         f"{_name}, with the request": Scenario(preamble=_proxy, coalesce_preamble=True, coalesced=True),
         f"{_name}, with the request, small segments": Scenario(

@@ -159,6 +159,8 @@ COMMON = (
     "retransmitted",
     "port reuse",
     "SOCKS 5",
+    "SOCKS 5, late by 3",
+    "HTTP CONNECT, late by 3",
     "HTTP CONNECT, port 3128",
     "PROXY 2",
     "TLS 1.2, records of 1400",
@@ -181,9 +183,6 @@ def test_scenario(tshark: Tshark, name: str) -> None:
 
 # The warning that tables give for each scenario that loses messages, by the start of its name.
 WARNINGS = {
-    "repacketized": "reordered",
-    "overlaps": "reordered",
-    "late by": "reordered",
     "HTTP CONNECT": "no Kafka",
     "no reassembly": "no reassembly",
     "only": "one way",
