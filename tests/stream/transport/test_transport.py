@@ -64,8 +64,8 @@ def failures(tshark: Tshark, names: tuple[str, ...]) -> dict[str, str]:
     for passes, args in (("one pass", ()), ("two passes", ("-2", "-o", "kafka.detect_findings:off"))):
         shown = replay.read(tshark, args)
         for name, scenario in scenarios.items():
-            if name == "retransmitted later" and tshark.version() >= (4, 6, 0):
-                # Wireshark 4.6 takes some for out-of-order segments and passes them on. They must stay undecoded.
+            if "late by" in name and not args:
+                # In one pass, the bytes after a gap are printed before their message is known.
                 for messages in shown[name].values():
                     messages[:] = [message for message in messages if not message[0].startswith("Continuation")]
             if scenario.limitation:
