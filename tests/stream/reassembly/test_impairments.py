@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Each complete message is decoded once under random impairments. impairments.py writes a failed test's capture."""
+
+from itertools import product
+from pathlib import Path
+
+import pytest
+
+from tests.common.marks import sweeps
+from tests.common.tshark import Tshark
+from tests.stream.reassembly.impairments import impaired, original
+from tests.stream.reassembly.oracle import MODES, compare, contents, describe
+
+TRAFFIC = [
+    "pipelined",
+    "java-4.4-transactions",
+    "python-confluent-4.4",
+    "kcat-4.4",
+    "java-4.4-acks0-acks1-pipelined",
+    "java-4.4-fetch-sessions",
+    "go-franz-4.4",
+    "node-kafkajs-4.4",
+]
+LOSSLESS = [
+    "resegment",
+    "retransmit",
+    "overlap",
+    "duplicate",
+    "reorder",
+    "resegment+reorder_start",
+    "late_client",
+    "late_broker",
+    "retransmit+wrap",
+    "all",
+]
+QUICK = {*product(TRAFFIC[:1], LOSSLESS, [0]), *product(TRAFFIC[:4], ["all"], [0])}
+CASES = [*product(TRAFFIC, LOSSLESS, range(2)), *product(TRAFFIC, ["all"], range(2, 12))]
+
+
+@pytest.mark.parametrize(("traffic", "impairments", "seed"), sweeps(CASES, QUICK))
+def test_all_bytes_captured(tshark: Tshark, scratch: Path, traffic: str, impairments: str, seed: int) -> None:
+    path = impaired(traffic, impairments, seed).write(scratch / "impaired.pcap")
+    expected = contents(path, original(traffic))
+    assert expected.complete
+    assert not expected.incomplete
+    for mode in MODES if impairments == "all" else ["one-pass"]:
+        missing, wrong = compare(tshark, path, expected, MODES[mode])
+        if missing or wrong:
+            pytest.fail(describe(f"{traffic}, {impairments}, seed {seed}, {mode}", missing, wrong), pytrace=False)
+
+
+@pytest.mark.parametrize(
+    ("impairments", "mode", "seeds"),
+    sweeps(
+        [
+            ("all+drops", "one-pass", 1),
+            ("all+drops", "two-pass", 12),
+            ("retransmit+late_broker+drops", "one-pass", 12),
+        ],
+        1,
+    ),
+)
+def test_drops(tshark: Tshark, scratch: Path, impairments: str, mode: str, seeds: int) -> None:
+    """At least 99.9% of the complete messages are decoded, and none twice or invented."""
+    complete, incomplete = 0, 0
+    missing: list[str] = []
+    wrong: list[str] = []
+    for traffic, seed in product(TRAFFIC, range(seeds)):
+        path = impaired(traffic, impairments, seed).write(scratch / "impaired.pcap")
+        expected = contents(path, original(traffic))
+        complete += expected.complete.total()
+        incomplete += expected.incomplete.total()
+        for total, lines in zip((missing, wrong), compare(tshark, path, expected, MODES[mode]), strict=True):
+            total.extend(f"{traffic}, seed {seed}: {line}" for line in lines)
+    assert 0 < incomplete < complete / 10
+    if wrong or len(missing) > complete / 1000:
+        pytest.fail(describe(f"{impairments}, {complete} complete messages", missing, wrong), pytrace=False)
