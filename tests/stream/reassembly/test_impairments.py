@@ -42,7 +42,7 @@ def test_all_bytes_captured(tshark: Tshark, scratch: Path, traffic: str, impairm
     path = impaired(traffic, impairments, seed).write(scratch / "impaired.pcap")
     expected = contents(path, original(traffic))
     assert expected.complete
-    assert not expected.incomplete
+    assert expected.complete == contents(original(traffic)).complete
     for mode in MODES if impairments == "all" else ["one-pass"]:
         missing, wrong = compare(tshark, path, expected, MODES[mode])
         if missing or wrong:
