@@ -7,26 +7,22 @@ cc, nft, tcpdump, editcap, socat, ethtool and the tools listed in tests/common/b
 """
 
 import argparse
-import ctypes
 import json
 import logging
 import logging.handlers
 import os
-import signal
 import subprocess
 import time
 from collections import Counter
-from collections.abc import Iterator
-from contextlib import ExitStack, closing, contextmanager
+from contextlib import ExitStack, closing
 from dataclasses import dataclass
 from pathlib import Path
 
 from tests.common.broker import CACHE, INTERNAL, Broker, cluster, isolate
+from tests.common.namespace import Namespace
 from tests.common.tshark import REPO
 from tests.report.applications.clients import Librdkafka
 
-LIBC = ctypes.CDLL(None)
-CLONE_NEWNET = 0x40000000
 PRELOAD, KEYS = CACHE / "translation-preload.so", CACHE / "translation.keys"
 BATCH_SIZE = 3
 
@@ -110,52 +106,6 @@ SETUPS = {
     "icmp6-prohibited": Setup(DIRECT6, fault=(REJECT, REPAIR), faulty_round=0),
     "icmp6-fragmentation": Setup(DIRECT6, SMALL_MTU, large=True),
 }
-
-
-class Namespace:
-    """A network namespace. Threads and processes that are started in `entered` stay in it."""
-
-    def __init__(self, new: bool = True) -> None:
-        self.fd = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
-        if new:
-            with closing(Namespace(new=False)) as current, current.entered():
-                assert LIBC.unshare(CLONE_NEWNET) == 0
-                os.close(self.fd)
-                self.fd = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
-        self.path = f"/proc/{os.getpid()}/fd/{self.fd}"
-
-    def close(self) -> None:
-        os.close(self.fd)
-
-    @contextmanager
-    def entered(self) -> Iterator[None]:
-        with closing(Namespace(new=False)) as previous:
-            assert LIBC.setns(self.fd, CLONE_NEWNET) == 0
-            try:
-                yield
-            finally:
-                assert LIBC.setns(previous.fd, CLONE_NEWNET) == 0
-
-    def run(self, script: str) -> None:
-        with self.entered():
-            subprocess.run(["sh", "-ec", script], check=True, stdout=subprocess.DEVNULL)
-
-    @contextmanager
-    def background(self, command: str) -> Iterator[subprocess.Popen[str]]:
-        with self.entered():
-            process = subprocess.Popen(f"exec {command}", shell=True, stderr=subprocess.PIPE, text=True)
-        try:
-            yield process
-        finally:
-            process.send_signal(signal.SIGTERM)
-            process.wait()
-
-    @contextmanager
-    def tcpdump(self, interface: str, expression: str, path: Path) -> Iterator[None]:
-        with self.background(f"tcpdump --immediate-mode -B 65536 -i {interface} -w - '{expression}' >'{path}'") as dump:
-            assert any("listening on" in line for line in dump.stderr), "tcpdump did not start"
-            yield
-        assert "\n0 packets dropped by kernel" in dump.stderr.read()
 
 
 def connect(setup: Setup, client: Namespace, host: Namespace, broker: Namespace) -> None:
