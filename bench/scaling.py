@@ -279,13 +279,18 @@ def small_records(count: int) -> Capture:
     return capture
 
 
-def large_response(megabytes: int) -> Capture:
-    """Sends one Fetch response in Ethernet-sized segments."""
+def large_response(megabytes: int, late: bool = False) -> Capture:
+    """Sends one Fetch response in Ethernet-sized segments. With `late`, every 100th is captured 250 packets late."""
     capture = Capture()
     connection = Connection(capture).open()
     connection.request(fetch_request(0, 0, -1, [("orders", [1])]))
     batch = bytes(Batch([Record(value=bytes(1000000))], crc=0))
-    connection.response(fetch_response(0, 0, [("orders", [(1, 9, batch * megabytes)])]), MTU)
+    frames = connection.response(fetch_response(0, 0, [("orders", [(1, 9, batch * megabytes)])]), MTU)
+    if late:
+        times, packets = zip(*capture.frames, strict=True)
+        delayed = {frame - 1 for frame in frames[50::100]}
+        order = sorted(range(len(packets)), key=lambda i: i + 250 if i in delayed else i)
+        capture.frames = [(time, packets[i]) for time, i in zip(times, order, strict=True)]
     exchange(connection, 1)
     return capture
 
@@ -317,6 +322,7 @@ KINDS = {
     "bombs": Kind("batches that decompress to 60 MiB, one record each", bombs, 2),
     "small-records": Kind("packets with four batches that decompress to 9 million records each", small_records, 1),
     "large": Kind("MB of one response, in segments of 1,448 bytes", large_response, 10),
+    "late": Kind("MB of one response, with 1% of the segments late", lambda n: large_response(n, late=True), 10),
 }
 
 FILTER = " || ".join(
