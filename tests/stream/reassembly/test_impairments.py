@@ -31,6 +31,7 @@ LOSSLESS = [
     "late_client",
     "late_broker",
     "retransmit+wrap",
+    "resegment+retransmit+overlap+duplicate+late_broker",
     "all",
 ]
 QUICK = {*product(TRAFFIC[:1], LOSSLESS, [0]), *product(TRAFFIC[:4], ["all"], [0])}
