@@ -10,7 +10,7 @@ uint64_t kafka_assumptions_made;
 
 static uint64_t make_key(const struct kafka_pdu *pdu)
 {
-    return (uint64_t)pdu->frame << 32 | pdu->key;
+    return (uint64_t)pdu->frame << 32 | pdu->sequence;
 }
 
 /*

@@ -8,9 +8,6 @@
 #include "host/preferences.h"
 #include "net/connections.h"
 
-/* Bits of tcp_analysis.conversation_completeness, which Wireshark's headers do not define. SYN includes SYN-ACK. */
-#define TCP_SEEN_SYN 0x03
-
 struct conversation *kafka_conversation_get(packet_info *pinfo)
 {
     bool saved_override = pinfo->use_conv_addr_port_endpoints;
@@ -39,9 +36,10 @@ static const struct tcp_analysis *analysis_of(struct kafka_connection *connectio
     return connection->tcp_analysis;
 }
 
+/* TCP learns the server's port from a SYN or a SYN-ACK. */
 static bool has_handshake(const struct tcp_analysis *tcp)
 {
-    return tcp != NULL && tcp->fwd != NULL && (tcp->conversation_completeness & TCP_SEEN_SYN) != 0;
+    return tcp != NULL && tcp->fwd != NULL && tcp->server_port != 0;
 }
 
 bool kafka_tcp_missed_handshake(packet_info *pinfo)

@@ -53,12 +53,23 @@ static bool should_claim_stream_start(const struct kafka_call *call)
            starts_with_valid_request(call);
 }
 
+/* Returns whether the server's first bytes may answer a request that was dropped, or will be captured later. */
+static bool may_be_early_response(const struct kafka_call *call)
+{
+    int32_t length;
+    enum kafka_match match = kafka_probe_length(call, 0, &length);
+
+    return kafka_lacks_requests(call) && call->data[0] == 0 &&
+           (match == KAFKA_MATCH_UNSURE || (match == KAFKA_MATCH_YES && !kafka_violates_schema(call, 0, length)));
+}
+
 bool kafka_is_first_message(const struct kafka_call *call)
 {
     if (!kafka_is_stream_start(call, 0)) {
         return false;
     }
-    return call->connection->first_frame != 0 || (call->to_broker && should_claim_stream_start(call));
+    return call->connection->first_frame != 0 ||
+           (call->to_broker ? should_claim_stream_start(call) : may_be_early_response(call));
 }
 
 bool kafka_should_claim(struct kafka_call *call)

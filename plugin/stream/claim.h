@@ -9,7 +9,7 @@
 
 /*
  * Returns whether the call is at the start of its direction's byte stream and a message can be assumed there. On a
- * connection not yet recognized as Kafka, the bytes must also resemble a request.
+ * connection not yet recognized as Kafka, the bytes must also resemble a message.
  */
 bool kafka_is_first_message(const struct kafka_call *call);
 

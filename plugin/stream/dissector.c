@@ -73,6 +73,7 @@ static int dissect(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, const st
         .captured = tvb_captured_length(tvb),
         .has_sequence = tcp != NULL,
         .can_reassemble = pinfo->can_desegment > 0,
+        .flow = kafka_tcp_hook_flow(pinfo),
         .first_pass = !pinfo->fd->visited,
         .is_wanted = kafka_pdu_is_wanted(pinfo, tree) || kafka_tap_is_wanted(),
     };

@@ -8,7 +8,7 @@
 
 #include "host/preferences.h"
 #include "host/printed_fields.h"
-#include "host/tcp_hook.h"
+#include "net/connections.h"
 #include "net/reassembly.h"
 #include "stream/claim.h"
 #include "stream/framing.h"
@@ -59,7 +59,6 @@ static void show_located(struct kafka_call *segment, const struct kafka_call *ca
     int64_t start = (int32_t)(call->sequence + (uint32_t)offset - segment->sequence);
 
     segment->direction = call->direction;
-    segment->flow = call->flow;
     if (boundary.kind == KAFKA_BOUNDARY_SKIP) {
         /* Bytes after a gap in a known message are ordinary segments of it. Others are shown in their own frame. */
         bool is_awaited = offset < call->start_offset && call->direction->is_interrupted && kafka_can_wait(call);
@@ -157,7 +156,7 @@ static struct kafka_stream *ensure_stream(const struct kafka_call *call)
 static void add_segment(struct kafka_call *call)
 {
     struct kafka_stream *stream = ensure_stream(call);
-    const struct kafka_tcp_flow *flow = kafka_tcp_hook_flow(call->pinfo);
+    const struct kafka_tcp_flow *flow = call->flow;
     const struct kafka_stream_segment segment = {
         .at = kafka_get_frame_time(call->pinfo),
         .sequence = call->sequence,

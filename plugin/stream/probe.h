@@ -49,8 +49,9 @@ bool kafka_fits_length(const struct kafka_call *call, size_t offset, int32_t len
 bool kafka_violates_schema(const struct kafka_call *call, size_t offset, int32_t length);
 
 /*
- * Cheap header check, run for every message at the end of the previous one. A response must match an in-flight request.
- * Also true when there is nothing to check: too few bytes, no sequence numbers, or raw SASL tokens.
+ * Cheap header check, run for every message at the end of the previous one. A response must match an in-flight request,
+ * unless requests are missing and the previous response is confirmed. Also true when there is nothing to check: too few
+ * bytes, no sequence numbers, or raw SASL tokens.
  */
 bool kafka_has_known_header(const struct kafka_call *call, size_t offset);
 

@@ -8,6 +8,7 @@
 #include "net/copies.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
+#include "view/packet.h"
 #include "view/title.h"
 
 static expert_field ei_interrupted = EI_INIT;
@@ -38,9 +39,9 @@ void kafka_request_start_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tre
     if (col_get_writable(pinfo->cinfo, COL_INFO)) {
         /* This replaces TCP's text, but not that of earlier messages. */
         col_clear(pinfo->cinfo, COL_INFO);
-        col_append_sep_fstr(pinfo->cinfo, COL_INFO, " | ", "%s%s%s",
-                            kafka_tcp_is_copy(start->connection->tcp) ? "[Copy] " : "",
-                            describe(pinfo, start->exchange), ending);
+        col_append_fstr(pinfo->cinfo, COL_INFO, "%s%s%s%s", kafka_frame_pdus_shown(pinfo) > 0 ? " | " : "",
+                        kafka_tcp_is_copy(start->connection->tcp) ? "[Copy] " : "", describe(pinfo, start->exchange),
+                        ending);
     }
     if (is_interrupted) {
         /* Expert infos are attributed to the current protocol. */

@@ -14,7 +14,7 @@ from pathlib import Path
 
 from tests.common.manifest import SampleCapture
 from tests.common.pcap_reader import Frame, Segment, frames, segments
-from tests.common.splitter import Connection, Flow, Pdu, connections, sequence_difference, split_connections
+from tests.common.splitter import Connection, Flow, Pdu, connections, split_connections
 
 ETHERNET_HEADER = 14
 GAP_NS = 10**9  # pause between copies
@@ -96,23 +96,15 @@ class Copy:
 
     @cached_property
     def flows(self) -> dict[tuple[int, tuple[str, int]], Flow]:
-        """The remaining data by (stream, sender), with the frame numbers of the output file.
-
-        Segments that start before the end of an earlier one are excluded, because Wireshark treats them as
-        retransmissions and does not deliver them.
-        """
+        """The remaining data by (stream, sender), with the frame numbers of the output file."""
         by_stream = {connection.stream: connection for connection in self.source.connections}
         flows: dict[tuple[int, tuple[str, int]], Flow] = {}
-        ends: dict[tuple[int, tuple[str, int]], int] = {}
         for number, packet in enumerate(self.packets, self.first_number):
             stream = self.source.stream_of.get(packet.segment.frame)
             if stream is None:
                 continue
             sender = packet.segment.source
             flow = flows.setdefault((stream, sender), Flow(base=by_stream[stream].sides[sender].base))
-            if packet.size and sequence_difference(packet.seq, ends.get((stream, sender), packet.seq)) < 0:
-                continue
-            ends[stream, sender] = packet.seq + packet.size
             captured = packet.segment.payload[packet.start : packet.end][: max(self.snaplen - packet.header_size, 0)]
             flow.add(replace(packet.segment, frame=number, seq=packet.seq, payload=captured, wire_length=packet.size))
         return flows
