@@ -11,6 +11,7 @@
 #include "wire/tls.h"
 #include "view/packet.h"
 #include "host/tcp.h"
+#include "host/tcp_hook.h"
 
 /* Declared in packet-tls-utils.h, which needs gcrypt headers that Wireshark's development files do not include. */
 WS_DLL_PUBLIC void tls_set_appdata_dissector(dissector_handle_t tls_handle, packet_info *pinfo,
@@ -27,7 +28,11 @@ void kafka_foreign_handoff(dissector_handle_t stream)
 
 bool kafka_request_next_segment(tvbuff_t *tvb, packet_info *pinfo)
 {
-    if (pinfo->can_desegment == 0 || tvb_captured_length(tvb) < tvb_reported_length(tvb)) {
+    const struct kafka_tcp_flow *flow = kafka_tcp_hook_flow(pinfo);
+    /* After a gap, the bytes are more likely the middle of a Kafka message, which needs them. */
+    bool follows_gap = flow != NULL && kafka_ranges_next_gap(&flow->captured, flow->sent.start) < flow->segment_end;
+
+    if (pinfo->can_desegment == 0 || tvb_captured_length(tvb) < tvb_reported_length(tvb) || follows_gap) {
         return false;
     }
     pinfo->desegment_offset = 0;

@@ -35,7 +35,7 @@ LOSSLESS = [
     "all",
 ]
 QUICK = {*product(TRAFFIC[:1], LOSSLESS, [0]), *product(TRAFFIC[:4], ["all"], [0])}
-CASES = [*product(TRAFFIC, LOSSLESS, range(2)), *product(TRAFFIC, ["all"], range(2, 12))]
+CASES = [*product(TRAFFIC, LOSSLESS, range(2)), *product(TRAFFIC, ["all"], range(2, 16))]
 
 
 @pytest.mark.parametrize(("traffic", "impairments", "seed"), sweeps(CASES, QUICK))
