@@ -176,7 +176,8 @@ static bool count_capture_errors(const struct counter *counter, const struct kaf
     const struct kafka_tcp_span after_loss = {first_loss(flow, span), span.end};
     bool is_lost = after_loss.start < span.end;
     bool is_truncated = kafka_ranges_overlap(&flow->truncated, span) > 0;
-    bool is_late = flow->tcp->is_decrypted && !out_of_order && kafka_ranges_overlap(&flow->late, span) > 0;
+    const struct kafka_tcp_span unordered = {span.start, flow->tls.order.is_on ? flow->tls.order.unordered_end : span.end};
+    bool is_late = flow->tcp->is_decrypted && !out_of_order && kafka_ranges_overlap(&flow->late, unordered) > 0;
 
     add(counter, KAFKA_OMITTED_LOST, is_lost);
     add(counter, KAFKA_OMITTED_REORDERED, is_late && !is_lost && !is_truncated);

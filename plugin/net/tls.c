@@ -95,6 +95,15 @@ static bool has_head(const struct kafka_tls_flow *tls)
            tls->head_size == KAFKA_TLS_HEADER_SIZE + kafka_tls_record_length(tls->head);
 }
 
+static bool starts_with_hello(const struct kafka_tcp_segment *segment)
+{
+    const uint8_t *bytes = segment->payload;
+
+    return segment->captured > KAFKA_TLS_HEADER_SIZE && kafka_is_tls_record(bytes, segment->captured) &&
+           bytes[0] == KAFKA_TLS_HANDSHAKE &&
+           (bytes[KAFKA_TLS_HEADER_SIZE] == CLIENT_HELLO || bytes[KAFKA_TLS_HEADER_SIZE] == SERVER_HELLO);
+}
+
 void kafka_tls_track(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
 {
     struct kafka_tls_flow *tls = &flow->tls;
@@ -106,6 +115,11 @@ void kafka_tls_track(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment
     /* Plaintext Kafka can contain anything, but a TLS listener rejects it with its first bytes. */
     if (flow->tcp->messages > 0 && !flow->tcp->is_decrypted && (start > 0 || flow->syn.frame == 0)) {
         return;
+    }
+    tls->order.frame = segment->at.frame;
+    tls->order.start = start;
+    if (tls->order.hello_end == 0 && starts_with_hello(segment)) {
+        tls->order.hello_end = start + KAFKA_TLS_HEADER_SIZE + kafka_tls_record_length(segment->payload);
     }
     /* After a loss, try the start of each segment, where every write by the application puts a record. */
     if (tls->next + tls->head_size < start) {

@@ -8,6 +8,21 @@
 
 struct kafka_tcp_flow;
 
+/* How far the TLS dissector has received a flow in order (host/tls_order.h). Positions are stream offsets. */
+struct kafka_tls_order {
+    uint32_t frame; /* latest segment with payload that may be TLS */
+    int64_t start; /* start of that segment */
+    int64_t hello_end; /* end of the record with the first hello; 0 if unknown */
+    int64_t delivered; /* end of the bytes that TCP has passed on */
+    int64_t contiguous; /* first byte that has not been captured */
+    int64_t end; /* end of the highest captured segment */
+    int64_t unordered_end; /* `end` when a segment was last dissected without ordering */
+    struct kafka_frame_time overdue; /* first segment that had to wait for acknowledged bytes; frame 0 if none */
+    bool is_on; /* the latest segment was ordered */
+    bool is_past_opening; /* Kafka data should have been decrypted by now */
+    bool is_abandoned; /* a gap is permanent */
+};
+
 /* The records that one side sent. An event that was not captured has frame 0. */
 struct kafka_tls_flow {
     struct kafka_frame_time finished; /* first encrypted record other than an alert */
@@ -20,6 +35,7 @@ struct kafka_tls_flow {
     uint32_t data_frame;        /* latest frame that completed a data record */
     nstime_t data_time;         /* of `data_frame` */
     uint32_t undecrypted_frame; /* `data_frame`, or 0 if anything was decrypted in or after that frame */
+    struct kafka_tls_order order;
 
     int64_t next;                            /* stream offset of the next record */
     uint8_t head[KAFKA_TLS_HEADER_SIZE + 4]; /* its header and that of a handshake message */

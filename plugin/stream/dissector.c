@@ -13,6 +13,7 @@
 #include "host/preferences.h"
 #include "host/tcp.h"
 #include "host/tcp_hook.h"
+#include "host/tls_order.h"
 #include "report/message.h"
 #include "stream/foreign.h"
 #include "stream/framing.h"
@@ -178,5 +179,8 @@ void kafka_annotate_segment(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
 
 int kafka_dissect_stream(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data _U_)
 {
-    return dissect(tvb, pinfo, tree, NULL);
+    int consumed = dissect(tvb, pinfo, tree, NULL);
+
+    kafka_limit_layers(pinfo);
+    return consumed;
 }
