@@ -121,25 +121,6 @@ void kafka_coverage_track(struct kafka_coverage *coverage, const struct kafka_fr
     }
 }
 
-void kafka_coverage_end_overlap(struct kafka_coverage *coverage, struct kafka_tcp_connections *all, uint32_t last_frame)
-{
-    if (coverage->follows_overlap) {
-        return;
-    }
-    *coverage = (struct kafka_coverage){.messages = coverage->messages,
-                                        .truncated = coverage->truncated,
-                                        .relay = coverage->relay,
-                                        .follows_overlap = true,
-                                        .overlap_frame = last_frame};
-    for (struct kafka_tcp *tcp = all->newest; tcp != NULL; tcp = tcp->previous) {
-        for (struct kafka_tcp_flow *flow = tcp->flows; flow < tcp->flows + 2; flow++) {
-            flow->overlap_end = flow->sent.end;
-            flow->truncated_packets = 0;
-            flow->copy_messages = 0;
-        }
-    }
-}
-
 struct counter {
     const struct kafka_coverage_settings *settings;
     struct kafka_coverage *total;
@@ -168,6 +149,44 @@ static int64_t first_loss(const struct kafka_tcp_flow *flow, struct kafka_tcp_sp
     return gap < MIN(span.end, flow->sent.end - 1) ? gap : span.end;
 }
 
+/* Marks the stretches that count_plaintext() would count as lost now, and returns their number. */
+static uint32_t reopen_losses(struct kafka_tcp_flow *flow)
+{
+    int64_t start = flow->sent.start;
+
+    for (uint32_t i = 0; i <= flow->decoded.count; i++) {
+        bool is_awaited = flow->awaited.start >= start && flow->awaited.end > flow->sent.end;
+        const struct kafka_tcp_span tail = {is_awaited ? flow->awaited.start : flow->sent.end, flow->sent.end};
+        const struct kafka_tcp_span next = i < flow->decoded.count ? flow->decoded.spans[i] : tail;
+        int64_t loss = first_loss(flow, (struct kafka_tcp_span){start, next.start});
+        kafka_ranges_add(&flow->reopened, flow->tcp->all->scope, (struct kafka_tcp_span){loss, next.start});
+        start = MAX(start, next.end);
+    }
+    return flow->reopened.count;
+}
+
+void kafka_coverage_end_overlap(struct kafka_coverage *coverage, struct kafka_tcp_connections *all, uint32_t last_frame)
+{
+    if (coverage->follows_overlap) {
+        return;
+    }
+    *coverage = (struct kafka_coverage){.messages = coverage->messages,
+                                        .truncated = coverage->truncated,
+                                        .relay = coverage->relay,
+                                        .follows_overlap = true,
+                                        .overlap_frame = last_frame};
+    for (struct kafka_tcp *tcp = all->newest; tcp != NULL; tcp = tcp->previous) {
+        for (struct kafka_tcp_flow *flow = tcp->flows; flow < tcp->flows + 2; flow++) {
+            if (tcp->messages > 0 && !tcp->is_decrypted && flow->last.frame != 0) {
+                coverage->reopened += reopen_losses(flow);
+            }
+            flow->overlap_end = flow->sent.end;
+            flow->truncated_packets = 0;
+            flow->copy_messages = 0;
+        }
+    }
+}
+
 /* Counts an undecoded stretch if its packets explain it. Returns false if they are all intact and in order. */
 static bool count_capture_errors(const struct counter *counter, const struct kafka_tcp_flow *flow,
                                  struct kafka_tcp_span span)
@@ -191,7 +210,9 @@ static bool count_capture_errors(const struct counter *counter, const struct kaf
 static void count_undecoded(const struct counter *counter, const struct kafka_tcp_flow *flow,
                             struct kafka_tcp_span span)
 {
-    if (span.end <= span.start || (counter->follows_overlap && span.end <= flow->overlap_end) ||
+    bool is_counted = counter->follows_overlap && span.end <= flow->overlap_end && kafka_ranges_overlap(&flow->reopened, span) == 0;
+
+    if (span.end <= span.start || is_counted ||
         count_capture_errors(counter, flow, span)) {
         return;
     }
@@ -374,6 +395,7 @@ void kafka_coverage_count(const struct kafka_coverage *tracked, const struct kaf
                               .overlap_frame = tracked->overlap_frame};
 
     total->messages += tracked->messages;
+    total->reopened += tracked->reopened;
     total->truncated += tracked->truncated;
     total->relay = tracked->relay.messages > total->relay.messages ? tracked->relay : total->relay;
     total->tunnel_count = kafka_tunnel_list_unread(all, total->tunnel_ports);

@@ -344,6 +344,7 @@ void kafka_warn_about_input(struct kafka_warnings *warnings, enum kafka_extent e
     for (enum kafka_omitted_kind kind = 0; kind < KAFKA_OMISSION_KINDS; kind++) {
         warn_about_omission(warnings, scope, &coverage, kind);
     }
+    KAFKA_WARN(warnings, "rechecked-messages", "{count} message{|s} that the previous chunk lacked {was|were} checked again", .count = coverage.reopened, .unit = "messages");
     if (kafka_coverage_total(&coverage, KAFKA_GAP_TLS_CONNECTIONS) > 0 && has_key_log()) {
         check_key_log(warnings, scope);
     }

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The tables do not depend on how the traffic is divided into hosts, files and chunks."""
 
+import re
 from pathlib import Path
 
 import duckdb
@@ -104,6 +105,32 @@ def test_messages_with_equal_keys_are_kept(scratch, capsys, one_file):
     assert "joins mix them: 1\n" in capsys.readouterr().err
     for table in "messages", "partitions", "batches", "records":
         assert len({(row["file"], row["frame"]) for row in rows(db, table) if row["api"] == "Produce"}) == 2
+
+
+@pytest.mark.parametrize(("drops", "skew"), sweeps([(0, 4), (1, 0), (0, 0), (3, 4), (3, -4)], quick=2))
+def test_late_segments_across_chunks(scratch, capsys, drops, skew):
+    """A gap is open at the end of each chunk, and each late segment is sent once more after the overlap has passed."""
+    tcp = Connection(Capture()).open()
+    late = []
+    for number in range(24):
+        late.append(tcp.request(messages.produce_request(number, sample_batch(0, 2)), [50, 50, 1000])[number % 3])
+        tcp.response(messages.produce_response(number))
+    order = []
+    for number, (_, frame) in enumerate(tcp.capture.frames, 1):
+        delays = [] if number in late[6::6][:drops] else [8.5, 40] if number in late[2::2] + late[3::6] else [0]
+        from_broker = frame[34:36] < frame[36:38]
+        order += [(number + delay + skew * (from_broker and number > 12), frame) for delay in delays]
+    capture = Capture()
+    for _, frame in sorted(order):
+        capture.add(frame)
+    db = ingest(capture.write(scratch / "a.pcap"), "--chunk-size=36K", "--overlap=28K")
+    assert count_chunks(db) > 2
+    for key, lost in ("request_key", range(6, 24, 6)[:drops]), ("response_key", ()):
+        db.execute(f"SELECT correlation_id FROM messages WHERE {key} IS NOT NULL")
+        assert sorted(number for (number,) in db.fetchall()) == [number for number in range(24) if number not in lost]
+    assert db.execute("SELECT count(*) FROM batches").fetchone() == (24 - drops,)
+    unread = re.findall(r"at least (\d+) messages? \w+ not read because (\w+ \w+)", capsys.readouterr().err)
+    assert unread == ([(str(drops), "TCP segments")] if drops else [])
 
 
 def test_what_exceeds_the_overlap_is_counted(scratch, capsys):

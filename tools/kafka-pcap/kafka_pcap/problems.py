@@ -17,6 +17,8 @@ NO_MESSAGES = ("only-tls", "no-messages", "builtin-dissector")
 NOT_SEEN, FILTERED = ("topic-not-seen", "group-not-seen"), ("filtered-findings", "filtered-events")
 # In warnings about the input, the plugin excludes the overlap from counts with these units.
 ADDITIVE_UNITS = ("messages", "packets", "bytes")
+# The plugin's templates have only the plural.
+ONE_MISSING = "at least 1 message was not read because TCP segments are missing from the capture"
 VXLAN_PORTS = "4789", "8472"  # Wireshark's defaults, which a preference replaces.
 TOPIC_NAMES = """--pref 'uat:kafka_topic_ids:"ID","NAME"'"""
 # The plugin's remedies are written for tshark. These kinds need more than another spelling of the suggested option.
@@ -120,6 +122,20 @@ def _combine(copies: list[Problem]) -> Problem:
     return largest.with_count(largest.count, at_least=True)  # Chunks overlap, so the sum would be too high.
 
 
+def _subtract_rechecked(combined: list[Problem]) -> list[Problem]:
+    """A segment that is missing at the end of a chunk may follow in the next, whose count replaces the earlier one."""
+    rechecked = sum(each.count or 0 for each in combined if each.kind == "rechecked-messages")
+    result = []
+    for each in combined:
+        if each.kind == "missing-segments" and rechecked:
+            count = (each.count or 0) - rechecked
+            if count > 0:
+                result.append(replace(each, problem=ONE_MISSING).with_count(count, at_least=True))
+        elif each.kind != "rechecked-messages":
+            result.append(each)
+    return result
+
+
 def summarize(chunks: list[list[Problem]]) -> list[Problem]:
     """Returns one warning of each kind and remedy, given the warnings of every chunk of a ring or file."""
     kinds = defaultdict(list)
@@ -129,7 +145,7 @@ def summarize(chunks: list[list[Problem]]) -> list[Problem]:
                 remedy = "this needs --keylog FILE and each connection's handshake"
                 each = Problem("warning", "tls-no-keys", "TLS was not decrypted", remedy)
             kinds[each.kind, each.option, each.filter, each.count is None and each.message].append(each)
-    combined = list(map(_combine, kinds.values()))
+    combined = _subtract_rechecked(list(map(_combine, kinds.values())))
     others = [each for each in combined if each.kind not in NO_MESSAGES]
     if all(any(each.kind in NO_MESSAGES for each in warnings) for warnings in chunks):
         return [each for kind in NO_MESSAGES for each in combined if each.kind == kind][:1] + others
