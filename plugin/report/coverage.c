@@ -368,3 +368,13 @@ uint64_t kafka_coverage_total(const struct kafka_coverage *coverage, enum kafka_
     }
     return total;
 }
+
+const char *kafka_unread_qualifier(const struct kafka_coverage *coverage)
+{
+    for (size_t kind = 0; kind < KAFKA_OMISSION_KINDS; kind++) {
+        if (omissions[kind].gap == KAFKA_GAP_UNREAD_MESSAGES && omissions[kind].warning.is_minimum && coverage->omitted[kind].count > 0) {
+            return "at least ";
+        }
+    }
+    return "";
+}

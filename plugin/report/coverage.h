@@ -35,4 +35,7 @@ enum kafka_gap_class {
 /* Returns the sum of the omissions of one class. */
 uint64_t kafka_coverage_total(const struct kafka_coverage *coverage, enum kafka_gap_class gap);
 
+/* Returns "at least " if the total of KAFKA_GAP_UNREAD_MESSAGES is a lower bound, and otherwise "". */
+const char *kafka_unread_qualifier(const struct kafka_coverage *coverage);
+
 #endif

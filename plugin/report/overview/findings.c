@@ -361,6 +361,7 @@ static const char *list_gaps(const struct kafka_report *report, const struct kaf
                  kafka_coverage_total(&coverage, KAFKA_GAP_UNREAD_MESSAGES) +
                      kafka_coverage_total(&coverage, KAFKA_GAP_UNIDENTIFIED_RESPONSES) + report->scan.messages.count,
                  "unread message", "s");
+    g_string_prepend(list, kafka_unread_qualifier(&coverage));
     append_count(list, kafka_coverage_total(&coverage, KAFKA_GAP_UNCHECKED_MESSAGES), "unchecked message", "s");
     append_count(list, kafka_coverage_total(&coverage, KAFKA_GAP_TRUNCATED_PACKETS), "truncated packet", "s");
     append_count(list, kafka_coverage_total(&coverage, KAFKA_GAP_UNREAD_BYTES), "unread byte", "s");
