@@ -145,7 +145,7 @@ static void remove_gate(void)
 /* Releases the bytes only with a segment that completes a record, because TCP would otherwise deliver them twice. */
 static int dissect_at_gate(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
 {
-    if (gate.is_closed || count_unfinished(tvb) >= gate.order->contiguous - gate.order->start) {
+    if (pinfo->can_desegment > 0 && (gate.is_closed || count_unfinished(tvb) >= gate.order->contiguous - gate.order->start)) {
         pinfo->desegment_offset = 0;
         pinfo->desegment_len = DESEGMENT_ONE_MORE_SEGMENT;
         return (int)tvb_captured_length(tvb);
@@ -161,15 +161,17 @@ static int dissect_at_gate(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, 
 static bool is_gap_permanent(struct kafka_tcp_flow *flow, int64_t start, const tcp_flow_t *side)
 {
     struct kafka_tls_order *order = &flow->tls.order;
+    bool is_early = precedes_hello(flow);
+    int64_t max_bytes = flow->tcp->is_decrypted && !is_early ? MAX_QUEUED_BYTES : MAX_OPENING_BYTES;
 
     if (order->overdue.frame == 0 &&
-        (precedes_hello(flow) || (start > order->contiguous && flow->acknowledged > order->contiguous))) {
+        (is_early || (start > order->contiguous && flow->acknowledged > order->contiguous))) {
         order->overdue = flow->last;
     }
-    bool is_blocked = start > order->contiguous || precedes_hello(flow);
+    bool is_blocked = start > order->contiguous || is_early;
     return flow->truncated.count > 0 ||
            (is_blocked &&
-            (order->end - order->delivered > (flow->tcp->is_decrypted && !precedes_hello(flow) ? MAX_QUEUED_BYTES : MAX_OPENING_BYTES) ||
+            (order->end - order->delivered > max_bytes ||
              wmem_list_count(side->ooo_segments) >= MAX_QUEUED_SEGMENTS ||
              (order->overdue.frame != 0 && kafka_time_between(&order->overdue.time, &flow->last.time) > MAX_SKEW)));
 }

@@ -184,35 +184,6 @@ static bool is_first_tls_frame(packet_info *pinfo)
     return connection->first_tls_frame == pinfo->num;
 }
 
-static kafka_heuristic_result recognize_tls(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
-{
-    if (kafka_options().use_builtin || is_assigned_elsewhere(pinfo->srcport) ||
-        is_assigned_elsewhere(pinfo->destport)) {
-        return false;
-    }
-    if (pinfo->ptype == PT_TCP && is_first_tls_frame(pinfo) && pinfo->can_desegment && is_lone_length(tvb)) {
-        /* This does not claim the connection: TLS offers both records together to all heuristics. */
-        pinfo->desegment_offset = 0;
-        pinfo->desegment_len = DESEGMENT_ONE_MORE_SEGMENT;
-        return true;
-    }
-    if (!is_certain_request(tvb, 0)) {
-        return false;
-    }
-    if (data != NULL) {
-        *kafka_tls_app_handle(data) = stream_handle;
-    }
-    set_sender_as_client(pinfo);
-    return kafka_dissect_stream(tvb, pinfo, tree, NULL) > 0;
-}
-
-/* Returns whether either TCP port is assigned to this dissector. */
-static bool has_kafka_port(const packet_info *pinfo)
-{
-    return dissector_get_uint_handle(tcp_ports, pinfo->srcport) == tcp_handle ||
-           dissector_get_uint_handle(tcp_ports, pinfo->destport) == tcp_handle;
-}
-
 /*
  * Returns whether `tvb` consists exactly of messages with a 4-byte length prefix that excludes itself. None of the
  * wrapped protocols is framed that way.
@@ -248,6 +219,47 @@ static bool has_kafka_messages(tvbuff_t *tvb, packet_info *pinfo)
     /* A truncated message fits too easily, so it counts only if the connection's first request was not captured. */
     enum kafka_fit needed = kafka_tcp_missed_handshake(pinfo) ? KAFKA_FIT_BODY_PREFIX : KAFKA_FIT_COMPLETE;
     return kafka_fit_request(&bytes) >= needed || kafka_fit_any_response(&bytes, &(struct kafka_layout){0}) >= needed;
+}
+
+/* Returns whether a decrypted record is a response that was captured before the connection's first request. */
+static bool is_early_response(tvbuff_t *tvb, packet_info *pinfo)
+{
+    const struct kafka_tcp_flow *flow = kafka_tcp_hook_flow(pinfo);
+
+    return flow != NULL && flow->tls.order.is_on && !flow->tcp->is_decrypted && kafka_tcp_peer(flow) == flow->tcp->client &&
+           flow->tcp->client->acknowledged > flow->tcp->client->tls.order.delivered && has_kafka_messages(tvb, pinfo);
+}
+
+static kafka_heuristic_result recognize_tls(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
+{
+    if (kafka_options().use_builtin || is_assigned_elsewhere(pinfo->srcport) ||
+        is_assigned_elsewhere(pinfo->destport)) {
+        return false;
+    }
+    if (pinfo->ptype == PT_TCP && is_first_tls_frame(pinfo) && pinfo->can_desegment && is_lone_length(tvb)) {
+        /* This does not claim the connection: TLS offers both records together to all heuristics. */
+        pinfo->desegment_offset = 0;
+        pinfo->desegment_len = DESEGMENT_ONE_MORE_SEGMENT;
+        return true;
+    }
+    if (is_certain_request(tvb, 0)) {
+        set_sender_as_client(pinfo);
+    } else if (is_early_response(tvb, pinfo)) {
+        kafka_connection_set_client(kafka_connection_get(pinfo), pinfo, false);
+    } else {
+        return false;
+    }
+    if (data != NULL) {
+        *kafka_tls_app_handle(data) = stream_handle;
+    }
+    return kafka_dissect_stream(tvb, pinfo, tree, NULL) > 0;
+}
+
+/* Returns whether either TCP port is assigned to this dissector. */
+static bool has_kafka_port(const packet_info *pinfo)
+{
+    return dissector_get_uint_handle(tcp_ports, pinfo->srcport) == tcp_handle ||
+           dissector_get_uint_handle(tcp_ports, pinfo->destport) == tcp_handle;
 }
 
 /* Returns whether the wrapped heuristics should see the packet. */

@@ -58,10 +58,13 @@ class Traffic:
             for message in talk:
                 for is_client, data in encrypt(*message):
                     tcp.send(CLIENT if is_client else SERVER, data, size)
-            for frame in impair([frame for _, frame in tcp.capture.frames]):
-                self.capture.add(frame)
-            self.count += 1
+            self.append(tcp, impair)
         return self
+
+    def append(self, tcp: Connection, impair: Impairment) -> None:
+        for frame in impair([frame for _, frame in tcp.capture.frames]):
+            self.capture.add(frame)
+        self.count += 1
 
     def write(self) -> Path:
         return self.capture.write(self.scratch / "tls.pcap")
@@ -141,6 +144,24 @@ def test_other_port_once_kafka_is_recognized(tshark: Tshark, scratch: Path) -> N
     assert not traffic.incomplete(decoded(tshark, traffic.write(), traffic.keys))
 
 
+@PASSES
+def test_first_response_before_its_request(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -> None:
+    traffic = Traffic(scratch).add(late(9, 1), 9093)
+    assert not traffic.incomplete(decoded(tshark, traffic.write(), [*traffic.keys, *passes]))
+
+
+@PASSES
+def test_plaintext_that_starts_like_a_split_hello(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -> None:
+    traffic, talk = Traffic(scratch), TALK[6:]
+    for impair in late(3, 1), late(3, 2), late(3, 4), late(3, 7):
+        address = f"10.0.1.{traffic.count}"
+        tcp = Connection(Capture(), FIRST_CLIENT_PORT + traffic.count, server_address=address).open()
+        for is_client, data in talk:
+            tcp.send(CLIENT if is_client else SERVER, data, 536)
+        traffic.append(tcp, impair)
+    assert not traffic.incomplete(decoded(tshark, traffic.write(), [*traffic.keys, *passes]), talk)
+
+
 def test_known_broker(tshark: Tshark, scratch: Path) -> None:
     traffic = Traffic(scratch)
     bootstrap = Connection(traffic.capture, 40000).open()
@@ -180,6 +201,17 @@ def test_random_access(tshark: Tshark, scratch: Path) -> None:
     try:
         for frame, row in random.sample(expected, len(expected)):
             assert re.findall(r"kafka.correlation_id == (\d+)", str(sharkd.kafka(frame))) == row["kafka.correlation_id"]
+    finally:
+        sharkd.close()
+
+
+def test_preference_is_restored_after_an_exception(tshark: Tshark, scratch: Path) -> None:
+    traffic = Traffic(scratch).add(shuffled)
+    short_hello = bytes.fromhex("1603010006 01000002 0303")
+    (frame,) = Connection(traffic.capture, 40000).open().request(short_hello)
+    sharkd = Sharkd(tshark, str(traffic.embed()))
+    try:
+        assert "Exception occurred" in str(sharkd.call("frame", frame=frame, proto=True))
         name = "tcp.reassemble_out_of_order"
         assert sharkd.call("dumpconf", pref=name)["prefs"][name]["b"] == 0
     finally:
