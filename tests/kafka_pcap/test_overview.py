@@ -17,13 +17,14 @@ from tests.common.records import Batch
 from tests.common.tables import pick, run_table, table
 from tests.common.translation import tunneled_writes
 from tests.common.tshark import REPO
+from tests.stream.transport.test_tls_order import Traffic, late
 from tests.kafka_pcap.command import Outcome, kafka_pcap
 
 pytestmark = pytest.mark.usefixtures("installed", "worker_threads")
 
 LOST = REPO / "captures/findings/lost-records.pcap.gz"
 IN_WINDOWS = "--window-size=400K"
-REASSEMBLED = "reassembled TCP segments that were out of order (-o tcp.reassemble_out_of_order:TRUE)"
+REASSEMBLED = "reassembled TLS segments that were out of order (-o tcp.reassemble_out_of_order:TRUE)"
 
 
 @pytest.fixture
@@ -160,7 +161,6 @@ def test_ingested_folder_repeats_its_warnings(scratch: Path) -> None:
         [
             ("broker-on-irc-port", "read Kafka traffic on another protocol's port (-d tcp.port==6667,kafka)"),
             ("vxlan-on-port-14789", "read the traffic in a VXLAN tunnel (-d udp.port==14789,vxlan)"),
-            ("saturated-uplink", REASSEMBLED),
         ],
         quick=1,
     ),
@@ -179,8 +179,19 @@ def test_remedies(runs, scratch: Path, name: str, remedy: str) -> None:
     assert remedies(kafka_pcap("timeline", path, LOST)) == [remedy]
 
 
-def test_preference_of_the_user_stays() -> None:
-    result = kafka_pcap("findings", case("setups/saturated-uplink"), "--pref", "tcp.reassemble_out_of_order:FALSE")
+def test_reordered_plaintext_is_read_once(runs) -> None:
+    result = kafka_pcap("summary", case("setups/saturated-uplink"))
+    assert (remedies(result), len(runs)) == ([], 1) and "warning" not in result.stderr
+
+
+def test_reordered_tls_is_read_again_unless_the_user_objects(scratch: Path) -> None:
+    """The plugin does not order the handshake on a port that is not known to be Kafka's."""
+    traffic = Traffic(scratch)
+    del traffic.peers[0]
+    path = traffic.add(late(6, 1), 31337).embed()
+    result = kafka_pcap("findings", path)
+    assert remedies(result) == [REASSEMBLED] and "warning" not in result.stderr
+    result = kafka_pcap("findings", path, "--pref", "tcp.reassemble_out_of_order:FALSE")
     assert not remedies(result) and "use --pref tcp.reassemble_out_of_order:TRUE" in result.stderr
 
 

@@ -49,7 +49,6 @@ def reworded(tshark: Tshark) -> str:
     ("name", "options", "expected"),
     [
         ("setups/vxlan-on-port-14789", [], "(-d udp.port==14789,vxlan)"),
-        ("setups/saturated-uplink", [], "(-o tcp.reassemble_out_of_order:TRUE)"),
         ("tls-without-keys", [], "--keylog FILE"),
         ("setups/both-sides-of-nat", ["--window-size=60K", "--topic=other"], "CHECK ITS name"),
     ],

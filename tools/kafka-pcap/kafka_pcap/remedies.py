@@ -14,7 +14,7 @@ Arguments = tuple[str, ...]
 MAX_ROUNDS = 8
 # The kinds of warnings whose option is safe to apply, and what it does.
 RULES = {
-    "reordered-segments": "reassembled TCP segments that were out of order",
+    "reordered-segments": "reassembled TLS segments that were out of order",
     "stalled-reassembly": "continued after missing TCP segments",
     "builtin-dissector": "used the plugin instead of the built-in dissector",
     "unread-tunnel": "read the traffic in a VXLAN tunnel",
