@@ -195,7 +195,8 @@ static bool count_capture_errors(const struct counter *counter, const struct kaf
     const struct kafka_tcp_span after_loss = {first_loss(flow, span), span.end};
     bool is_lost = after_loss.start < span.end;
     bool is_truncated = kafka_ranges_overlap(&flow->truncated, span) > 0;
-    const struct kafka_tcp_span unordered = {span.start, flow->tls.order.is_on ? flow->tls.order.unordered_end : span.end};
+    const struct kafka_tcp_span unordered = {span.start,
+                                             flow->tls.order.is_on ? flow->tls.order.unordered_end : span.end};
     bool is_late = flow->tcp->is_decrypted && !out_of_order && kafka_ranges_overlap(&flow->late, unordered) > 0;
 
     add(counter, KAFKA_OMITTED_LOST, is_lost);
@@ -210,10 +211,10 @@ static bool count_capture_errors(const struct counter *counter, const struct kaf
 static void count_undecoded(const struct counter *counter, const struct kafka_tcp_flow *flow,
                             struct kafka_tcp_span span)
 {
-    bool is_counted = counter->follows_overlap && span.end <= flow->overlap_end && kafka_ranges_overlap(&flow->reopened, span) == 0;
+    bool is_counted =
+        counter->follows_overlap && span.end <= flow->overlap_end && kafka_ranges_overlap(&flow->reopened, span) == 0;
 
-    if (span.end <= span.start || is_counted ||
-        count_capture_errors(counter, flow, span)) {
+    if (span.end <= span.start || is_counted || count_capture_errors(counter, flow, span)) {
         return;
     }
     /* A single byte may be a keep-alive. */

@@ -74,7 +74,7 @@ struct kafka_coverage {
     struct kafka_relay relay;
     uint16_t tunnel_ports[KAFKA_MAX_TUNNELS]; /* see kafka_tunnel_list_unread() */
     unsigned tunnel_count;
-    uint64_t reopened; /* losses in the overlap, which count again unless a later segment fills them */
+    uint64_t reopened;      /* losses in the overlap, which count again unless a later segment fills them */
     uint32_t overlap_frame; /* the last one of the previous chunk, or 0 */
     bool follows_overlap;
     bool is_redacted; /* keys cannot decrypt what was omitted */

@@ -17,11 +17,12 @@
 
 /* Add a series only after tests/stream/transport/test_tls_order.py has passed with it, including the sweeps. */
 #define IS_TESTED_SERIES                                                                                               \
-    (!KAFKA_WIRESHARK_AT_LEAST(4, 1) || (WIRESHARK_VERSION_MAJOR == 4 && (WIRESHARK_VERSION_MINOR == 4 || WIRESHARK_VERSION_MINOR == 6)))
+    (!KAFKA_WIRESHARK_AT_LEAST(4, 1) ||                                                                                \
+     (WIRESHARK_VERSION_MAJOR == 4 && (WIRESHARK_VERSION_MINOR == 4 || WIRESHARK_VERSION_MINOR == 6)))
 
 /* A gap is permanent after more data than common windows allow. TCP searches its queue for each segment. */
 #define MAX_QUEUED_SEGMENTS 8192
-#define MAX_QUEUED_BYTES (INT64_C(16) * 1024 * 1024)
+#define MAX_QUEUED_BYTES    (INT64_C(16) * 1024 * 1024)
 
 /* A gap is also permanent this long after the receiver acknowledged it. */
 #define MAX_SKEW (1000 * KAFKA_MILLISECOND)
@@ -84,7 +85,8 @@ static bool may_be_opening(const struct kafka_history *history, const struct kaf
     const struct kafka_ranges *first = client->captured.count > 0 ? &client->captured : &server->captured;
     bool lacks_start = (client->syn.frame != 0 || server->syn.frame != 0) && !server->source->is_plaintext &&
                        first->count > 0 && first->spans[0].start >= MIN_SEGMENT_SIZE;
-    return (tcp->has_tls_handshake || client->tls.order.hello_end > 0 || server->tls.order.hello_end > 0 || lacks_start) &&
+    return (tcp->has_tls_handshake || client->tls.order.hello_end > 0 || server->tls.order.hello_end > 0 ||
+            lacks_start) &&
            (kafka_is_related_port(tcp->all, &settings, server->sender.port) ||
             kafka_brokers_is_known(history->model->brokers, &server->sender)) &&
            (g_strcmp0(kafka_tls_key_log(), "") > 0 || may_have_embedded_keys(pinfo));
@@ -145,7 +147,8 @@ static void remove_gate(void)
 /* Releases the bytes only with a segment that completes a record, because TCP would otherwise deliver them twice. */
 static int dissect_at_gate(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
 {
-    if (pinfo->can_desegment > 0 && (gate.is_closed || count_unfinished(tvb) >= gate.order->contiguous - gate.order->start)) {
+    if (pinfo->can_desegment > 0 &&
+        (gate.is_closed || count_unfinished(tvb) >= gate.order->contiguous - gate.order->start)) {
         pinfo->desegment_offset = 0;
         pinfo->desegment_len = DESEGMENT_ONE_MORE_SEGMENT;
         return (int)tvb_captured_length(tvb);
@@ -171,8 +174,7 @@ static bool is_gap_permanent(struct kafka_tcp_flow *flow, int64_t start, const t
     bool is_blocked = start > order->contiguous || is_early;
     return flow->truncated.count > 0 ||
            (is_blocked &&
-            (order->end - order->delivered > max_bytes ||
-             wmem_list_count(side->ooo_segments) >= MAX_QUEUED_SEGMENTS ||
+            (order->end - order->delivered > max_bytes || wmem_list_count(side->ooo_segments) >= MAX_QUEUED_SEGMENTS ||
              (order->overdue.frame != 0 && kafka_time_between(&order->overdue.time, &flow->last.time) > MAX_SKEW)));
 }
 
@@ -241,7 +243,8 @@ static bool is_available(void)
 int kafka_call_tcp(dissector_handle_t tcp, tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data,
                    const struct kafka_history *history, struct kafka_tcp_flow *flow)
 {
-    if (flow == NULL && is_available() && p_get_proto_data(wmem_file_scope(), pinfo, proto_kafka, KAFKA_ORDERED_KEY) != NULL) {
+    if (flow == NULL && is_available() &&
+        p_get_proto_data(wmem_file_scope(), pinfo, proto_kafka, KAFKA_ORDERED_KEY) != NULL) {
         return call_in_order(tcp, tvb, pinfo, tree, data);
     }
     if (flow == NULL || flow->tls.order.frame != pinfo->num || !is_available()) {

@@ -10,17 +10,17 @@ struct kafka_tcp_flow;
 
 /* How far the TLS dissector has received a flow in order (host/tls_order.h). Positions are stream offsets. */
 struct kafka_tls_order {
-    uint32_t frame; /* latest segment with payload that may be TLS */
-    int64_t start; /* start of that segment */
-    int64_t hello_end; /* end of the record with the first hello; 0 if unknown */
-    int64_t delivered; /* end of the bytes that TCP has passed on */
-    int64_t contiguous; /* first byte that has not been captured */
-    int64_t end; /* end of the highest captured segment */
-    int64_t unordered_end; /* `end` when a segment was last dissected without ordering */
+    uint32_t frame;                  /* latest segment with payload that may be TLS */
+    int64_t start;                   /* start of that segment */
+    int64_t hello_end;               /* end of the record with the first hello; 0 if unknown */
+    int64_t delivered;               /* end of the bytes that TCP has passed on */
+    int64_t contiguous;              /* first byte that has not been captured */
+    int64_t end;                     /* end of the highest captured segment */
+    int64_t unordered_end;           /* `end` when a segment was last dissected without ordering */
     struct kafka_frame_time overdue; /* first segment that had to wait for acknowledged bytes; frame 0 if none */
-    bool is_on; /* the latest segment was ordered */
-    bool is_past_opening; /* Kafka data should have been decrypted by now */
-    bool is_abandoned; /* a gap is permanent */
+    bool is_on;                      /* the latest segment was ordered */
+    bool is_past_opening;            /* Kafka data should have been decrypted by now */
+    bool is_abandoned;               /* a gap is permanent */
 };
 
 /* The records that one side sent. An event that was not captured has frame 0. */

@@ -344,7 +344,9 @@ void kafka_warn_about_input(struct kafka_warnings *warnings, enum kafka_extent e
     for (enum kafka_omitted_kind kind = 0; kind < KAFKA_OMISSION_KINDS; kind++) {
         warn_about_omission(warnings, scope, &coverage, kind);
     }
-    KAFKA_WARN(warnings, "rechecked-messages", "{count} message{|s} that the previous chunk lacked {was|were} checked again", .count = coverage.reopened, .unit = "messages");
+    KAFKA_WARN(warnings, "rechecked-messages",
+               "{count} message{|s} that the previous chunk lacked {was|were} checked again",
+               .count = coverage.reopened, .unit = "messages");
     if (kafka_coverage_total(&coverage, KAFKA_GAP_TLS_CONNECTIONS) > 0 && has_key_log()) {
         check_key_log(warnings, scope);
     }
@@ -372,7 +374,8 @@ uint64_t kafka_coverage_total(const struct kafka_coverage *coverage, enum kafka_
 const char *kafka_unread_qualifier(const struct kafka_coverage *coverage)
 {
     for (size_t kind = 0; kind < KAFKA_OMISSION_KINDS; kind++) {
-        if (omissions[kind].gap == KAFKA_GAP_UNREAD_MESSAGES && omissions[kind].warning.is_minimum && coverage->omitted[kind].count > 0) {
+        if (omissions[kind].gap == KAFKA_GAP_UNREAD_MESSAGES && omissions[kind].warning.is_minimum &&
+            coverage->omitted[kind].count > 0) {
             return "at least ";
         }
     }

@@ -226,7 +226,8 @@ static bool is_early_response(tvbuff_t *tvb, packet_info *pinfo)
 {
     const struct kafka_tcp_flow *flow = kafka_tcp_hook_flow(pinfo);
 
-    return flow != NULL && flow->tls.order.is_on && !flow->tcp->is_decrypted && kafka_tcp_peer(flow) == flow->tcp->client &&
+    return flow != NULL && flow->tls.order.is_on && !flow->tcp->is_decrypted &&
+           kafka_tcp_peer(flow) == flow->tcp->client &&
            flow->tcp->client->acknowledged > flow->tcp->client->tls.order.delivered && has_kafka_messages(tvb, pinfo);
 }
 

@@ -17,8 +17,8 @@ from tests.common.records import Batch
 from tests.common.tables import pick, run_table, table
 from tests.common.translation import tunneled_writes
 from tests.common.tshark import REPO
-from tests.stream.transport.test_tls_order import Traffic, late
 from tests.kafka_pcap.command import Outcome, kafka_pcap
+from tests.stream.transport.test_tls_order import Traffic, late
 
 pytestmark = pytest.mark.usefixtures("installed", "worker_threads")
 
@@ -188,7 +188,7 @@ def test_reordered_tls_is_read_again_unless_the_user_objects(scratch: Path) -> N
     """The plugin does not order the handshake on a port that is not known to be Kafka's."""
     traffic = Traffic(scratch)
     del traffic.peers[0]
-    path = traffic.add(late(6, 1), 31337).embed()
+    path = traffic.add(late(6, 2), 31337).embed()
     result = kafka_pcap("findings", path)
     assert remedies(result) == [REASSEMBLED] and "warning" not in result.stderr
     result = kafka_pcap("findings", path, "--pref", "tcp.reassemble_out_of_order:FALSE")

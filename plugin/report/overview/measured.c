@@ -519,7 +519,8 @@ static const char *describe_gap(const struct context *context)
                                   kafka_plural((int64_t)coverage.truncated));
     }
     if (unread > 0) {
-        wmem_strbuf_append_printf(text, ", %s%" PRIu64 " message%s not read", kafka_unread_qualifier(&coverage), unread, kafka_plural((int64_t)unread));
+        wmem_strbuf_append_printf(text, ", %s%" PRIu64 " message%s not read", kafka_unread_qualifier(&coverage), unread,
+                                  kafka_plural((int64_t)unread));
     }
     if (expected > 0 && responses == 0) {
         wmem_strbuf_append(text, ", no responses captured");

@@ -419,7 +419,9 @@ for _tls, _version in (("TLS 1.2", ssl.TLSVersion.TLSv1_2), ("TLS 1.3", ssl.TLSV
             fixed(100), tls=_tls_settings(record=fixed(1400)), transforms=(reorder(3),), options=OUT_OF_ORDER
         ),
         f"{_tls}, late": Scenario(fixed(536), tls=_tls_settings(record=fixed(1400)), transforms=(reorder(3),)),
-        f"{_tls}, late, PROXY 2": Scenario(fixed(536), tls=_tls_settings(), preamble=proxy_v2, transforms=(reorder(3),)),
+        f"{_tls}, late, PROXY 2": Scenario(
+            fixed(2000), tls=_tls_settings(), preamble=proxy_v2, transforms=(reorder(3),)
+        ),
         f"{_tls}, repacketized": Scenario(fixed(536), tls=_tls_settings(), transforms=(repacketize,)),
         f"{_tls}, overlaps": Scenario(fixed(536), tls=_tls_settings(), transforms=(overlapping,)),
         f"{_tls}, keep-alives": Scenario(tls=_tls_settings(), transforms=(keep_alives(b"\0"),)),

@@ -50,6 +50,8 @@ class Traffic:
         self.capture, self.scratch, self.count = Capture(), scratch, 0
         self.keys = ["-o", f"tls.keylog_file:{scratch / 'keys'}"]
         self.peers = [Tls(scratch / "keys", version, record=lambda: 1000, hello=600) for version in VERSIONS]
+        for peers in self.peers:
+            peers.client.set_ecdh_curve("prime256v1")  # Each hello then takes two segments with any OpenSSL.
 
     def add(self, impair: Impairment, port: int = 9092, talk: Conversation = TALK, size: int = 536) -> "Traffic":
         """Adds a connection for each version of TLS."""
@@ -117,7 +119,10 @@ def shuffled(frames: Frames, first: int = 5) -> Frames:
     return frames[:first] + delayed(lambda *_: random.uniform(1, 6) * (random.random() < 0.2))(rest)
 
 
-@pytest.mark.parametrize(("port", "is_embedded", "passes"), sweeps([(9092, False, ()), (9093, True, ("-2",)), (9092, True, ("-2",)), (9093, False, ())], 2))
+@pytest.mark.parametrize(
+    ("port", "is_embedded", "passes"),
+    sweeps([(9092, False, ()), (9093, True, ("-2",)), (9092, True, ("-2",)), (9093, False, ())], 2),
+)
 def test_late_segments_and_skew(
     tshark: Tshark, scratch: Path, passes: tuple[str, ...], port: int, is_embedded: bool
 ) -> None:
@@ -175,7 +180,7 @@ def test_known_broker(tshark: Tshark, scratch: Path) -> None:
 def test_option_is_recommended_if_ordering_began_too_late(tshark: Tshark, scratch: Path) -> None:
     traffic = Traffic(scratch)
     del traffic.peers[0]  # The first connection makes the port known.
-    path = traffic.add(late(6, 1), 31337).write()
+    path = traffic.add(late(6, 2), 31337).write()
     assert omissions(tshark, path, traffic.keys) == {"reordered": 1, "partly decrypted": 1}
     assert not traffic.incomplete(decoded(tshark, path, [*traffic.keys, *OUT_OF_ORDER]))
 
@@ -227,7 +232,10 @@ def test_tcp_analysis_is_unchanged(tshark: Tshark, scratch: Path) -> None:
     assert analysis(tshark) == analysis(Tshark(plugin=False))
 
 
-HTTP = [(True, b"GET / HTTP/1.1\r\nHost: example\r\n\r\n"), (False, b"HTTP/1.1 200 OK\r\nContent-Length: 900\r\n\r\n" + bytes(900))] * 20
+HTTP = [
+    (True, b"GET / HTTP/1.1\r\nHost: example\r\n\r\n"),
+    (False, b"HTTP/1.1 200 OK\r\nContent-Length: 900\r\n\r\n" + bytes(900)),
+] * 20
 
 
 @pytest.mark.parametrize(
