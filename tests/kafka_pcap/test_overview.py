@@ -214,8 +214,7 @@ def test_every_tunnel_is_remedied(scratch: Path) -> None:
     assert len(table(path, "topics", ["-o", preference])) == 3
 
 
-def test_reassembly_is_not_used_after_a_gap(scratch: Path) -> None:
-    """It would hold back all that follows the lost segment."""
+def test_reordering_and_a_gap_need_no_remedy(scratch: Path) -> None:
     capture = Capture()
     connection = Connection(capture).open()
     for number in range(20):
@@ -226,4 +225,4 @@ def test_reassembly_is_not_used_after_a_gap(scratch: Path) -> None:
             (one, a), (other, b) = capture.frames[first - 1], capture.frames[last - 1]
             capture.frames[first - 1], capture.frames[last - 1] = (one, b), (other, a)
     result = kafka_pcap("summary", capture.write(scratch / "gap.pcap"), "--format=json")
-    assert result.rows[0]["requests"] >= 19 and not remedies(result) and "reordered" in result.stderr
+    assert result.rows[0]["requests"] == 20 and not remedies(result) and "reordered" not in result.stderr
