@@ -22,4 +22,7 @@ struct kafka_field_row {
  */
 void kafka_register_rows(const struct kafka_field_row *rows, size_t count);
 
+/* Keys of the file-scoped packet data that marks a segment as restored in length, withheld, or ordered for TLS. */
+enum { KAFKA_RESTORED_KEY, KAFKA_WITHHELD_KEY, KAFKA_ORDERED_KEY };
+
 #endif

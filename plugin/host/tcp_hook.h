@@ -12,10 +12,6 @@
 #include "history/history.h"
 #include "history/coverage.h"
 
-/* Keys of the file-scoped packet data that marks a segment whose length is restored, that TCP withheld, or that is
- * ordered for TLS. */
-enum { KAFKA_RESTORED_KEY, KAFKA_WITHHELD_KEY, KAFKA_ORDERED_KEY };
-
 typedef void kafka_tls_failure_cb(packet_info *pinfo, const struct kafka_tls_failure *failure);
 
 /* Call once, during handoff. The callback runs in every pass, for each packet in which a TLS handshake failed. */

@@ -13,7 +13,6 @@
 #include "host/preferences.h"
 #include "host/registration.h"
 #include "host/takeover.h"
-#include "host/tcp_hook.h"
 
 /* Add a series only after tests/stream/transport/test_tls_order.py has passed with it, including the sweeps. */
 #define IS_TESTED_SERIES                                                                                               \
