@@ -36,27 +36,11 @@
 /* Wireshark allows 500 layers in a packet by default. */
 #define MAX_LAYERS 300
 
-#if IS_TESTED_SERIES && KAFKA_WIRESHARK_AT_LEAST(4, 4)
-/* Declared in packet-tls-utils.h, which needs gcrypt's headers. The result starts with a table for each kind of key. */
-WS_DLL_PUBLIC GHashTable **tls_get_master_key_map(bool load_secrets);
-#define KEY_TABLES 10
-
-static bool may_have_embedded_keys(const packet_info *pinfo _U_)
-{
-    unsigned count = 0;
-
-    for (size_t i = 0; i < KEY_TABLES; i++) {
-        count += g_hash_table_size(tls_get_master_key_map(false)[i]);
-    }
-    return count > 0;
-}
-#else
-/* Wireshark 4.0 does not expose its keys, so any pcapng file may have some. */
+/* Wireshark has no API that lists its keys, so any pcapng file may have some. */
 static bool may_have_embedded_keys(const packet_info *pinfo)
 {
     return (pinfo->rec->presence_flags & WTAP_HAS_INTERFACE_ID) != 0;
 }
-#endif
 
 static pref_t *out_of_order;
 static pref_t *ignores_mac;
