@@ -8,7 +8,6 @@
 #include "net/copies.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
-#include "view/packet.h"
 #include "view/title.h"
 
 static expert_field ei_interrupted = EI_INIT;
@@ -39,7 +38,10 @@ void kafka_request_start_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tre
     if (col_get_writable(pinfo->cinfo, COL_INFO)) {
         /* This replaces TCP's text, but not that of earlier messages. */
         col_clear(pinfo->cinfo, COL_INFO);
-        col_append_fstr(pinfo->cinfo, COL_INFO, "%s%s%s%s", kafka_frame_pdus_shown(pinfo) > 0 ? " | " : "",
+        const char *info = col_get_text(pinfo->cinfo, COL_INFO);
+        /* TCP's notes, such as "[TCP Retransmission] ", end with a space. */
+        bool needs_separator = info != NULL && *info != '\0' && !g_str_has_suffix(info, " ");
+        col_append_fstr(pinfo->cinfo, COL_INFO, "%s%s%s%s", needs_separator ? " | " : "",
                         kafka_tcp_is_copy(start->connection->tcp) ? "[Copy] " : "", describe(pinfo, start->exchange),
                         ending);
     }

@@ -71,6 +71,11 @@ def test_export_keeps_all_segments(tshark: Tshark, scratch: Path, order: tuple[i
     assert [row["kafka.fragment.count"] for row in tshark.fields(copy, ["kafka.fragment.count"])] == [[], [], ["3"]]
 
 
+def test_info_of_a_late_first_segment(tshark: Tshark, scratch: Path) -> None:
+    lines = tshark.read(sent_in_order((2, 0, 1)).write(scratch / "message.pcap"), []).text.splitlines()
+    assert "] Start of Produce" in lines[FIRST_FRAME]
+
+
 def test_exported_pdus_are_reassembled(tshark: Tshark, scratch: Path) -> None:
     path, copy = sent_in_order((0, 1, 2)).write(scratch / "message.pcap"), scratch / "copy.pcapng"
     tshark.read(path, ["-U", "OSI layer 4", "-w", str(copy)])
