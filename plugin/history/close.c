@@ -13,7 +13,7 @@ struct kafka_close_info kafka_tcp_close_info(const struct kafka_connection *conn
 
 bool kafka_has_drops_since(const struct kafka_exchange *exchange, const struct kafka_connection *connection)
 {
-    return connection->tcp != NULL && connection->tcp->dropped_frame > exchange->request_frame;
+    return connection->tcp != NULL && kafka_drops_frame(&connection->tcp->drops) > exchange->request_frame;
 }
 
 bool kafka_is_interrupted(const struct kafka_exchange *exchange, const struct kafka_connection *connection)

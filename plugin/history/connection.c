@@ -279,11 +279,9 @@ struct kafka_exchange *kafka_connection_match_response(struct kafka_connection *
                                                        int32_t correlation_id)
 {
     struct kafka_exchange *head = kafka_connection_peek(connection, correlation_id);
+    int64_t end = connection->tcp != NULL ? kafka_tcp_peer(connection->tcp->client)->segment_end : 0;
 
-    if (connection->tcp != NULL) {
-        connection->response_floor =
-            MAX(connection->response_floor, kafka_tcp_peer(connection->tcp->client)->segment_end);
-    }
+    connection->response_floor = MAX(connection->response_floor, end);
     if (head == NULL) {
         return NULL;
     }
@@ -295,6 +293,9 @@ struct kafka_exchange *kafka_connection_match_response(struct kafka_connection *
     /* Brokers respond in order, so the responses to earlier unanswered requests were lost. */
     if (head->number > connection->last_answered) {
         connection->last_answered = head->number;
+        /* The bytes that seemed to be lost responses may have been this one, so count again from here. */
+        connection->last_responded = 0;
+        connection->response_floor = end;
     }
     head->in_flight_after_response = connection->request_count - connection->last_answered;
     return head;

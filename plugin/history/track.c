@@ -513,12 +513,12 @@ static void track_unreadable(const struct kafka_connection *connection)
     const struct kafka_identity *identity = connection != NULL ? connection->identity : NULL;
     struct kafka_client *client = identity != NULL ? identity->client : NULL;
 
-    if (client == NULL || connection->tcp == NULL || connection->tcp->unreadable_frame <= client->unreadable_frame) {
+    if (client == NULL || connection->tcp == NULL ||
+        !kafka_drops_merge(&client->unreadable, &connection->tcp->unreadable)) {
         return;
     }
-    client->unreadable_frame = connection->tcp->unreadable_frame;
     KAFKA_FOR_EACH (struct kafka_group, group, client->groups) {
-        group->unreadable_frame = MAX(group->unreadable_frame, client->unreadable_frame);
+        (void)kafka_drops_merge(&group->unreadable, &client->unreadable);
     }
 }
 

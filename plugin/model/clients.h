@@ -3,6 +3,7 @@
 #ifndef KAFKA_MODEL_CLIENTS_H
 #define KAFKA_MODEL_CLIENTS_H
 
+#include "net/drops.h"
 #include "model/model.h"
 #include "net/endpoint.h"
 #include "net/time.h"
@@ -20,7 +21,7 @@ struct kafka_client {
     const char *cluster;                   /* label (clusters.h) of the brokers that have answered it */
     struct kafka_frame_time last_delivery; /* when it last received records; frame 0 if never */
     struct kafka_frame_time last_fetch;    /* its latest Fetch request; frame 0 if there was none */
-    uint32_t unreadable_frame; /* the latest one among its connections (net/connections.h); for the detectors */
+    struct kafka_drops unreadable;         /* of its connections (net/connections.h); for the detectors */
     /* The struct kafka_group * that its requests name, up to one more than KAFKA_MAX_CLIENT_GROUPS; or NULL. */
     wmem_array_t *groups;
 };

@@ -3,6 +3,7 @@
 #ifndef KAFKA_MODEL_GROUPS_H
 #define KAFKA_MODEL_GROUPS_H
 
+#include "net/drops.h"
 #include "model/model.h"
 #include "net/time.h"
 
@@ -72,7 +73,7 @@ struct kafka_group {
     struct kafka_frame_time changed; /* when a member last received a new generation or assignment */
     /* Since when the capture has shown its coordinator; frame 0 if it does not, or the coordinator has moved away. */
     struct kafka_frame_time coordinated;
-    uint32_t unreadable_frame; /* the latest one among the clients that name it (clients.h) */
+    struct kafka_drops unreadable; /* of the clients that name it (clients.h) */
     /* Only if kafka_events_are_wanted(): */
     wmem_array_t *roster; /* classic: the interned IDs of all members, as last sent to the group leader; or NULL */
     int32_t roster_generation;

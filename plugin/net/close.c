@@ -46,6 +46,13 @@ struct kafka_close_info kafka_tcp_find_close_for(const struct kafka_tcp_flow *cl
     keep_earliest(&info, &broker->rst, "reset", false);
     keep_alert(&info, client, true);
     keep_alert(&info, broker, false);
+    /* A FIN that was acknowledged by then came first, even if it was captured later. */
+    const struct kafka_tcp_flow *other = info.by_client ? broker : client;
+    if (other->fin.frame != 0 && other->acknowledged > other->sent.end && other->acknowledged_frame <= info.frame) {
+        info.frame = 0;
+        keep_earliest(&info, &other->fin, "closed", other == client);
+        keep_alert(&info, other, other == client);
+    }
     info.may_be_middlebox =
         info.frame != 0 && info.frame == broker->rst.frame && tcp->talker != NULL &&
         (kafka_tcp_idle_time(tcp) > 0 || kafka_time_between(&tcp->last_data, &info.time) >= MIN_IDLE);
@@ -71,7 +78,7 @@ nstime_t kafka_tcp_observed_until(const struct kafka_tcp_flow *client)
     const struct kafka_frame_time *last = client->last.frame > server->last.frame ? &client->last : &server->last;
     const struct kafka_close_info close = kafka_tcp_find_close_for(client);
 
-    if (last->frame < all->resumed_frame && (close.frame == 0 || close.frame > last->frame)) {
+    if (last->frame < kafka_tcp_resumed_frame(all) && (close.frame == 0 || close.frame > last->frame)) {
         return last->time;
     }
     return close.frame != 0 ? close.time : all->last_time;

@@ -286,15 +286,33 @@ static bool is_http(const struct kafka_tcp_segment *segment)
     return false;
 }
 
+static void track_waits(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment,
+                        struct kafka_tcp_span span)
+{
+    struct kafka_tcp_flow *peer = kafka_tcp_peer(flow);
+
+    kafka_tcp_track_waits(
+        &flow->waits, &peer->waits, flow->source,
+        &(struct kafka_tcp_data){segment->at, span.start, peer->sent.end, flow->burst.frame == segment->at.frame});
+    /* If the reply to this data was captured first, it is the peer that waits. */
+    if (peer->last_payload.frame != 0 && span.end <= flow->answered) {
+        flow->waits.current.start.frame = 0;
+        peer->waits.current = (struct kafka_tcp_wait){.start = peer->last_payload, .bursts = 1};
+        peer->waits.awaited = flow->answered;
+    }
+}
+
 static void track_payload(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment,
                           struct kafka_tcp_span span)
 {
     struct kafka_tcp *tcp = flow->tcp;
     wmem_allocator_t *scope = tcp->all->scope;
+    struct kafka_tcp_flow *peer = kafka_tcp_peer(flow);
+    /* A keep-alive may repeat the last byte (RFC 9293, section 3.8.4). */
+    bool may_be_keep_alive = segment->length == 1 && span.end == flow->sent.end;
 
-    if (span.start < flow->sent.end) {
-        /* A keep-alive may repeat the last byte (RFC 9293, section 3.8.4). */
-        if (segment->length > 1 || span.end != flow->sent.end) {
+    if (span.start < flow->reached || (may_be_keep_alive && span.end <= flow->sent.start)) {
+        if (!may_be_keep_alive) {
             flow->last_retransmission = segment->at;
             track_loss(flow, segment, span);
         }
@@ -305,16 +323,16 @@ static void track_payload(struct kafka_tcp_flow *flow, const struct kafka_tcp_se
         if (flow->probe_end != flow->sent.end || span.start + 1 != flow->probe_end) {
             kafka_ranges_add(&flow->late, scope, span);
         }
-    } else if (segment->length == 1 && kafka_tcp_peer(flow)->zero_window_since.frame != 0) {
+    } else if (segment->length == 1 && peer->zero_window_since.frame != 0) {
         flow->probe_end = span.end;
-    }
-    if (span.start > flow->sent.end || segment->captured < segment->length) {
-        tcp->unreadable_frame = segment->at.frame;
+    } else if (segment->length > 1 && span.end <= flow->acknowledged) {
+        tcp->all->has_early_acks = true;
     }
     kafka_ranges_add(&flow->captured, scope, span);
     flow->sent.end = MAX(flow->sent.end, span.end);
     time_payload(flow, segment);
     if (segment->captured < segment->length) {
+        tcp->unreadable.final_frame = segment->at.frame;
         flow->truncated_packets++;
         kafka_ranges_add(&flow->truncated, scope, span);
     }
@@ -323,8 +341,7 @@ static void track_payload(struct kafka_tcp_flow *flow, const struct kafka_tcp_se
         flow->has_preamble = segment->payload[0] != 0;
         flow->is_http = is_http(segment);
     }
-    if (tcp->messages == 0 && !tcp->has_request && flow->segments <= MAX_PROBED_SEGMENTS &&
-        tcp->client != kafka_tcp_peer(flow)) {
+    if (tcp->messages == 0 && !tcp->has_request && flow->segments <= MAX_PROBED_SEGMENTS && tcp->client != peer) {
         tcp->has_request = kafka_starts_with_request(segment->payload, segment->captured);
         tcp->client = tcp->has_request ? flow : tcp->client;
     }
@@ -332,9 +349,7 @@ static void track_payload(struct kafka_tcp_flow *flow, const struct kafka_tcp_se
         int64_t idle = tcp->talker != NULL ? kafka_time_between(&tcp->last_data, &segment->at.time) : 0;
         flow->burst = (struct kafka_tcp_burst){segment->at.frame, span.start, idle};
     }
-    kafka_tcp_track_waits(&flow->waits, &kafka_tcp_peer(flow)->waits, flow->source,
-                          &(struct kafka_tcp_data){segment->at, span.start, kafka_tcp_peer(flow)->sent.end,
-                                                   flow->burst.frame == segment->at.frame});
+    track_waits(flow, segment, span);
     tcp->last_data = segment->at.time;
     if (tcp->talker == NULL) {
         tcp->first_payload_frame = segment->at.frame;
@@ -361,6 +376,7 @@ static void track_sequence(struct kafka_tcp_flow *flow, const struct kafka_tcp_s
     /* Without a handshake, what the peer has acknowledged so far may have been sent before the capture started. */
     if (flow->last.frame == 0 && kafka_tcp_peer(flow)->syn.frame == 0) {
         flow->sent.start = MAX(start, flow->acknowledged);
+        flow->reached = start;
     }
     if (flow->acknowledged >= flow->sent.end && flow->fin.frame == 0) {
         flow->progress = segment->at;
@@ -372,9 +388,13 @@ static void track_sequence(struct kafka_tcp_flow *flow, const struct kafka_tcp_s
         kafka_tcp_track_sign_of_life(flow->source, &segment->at);
     }
     extend(flow, flow->segment_end);
+    flow->reached = MIN(MAX(flow->reached, flow->segment_end), flow->sent.end);
     if ((segment->flags & KAFKA_TCP_FIN) != 0) {
         if (flow->fin.frame != 0) {
             track_loss(flow, segment, (struct kafka_tcp_span){flow->segment_end, flow->segment_end + 1});
+        } else if (kafka_ranges_next_gap(&flow->captured, flow->segment_end) == flow->segment_end &&
+                   flow->sent.end == flow->segment_end + 1 && flow->sent.end > 0) {
+            flow->sent.end--; /* An early ACK of this FIN had looked like that of a byte. */
         }
         set_once(&flow->fin, segment);
     }
@@ -402,7 +422,7 @@ uint64_t kafka_tcp_zero_window(const struct kafka_tcp_flow *flow, const nstime_t
 
 bool kafka_tcp_is_complete(const struct kafka_tcp_flow *flow)
 {
-    return flow->truncated.count == 0 && kafka_ranges_next_gap(&flow->captured, flow->sent.start) >= flow->sent.end;
+    return flow->truncated.count == 0 && !kafka_tcp_lacks(flow, flow->sent);
 }
 
 void kafka_tcp_delays_merge(struct kafka_tcp_delays *delays, const struct kafka_tcp_delays *other)
@@ -491,14 +511,15 @@ static void track_drops(const struct kafka_tcp_flow *flow, const struct kafka_tc
 {
     int64_t gap = kafka_ranges_next_gap(&flow->captured, MAX(flow->acknowledged, flow->sent.start));
     int64_t missing = MIN(acknowledged, flow->sent.end) - gap;
+    const struct kafka_drop drop = {flow, {gap, gap + missing}, segment->at};
 
     if (missing > 0) {
-        flow->tcp->dropped_frame = flow->tcp->unreadable_frame = segment->at.frame;
+        kafka_drops_add(&flow->tcp->drops, &drop);
+        kafka_drops_add(&flow->tcp->unreadable, &drop);
     }
     /* A keep-alive or a filter for one direction says nothing about other connections. */
     if (missing > 1 && flow->last.frame != 0) {
-        flow->tcp->all->resumed_frame = segment->at.frame;
-        flow->tcp->all->has_drops = true;
+        kafka_drops_add(&flow->tcp->all->drops, &drop);
     }
 }
 
@@ -518,6 +539,10 @@ static void track_acknowledgment(struct kafka_tcp_flow *flow, const struct kafka
     if (acknowledged > peer->acknowledged) {
         track_drops(peer, segment, acknowledged);
         peer->acknowledged = acknowledged;
+        peer->acknowledged_frame = segment->at.frame;
+    }
+    if (flow->last_payload.frame == segment->at.frame) {
+        peer->answered = MAX(peer->answered, acknowledged);
     }
     if (segment->window == 0) {
         set_once(&flow->zero_window_since, segment);
@@ -532,7 +557,7 @@ struct kafka_tcp_flow *kafka_tcp_track(struct kafka_tcp_connections *all, const 
     struct kafka_tcp_flow *flow = ensure_flow(all, segment);
 
     if (kafka_time_between(&all->last_time, &segment->at.time) > MAX_CAPTURE_PAUSE) {
-        all->resumed_frame = segment->at.frame;
+        all->pause_frame = segment->at.frame;
     }
     all->last_time = segment->at.time;
     all->has_empty_segments |= segment->length == 0;

@@ -47,14 +47,14 @@ const char *kafka_describe_consumer(const struct kafka_finding_report *report, c
 
 bool kafka_reader_is_visible(const struct kafka_reader_state *reader, uint32_t frame)
 {
-    return MAX(reader->client->unreadable_frame, reader->connection->lost_frame) <= frame;
+    return MAX(kafka_drops_frame(&reader->client->unreadable), reader->connection->lost_frame) <= frame;
 }
 
 bool kafka_reader_shows_commits(const struct kafka_reader_state *reader)
 {
     const struct kafka_group *group = kafka_lru_key(reader)->group;
 
-    return group->unreadable_frame <= reader->pending.frame && group->coordinated.frame != 0 &&
+    return kafka_drops_frame(&group->unreadable) <= reader->pending.frame && group->coordinated.frame != 0 &&
            kafka_time_between(&reader->pending.time, &group->coordinated.time) <= MAX_HEARTBEAT_INTERVAL;
 }
 

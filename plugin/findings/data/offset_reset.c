@@ -175,7 +175,7 @@ static void track_assignment(const struct state *state, const struct kafka_event
         const struct kafka_mark commit =
             about.partition != NULL ? kafka_group_progress(state->model, event->group, about.partition).committed
                                     : (struct kafka_mark){0};
-        if (commit.at.frame > event->group->unreadable_frame && commit.offset >= 0) {
+        if (commit.at.frame > kafka_drops_frame(&event->group->unreadable) && commit.offset >= 0) {
             kafka_backlog_add(state->backlog, &(struct input){kafka_occurrence_of(&about), event->group,
                                                               .offset = commit.offset, .is_member = true});
         }
@@ -225,8 +225,9 @@ static void on_set(void *context, const struct kafka_decoded *message, const str
     if (set->origin == KAFKA_SET_FETCH && !set->is_replication && set->fetch_offset >= 0 &&
         (set->error == 0 || is_out_of_range)) {
         /* The previous leader may be outside the capture. */
-        uint32_t unseen_frame = MAX(MAX(message->sender->client->unreadable_frame, message->connection->lost_frame),
-                                    kafka_partition_leadership(set->partition)->leader_frame);
+        uint32_t unseen_frame =
+            MAX(MAX(kafka_drops_frame(&message->sender->client->unreadable), message->connection->lost_frame),
+                kafka_partition_leadership(set->partition)->leader_frame);
         kafka_backlog_add(state->backlog,
                           &(struct input){kafka_occurrence_in(message, set->partition), NULL, set->fetch_offset,
                                           set->log_start_offset, unseen_frame, .is_out_of_range = is_out_of_range});

@@ -50,7 +50,8 @@ static void on_event(void *context, const struct kafka_event *event)
     }
     struct log *log = kafka_lru_get(state->logs, &(struct kafka_key){.partition = event->partition});
     /* A gap may also be a write that the capture has missed. */
-    bool is_complete = MAX(event->sender->client->unreadable_frame, state->tcp->resumed_frame) <= log->frame;
+    bool is_complete =
+        MAX(kafka_drops_frame(&event->sender->client->unreadable), kafka_tcp_resumed_frame(state->tcp)) <= log->frame;
     if (log->end > 0 && (is_complete || write->first < log->end)) {
         /* A late response fills a gap. */
         log->unexplained =

@@ -59,7 +59,8 @@ static bool may_have_missed_end(const struct join_wait *wait)
     const struct kafka_connection *connection = wait->join->connection;
 
     return connection->lost_frame > wait->join->at.frame ||
-           (!is_classic(wait) && connection->tcp != NULL && connection->tcp->unreadable_frame > wait->join->at.frame);
+           (!is_classic(wait) && connection->tcp != NULL &&
+            kafka_drops_frame(&connection->tcp->unreadable) > wait->join->at.frame);
 }
 
 static void track_laggard(struct group *group, const struct kafka_member *member, const struct kafka_frame_time *since,

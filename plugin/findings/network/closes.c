@@ -213,7 +213,7 @@ static struct drop classify(const struct kafka_lru *listeners, const struct kafk
         return drop;
     }
     /* The capture may have dropped a response, or an earlier close. */
-    if (!is_closed || link->tcp->dropped_frame > link->server->last_payload.frame) {
+    if (!is_closed || kafka_drops_frame(&link->tcp->drops) > link->server->last_payload.frame) {
         return drop;
     }
     if (drop.request != NULL && drop.request->request_frame > link->closed.frame) {

@@ -116,7 +116,7 @@ bool kafka_link_is_rejected(const struct kafka_link *link)
     /* A plaintext listener rejects every TLS client. */
     return !(link->tcp->tls_failure != NULL && server->is_plaintext) && link->server->syn.frame != 0 &&
            link->closed.frame != 0 && !link->closed.by_client && link->server->sent.end <= 1 && !link->is_foreign &&
-           link->tcp->dropped_frame == 0 && kafka_link_large_request(link) == NULL &&
+           kafka_drops_frame(&link->tcp->drops) == 0 && kafka_link_large_request(link) == NULL &&
            (link->tcp->talker != NULL || kafka_time_between(&link->tcp->first.time, &link->closed.time) < MIN_IDLE);
 }
 

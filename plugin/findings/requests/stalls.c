@@ -438,7 +438,7 @@ static void add_unanswered(struct kafka_lru *stalls, struct kafka_lru *timeouts,
     if (wait.delay >= KAFKA_MIN_STALL) {
         const struct kafka_key key = classify(&wait);
         /* A capture that was merged, or missed the close, also leaves a long poll pending. So do dropped packets. */
-        bool may_be_missed = (tcp->all->has_drops || find_allowance(exchange) > 0) &&
+        bool may_be_missed = (kafka_drops_frame(&tcp->all->drops) != 0 || find_allowance(exchange) > 0) &&
                              kafka_time_between(&period.start, &tcp->client->last.time) < MIN_DELAY;
         add_wait(stalls, &key, &wait)->doubtful += close.frame == 0 && may_be_missed;
     } else if (close.by_client && age >= MIN_DELAY) {
