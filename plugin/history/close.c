@@ -27,13 +27,6 @@ bool kafka_may_be_rejected(const struct kafka_exchange *exchange, const struct k
            kafka_time_between(&exchange->request_time, &close_info->time) <= MAX_REJECTION_DELAY;
 }
 
-bool kafka_responses_are_reordered(const struct kafka_connection *connection)
-{
-    const struct kafka_tcp_flow *broker = connection->tcp != NULL ? kafka_tcp_peer(connection->tcp->client) : NULL;
-
-    return broker != NULL && broker->late.count > 0 && kafka_tcp_is_complete(broker);
-}
-
 struct kafka_delivery kafka_unanswered_delivery(const struct kafka_exchange *exchange,
                                                 const struct kafka_connection *connection)
 {
@@ -52,20 +45,13 @@ struct kafka_delivery kafka_unanswered_delivery(const struct kafka_exchange *exc
 
 const struct kafka_exchange *kafka_find_oldest_unanswered(const struct kafka_connection *connection)
 {
-    const struct kafka_exchange *last = connection->last_request;
     uint32_t responded = kafka_connection_last_responded(connection);
-    /* A request that is still incomplete has no PDU yet. */
-    const struct kafka_exchange *oldest =
-        last != NULL && last->expects_response && last->number > responded ? last : NULL;
+    const struct kafka_exchange *oldest = NULL;
 
-    for (uint32_t i = connection->pdu_count; i-- > 0 && responded < connection->request_count;) {
-        const struct kafka_pdu *pdu = kafka_connection_pdu(connection, i);
-        if (pdu->kind == KAFKA_PDU_REQUEST && pdu->exchange != NULL && pdu->exchange->expects_response) {
-            if (pdu->exchange->number <= responded) {
-                break;
-            }
-            oldest = pdu->exchange;
-        }
+    for (const struct kafka_exchange *each = connection->last_request;
+         each != NULL && responded < connection->request_count && (!each->expects_response || each->number > responded);
+         each = each->earlier) {
+        oldest = each->expects_response ? each : oldest;
     }
     return oldest;
 }

@@ -22,7 +22,7 @@ enum kafka_unanswered_reason {
     KAFKA_UNANSWERED_PENDING,
 };
 
-/* Returns the oldest request that the broker has not responded to, or NULL. Linear in the PDUs since that request. */
+/* Returns the oldest request that the broker has not responded to, or NULL. Linear in the requests since. */
 const struct kafka_exchange *kafka_find_oldest_unanswered(const struct kafka_connection *connection);
 
 /* Classifies a request that has no response. `close_info` comes from kafka_tcp_close_info(). */
@@ -44,9 +44,6 @@ bool kafka_is_first_without_sasl(const struct kafka_connection *connection, cons
 
 /* Returns whether the broker closed the connection so soon after a request with acks=0 that it may have rejected it. */
 bool kafka_may_be_rejected(const struct kafka_exchange *exchange, const struct kafka_close_info *close_info);
-
-/* Returns whether all of the broker's bytes were captured, but some out of order, which can prevent reassembly. */
-bool kafka_responses_are_reordered(const struct kafka_connection *connection);
 
 /* Signs that a request without a response did not reach the broker. */
 struct kafka_delivery {

@@ -157,6 +157,7 @@ struct kafka_exchange *kafka_connection_add_request(struct kafka_connection *con
     exchange->request_time = now->time;
     read_acks(exchange, &reader, &header);
     exchange->is_first_of_version = track_version(connection, &header, now->frame);
+    exchange->earlier = connection->last_request;
     connection->last_request = exchange;
     if (!exchange->expects_response) {
         /* A later request may cross the broker's close. */
@@ -186,7 +187,9 @@ void kafka_connection_complete_request(struct kafka_connection *connection, stru
     struct kafka_request_header header;
 
     exchange->request_frame = now->frame;
-    exchange->request_time = now->time;
+    if (exchange->response_frame == 0) {
+        exchange->request_time = now->time;
+    }
     if (connection->sending != NULL && connection->sending->exchange == exchange) {
         connection->sending->is_whole = connection->sending->at.frame == now->frame;
         connection->sending = NULL;
@@ -312,7 +315,7 @@ void kafka_connection_check_order(struct kafka_connection *connection, const str
         connection->lost_frame > exchange->request_frame) {
         return;
     }
-    if (latest == NULL || (int32_t)(exchange->request_sequence - latest->exchange->request_sequence) > 0) {
+    if (latest == NULL || kafka_is_sent_before(latest->exchange, exchange)) {
         connection->latest_response = response;
     } else if (exchange->number < latest->exchange->number && (int32_t)(response->sequence - latest->sequence) > 0) {
         exchange->overtaken_frame = latest->frame;

@@ -22,6 +22,7 @@ enum kafka_omitted_kind {
     KAFKA_OMITTED_INCOMPLETE,   /* the connection ended first */
     KAFKA_OMITTED_UNKNOWN,      /* unknown API or version */
     KAFKA_OMITTED_UNIDENTIFIED, /* responses whose request is missing and whose API could not be inferred */
+    KAFKA_OMITTED_EARLY,        /* responses that were captured before their request was complete */
     KAFKA_OMITTED_UNCHECKED,    /* read without a TCP flow, so the omissions around them cannot be counted */
     /* Packets. */
     KAFKA_OMITTED_TRUNCATED,          /* by the snapshot length */

@@ -31,7 +31,7 @@ struct kafka_exchange {
     uint32_t request_sequence; /* kafka_pdu.sequence of the request */
     uint32_t request_size;     /* in bytes, including the length prefix */
     uint32_t request_frame;
-    uint32_t response_frame;          /* 0 until a response is seen */
+    uint32_t response_frame;          /* 0 until a response is seen; may precede request_frame */
     uint32_t overtaken_frame;         /* response to a later request that the broker sent first, or 0 */
     uint32_t number;                  /* 1-based position among the requests that expect a response */
     uint32_t in_flight_after_request; /* number of requests in flight after this one was sent */
@@ -40,6 +40,7 @@ struct kafka_exchange {
     int32_t timeout_ms;
     const struct kafka_topic *topic; /* the first one that the request names, or NULL */
     nstime_t request_time;
+    struct kafka_exchange *earlier; /* the preceding request in the client's stream, or NULL */
     /* Queue of requests with the same correlation ID, oldest first. The head's `previous` points to the tail. */
     struct kafka_exchange *next;
     struct kafka_exchange *previous;
@@ -58,6 +59,12 @@ struct kafka_exchange {
     uint32_t queued_frame;
     int16_t queued_api;
 };
+
+/* Compares the stream positions of two requests on one connection, which must be less than 2 GiB apart. */
+static inline bool kafka_is_sent_before(const struct kafka_exchange *one, const struct kafka_exchange *other)
+{
+    return (int32_t)(one->request_sequence - other->request_sequence) < 0;
+}
 
 /* Enough for most clients: max.in.flight.requests.per.connection defaults to 5. */
 #define KAFKA_IN_FLIGHT_SLOTS 8

@@ -36,6 +36,16 @@ static void filter_by_seen_versions(const struct kafka_connection *connection, u
     }
 }
 
+bool kafka_is_unidentified(const struct kafka_connection *connection, const struct kafka_pdu *pdu)
+{
+    uint64_t key = make_key(pdu);
+    const struct kafka_assumption *assumption =
+        connection->assumptions != NULL ? wmem_map_lookup(connection->assumptions, &key) : NULL;
+
+    return assumption != NULL && assumption->count != 1 && !pdu->is_early && connection->paired_frame != 0 &&
+           pdu->frame >= connection->paired_frame;
+}
+
 const struct kafka_assumption *kafka_infer_response(struct kafka_history *history, struct kafka_connection *connection,
                                                     const struct kafka_pdu *pdu, const struct kafka_cursor *bytes)
 {
@@ -57,9 +67,7 @@ const struct kafka_assumption *kafka_infer_response(struct kafka_history *histor
             filter_by_seen_versions(connection, pdu->frame, assumption);
         }
         wmem_map_insert(connection->assumptions, &assumption->key, assumption);
-        if (assumption->count != 1 && connection->paired_frame != 0 && pdu->frame >= connection->paired_frame) {
-            history->coverage->omitted[KAFKA_OMITTED_UNIDENTIFIED].count++;
-        }
+        history->coverage->omitted[KAFKA_OMITTED_UNIDENTIFIED].count += kafka_is_unidentified(connection, pdu);
     }
     return assumption->count > 0 ? assumption : NULL;
 }

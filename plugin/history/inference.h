@@ -39,4 +39,7 @@ bool kafka_response_api(const struct kafka_pdu *pdu, const struct kafka_assumpti
 /* Number of inferences run since Wireshark started. For tests. */
 extern uint64_t kafka_assumptions_made;
 
+/* Returns whether kafka_infer_response() has counted a response as KAFKA_OMITTED_UNIDENTIFIED (coverage.h). */
+bool kafka_is_unidentified(const struct kafka_connection *connection, const struct kafka_pdu *pdu);
+
 #endif

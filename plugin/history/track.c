@@ -18,6 +18,7 @@
 #include "model/partitions.h"
 #include "history/group/rebalances.h"
 #include "history/metadata.h"
+#include "history/order.h"
 #include "history/produce/acks.h"
 #include "history/produce/outcome.h"
 #include "history/produce/producers.h"
@@ -583,7 +584,9 @@ const struct kafka_decoded *kafka_track(struct kafka_history *history, wmem_allo
             .at = arrival->last, .api_key = -1, .is_request = received->to_broker, .body.cursor = received->bytes};
         pdu->authentication = kafka_authentications_track(&connection->authentications, history->scope, &token);
     }
-    if (pdu->kind == KAFKA_PDU_RESPONSE && exchange != NULL) {
+    if (pdu->kind == KAFKA_PDU_RESPONSE && exchange == NULL) {
+        kafka_order_track_unmatched(connection, pdu, received->bytes);
+    } else if (pdu->kind == KAFKA_PDU_RESPONSE) {
         kafka_connection_check_order(connection, pdu);
     }
     if (!received->to_broker) {
@@ -591,6 +594,7 @@ const struct kafka_decoded *kafka_track(struct kafka_history *history, wmem_allo
         track_times(history, connection, exchange, api, arrival, &valid, &wait);
     } else if (exchange != NULL) {
         kafka_times_track_request(history->scope, exchange, &arrival->first);
+        kafka_order_find_response(history, connection, exchange);
     }
     return message;
 }

@@ -101,16 +101,12 @@ static const char *find_reason(wmem_allocator_t *scope, const struct request *re
     const struct kafka_close_info closed = kafka_tcp_close_info(request->connection);
     const struct kafka_tcp *tcp = request->connection->tcp;
     const struct kafka_icmp *icmp = tcp != NULL ? kafka_tcp_pending_icmp(tcp->client) : NULL;
-    bool is_reordered = kafka_responses_are_reordered(request->connection);
 
     if (request->is_start) {
         return wmem_strdup_printf(scope, "request incomplete; %s by the %s", closed.description,
                                   kafka_close_side(&closed));
     }
     if (request->exchange->partial_response != NULL) {
-        if (is_reordered && request->exchange->number < request->connection->last_answered) {
-            return "response segments out of order";
-        }
         /* After a later response, the end of the connection cannot be the cause. */
         return closed.description != NULL && request->exchange->number > request->connection->last_answered
                    ? wmem_strdup_printf(scope, "response incomplete; %s by the %s", closed.description,
@@ -121,7 +117,7 @@ static const char *find_reason(wmem_allocator_t *scope, const struct request *re
     case KAFKA_UNANSWERED_OTHER_PROTOCOL:
         return wmem_strdup_printf(scope, "answered by %s", request->connection->foreign);
     case KAFKA_UNANSWERED_NOT_CAPTURED:
-        return is_reordered ? "response segments out of order" : "response not captured";
+        return "response not captured";
     case KAFKA_UNANSWERED_NOT_DECRYPTED:
         return "response not decrypted";
     case KAFKA_UNANSWERED_CLOSED_BY_BROKER:

@@ -88,12 +88,7 @@ void kafka_unanswered_show(struct kafka_show *show)
                                 connection->foreign_frame, connection->foreign);
         break;
     case KAFKA_UNANSWERED_NOT_CAPTURED:
-        if (kafka_responses_are_reordered(connection)) {
-            kafka_expert_add_format(show->pinfo, item, &ei_not_captured,
-                                    "Response not reassembled: its TCP segments were captured out of order");
-        } else {
-            kafka_expert_add(show->pinfo, item, &ei_not_captured);
-        }
+        kafka_expert_add(show->pinfo, item, &ei_not_captured);
         break;
     case KAFKA_UNANSWERED_NOT_DECRYPTED:
         kafka_expert_add(show->pinfo, item, &ei_not_decrypted);

@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "history/order.h"
+
+#include "containers/hash.h"
+#include "history/coverage.h"
+#include "history/inference.h"
+#include "net/copies.h"
+
+/* Bounds the time to insert a request. */
+#define MAX_OVERTAKING 1024
+
+struct unmatched {
+    struct kafka_pdu *pdu;
+    int64_t received; /* offset in the client's stream that the broker had acknowledged */
+};
+
+void kafka_order_insert_request(struct kafka_connection *connection, struct kafka_exchange *exchange)
+{
+    struct kafka_exchange **link = &connection->last_request;
+
+    if (connection->tcp == NULL || connection->tcp->client->segment_end >= connection->tcp->client->reached) {
+        return;
+    }
+    for (unsigned i = 0;
+         i < MAX_OVERTAKING && exchange->earlier != NULL && kafka_is_sent_before(exchange, exchange->earlier); i++) {
+        struct kafka_exchange *later = exchange->earlier;
+        exchange->earlier = later->earlier;
+        later->earlier = exchange;
+        *link = later;
+        link = &later->earlier;
+        later->in_flight_after_request += exchange->expects_response;
+        exchange->in_flight_after_request -= later->expects_response && later->number > connection->last_answered;
+        if (exchange->expects_response && later->expects_response) {
+            connection->last_answered += later->number == connection->last_answered;
+            exchange->number = later->number++;
+            later->follows_unseen = false;
+        }
+    }
+}
+
+void kafka_order_track_unmatched(struct kafka_connection *connection, struct kafka_pdu *pdu, struct kafka_cursor bytes)
+{
+    int32_t id;
+
+    if (connection->tcp == NULL || kafka_read_int32(&bytes, &id) != KAFKA_OK) {
+        return;
+    }
+    if (connection->unmatched == NULL) {
+        connection->unmatched = wmem_map_new(connection->scope, kafka_direct_hash, g_direct_equal);
+    }
+    const struct unmatched response = {pdu, connection->tcp->client->acknowledged};
+    wmem_map_insert(connection->unmatched, GINT_TO_POINTER(id),
+                    wmem_memdup(connection->scope, &response, sizeof response));
+}
+
+void kafka_order_find_response(struct kafka_history *history, struct kafka_connection *connection,
+                               struct kafka_exchange *exchange)
+{
+    struct kafka_omitted *omitted = history->coverage->omitted;
+
+    if (connection->tcp == NULL || !exchange->expects_response) {
+        return;
+    }
+    struct kafka_tcp *tcp = connection->tcp->client->tcp;
+    const struct unmatched *response =
+        connection->unmatched != NULL
+            ? wmem_map_lookup(connection->unmatched, GINT_TO_POINTER(exchange->correlation_id))
+            : NULL;
+    /* A request that the broker had not received by then merely reuses the ID. */
+    if (exchange->response_frame == 0 && response != NULL &&
+        (tcp->is_decrypted ? tcp->client->segment_end - 1 : kafka_tcp_offset(tcp->client, exchange->request_sequence)) <
+            response->received) {
+        omitted[KAFKA_OMITTED_UNIDENTIFIED].count -=
+            response->pdu->frame > history->coverage->overlap_frame && kafka_is_unidentified(connection, response->pdu);
+        response->pdu->is_early = true;
+        exchange->response_frame = response->pdu->frame;
+        kafka_in_flight_remove(&connection->in_flight, exchange);
+        connection->last_answered = MAX(connection->last_answered, exchange->number);
+    }
+    if (exchange->response_frame != 0 && exchange->partial_response == NULL && !kafka_tcp_is_copy(tcp)) {
+        omitted[KAFKA_OMITTED_EARLY].count++;
+        tcp->drops.final_frame = tcp->unreadable.final_frame = exchange->request_frame + 1;
+    }
+}
