@@ -70,7 +70,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         int16_t epoch = (int16_t)kafka_load16(data + at);
         int32_t first = (int32_t)(kafka_load32(data + at + 2) & INT32_MAX);
         int32_t last = kafka_sequence_add(first, (int32_t)kafka_load16(data + at + 6));
-        struct kafka_producer_batch batch = {first, last, count + 1, NULL};
+        struct kafka_producer_batch batch = {first, last, count + 1, 0, NULL};
         uint32_t capacity = kafka_producer_needed_capacity(&producer);
         REQUIRE(capacity >= producer.cache_capacity && capacity > 0 && capacity <= KAFKA_PRODUCER_MAX_CACHED);
         producer.cache_capacity = capacity;

@@ -2,6 +2,7 @@
 #include "history/fetch/sessions.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include <glib.h>
 
@@ -19,6 +20,9 @@
 /* An entry list is compacted when its length exceeds twice the number of active entries plus this slack. */
 #define COMPACTION_SLACK 64
 
+/* Fetch offsets kept for each partition while later requests are captured ahead of a response. */
+#define MAX_SUPERSEDED 16
+
 #define NOT_REMOVED UINT32_MAX
 
 /* A period during which a partition was in a session. */
@@ -28,14 +32,19 @@ struct interval {
     uint32_t frame; /* frame of the request that added the partition */
 };
 
+struct position {
+    uint32_t clock; /* session clock of the request that listed the partition; 0 if there is none */
+    int64_t fetch_offset;
+};
+
 /* A current or former partition of a session. */
 struct session_entry {
     const struct kafka_session *session;
     const struct kafka_partition *partition;
     const struct kafka_session_entry_list *entry_list; /* newest list that contains this entry */
-    uint32_t requested_at;                             /* session clock when a request last listed the partition */
-    int64_t fetch_offset;                              /* most recently requested offset */
-    struct interval *intervals;                        /* oldest first */
+    struct position requested;                         /* most recently */
+    struct position *superseded; /* MAX_SUPERSEDED earlier ones, newest first; NULL until needed */
+    struct interval *intervals;  /* oldest first */
     uint32_t count;
     uint32_t capacity;
 };
@@ -57,7 +66,8 @@ struct kafka_session {
     bool from_start;    /* the opening request was captured */
     bool is_incomplete; /* MAX_INTERVALS was reached, or requests are missing or truncated */
     uint32_t first_frame;
-    uint32_t clock; /* logical time: number of fetch requests so far */
+    uint32_t clock;       /* logical time: number of fetch requests so far */
+    uint32_t answered_at; /* `clock` of the request that was last answered */
     uint32_t changed_at;
     uint32_t gap_at; /* `clock` when requests were last missed; fetch offsets up to then may be stale */
     int32_t last_epoch;
@@ -77,8 +87,10 @@ struct kafka_sessions {
 };
 
 struct kafka_connection_sessions {
-    wmem_map_t *fetch; /* session ID → struct kafka_session */
-    wmem_map_t *share; /* struct kafka_member → struct kafka_session */
+    wmem_map_t *fetch;                 /* session ID → struct kafka_session */
+    wmem_map_t *share;                 /* struct kafka_member → struct kafka_session */
+    struct kafka_session *opening;     /* the latest fetch session that awaits its ID, or NULL */
+    const struct kafka_exchange *last; /* the latest request in any session */
 };
 
 struct request {
@@ -204,8 +216,14 @@ static void add_partition(const struct kafka_sessions *sessions, struct kafka_se
         session->partition_count++;
         session->changed_at = session->clock;
     }
-    entry->requested_at = session->clock;
-    entry->fetch_offset = item->offset;
+    if (entry->superseded == NULL && entry->requested.clock != 0 && session->answered_at + 1 < session->clock) {
+        entry->superseded = wmem_alloc0_array(sessions->scope, struct position, MAX_SUPERSEDED);
+    }
+    if (entry->superseded != NULL) {
+        memmove(entry->superseded + 1, entry->superseded, (MAX_SUPERSEDED - 1) * sizeof *entry->superseded);
+        entry->superseded[0] = entry->requested;
+    }
+    entry->requested = (struct position){session->clock, item->offset};
 }
 
 static void forget_partition(const struct kafka_sessions *sessions, struct kafka_session *session,
@@ -293,26 +311,29 @@ static const void *session_key(const struct request *request)
 }
 
 /* A fetch session is not stored until the response assigns its ID. */
-static struct kafka_session *open_session(const struct kafka_connection_sessions *connection,
-                                          const struct request *request)
+static struct kafka_session *open_session(struct kafka_connection_sessions *connection, const struct request *request)
 {
     struct kafka_session *session = new_session(request, true);
 
     wmem_map_remove(session_map(connection, request), session_key(request));
     if (session->is_share) {
         wmem_map_insert(session_map(connection, request), session_key(request), session);
+    } else {
+        connection->opening = session;
     }
     return session;
 }
 
 /* Returns the session that a request continues or closes, creating it if it predates the capture. */
-static struct kafka_session *continue_session(const struct kafka_connection_sessions *connection,
+static struct kafka_session *continue_session(struct kafka_connection_sessions *connection,
                                               const struct request *request)
 {
     struct kafka_session *session = wmem_map_lookup(session_map(connection, request), session_key(request));
 
     if (session == NULL) {
-        session = new_session(request, false);
+        /* The second request may be captured before the response that assigns the ID. */
+        bool is_second = !request->is_share && request->epoch == 1 && connection->opening != NULL;
+        session = is_second ? g_steal_pointer(&connection->opening) : new_session(request, false);
         session->id = request->id;
         wmem_map_insert(session_map(connection, request), session_key(request), session);
     }
@@ -393,10 +414,14 @@ struct kafka_fetch_request kafka_sessions_track_request(const struct kafka_decod
     if (contents->result == KAFKA_WALK_MALFORMED) {
         return (struct kafka_fetch_request){.replica = -1};
     }
-    if (fetch->has_epoch && (request.is_share || request.id != 0 || request.epoch == KAFKA_SESSION_EPOCH_INITIAL)) {
+    /* A request that later ones have overtaken must not undo their changes. */
+    bool is_overtaken = connection->sessions != NULL && message->exchange->number < connection->sessions->last->number;
+    if (!is_overtaken && fetch->has_epoch &&
+        (request.is_share || request.id != 0 || request.epoch == KAFKA_SESSION_EPOCH_INITIAL)) {
         if (connection->sessions == NULL) {
             connection->sessions = new_connection(request.sessions->scope);
         }
+        connection->sessions->last = message->exchange;
         found.session = update_session(connection->sessions, &request);
     }
     /* The request that closes a fetch session is itself a full, sessionless fetch (KIP-227). */
@@ -411,6 +436,8 @@ bool kafka_sessions_track_response(struct kafka_sessions *sessions, struct kafka
 {
     struct kafka_session *session = snapshot->session;
 
+    session->answered_at = snapshot->clock;
+    connection->opening = connection->opening != session ? connection->opening : NULL;
     if (snapshot->is_opening && error == 0 && (session->is_share || session_id != 0)) {
         snapshot->is_open = true;
         if (!session->is_share) {
@@ -418,7 +445,7 @@ bool kafka_sessions_track_response(struct kafka_sessions *sessions, struct kafka
             snapshot->id = session_id;
             wmem_map_insert(connection->fetch, GINT_TO_POINTER(session_id), session);
         }
-    } else if (snapshot->is_opening && !session->is_share) {
+    } else if (snapshot->is_opening && !session->is_share && session->id == 0) {
         free_session(sessions, session);
         wmem_free(sessions->scope, snapshot);
         return false;
@@ -439,10 +466,12 @@ bool kafka_sessions_fetch_offset(const struct kafka_sessions *sessions, const st
 {
     if (snapshot != NULL && requested == NULL) {
         const struct session_entry *entry = find_entry(sessions, snapshot->session, partition);
-        *offset = entry != NULL ? entry->fetch_offset : -1;
-        /* A later in-flight request may have overwritten the offset. */
-        return entry != NULL && entry->requested_at <= snapshot->clock &&
-               entry->requested_at > snapshot->session->gap_at && *offset >= 0;
+        struct position found = entry != NULL ? entry->requested : (struct position){0, -1};
+        for (size_t i = 0; found.clock > snapshot->clock && entry->superseded != NULL && i < MAX_SUPERSEDED; i++) {
+            found = entry->superseded[i];
+        }
+        *offset = found.fetch_offset;
+        return found.clock <= snapshot->clock && found.clock > snapshot->session->gap_at && *offset >= 0;
     }
     for (uint32_t i = 0; requested != NULL && i < requested->count && requested->steps > 0; i++, requested->steps--) {
         const struct requested_offset *item = &requested->list[(requested->next + i) % requested->count];

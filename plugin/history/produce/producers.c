@@ -3,6 +3,8 @@
 
 #include "containers/hash.h"
 #include "containers/list.h"
+#include "history/exchange_state.h"
+#include "net/connections.h"
 
 /* All releases allocate producer IDs to brokers in blocks of this size, from 0 (KIP-730, and ZooKeeper before it). */
 #define BLOCK_SIZE 1000
@@ -10,6 +12,8 @@
 struct producer_entry {
     struct kafka_producer_partition key;
     struct kafka_producer producer;
+    const struct kafka_connection *connection; /* of all batches from `connection_frame` on */
+    uint32_t connection_frame;
 };
 
 struct block {
@@ -35,7 +39,7 @@ struct kafka_producers *kafka_producers_new(wmem_allocator_t *scope)
     return producers;
 }
 
-static struct kafka_producer *ensure_producer(struct kafka_producers *producers,
+static struct producer_entry *ensure_producer(struct kafka_producers *producers,
                                               const struct kafka_producer_partition *key)
 {
     struct producer_entry *entry = wmem_map_lookup(producers->all, key);
@@ -51,24 +55,91 @@ static struct kafka_producer *ensure_producer(struct kafka_producers *producers,
         producer->cache = wmem_realloc(producers->scope, producer->cache, capacity * sizeof *producer->cache);
         producer->cache_capacity = capacity;
     }
-    return producer;
+    return entry;
 }
 
-struct kafka_exchange *kafka_producers_track_batch(struct kafka_producers *producers,
-                                                   const struct kafka_partition *partition,
-                                                   const struct kafka_batch *batch, struct kafka_exchange *exchange,
-                                                   size_t offset, wmem_array_t **anomalies)
+/* Checks a batch that later ones have overtaken against its neighbors in the stream. Returns the preceding one. */
+static struct kafka_producer_batch insert_batch(struct producer_entry *entry, const struct kafka_producer_batch *batch,
+                                                struct kafka_sequence_result *result)
 {
-    struct kafka_batch_anomaly anomaly = {.offset = offset};
-    struct kafka_producer_batch sequences = {batch->base_sequence, kafka_batch_last_sequence(batch),
-                                             exchange->request_frame, exchange};
-    struct kafka_producer_partition key = {batch->producer_id, partition};
+    struct kafka_producer *producer = &entry->producer;
+    const struct kafka_producer_batch last = producer->last;
+    struct kafka_producer_batch before = {.last = batch->first - 1};
+    struct kafka_producer_batch after = last;
 
-    kafka_producer_add_batch(ensure_producer(producers, &key), batch->producer_epoch, &sequences, &anomaly.report);
+    for (uint32_t i = 0; i < producer->cache_count; i++) {
+        const struct kafka_producer_batch *each = &producer->cache[i];
+        if (each->frame < entry->connection_frame) {
+            continue;
+        }
+        if (kafka_is_sent_before(batch->request, each->request)) {
+            after = kafka_is_sent_before(each->request, after.request) ? *each : after;
+        } else if (before.request == NULL || !kafka_is_sent_before(each->request, before.request)) {
+            before = *each;
+        }
+    }
+    producer->last = before;
+    kafka_producer_add_batch(producer, producer->epoch, batch, result);
+    producer->last = last;
+    const struct kafka_exchange_state *state = ((const struct kafka_exchange *)after.request)->state;
+    struct kafka_batch_anomaly *next =
+        state != NULL ? (void *)kafka_list_find(state->anomalies, after.offset, sizeof *next) : NULL;
+    if (next != NULL && next->report.status == KAFKA_PRODUCER_GAP && result->original == NULL &&
+        result->status != KAFKA_PRODUCER_OUT_OF_ORDER) {
+        next->report.expected = kafka_sequence_add(batch->last, 1);
+        next->report.frame = batch->frame;
+        next->report.status = next->report.expected == after.first  ? KAFKA_PRODUCER_IN_ORDER
+                              : next->report.expected < after.first ? KAFKA_PRODUCER_GAP
+                                                                    : KAFKA_PRODUCER_OUT_OF_ORDER;
+    }
+    return before;
+}
+
+struct kafka_exchange *kafka_producers_track_batch(const struct kafka_decoded *request,
+                                                   const struct kafka_partition *partition,
+                                                   const struct kafka_batch *batch, wmem_array_t **anomalies)
+{
+    struct kafka_producers *producers = request->history->producers;
+    struct kafka_exchange *exchange = request->exchange;
+    const struct kafka_tcp *tcp = request->connection->tcp;
+    struct kafka_batch_anomaly anomaly = {.offset = batch->offset - request->info.start};
+    const struct kafka_producer_batch sequences = {batch->base_sequence, kafka_batch_last_sequence(batch),
+                                                   exchange->request_frame, (uint32_t)anomaly.offset, exchange};
+    struct producer_entry *entry =
+        ensure_producer(producers, &(struct kafka_producer_partition){batch->producer_id, partition});
+    struct kafka_producer_batch before = entry->producer.last;
+
+    if (entry->connection != request->connection) {
+        entry->connection = request->connection;
+        entry->connection_frame = exchange->request_frame;
+    }
+    if (exchange == request->connection->last_request || before.frame < entry->connection_frame ||
+        !kafka_is_sent_before(exchange, before.request)) {
+        kafka_producer_add_batch(&entry->producer, batch->producer_epoch, &sequences, &anomaly.report);
+    } else if (batch->producer_epoch == entry->producer.epoch) {
+        before = insert_batch(entry, &sequences, &anomaly.report);
+    }
+    if (anomaly.report.status == KAFKA_PRODUCER_GAP && tcp != NULL && !tcp->is_decrypted) {
+        const struct kafka_exchange *previous = before.frame >= entry->connection_frame ? before.request : NULL;
+        anomaly.flow = tcp->client;
+        anomaly.between.start =
+            previous != NULL ? kafka_tcp_offset(tcp->client, previous->request_sequence) : tcp->client->sent.start;
+        anomaly.between.end = kafka_tcp_offset(tcp->client, exchange->request_sequence);
+    }
     if (anomaly.report.status != KAFKA_PRODUCER_IN_ORDER) {
         kafka_list_add(anomalies, producers->scope, &anomaly, sizeof anomaly);
     }
     return anomaly.report.original;
+}
+
+const struct kafka_batch_anomaly *kafka_producers_find_anomaly(wmem_array_t *anomalies, size_t offset)
+{
+    const struct kafka_batch_anomaly *found = kafka_list_find(anomalies, offset, sizeof *found);
+
+    return found != NULL && found->report.status != KAFKA_PRODUCER_IN_ORDER &&
+                   (found->flow == NULL || !kafka_tcp_lacks(found->flow, found->between))
+               ? found
+               : NULL;
 }
 
 void kafka_producers_add_block(struct kafka_producers *producers, int32_t broker, int64_t next)

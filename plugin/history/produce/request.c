@@ -52,9 +52,7 @@ static void track_batch(struct request *request, const struct kafka_partition *p
     if (message->connection->is_from_relay) {
         return;
     }
-    struct kafka_exchange *original =
-        kafka_producers_track_batch(message->history->producers, partition, batch, message->exchange,
-                                    batch->offset - message->info.start, &request->anomalies);
+    struct kafka_exchange *original = kafka_producers_track_batch(message, partition, batch, &request->anomalies);
     if (original != NULL) {
         kafka_outcome_track_retry(message->history, original, message->exchange, partition);
     }

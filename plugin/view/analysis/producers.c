@@ -3,7 +3,6 @@
 
 #include "view/analysis/producers.h"
 
-#include "containers/list.h"
 #include "history/produce/outcome.h"
 #include "history/produce/request.h"
 #include "history/produce/producers.h"
@@ -100,7 +99,7 @@ void kafka_producers_show(struct kafka_show *show, proto_tree *tree, proto_item 
     if (show->state == NULL || !show->is_request) {
         return;
     }
-    const struct kafka_batch_anomaly *found = kafka_list_find(show->state->anomalies, batch->offset, sizeof *found);
+    const struct kafka_batch_anomaly *found = kafka_producers_find_anomaly(show->state->anomalies, batch->offset);
     uint32_t fenced_frame = show->state->transactions.fenced_frame;
 
     /* Sequence analysis detects fencing only after the newer producer has written to the partition. */

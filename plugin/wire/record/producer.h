@@ -15,7 +15,8 @@ struct kafka_producer_batch {
     int32_t first;
     int32_t last;
     uint32_t frame;
-    void *request; /* the caller's handle for the request; opaque here */
+    uint32_t offset; /* in bytes, within its request */
+    void *request;   /* the caller's handle for the request; opaque here */
 };
 
 /* State of one producer on one partition. Must initially be zeroed. The caller allocates and grows `cache`. */

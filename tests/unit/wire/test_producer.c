@@ -19,7 +19,7 @@ static void reset_fixture(struct fixture *fixture)
 static struct kafka_sequence_result add_batch(struct fixture *fixture, int16_t epoch, int32_t first, int32_t count)
 {
     struct kafka_producer_batch batch = {first, (int32_t)(((uint32_t)first + (uint32_t)count - 1) & INT32_MAX),
-                                         ++fixture->frame, NULL};
+                                         ++fixture->frame, 0, NULL};
     struct kafka_sequence_result report;
     uint32_t capacity = kafka_producer_needed_capacity(&fixture->producer);
 
@@ -164,11 +164,11 @@ static void test_zero_capacity(void **state)
 
     (void)state;
     for (int32_t i = 0; i < 3; i++) {
-        struct kafka_producer_batch batch = {i, i, (uint32_t)i + 1, NULL};
+        struct kafka_producer_batch batch = {i, i, (uint32_t)i + 1, 0, NULL};
         kafka_producer_add_batch(&producer, 0, &batch, &report);
         assert_int_equal(report.status, KAFKA_PRODUCER_IN_ORDER);
     }
-    struct kafka_producer_batch duplicate = {1, 1, 4, NULL};
+    struct kafka_producer_batch duplicate = {1, 1, 4, 0, NULL};
     kafka_producer_add_batch(&producer, 0, &duplicate, &report);
     assert_int_equal(report.status, KAFKA_PRODUCER_OUT_OF_ORDER);
 }
