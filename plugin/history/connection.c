@@ -161,7 +161,8 @@ struct kafka_exchange *kafka_connection_add_request(struct kafka_connection *con
     connection->last_request = exchange;
     if (!exchange->expects_response) {
         /* A later request may cross the broker's close. */
-        if (connection->tcp == NULL || kafka_tcp_find_close(connection->tcp).frame == 0) {
+        if (connection->tcp == NULL || kafka_tcp_find_close(connection->tcp).frame == 0 ||
+            connection->tcp->client->read_frame == now->frame) {
             connection->last_acks_zero = exchange;
         }
         exchange->in_flight_after_request = connection->request_count - connection->last_answered;
@@ -292,6 +293,7 @@ struct kafka_exchange *kafka_connection_match_response(struct kafka_connection *
     head->partial_response = NULL;
     kafka_in_flight_remove(&connection->in_flight, head);
     head->follows_gap = head->number != connection->last_answered + 1 || may_follow_lost_requests(connection, head);
+    head->is_late = head->number < connection->last_answered;
     head->is_consecutive = head->is_consecutive && !head->follows_gap;
     /* Brokers respond in order, so the responses to earlier unanswered requests were lost. */
     if (head->number > connection->last_answered) {

@@ -18,6 +18,7 @@ void kafka_order_insert_request(struct kafka_connection *connection, struct kafk
 {
     struct kafka_exchange **link = &connection->last_request;
 
+    exchange->follows_response = kafka_order_expects_response(connection);
     if (connection->tcp == NULL || connection->tcp->client->segment_end >= connection->tcp->client->reached) {
         return;
     }
@@ -81,4 +82,26 @@ void kafka_order_find_response(struct kafka_history *history, struct kafka_conne
         omitted[KAFKA_OMITTED_EARLY].count++;
         tcp->drops.final_frame = tcp->unreadable.final_frame = exchange->request_frame + 1;
     }
+}
+
+const struct kafka_exchange *kafka_order_find_reaction(const struct kafka_connection *connection,
+                                                       const struct kafka_exchange *answered)
+{
+    const struct kafka_tcp_flow *broker = connection->tcp != NULL ? kafka_tcp_peer(connection->tcp->client) : NULL;
+    const struct kafka_exchange *each =
+        broker != NULL && broker->segment_end <= broker->answered ? connection->last_request : NULL;
+
+    for (unsigned i = 0; each != NULL && i < KAFKA_IN_FLIGHT_SLOTS; i++, each = each->earlier) {
+        if (each->earlier == answered) {
+            return each->follows_response ? each : NULL;
+        }
+    }
+    return NULL;
+}
+
+bool kafka_order_expects_response(const struct kafka_connection *connection)
+{
+    const struct kafka_tcp_flow *broker = connection->tcp != NULL ? kafka_tcp_peer(connection->tcp->client) : NULL;
+
+    return broker != NULL && broker->tcp->all->has_early_acks && broker->sent.end > broker->reached;
 }

@@ -19,4 +19,11 @@ void kafka_order_track_unmatched(struct kafka_connection *connection, struct kaf
 void kafka_order_find_response(struct kafka_history *history, struct kafka_connection *connection,
                                struct kafka_exchange *exchange);
 
+/* Returns the request that the client sent next after receiving the current response, if captured first; or NULL. */
+const struct kafka_exchange *kafka_order_find_reaction(const struct kafka_connection *connection,
+                                                       const struct kafka_exchange *answered);
+
+/* Returns whether the client has acknowledged a response that the capture is expected to show next. */
+bool kafka_order_expects_response(const struct kafka_connection *connection);
+
 #endif

@@ -252,7 +252,9 @@ static void count_offsets(struct kafka_meter *meter, const struct kafka_decoded 
             .group = offset->group,
             .api_key = is_transactional ? KAFKA_API_TXN_OFFSET_COMMIT : KAFKA_API_OFFSET_COMMIT,
         };
-        set_commit(meter, offset, response->info.at.frame);
+        if (!offset->is_superseded) {
+            set_commit(meter, offset, response->info.at.frame);
+        }
         if (response->info.api_key == KAFKA_API_OFFSET_FETCH) {
             continue;
         }

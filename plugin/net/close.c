@@ -46,13 +46,15 @@ struct kafka_close_info kafka_tcp_find_close_for(const struct kafka_tcp_flow *cl
     keep_earliest(&info, &broker->rst, "reset", false);
     keep_alert(&info, client, true);
     keep_alert(&info, broker, false);
-    /* A FIN that was acknowledged by then came first, even if it was captured later. */
     const struct kafka_tcp_flow *other = info.by_client ? broker : client;
-    if (other->fin.frame != 0 && other->acknowledged > other->sent.end && other->acknowledged_frame <= info.frame) {
-        info.frame = 0;
-        keep_earliest(&info, &other->fin, "closed", other == client);
-        keep_alert(&info, other, other == client);
+    if (info.frame != 0 && other->read_frame > info.frame) {
+        /* The other side's close came first if it had been acknowledged, even though it was captured later. */
+        struct kafka_close_info earlier = {.frame = other->read_frame + 1};
+        keep_earliest(&earlier, &other->fin, "closed", other == client);
+        keep_alert(&earlier, other, other == client);
+        info = earlier.description != NULL ? earlier : info;
     }
+    info.horizon = info.frame != 0 ? MAX(info.frame, (info.by_client ? broker : client)->read_frame + 1) : 0;
     info.may_be_middlebox =
         info.frame != 0 && info.frame == broker->rst.frame && tcp->talker != NULL &&
         (kafka_tcp_idle_time(tcp) > 0 || kafka_time_between(&tcp->last_data, &info.time) >= MIN_IDLE);

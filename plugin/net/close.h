@@ -12,6 +12,7 @@ struct kafka_close_info {
     bool may_be_middlebox; /* a reset from the broker's address after a long time without data */
     bool is_one_way;       /* no packets from the broker were captured */
     uint32_t frame;        /* 0 if still open or unknown */
+    uint32_t horizon;      /* the other side's data before this frame preceded the close; may exceed `frame` */
     nstime_t time;
 };
 

@@ -245,16 +245,35 @@ static void track_tls(struct kafka_tcp_flow *flow, const struct kafka_tcp_segmen
     }
 }
 
-/* Records the time lost if a retransmission carries the byte that the receiver is waiting for. */
+static void add_delay(struct kafka_tcp_flow *flow, enum kafka_tcp_delay_kind kind, const struct kafka_frame_time *start,
+                      const struct kafka_frame_time *end)
+{
+    int64_t length = kafka_period_length((struct kafka_period){start->time, end->time});
+
+    if (flow->delays == NULL) {
+        flow->delays = wmem_alloc0(flow->tcp->all->scope, KAFKA_TCP_DELAY_KINDS * sizeof *flow->delays);
+    }
+    kafka_tcp_delays_merge(&flow->delays[kind],
+                           &(struct kafka_tcp_delays){1, end->frame, length, length, *start, *end});
+}
+
+/* Records the time lost if a retransmission carries the byte that the receiver waited for. Its ACK may be first. */
 static void track_loss(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment, struct kafka_tcp_span span)
 {
-    const struct kafka_period loss = {flow->progress.time, segment->at.time};
+    bool is_acknowledged = flow->hole_since.frame != 0 && span.start == flow->hole && flow->tcp->all->has_early_acks &&
+                           kafka_tcp_lacks(flow, span);
+    const struct kafka_frame_time *since = is_acknowledged ? &flow->hole_since : &flow->progress;
+    const struct kafka_period loss = {since->time, segment->at.time};
 
-    if (flow->progress.frame != 0 && span.start <= flow->acknowledged && flow->acknowledged < span.end &&
+    if (since->frame != 0 && (is_acknowledged || (span.start <= flow->acknowledged && flow->acknowledged < span.end)) &&
         kafka_tcp_peer(flow)->zero_window_since.frame == 0 && kafka_period_length(loss) >= MIN_LOSS_TIME) {
         kafka_periods_add(&flow->losses, flow->tcp->all->scope, loss);
         flow->loss_frame = segment->at.frame;
         flow->loss_length = segment->length;
+        if (is_acknowledged) {
+            add_delay(flow, KAFKA_TCP_DELAY_LOSS, since, &segment->at);
+            flow->progress = segment->at;
+        }
     }
 }
 
@@ -444,18 +463,6 @@ void kafka_tcp_delays_merge(struct kafka_tcp_delays *delays, const struct kafka_
     delays->total += MIN(other->total, INT64_MAX - delays->total);
 }
 
-static void add_delay(struct kafka_tcp_flow *flow, enum kafka_tcp_delay_kind kind, const struct kafka_frame_time *start,
-                      const struct kafka_frame_time *end)
-{
-    int64_t length = kafka_period_length((struct kafka_period){start->time, end->time});
-
-    if (flow->delays == NULL) {
-        flow->delays = wmem_alloc0(flow->tcp->all->scope, KAFKA_TCP_DELAY_KINDS * sizeof *flow->delays);
-    }
-    kafka_tcp_delays_merge(&flow->delays[kind],
-                           &(struct kafka_tcp_delays){1, end->frame, length, length, *start, *end});
-}
-
 /*
  * An ACK that comes with data, or covers later data, may repeat one that the capture lacks. It shows a delay only on a
  * flow whose ACKs are already late.
@@ -529,6 +536,11 @@ static void track_acknowledgment(struct kafka_tcp_flow *flow, const struct kafka
     int64_t acknowledged = offset_of(peer, segment->acknowledgment);
 
     track_delivery(peer, segment, acknowledged);
+    if (acknowledged > peer->acknowledged && peer->acknowledged < peer->reached &&
+        kafka_ranges_next_gap(&peer->captured, peer->acknowledged) == peer->acknowledged) {
+        peer->hole_since = peer->progress;
+        peer->hole = peer->acknowledged;
+    }
     if (acknowledged > peer->acknowledged || flow->zero_window_since.frame != 0) {
         peer->progress = segment->at;
     }
@@ -539,7 +551,6 @@ static void track_acknowledgment(struct kafka_tcp_flow *flow, const struct kafka
     if (acknowledged > peer->acknowledged) {
         track_drops(peer, segment, acknowledged);
         peer->acknowledged = acknowledged;
-        peer->acknowledged_frame = segment->at.frame;
     }
     if (flow->last_payload.frame == segment->at.frame) {
         peer->answered = MAX(peer->answered, acknowledged);
@@ -552,6 +563,16 @@ static void track_acknowledgment(struct kafka_tcp_flow *flow, const struct kafka
     }
 }
 
+static void track_close_order(const struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
+{
+    struct kafka_tcp_flow *peer = kafka_tcp_peer(flow);
+
+    if (flow->fin.frame == 0 && flow->rst.frame == 0 && flow->tls.alert.frame == 0 && peer->has_origin &&
+        (segment->flags & KAFKA_TCP_ACK) != 0) {
+        peer->read_end = MAX(peer->read_end, kafka_tcp_offset(peer, segment->acknowledgment));
+    }
+}
+
 struct kafka_tcp_flow *kafka_tcp_track(struct kafka_tcp_connections *all, const struct kafka_tcp_segment *segment)
 {
     struct kafka_tcp_flow *flow = ensure_flow(all, segment);
@@ -561,6 +582,7 @@ struct kafka_tcp_flow *kafka_tcp_track(struct kafka_tcp_connections *all, const 
     }
     all->last_time = segment->at.time;
     all->has_empty_segments |= segment->length == 0;
+    track_close_order(flow, segment);
     /* The numbers in an RST are unreliable, because its sender may not know the connection. */
     if ((segment->flags & KAFKA_TCP_RST) != 0) {
         set_once(&flow->rst, segment);
@@ -569,6 +591,10 @@ struct kafka_tcp_flow *kafka_tcp_track(struct kafka_tcp_connections *all, const 
     track_sequence(flow, segment);
     if ((segment->flags & KAFKA_TCP_ACK) != 0) {
         track_acknowledgment(flow, segment);
+    }
+    bool is_fin = flow->fin.frame == segment->at.frame;
+    if ((is_fin || flow->last_payload.frame == segment->at.frame) && flow->segment_end + is_fin <= flow->read_end) {
+        flow->read_frame = segment->at.frame;
     }
     flow->last = segment->at;
     return flow;

@@ -165,7 +165,7 @@ static bool classify_close(struct kafka_tls_failure *failure)
     bool may_be_complete = client->tls.finished.frame != 0 && server->tls.finished.frame != 0;
     bool has_alert = closer->alert.frame != 0;
 
-    if (!client->tls.has_hello || closed.is_one_way || !is_intact(client) || !is_intact(server)) {
+    if (closed.frame == 0 || !client->tls.has_hello || closed.is_one_way || !is_intact(client) || !is_intact(server)) {
         return false;
     }
     if (may_be_complete && (closed.by_client || (has_alert && closer->alert_code >= 0) ||
@@ -194,7 +194,8 @@ static void find_failure(const struct kafka_tcp_flow *flow, const struct kafka_f
         bool is_plaintext = tcp->messages > 0 && !client->tls.has_hello;
         failure.kind = is_plaintext ? KAFKA_TLS_FAILED_PLAINTEXT : KAFKA_TLS_FAILED_ALERT;
         failure.alert_code = flow->tls.alert_code;
-    } else if ((flow->fin.frame != now->frame && flow->rst.frame != now->frame) || !classify_close(&failure)) {
+    } else if ((flow->fin.frame != now->frame && flow->rst.frame != now->frame && flow->read_frame != now->frame) ||
+               !classify_close(&failure)) {
         return;
     }
     tcp->tls_failure = wmem_memdup(tcp->all->scope, &failure, sizeof failure);

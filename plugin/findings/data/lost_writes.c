@@ -137,7 +137,7 @@ static void check_overlap(struct state *state, const struct kafka_occurrence *re
     for (uint32_t i = log->count; i-- > 0;) {
         const struct run *old = &log->runs[i];
         if (old->connection == run->connection) {
-            if (old->end > run->first) {
+            if (old->end > run->first && !response->exchange->is_late) {
                 log->count = 0; /* The broker stayed up, so the topic was created again. */
                 log->end = 0;
                 return;

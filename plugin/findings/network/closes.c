@@ -185,8 +185,9 @@ static bool interrupts_tls(const struct kafka_link *link)
     bool is_young = link->client->syn.frame != 0 && link->tcp->tls_turns > 2 &&
                     kafka_time_between(&link->tcp->first.time, &link->closed.time) <= PROMPT;
 
-    return is_young || (client->data_frame > link->server->tls.data_frame && client->data_frame < link->closed.frame &&
-                        kafka_time_between(&client->data_time, &link->closed.time) <= PROMPT);
+    return is_young ||
+           (client->data_frame > link->server->tls.data_frame && client->data_frame < link->closed.horizon &&
+            kafka_time_between(&client->data_time, &link->closed.time) <= PROMPT);
 }
 
 static struct drop classify(const struct kafka_lru *listeners, const struct kafka_link *link)
@@ -216,7 +217,7 @@ static struct drop classify(const struct kafka_lru *listeners, const struct kafk
     if (!is_closed || kafka_drops_frame(&link->tcp->drops) > link->server->last_payload.frame) {
         return drop;
     }
-    if (drop.request != NULL && drop.request->request_frame > link->closed.frame) {
+    if (drop.request != NULL && drop.request->request_frame >= link->closed.horizon) {
         drop.request = NULL;
     }
     bool is_prompt = kafka_time_between(&link->tcp->last_data, &link->closed.time) <= PROMPT;
@@ -224,7 +225,7 @@ static struct drop classify(const struct kafka_lru *listeners, const struct kafk
     if (is_reset(link) && is_prompt && drop.idle >= MIN_IDLE &&
         link->client->acknowledged <= link->client->burst.start) {
         drop.cause = AFTER_IDLE;
-    } else if (connection != NULL && large != NULL && is_prompt && large->request_frame < link->closed.frame &&
+    } else if (connection != NULL && large != NULL && is_prompt && large->request_frame < link->closed.horizon &&
                large->request_size > find_listener(listeners, link)->max_answered) {
         drop.request = large;
         drop.cause = explain_request(find_listener(listeners, link), link, large);

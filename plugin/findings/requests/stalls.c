@@ -7,6 +7,7 @@
 #include "findings/detector.h"
 #include "findings/tally.h"
 #include "history/close.h"
+#include "history/order.h"
 
 /* Shorter delays are ignored. */
 #define MIN_DELAY (500 * KAFKA_MILLISECOND)
@@ -305,15 +306,19 @@ static void track_response(const struct state *state, const struct kafka_decoded
 }
 
 /* A client that allows one request in flight holds a write back until a long poll has expired. */
-static void track_held_write(const struct state *state, const struct kafka_decoded *request)
+static void track_held_write(const struct state *state, const struct kafka_connection *connection,
+                             const struct kafka_exchange *write, const nstime_t *fetch_time)
 {
-    const struct kafka_connection *connection = request->connection;
     const struct kafka_last_response *previous = &connection->last_response;
-    const struct request_wait wait = {connection, request->exchange, request->info.at,
-                                      kafka_time_between(&connection->fetch_time, &previous->first), false};
+    const struct request_wait wait = {connection,
+                                      write,
+                                      {write->request_frame, write->request_time},
+                                      kafka_time_between(fetch_time, &previous->first),
+                                      false};
 
-    if (previous->api_key == KAFKA_API_FETCH && previous->frame != 0 && wait.delay >= HARMFUL_DELAY &&
-        request->sender->client->last_delivery.frame != previous->frame &&
+    if (write->api_key == KAFKA_API_PRODUCE && write->identity != NULL && previous->api_key == KAFKA_API_FETCH &&
+        previous->frame != 0 && wait.delay >= HARMFUL_DELAY &&
+        write->identity->client->last_delivery.frame != previous->frame &&
         kafka_time_between(&previous->last, &wait.end.time) < MAX_REACTION) {
         const struct kafka_key key = make_key(&wait, LONG_POLL);
         (void)add_wait(state->stalls, &key, &wait);
@@ -330,14 +335,16 @@ static void on_message(void *context, const struct kafka_decoded *message)
     }
     if (!message->info.is_request) {
         track_response(state, message);
+        const struct kafka_exchange *next = kafka_order_find_reaction(message->connection, exchange);
+        if (next != NULL) {
+            track_held_write(state, message->connection, next, &exchange->request_time);
+        }
         return;
     }
     if (exchange->is_first_of_version) {
         (void)get_connection(state, message->connection);
     }
-    if (exchange->api_key == KAFKA_API_PRODUCE) {
-        track_held_write(state, message);
-    }
+    track_held_write(state, message->connection, exchange, &message->connection->fetch_time);
 }
 
 /* Returns the oldest request that the broker has received but not answered, or NULL. */
@@ -406,7 +413,7 @@ static void add_rejected_response(struct kafka_lru *map, const struct kafka_conn
     const struct kafka_close_info close = kafka_tcp_close_info(connection);
 
     if (exchange != NULL && exchange->identity != NULL && exchange->partial_response != NULL &&
-        exchange->is_first_of_version && close.by_client && close.frame > exchange->response_frame &&
+        exchange->is_first_of_version && close.by_client && close.horizon > exchange->response_frame &&
         connection->tcp->client->syn.frame != 0 && kafka_api_find(exchange->api_key) != NULL) {
         add_timeout(map, &(struct request_wait){connection, exchange, .end = {close.frame, close.time}}, 0);
     }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A host keeps opening a connection, producing one record and closing it. Its client ID may differ each time. */
 #include "findings/detector.h"
-#include "net/connections.h"
+#include "net/close.h"
 
 #define MIN_CONNECTIONS   10
 #define MIN_DURATION      (2000 * KAFKA_MILLISECOND)
@@ -54,23 +54,16 @@ static bool on_entry(void *state, const struct kafka_decoded *message, const str
     return false;
 }
 
-/* Returns when one side closed the connection. The frame is 0 if it did not. */
-static const struct kafka_frame_time *find_close(const struct kafka_tcp_flow *flow)
-{
-    return flow->fin.frame != 0 ? &flow->fin : &flow->rst;
-}
-
 /* Reconnecting after a timeout, or because the broker closed the connection, is not the application's choice. */
 static bool is_single_use(const struct use *use)
 {
     const struct kafka_tcp_flow *client = use->tcp->client;
-    const struct kafka_frame_time *closed = find_close(client);
-    uint32_t broker_closed = find_close(kafka_tcp_peer(client))->frame;
+    const struct kafka_close_info closed = kafka_tcp_find_close(use->tcp);
 
-    return !use->is_exempt && closed->frame != 0 && (broker_closed == 0 || broker_closed > closed->frame) &&
+    return !use->is_exempt && closed.by_client &&
            (!use->exchange->expects_response ||
-            (use->exchange->response_frame != 0 && use->exchange->response_frame < closed->frame)) &&
-           kafka_time_between(&client->syn.time, &closed->time) <= MAX_LIFETIME;
+            (use->exchange->response_frame != 0 && use->exchange->response_frame < closed.horizon)) &&
+           kafka_time_between(&client->syn.time, &closed.time) <= MAX_LIFETIME;
 }
 
 static void report_series(struct kafka_finding_report *report, const struct series *series)

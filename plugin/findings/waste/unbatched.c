@@ -2,6 +2,7 @@
 /* A producer sends one record per request although more are waiting. Transactional producers are exempt. */
 #include "findings/detector.h"
 #include "findings/waste/streak.h"
+#include "history/order.h"
 
 /* A request this soon after the previous event had its record ready. */
 #define IMMEDIATE (2 * KAFKA_MILLISECOND)
@@ -13,8 +14,9 @@
 static const struct kafka_streak_rule rule = {.rate = 30, .requests = 200, .seconds = 2};
 
 struct producer {
-    const struct kafka_exchange *request; /* the latest one */
-    const struct kafka_partition *target; /* of that request */
+    const struct kafka_exchange *request;      /* the latest one */
+    const struct kafka_connection *connection; /* of that request */
+    const struct kafka_partition *target;      /* of that request */
     struct kafka_sole_topic topic;
     nstime_t answered; /* time of the latest response */
     struct kafka_streak streak;
@@ -45,6 +47,9 @@ static bool was_waiting(const struct producer *producer, const struct kafka_part
     if (previous->response_frame != 0) {
         return idle <= IMMEDIATE || idle <= MIN(MAX_IDLE, interval / 3);
     }
+    if (kafka_order_expects_response(producer->connection)) {
+        return true;
+    }
     /* Some clients send a request per partition, so a burst to different partitions proves nothing. */
     return kafka_partitions_equal(producer->target, target) && MIN(interval, idle) <= IMMEDIATE;
 }
@@ -67,6 +72,7 @@ static bool on_entry(void *state, const struct kafka_decoded *message, const str
                          was_waiting(producer, set->partition, &message->info.at.time));
     kafka_sole_topic_add(&producer->topic, set->partition->topic);
     producer->request = message->exchange;
+    producer->connection = message->connection;
     producer->target = set->partition;
     return false;
 }

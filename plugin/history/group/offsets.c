@@ -13,6 +13,10 @@ void kafka_offsets_apply(const struct kafka_decoded *message, wmem_array_t *offs
     for (uint32_t i = 0; i < kafka_list_count(offsets); i++) {
         struct kafka_group_offset *offset = wmem_array_index(offsets, i);
         const struct kafka_mark previous = kafka_group_progress(model, offset->group, offset->partition).committed;
+        offset->is_superseded = message->exchange->is_late && previous.at.frame > message->exchange->request_frame;
+        if (offset->is_superseded) {
+            continue;
+        }
         offset->previous = previous.at.frame != 0 ? previous.offset : -1;
         kafka_progress_ensure(model, offset->group, offset->partition)->committed =
             (struct kafka_mark){offset->offset, message->info.at};
@@ -38,7 +42,8 @@ static void add_offset(const struct kafka_decoded *message, wmem_array_t **list,
 void kafka_offsets_track_request(const struct kafka_decoded *message)
 {
     KAFKA_FOR_EACH_ITEM (item, message) {
-        const struct kafka_group_offset commit = {message->sender->group, item->partition, item->offset, -1};
+        const struct kafka_group_offset commit = {message->sender->group, item->partition, item->offset,
+                                                  .previous = -1};
         if (item->has_offset) {
             kafka_list_add(&kafka_exchange_state_ensure(message->history, message->exchange)->commits,
                            message->history->scope, &commit, sizeof commit);
@@ -77,7 +82,8 @@ void kafka_offsets_track_fetch(const struct kafka_decoded *message)
 
     KAFKA_FOR_EACH_ITEM (item, message) {
         const struct kafka_group *group = item->group != NULL ? item->group : message->sender->group;
-        add_offset(message, &offsets, (struct kafka_group_offset){group, item->partition, item->offset, -1});
+        add_offset(message, &offsets,
+                   (struct kafka_group_offset){group, item->partition, item->offset, .previous = -1});
     }
     kafka_offsets_apply(message, offsets);
 }

@@ -10,7 +10,8 @@ struct kafka_group_offset {
     const struct kafka_group *group; /* NULL only in a request */
     const struct kafka_partition *partition;
     int64_t offset;
-    int64_t previous; /* the group's last known offset before this one, or -1 */
+    int64_t previous;   /* the group's last known offset before this one, or -1 */
+    bool is_superseded; /* a later commit was captured first */
 };
 
 /* Tracks an OffsetCommit or TxnOffsetCommit request. Its offsets are in kafka_exchange_state.commits, in wire order. */

@@ -131,6 +131,7 @@ static void track_leave(const struct kafka_decoded *request, struct kafka_member
     if (member != NULL) {
         deactivate(member);
         member->is_gone = true;
+        member->request_frame = request->info.at.frame;
     }
     if (member == NULL || member->generation != KAFKA_EPOCH_STATIC_LEAVE) {
         track_cause(request->sender->group, event);
@@ -365,6 +366,13 @@ static enum kafka_group_type group_type(int16_t api_key)
     }
 }
 
+/* The response to a heartbeat may be captured after the member's request to leave, and must not bring it back. */
+static bool has_left_since(const struct kafka_decoded *response, const struct kafka_member *member)
+{
+    return member->is_gone && member->request_frame > response->exchange->request_frame &&
+           response->info.api_key != KAFKA_API_SYNC_GROUP && kafka_exchange_state(response)->member_event == NULL;
+}
+
 static void track_member(const struct kafka_decoded *message)
 {
     struct kafka_history *history = message->history;
@@ -387,7 +395,7 @@ static void track_member(const struct kafka_decoded *message)
     now.topics = now.members = NULL; /* They do not outlive the packet. */
     if (message->info.is_request) {
         track_request(message, member, &now);
-    } else if (now.is_accepted) {
+    } else if (now.is_accepted && !has_left_since(message, member)) {
         sender->group->type = group_type(message->info.api_key);
         track_acceptance(message, member, now);
     }
@@ -427,7 +435,8 @@ void kafka_rebalances_track_answer(const struct kafka_decoded *response)
     }
     if (error != 0) {
         track_rejection(response, member, error);
-    } else if (response->info.api_key == KAFKA_API_HEARTBEAT && contents->has_error) {
+    } else if (response->info.api_key == KAFKA_API_HEARTBEAT && contents->has_error &&
+               !has_left_since(response, member)) {
         member->group->type = KAFKA_GROUP_CLASSIC;
         activate(member, &response->info.at);
         /* The SyncGroup response preceded the capture or is missing from it. */
