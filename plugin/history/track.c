@@ -2,7 +2,7 @@
 #include "history/track.h"
 
 #include "history/authentications.h"
-#include "history/auto_create.h"
+#include "history/cluster/auto_create.h"
 #include "history/coverage.h"
 #include "history/exchange_state.h"
 #include "history/fetch/followers.h"
@@ -17,7 +17,7 @@
 #include "history/group/offsets.h"
 #include "model/partitions.h"
 #include "history/group/rebalances.h"
-#include "history/metadata.h"
+#include "history/cluster/metadata.h"
 #include "history/order.h"
 #include "history/produce/acks.h"
 #include "history/produce/outcome.h"

@@ -25,7 +25,7 @@ struct kafka_leadership {
     const struct kafka_endpoint *source; /* of the latest update that was applied */
     nstime_t confirmed;                  /* time of that update */
     struct kafka_frame_time logged;      /* latest record in the metadata log; frame 0 if there was none */
-    /* For identifying brokers as the leaders of partitions (history/metadata.c): */
+    /* For identifying brokers as the leaders of partitions (history/cluster/metadata.c): */
     const struct kafka_client *recipient; /* NULL if addresses suffice */
     nstime_t received;
     bool is_disputed; /* another leader has been named since there was a recipient */

@@ -8,7 +8,7 @@
 
 #include "history/inference.h"
 #include "history/authentications.h"
-#include "history/auto_create.h"
+#include "history/cluster/auto_create.h"
 #include "history/fetch/response.h"
 #include "history/fetch/internal_topics.h"
 #include "findings/findings.h"

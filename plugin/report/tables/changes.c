@@ -3,7 +3,7 @@
 
 #include "report/tables/tables.h"
 
-#include "history/auto_create.h"
+#include "history/cluster/auto_create.h"
 #include "containers/hash.h"
 #include "findings/lru.h"
 #include "history/doubts.h"

@@ -3,7 +3,7 @@
 
 #include "view/analysis/auto_create.h"
 
-#include "history/auto_create.h"
+#include "history/cluster/auto_create.h"
 #include "view/generated.h"
 #include "view/record/fields.h"
 #include "view/show.h"

@@ -9,7 +9,7 @@ struct kafka_show;
 
 /*
  * Shows auto-created topics in the first response that lists them. `topics` is a non-NULL array of struct
- * kafka_created_topic (history/auto_create.h).
+ * kafka_created_topic (history/cluster/auto_create.h).
  */
 void kafka_auto_create_show(struct kafka_show *show, wmem_array_t *topics);
 

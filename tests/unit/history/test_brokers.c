@@ -3,7 +3,7 @@
 #include "fixture.h"
 
 #include "model/brokers.h"
-#include "history/metadata.h"
+#include "history/cluster/metadata.h"
 
 #define PRODUCE          0
 #define METADATA         3

@@ -3,7 +3,7 @@
 #include "fixture.h"
 
 #include "history/fetch/followers.h"
-#include "history/metadata.h"
+#include "history/cluster/metadata.h"
 #include "model/partitions.h"
 
 #define PRODUCE  0

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "history/auto_create.h"
+#include "history/cluster/auto_create.h"
 
 #include "containers/hash.h"
 #include "containers/list.h"

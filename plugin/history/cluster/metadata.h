@@ -5,8 +5,8 @@
  * Addresses identify the broker at the other end of a connection. If host names are advertised instead, a broker that
  * accepts a Produce request is identified as the leader of the partition.
  */
-#ifndef KAFKA_HISTORY_METADATA_H
-#define KAFKA_HISTORY_METADATA_H
+#ifndef KAFKA_HISTORY_CLUSTER_METADATA_H
+#define KAFKA_HISTORY_CLUSTER_METADATA_H
 
 #include "history/decoded.h"
 

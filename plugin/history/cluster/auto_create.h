@@ -3,8 +3,8 @@
  * Detects topics created as a side effect of a Metadata request (auto.create.topics.enable): the topic is missing in
  * one response and present in a later one, and no CreateTopics request accounts for it.
  */
-#ifndef KAFKA_HISTORY_AUTO_CREATE_H
-#define KAFKA_HISTORY_AUTO_CREATE_H
+#ifndef KAFKA_HISTORY_CLUSTER_AUTO_CREATE_H
+#define KAFKA_HISTORY_CLUSTER_AUTO_CREATE_H
 
 #include "history/decoded.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "history/metadata.h"
+#include "history/cluster/metadata.h"
 
 #include "containers/list.h"
 #include "model/clusters.h"
