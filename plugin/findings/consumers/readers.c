@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "findings/consumers/readers.h"
+#include "net/connections.h"
 
 #define MAX_TRENDS 8192
 #define MAX_OFFSET (INT64_C(1) << 59)

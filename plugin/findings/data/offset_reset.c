@@ -7,6 +7,7 @@
 #include "findings/detector.h"
 #include "model/partitions.h"
 #include "model/progress.h"
+#include "net/connections.h"
 #include "wire/schema/errors.h"
 
 /* A member begins to fetch within this time. If it is first seen later, it may have used another leader so far. */
