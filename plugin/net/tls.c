@@ -131,6 +131,8 @@ void kafka_tls_track(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment
         if (tls->is_in_data) {
             tls->is_in_data = false;
             tls->data_frame = segment->at.frame;
+            tls->data_end = tls->next;
+            tls->data_received = kafka_tcp_peer(flow)->acknowledged;
             tls->data_time = segment->at.time;
         }
         if (position >= segment->captured) {

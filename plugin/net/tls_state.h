@@ -33,6 +33,8 @@ struct kafka_tls_flow {
     bool has_changed_cipher;
     bool has_legacy_finished;   /* `finished` is a handshake record, as before TLS 1.3 */
     uint32_t data_frame;        /* latest frame that completed a data record */
+    int64_t data_end;           /* stream offset after that record */
+    int64_t data_received;      /* offset in the peer's stream that had been acknowledged by then */
     nstime_t data_time;         /* of `data_frame` */
     uint32_t undecrypted_frame; /* `data_frame`, or 0 if anything was decrypted in or after that frame */
     struct kafka_tls_order order;

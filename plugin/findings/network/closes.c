@@ -184,10 +184,14 @@ static bool interrupts_tls(const struct kafka_link *link)
     const struct kafka_tls_flow *client = &link->client->tls;
     bool is_young = link->client->syn.frame != 0 && link->tcp->tls_turns > 2 &&
                     kafka_time_between(&link->tcp->first.time, &link->closed.time) <= PROMPT;
+    const struct kafka_tls_flow *server = &link->server->tls;
+    /* An acknowledgment shows the order even if one direction was captured late. */
+    bool is_last = client->data_frame > server->data_frame
+                       ? server->data_frame == 0 || server->data_received < client->data_end
+                       : client->data_frame != 0 && client->data_received >= server->data_end;
 
-    return is_young ||
-           (client->data_frame > link->server->tls.data_frame && client->data_frame < link->closed.horizon &&
-            kafka_time_between(&client->data_time, &link->closed.time) <= PROMPT);
+    return is_young || (is_last && client->data_frame < link->closed.horizon &&
+                        kafka_time_between(&client->data_time, &link->closed.time) <= PROMPT);
 }
 
 static struct drop classify(const struct kafka_lru *listeners, const struct kafka_link *link)
