@@ -29,6 +29,7 @@ struct kafka_exchange {
     bool follows_gap;          /* it has a response, and the capture may lack an earlier request or response */
     bool follows_unseen;       /* the preceding request may predate the capture */
     bool follows_response;     /* it acknowledges a response that was captured later */
+    bool is_answered_early;    /* the response was captured first, and has no exchange */
     bool is_late;              /* the response was completed after that to a later request */
     uint32_t request_sequence; /* kafka_pdu.sequence of the request */
     uint32_t request_size;     /* in bytes, including the length prefix */

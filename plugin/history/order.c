@@ -73,7 +73,7 @@ void kafka_order_find_response(struct kafka_history *history, struct kafka_conne
             response->received) {
         omitted[KAFKA_OMITTED_UNIDENTIFIED].count -=
             response->pdu->frame > history->coverage->overlap_frame && kafka_is_unidentified(connection, response->pdu);
-        response->pdu->is_early = true;
+        response->pdu->is_early = exchange->is_answered_early = true;
         exchange->response_frame = response->pdu->frame;
         kafka_in_flight_remove(&connection->in_flight, exchange);
         connection->last_answered = MAX(connection->last_answered, exchange->number);

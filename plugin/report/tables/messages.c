@@ -65,7 +65,8 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
                              .text = KAFKA_SHOW_NEVER},
     [COLUMN_CORRELATION_ID] = {"correlation_id", KAFKA_CELL_INTEGER, "Correlation ID", .text = KAFKA_SHOW_NEVER},
     [COLUMN_STATUS] = {"status", KAFKA_CELL_STRING,
-                       "answered, unanswered, no_response_expected (acks=0), response_incomplete or request_missing",
+                       "answered, unanswered, no_response_expected (acks=0), response_incomplete, "
+                       "response_captured_first or request_missing",
                        .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_INTERRUPTED] = {"interrupted", KAFKA_CELL_BOOLEAN,
                             "Only the start of the request was seen, so kafka,summary does not count it",
@@ -320,8 +321,10 @@ static void finish(struct kafka_report *report)
     GList *sorted = g_list_sort(g_hash_table_get_keys(messages->pending), compare_requests);
     for (const GList *item = sorted; item != NULL; item = item->next) {
         const struct kafka_exchange *exchange = item->data;
-        /* Otherwise, the filter excluded the response. */
-        if (exchange->response_frame == 0 || exchange->partial_response != NULL) {
+        /* In all other cases, the response has the row, unless the filter excluded it. */
+        if (exchange->is_answered_early) {
+            add_request(report, exchange, g_hash_table_lookup(messages->pending, exchange), "response_captured_first");
+        } else if (exchange->response_frame == 0 || exchange->partial_response != NULL) {
             add_request(report, exchange, g_hash_table_lookup(messages->pending, exchange),
                         exchange->response_frame == 0 ? "unanswered" : "response_incomplete");
         }

@@ -112,7 +112,10 @@ static void show_unmatched_response(struct kafka_pdu_view *view, proto_item *id,
     const struct kafka_assumption *assumption = view->assumption;
 
     kafka_expert_add_format(view->show.pinfo, id, &ei_kafka_request_missing,
-                            "The capture has no request with correlation ID %d for this response", correlation_id);
+                            view->show.pdu->is_early
+                                ? "The request with correlation ID %d was captured after this response"
+                                : "The capture has no request with correlation ID %d for this response",
+                            correlation_id);
     if (assumption != NULL && assumption->count == 1) {
         show_assumed_response(view);
         return;
