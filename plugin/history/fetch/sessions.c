@@ -359,6 +359,10 @@ static struct kafka_session_snapshot *update_session(struct kafka_connection_ses
         snapshot->expected_epoch = kafka_session_next_epoch(session->last_epoch);
         session->is_incomplete = session->is_incomplete || snapshot->expected_epoch != request->epoch;
         session->gap_at = snapshot->expected_epoch != request->epoch ? session->clock : session->gap_at;
+        /* The epochs in between may be in bytes that have not been captured yet. */
+        if (request->message->connection->lost_frame > session->last_frame) {
+            snapshot->expected_epoch = 0;
+        }
     }
     if (request->message->info.api_key != KAFKA_API_SHARE_ACKNOWLEDGE && !is_last) {
         session->gap_at = request->is_truncated ? session->clock : session->gap_at;
