@@ -355,6 +355,7 @@ void kafka_meter_add_message(struct kafka_meter *meter, const struct kafka_decod
 
     meter->messages++;
     meter->now = message->info.at;
+    meter->is_late = message->exchange != NULL && message->exchange->is_late;
     if (message->connection == NULL) {
         meter->sender = (struct kafka_row_key){.api_key = -1};
         return;
@@ -402,7 +403,7 @@ static void add_fetched_set(const struct kafka_meter *meter, struct kafka_metere
         reading->lag_frame = response->info.at.frame;
     }
     /* Consumers receive nothing beyond the high watermark, so such offsets were removed from the log. */
-    if (set->high_watermark >= 0 && set->error == 0 && !set->is_replication) {
+    if (set->high_watermark >= 0 && set->error == 0 && !set->is_replication && !meter->is_late) {
         kafka_offset_set_truncate(&row->delivered, set->high_watermark);
         if (row->end != NULL && row->end->offset > set->high_watermark) {
             row->end->offset = CLAMP(set->fetch_offset, 0, set->high_watermark);
@@ -508,7 +509,8 @@ static void on_range(void *context, const struct kafka_status_range *range, uint
     if (range->delivery_count > 1) {
         row->reading.redelivered += records;
     } else if (row->end != NULL && range->first >= 0 && range->last < INT64_MAX) {
-        row->reading.redelivered += CLAMP(row->end->offset - range->first, 0, (int64_t)records);
+        row->reading.redelivered +=
+            count->meter->is_late ? 0 : CLAMP(row->end->offset - range->first, 0, (int64_t)records);
         row->end->offset = MAX(row->end->offset, range->last + 1);
     }
 }

@@ -124,6 +124,7 @@ struct kafka_meter {
     /* Of the current message and record set. */
     struct kafka_frame_time now;
     uint64_t examined_message; /* the latest for which `is_held` was determined */
+    bool is_late;              /* later responses were counted before the current one, so its offsets may be lower */
     bool is_held;
     struct kafka_row_key sender;
     struct kafka_metered_client *client;

@@ -58,13 +58,19 @@ static struct producer_entry *ensure_producer(struct kafka_producers *producers,
     return entry;
 }
 
+static bool is_gap(const struct kafka_batch_anomaly *anomaly)
+{
+    return anomaly->report.status == KAFKA_PRODUCER_GAP ||
+           anomaly->report.status == KAFKA_PRODUCER_NEW_EPOCH_NOT_AT_ZERO;
+}
+
 /* Checks a batch that later ones have overtaken against its neighbors in the stream. Returns the preceding one. */
 static struct kafka_producer_batch insert_batch(struct producer_entry *entry, const struct kafka_producer_batch *batch,
                                                 struct kafka_sequence_result *result)
 {
     struct kafka_producer *producer = &entry->producer;
     const struct kafka_producer_batch last = producer->last;
-    struct kafka_producer_batch before = {.last = batch->first - 1};
+    struct kafka_producer_batch before = {0};
     struct kafka_producer_batch after = last;
 
     for (uint32_t i = 0; i < producer->cache_count; i++) {
@@ -81,11 +87,13 @@ static struct kafka_producer_batch insert_batch(struct producer_entry *entry, co
     producer->last = before;
     kafka_producer_add_batch(producer, producer->epoch, batch, result);
     producer->last = last;
+    if (before.request == NULL && result->original == NULL) {
+        result->status = KAFKA_PRODUCER_IN_ORDER;
+    }
     const struct kafka_exchange_state *state = ((const struct kafka_exchange *)after.request)->state;
     struct kafka_batch_anomaly *next =
-        state != NULL ? (void *)kafka_list_find(state->anomalies, after.offset, sizeof *next) : NULL;
-    if (next != NULL && next->report.status == KAFKA_PRODUCER_GAP && result->original == NULL &&
-        result->status != KAFKA_PRODUCER_OUT_OF_ORDER) {
+        state != NULL ? kafka_list_find(state->anomalies, after.offset, sizeof *next) : NULL;
+    if (next != NULL && is_gap(next) && result->original == NULL && result->status != KAFKA_PRODUCER_OUT_OF_ORDER) {
         next->report.expected = kafka_sequence_add(batch->last, 1);
         next->report.frame = batch->frame;
         next->report.status = next->report.expected == after.first  ? KAFKA_PRODUCER_IN_ORDER
@@ -119,7 +127,7 @@ struct kafka_exchange *kafka_producers_track_batch(const struct kafka_decoded *r
     } else if (batch->producer_epoch == entry->producer.epoch) {
         before = insert_batch(entry, &sequences, &anomaly.report);
     }
-    if (anomaly.report.status == KAFKA_PRODUCER_GAP && tcp != NULL && !tcp->is_decrypted) {
+    if (is_gap(&anomaly) && tcp != NULL && !tcp->is_decrypted) {
         const struct kafka_exchange *previous = before.frame >= entry->connection_frame ? before.request : NULL;
         anomaly.flow = tcp->client;
         anomaly.between.start =
