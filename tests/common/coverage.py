@@ -18,6 +18,7 @@ _KINDS = {
     "unknown": r"(\d+) messages? .* API or version is unknown",
     "malformed": r"(\d+) malformed messages? ",
     "unidentified": r"(\d+) responses? \w+ not identified",
+    "early": r"(\d+) responses? \w+ captured before the request",
     "unchecked": r"(\d+) Kafka messages? \w+ not checked for packet loss",
     "truncated": r"(\d+) packets? \w+ truncated",
     "stalled": r"(\d+) bytes? \w+ held back .*tcp.reassemble_out_of_order:FALSE",

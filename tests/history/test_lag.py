@@ -81,7 +81,7 @@ def test_lag_in_a_session(tshark: Tshark, scratch: Path, passes: tuple[str, ...]
         connection.response(fetch_response(number, 9, [("a", [(0, 100, None)])]))
     pdus = dissect(tshark, pcap, scratch, passes).pdus
     lags = [pdu.item.display_values("kafka.fetch_lag") for pdu in pdus if pdu.value("kafka.time") is not None]
-    assert lags == [["90", "80"], ["90", "75"], ["90", "75"], [], ["50"]]
+    assert lags == [["90", "80"], ["90", "75"], ["90", "75"], ["90"], ["50"]]
 
 
 @PASSES

@@ -25,7 +25,8 @@ class Cuts:
         self.cuts: dict[str, Callable[[], list[Frame]]] = {}
         for length in SNAPSHOT_LENGTHS:
             self.cuts[f"snap-{length}"] = partial(self._truncate, length)
-        for name, numbers in _directions_and_brokers(path).items():
+        self.parts = _directions_and_brokers(path)
+        for name, numbers in self.parts.items():
             self.cuts[f"only-{name}"] = partial(self._select, numbers, True)
             if name != "requests" and name != "responses":
                 self.cuts[f"without-{name}"] = partial(self._select, numbers, False)
@@ -57,8 +58,20 @@ class Cuts:
         ]
 
     def write(self, name: str, path: Path) -> Path:
+        return self._write(self.cuts[name](), path)
+
+    def write_late(self, part: str, microseconds: int, path: Path) -> Path:
+        """Writes all packets, with those of a part such as "responses" delayed, as a tap or mirror port may do."""
+        late = [
+            replace(frame, time_ns=frame.time_ns + 1000 * microseconds) if frame.number in self.parts[part] else frame
+            for frame in self.frames
+        ]
+        return self._write(sorted(late, key=lambda frame: frame.time_ns), path)
+
+    @staticmethod
+    def _write(kept: list[Frame], path: Path) -> Path:
         parts = [struct.pack("<IHHiIII", 0xA1B23C4D, 2, 4, 0, 0, 262144, 1)]
-        for frame in self.cuts[name]():
+        for frame in kept:
             parts += [struct.pack("<IIII", *divmod(frame.time_ns, 10**9), len(frame.data), frame.wire_length)]
             parts += [frame.data]
         path.write_bytes(b"".join(parts))

@@ -364,4 +364,4 @@ def test_reasons_for_a_missing_response(scratch: Path) -> None:
     connection.segment(SERVER, 8, first[8:])
     retransmit(traffic, connection, messages.heartbeat_request(3), 300)
     rows = table(traffic.write(scratch / "missing.pcap"), "unanswered", check_stderr=False)
-    assert [row["reason"] for row in rows] == ["response segments out of order", "not acknowledged by TCP"]
+    assert [row["reason"] for row in rows] == ["not acknowledged by TCP"]
