@@ -24,8 +24,13 @@ static void add_batch(struct fixture *fixture, int64_t producer_id, const char *
     struct kafka_batch batch = {.producer_id = producer_id, .base_sequence = sequence, .record_count = 1};
 
     fixture->frame++;
-    kafka_producers_track_batch(fixture->history->producers, make_partition(fixture->history, topic, partition), &batch,
-                                &(struct kafka_exchange){.request_frame = fixture->frame}, fixture->frame,
+    struct kafka_exchange exchange = {.request_frame = fixture->frame};
+    struct kafka_connection connection = {.last_request = &exchange};
+    const struct kafka_decoded request = {
+        .history = fixture->history, .connection = &connection, .exchange = &exchange};
+
+    batch.offset = fixture->frame;
+    kafka_producers_track_batch(&request, make_partition(fixture->history, topic, partition), &batch,
                                 &fixture->anomalies);
 }
 
