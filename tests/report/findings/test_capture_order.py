@@ -168,7 +168,9 @@ def test_the_first_batch_of_an_epoch_is_late(t: Traffic, passes: tuple[str, ...]
     for epoch, sequence in (0, 0), (0, 1), (1, 0), (1, 1):
         client.produce(t.batch(producer_id=7, producer_epoch=epoch, base_sequence=sequence), None)
     reorder(t, 2, 0, 1)
-    assert values(write(t), "frame.number", [*passes, "-Y", "kafka.producer.epoch_start or kafka.producer.fenced"]) == []
+    assert (
+        values(write(t), "frame.number", [*passes, "-Y", "kafka.producer.epoch_start or kafka.producer.fenced"]) == []
+    )
 
 
 def test_requests_are_numbered_in_stream_order(t: Traffic) -> None:
