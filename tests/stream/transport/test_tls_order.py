@@ -16,9 +16,9 @@ from tests.common.cases import case
 from tests.common.coverage import OUT_OF_ORDER, omissions
 from tests.common.marks import PASSES, sweeps
 from tests.common.pcap_writer import CLIENT, SERVER, Capture, Connection
+from tests.common.sharkd import Sharkd
 from tests.common.tls import Conversation, Tls
 from tests.common.tshark import Tshark
-from tests.view.captures.test_passes import Sharkd
 
 Frames = list[bytes]
 Impairment = Callable[[Frames], Frames]

@@ -9,14 +9,13 @@ later events of a transaction (its start as seen from InitProducerId, its end, o
 on messages that precede the one identifying the broker.
 """
 
-import json
 import re
-import subprocess
 
 import pytest
 
 from tests.common.manifest import capture
 from tests.common.pdus import DissectedPdu, labels
+from tests.common.sharkd import Sharkd
 from tests.common.splitter import REQUEST
 from tests.common.tshark import Item, Tshark
 from tests.view.captures.sample import View
@@ -155,6 +154,7 @@ REDISSECTED = [
     "hard-loss2pct",
     "hard-midstream-large",
     "hard-midstream-small",
+    "hard-reorder",
     "hard-snaplen200",
     "java-4.4-acks0-acks1-pipelined",
     "java-4.4-fetch-sessions",
@@ -167,38 +167,6 @@ REDISSECTED = [
     "raw-4.4-sasl-mechs",
     "raw-4.4-slow-responses",
 ]
-
-
-class Sharkd:
-    """A sharkd client. sharkd redissects frames in any order, like selecting packets in the GUI."""
-
-    def __init__(self, tshark: Tshark, path: str) -> None:
-        # "-" makes it read commands from stdin
-        command = tshark.command(["-"], program="sharkd")
-        self.process = subprocess.Popen(
-            command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True
-        )
-        self.number = 0
-        self.call("load", file=path)
-
-    def call(self, method: str, **params) -> dict:
-        self.number += 1
-        request = {"jsonrpc": "2.0", "id": self.number, "method": method, "params": params}
-        assert self.process.stdin and self.process.stdout
-        self.process.stdin.write(json.dumps(request) + "\n")
-        self.process.stdin.flush()
-        response = json.loads(self.process.stdout.readline())
-        assert "error" not in response, response
-        return response["result"]
-
-    def kafka(self, frame: int) -> list[dict]:
-        tree = self.call("frame", frame=frame, proto=True)["tree"]
-        return [node for node in tree if node.get("f") == "kafka"]
-
-    def close(self) -> None:
-        assert self.process.stdin
-        self.process.stdin.close()
-        self.process.wait(30)
 
 
 @pytest.mark.parametrize("name", REDISSECTED)
