@@ -21,26 +21,12 @@
 struct frame_state {
     const struct kafka_connection *connection; /* connection of the most recently found PDU */
     uint32_t found;                            /* index of the most recently found PDU */
+    struct kafka_connection *chosen;           /* by kafka_frame_set_connection(), or NULL */
     uint32_t pdu_count;
     bool has_producer;
     int64_t producer_id;
     struct kafka_frame_budget budget;
 };
-
-struct kafka_connection *kafka_connection_get(packet_info *pinfo)
-{
-    conversation_t *conversation = kafka_conversation_get(pinfo);
-    struct kafka_connection *connection = conversation_get_proto_data(conversation, PROTO_DATA_KEY);
-    const struct kafka_tcp_flow *flow = kafka_tcp_hook_flow(pinfo);
-    /* The two conversations of a redirected connection share their state. */
-    struct kafka_connection *shared = flow != NULL && flow->tcp->is_redirected ? flow->tcp->connection : NULL;
-
-    if (connection == NULL || (shared != NULL && shared != connection)) {
-        connection = shared != NULL ? shared : kafka_connection_new(wmem_file_scope());
-        conversation_add_proto_data(conversation, PROTO_DATA_KEY, connection);
-    }
-    return connection;
-}
 
 /*
  * The first pass visits each frame once, in order, so one static state suffices. The number of a frame that a read
@@ -83,6 +69,31 @@ static struct frame_state *get_frame_state(packet_info *pinfo)
         first_pass = (struct frame_state){0};
     }
     return &first_pass;
+}
+
+void kafka_frame_set_connection(packet_info *pinfo, struct kafka_connection *connection)
+{
+    get_frame_state(pinfo)->chosen = connection;
+}
+
+struct kafka_connection *kafka_connection_get(packet_info *pinfo)
+{
+    struct kafka_connection *chosen = get_frame_state(pinfo)->chosen;
+
+    if (chosen != NULL) {
+        return chosen;
+    }
+    conversation_t *conversation = kafka_conversation_get(pinfo);
+    struct kafka_connection *connection = conversation_get_proto_data(conversation, PROTO_DATA_KEY);
+    const struct kafka_tcp_flow *flow = kafka_tcp_hook_flow(pinfo);
+    /* The two conversations of a redirected connection share their state. */
+    struct kafka_connection *shared = flow != NULL && flow->tcp->is_redirected ? flow->tcp->connection : NULL;
+
+    if (connection == NULL || (shared != NULL && shared != connection)) {
+        connection = shared != NULL ? shared : kafka_connection_new(wmem_file_scope());
+        conversation_add_proto_data(conversation, PROTO_DATA_KEY, connection);
+    }
+    return connection;
 }
 
 void kafka_frame_set_pdu(packet_info *pinfo, const struct kafka_connection *connection, uint32_t index)

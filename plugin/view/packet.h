@@ -16,6 +16,12 @@ void kafka_packets_handoff(void);
 /* Returns the packet's connection, creating it in file scope if necessary. */
 struct kafka_connection *kafka_connection_get(packet_info *pinfo);
 
+/*
+ * Overrides kafka_connection_get() for this frame and pass, or ends that if `connection` is NULL. A connection in a
+ * proxy's tunnel cannot be looked up without the proxy's dissector, which replaces the endpoints.
+ */
+void kafka_frame_set_connection(packet_info *pinfo, struct kafka_connection *connection);
+
 /* Returns the packet's frame number and timestamp. */
 static inline struct kafka_frame_time kafka_get_frame_time(const packet_info *pinfo)
 {

@@ -67,7 +67,11 @@ def test_filled_gap_leaves_ordinary_segments(tshark: Tshark, scratch: Path) -> N
 @pytest.mark.parametrize("order", ORDERS, ids=str)
 def test_export_keeps_all_segments(tshark: Tshark, scratch: Path, order: tuple[int, ...]) -> None:
     path, copy = sent_in_order(order).write(scratch / "message.pcap"), scratch / "copy.pcapng"
-    tshark.read(path, ["-2", "-Y", "kafka.correlation_id == 2", "-w", str(copy)])
+    options = ["-2", "-Y", "kafka.correlation_id == 2", "-w", str(copy)]
+    Tshark(plugin=False).read(sent_in_order((0, 1, 2)).write(scratch / "ordered.pcap"), options)
+    if len(tshark.fields(copy, ["frame.number"])) == 1:
+        pytest.skip("this tshark omits the other segments even if TCP reassembles them")
+    tshark.read(path, options)
     assert [row["kafka.fragment.count"] for row in tshark.fields(copy, ["kafka.fragment.count"])] == [[], [], ["3"]]
 
 

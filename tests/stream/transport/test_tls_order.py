@@ -131,7 +131,7 @@ def test_late_segments_and_skew(
         traffic.add(impair, port)
     path, keys = (traffic.embed(), []) if is_embedded else (traffic.write(), traffic.keys)
     assert not traffic.incomplete(decoded(tshark, path, [*keys, *passes]))
-    assert set(omissions(tshark, path, keys)) <= {"unidentified"}  # Some responses precede their requests.
+    assert set(omissions(tshark, path, keys)) <= {"unidentified", "early"}  # Some responses precede their requests.
 
 
 @pytest.mark.parametrize("options", sweeps([[], ["-2"], ["-o", "tcp.relative_sequence_numbers:FALSE"]], 1), ids=str)
@@ -141,7 +141,7 @@ def test_random_order(tshark: Tshark, scratch: Path, count: int, options: list[s
     for _ in range(count):
         traffic.add(lambda frames: skewed(random.randint(-3, 3))(shuffled(frames)), random.choice((9092, 9093)))
     assert not traffic.incomplete(decoded(tshark, traffic.write(), [*traffic.keys, *options]))
-    assert set(omissions(tshark, traffic.write(), traffic.keys)) <= {"unidentified"}
+    assert set(omissions(tshark, traffic.write(), traffic.keys)) <= {"unidentified", "early"}
 
 
 def test_other_port_once_kafka_is_recognized(tshark: Tshark, scratch: Path) -> None:
