@@ -465,6 +465,10 @@ void kafka_stream_add(struct kafka_stream *stream, const struct kafka_stream_seg
     if (run == NULL || run->end < start) {
         run = add_run(stream, run, start, segment);
     }
+    /* If the receiver has the bytes of the gap, the capture has almost certainly dropped them. */
+    if (start - segment->in_flight > run->start) {
+        run->decoded_quota = 0;
+    }
     while (run->end < rest.captured_end) {
         struct kafka_stream_run *right = next_run(run);
         trim_piece(&rest, run->end);

@@ -30,8 +30,9 @@ struct kafka_stream_run;
 struct kafka_stream_segment {
     struct kafka_frame_time at;
     uint32_t sequence;
-    uint32_t length;   /* bytes on the wire */
-    uint32_t captured; /* bytes at `data` */
+    uint32_t length;    /* bytes on the wire */
+    uint32_t captured;  /* bytes at `data` */
+    uint32_t in_flight; /* bytes before it that the receiver has not acknowledged; UINT32_MAX if unknown */
     const uint8_t *data;
     bool is_isolated;   /* must not be combined with other segments */
     bool starts_stream; /* no message precedes it */

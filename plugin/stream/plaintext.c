@@ -157,11 +157,13 @@ static void add_segment(struct kafka_call *call)
 {
     struct kafka_stream *stream = ensure_stream(call);
     const struct kafka_tcp_flow *flow = call->flow;
+    int64_t in_flight = flow != NULL ? kafka_flow_offset(call, 0) - flow->acknowledged : UINT32_MAX;
     const struct kafka_stream_segment segment = {
         .at = kafka_get_frame_time(call->pinfo),
         .sequence = call->sequence,
         .length = (uint32_t)call->length,
         .captured = (uint32_t)call->captured,
+        .in_flight = (uint32_t)CLAMP(in_flight, 0, UINT32_MAX),
         .data = call->data,
         .is_isolated = !call->can_reassemble && call->captured == call->length,
         .starts_stream = kafka_is_stream_start(call, 0),

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Fuzzes TCP reassembly. Three bytes select the message size, the framer's step and the memory limit. Every further
- * three describe a segment: its offset, its length and whether it is truncated.
+ * three describe a segment: its offset, its length, whether it is truncated and whether all before it is acknowledged.
  */
 #include <string.h>
 
@@ -24,6 +24,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         uint32_t offset = kafka_load16(data + i) % STREAM_SIZE;
         uint32_t length = data[i + 2];
         uint32_t captured = data[i] >= 0xf8 ? length / 2 : length;
+        model.is_acknowledged = (data[i] & 0x10) != 0;
         model_add(&model, offset, length, captured);
         memset(is_captured + offset, 1, captured);
         has_truncated |= captured < length;

@@ -22,6 +22,7 @@ struct model {
     uint32_t step;       /* the maximum of bytes to wait for; 0 waits for one segment */
     GHashTable *decoded; /* the offsets of the decoded messages */
     uint64_t work;       /* calls of the framer, plus the bytes in them */
+    bool is_acknowledged;
 };
 
 static inline struct model model_new(uint32_t message_size, size_t limit)
@@ -29,8 +30,12 @@ static inline struct model model_new(uint32_t message_size, size_t limit)
     wmem_allocator_t *scope = wmem_allocator_new(WMEM_ALLOCATOR_SIMPLE);
     struct kafka_stream_pool *pool = kafka_stream_pool_new(scope, limit, 1);
 
-    return (struct model){scope, pool, kafka_stream_new(pool), message_size, UINT32_MAX, g_hash_table_new(NULL, NULL),
-                          0};
+    return (struct model){.scope = scope,
+                          .pool = pool,
+                          .stream = kafka_stream_new(pool),
+                          .message_size = message_size,
+                          .step = UINT32_MAX,
+                          .decoded = g_hash_table_new(NULL, NULL)};
 }
 
 static inline void model_free(const struct model *model)
@@ -94,6 +99,7 @@ static inline void model_add(struct model *model, uint32_t offset, uint32_t leng
     const struct kafka_stream_segment segment = {.sequence = MODEL_ORIGIN + offset,
                                                  .length = length,
                                                  .captured = captured,
+                                                 .in_flight = model->is_acknowledged ? 0 : UINT32_MAX,
                                                  .data = bytes,
                                                  .starts_stream = offset == 0};
 

@@ -46,6 +46,20 @@ static void test_decoded_messages_are_freed(void **state)
     model_free(&model);
 }
 
+static void test_a_drop_keeps_little_memory(void **state)
+{
+    struct model model = model_new(1000, SIZE_MAX);
+
+    (void)state;
+    model.is_acknowledged = true;
+    add(&model, 0, 1000);
+    for (uint32_t i = 2; i < 100; i++) {
+        add(&model, i, 1000);
+    }
+    assert_true(kafka_stream_pool_size(model.pool) < 2000);
+    model_free(&model);
+}
+
 static void test_reverse_order_is_linear(void **state)
 {
     enum { SEGMENTS = 20000, SIZE = 100, TOTAL = SEGMENTS * SIZE };
@@ -114,9 +128,10 @@ static void test_first_of_too_many_gaps_is_given_up(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_random_order_with_overlaps),    cmocka_unit_test(test_decoded_messages_are_freed),
-        cmocka_unit_test(test_reverse_order_is_linear),       cmocka_unit_test(test_pool_discards_the_oldest_bytes),
-        cmocka_unit_test(test_bytes_after_a_gap_are_limited), cmocka_unit_test(test_first_of_too_many_gaps_is_given_up),
+        cmocka_unit_test(test_random_order_with_overlaps),         cmocka_unit_test(test_decoded_messages_are_freed),
+        cmocka_unit_test(test_a_drop_keeps_little_memory),         cmocka_unit_test(test_reverse_order_is_linear),
+        cmocka_unit_test(test_pool_discards_the_oldest_bytes),     cmocka_unit_test(test_bytes_after_a_gap_are_limited),
+        cmocka_unit_test(test_first_of_too_many_gaps_is_given_up),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
