@@ -23,7 +23,8 @@ bool kafka_is_interrupted(const struct kafka_exchange *exchange, const struct ka
 
 bool kafka_may_be_rejected(const struct kafka_exchange *exchange, const struct kafka_close_info *close_info)
 {
-    return !exchange->expects_response && !close_info->by_client && close_info->horizon > exchange->request_frame &&
+    return !exchange->expects_response && !close_info->by_client &&
+           close_info->effective_frame > exchange->request_frame &&
            kafka_time_between(&exchange->request_time, &close_info->time) <= MAX_REJECTION_DELAY;
 }
 

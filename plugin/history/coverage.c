@@ -241,7 +241,7 @@ static void count_incomplete(const struct counter *counter, const struct kafka_t
                              struct kafka_tcp_span sent)
 {
     const struct kafka_close_info closed = kafka_tcp_find_close(flow->tcp);
-    bool is_abandoned = flow != flow->tcp->client && closed.by_client && closed.horizon <= flow->awaited_frame;
+    bool is_abandoned = flow != flow->tcp->client && closed.by_client && closed.effective_frame <= flow->awaited_frame;
     bool is_request = flow == flow->tcp->client && flow->tcp->connection != NULL &&
                       kafka_unfinished_request(flow->tcp->connection) != NULL;
 

@@ -24,13 +24,13 @@
 #define MAX_QUEUED_BYTES    (INT64_C(16) * 1024 * 1024)
 
 /* A gap is also permanent this long after the receiver acknowledged it. */
-#define MAX_SKEW (1000 * KAFKA_MILLISECOND)
+#define MAX_GAP_WAIT (1000 * KAFKA_MILLISECOND)
 
 /* A Kafka client's first request has been decrypted by then, even after a handshake with certificates. */
 #define MAX_OPENING_TURNS 3
 #define MAX_OPENING_BYTES 65536
 
-/* A stream whose first captured byte is this far in may be a hello. A first Kafka request is usually shorter. */
+/* If at least this many initial bytes are missing, they may be a hello. A first Kafka request is usually shorter. */
 #define MIN_SEGMENT_SIZE 500
 
 /* Wireshark allows 500 layers in a packet by default. */
@@ -158,7 +158,7 @@ static bool is_gap_permanent(struct kafka_tcp_flow *flow, int64_t start, const t
     return flow->truncated.count > 0 ||
            (is_blocked &&
             (order->end - order->delivered > max_bytes || wmem_list_count(side->ooo_segments) >= MAX_QUEUED_SEGMENTS ||
-             (order->overdue.frame != 0 && kafka_time_between(&order->overdue.time, &flow->last.time) > MAX_SKEW)));
+             (order->overdue.frame != 0 && kafka_time_between(&order->overdue.time, &flow->last.time) > MAX_GAP_WAIT)));
 }
 
 /*

@@ -54,7 +54,7 @@ struct kafka_close_info kafka_tcp_find_close_for(const struct kafka_tcp_flow *cl
         keep_alert(&earlier, other, other == client);
         info = earlier.description != NULL ? earlier : info;
     }
-    info.horizon = info.frame != 0 ? MAX(info.frame, (info.by_client ? broker : client)->read_frame + 1) : 0;
+    info.effective_frame = info.frame != 0 ? MAX(info.frame, (info.by_client ? broker : client)->read_frame + 1) : 0;
     info.may_be_middlebox =
         info.frame != 0 && info.frame == broker->rst.frame && tcp->talker != NULL &&
         (kafka_tcp_idle_time(tcp) > 0 || kafka_time_between(&tcp->last_data, &info.time) >= MIN_IDLE);

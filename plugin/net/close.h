@@ -9,10 +9,10 @@
 struct kafka_close_info {
     const char *description; /* "closed" or "reset"; NULL if still open or unknown */
     bool by_client;
-    bool may_be_middlebox; /* a reset from the broker's address after a long time without data */
-    bool is_one_way;       /* no packets from the broker were captured */
-    uint32_t frame;        /* 0 if still open or unknown */
-    uint32_t horizon;      /* the other side's data before this frame preceded the close; may exceed `frame` */
+    bool may_be_middlebox;    /* a reset from the broker's address after a long time without data */
+    bool is_one_way;          /* no packets from the broker were captured */
+    uint32_t frame;           /* 0 if still open or unknown */
+    uint32_t effective_frame; /* the other side's data before this frame preceded the close; may exceed `frame` */
     nstime_t time;
 };
 

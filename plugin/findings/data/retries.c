@@ -48,7 +48,7 @@ static bool may_have_missed(const struct kafka_attempt *attempt, bool has_waited
     const struct kafka_tcp_flow *client = connection->tcp != NULL ? connection->tcp->client : NULL;
     const struct kafka_close_info close = kafka_tcp_close_info(connection);
 
-    if (close.frame != 0 && close.horizon < exchange->response_frame) {
+    if (close.frame != 0 && close.effective_frame < exchange->response_frame) {
         return true;
     }
     /* A client that has sent many requests since has received the response. */
@@ -57,7 +57,7 @@ static bool may_have_missed(const struct kafka_attempt *attempt, bool has_waited
     }
     /* A client that gives up on a connection also discards the responses that it has not read yet. */
     bool was_abandoned = close.frame != 0 && (connection->last_answered < connection->request_count ||
-                                              connection->response_frame > close.horizon ||
+                                              connection->response_frame > close.effective_frame ||
                                               client->last_retransmission.frame > exchange->request_frame);
     return was_abandoned || kafka_tcp_peer(client)->last_retransmission.frame >= exchange->response_frame ||
            MAX(client->last.frame, kafka_tcp_peer(client)->read_frame) < exchange->response_frame;

@@ -122,7 +122,7 @@ static bool has_crashed(const struct kafka_member *member)
 {
     return member != NULL && !member->is_gone && member->join != NULL &&
            kafka_tcp_close_info(member->join->connection).by_client &&
-           kafka_tcp_close_info(member->join->connection).horizon > member->answered.frame;
+           kafka_tcp_close_info(member->join->connection).effective_frame > member->answered.frame;
 }
 
 static void track_join(const struct state *state, const struct kafka_event *event)

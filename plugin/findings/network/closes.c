@@ -190,7 +190,7 @@ static bool interrupts_tls(const struct kafka_link *link)
                        ? server->data_frame == 0 || server->data_received < client->data_end
                        : client->data_frame != 0 && client->data_received >= server->data_end;
 
-    return is_young || (is_last && client->data_frame < link->closed.horizon &&
+    return is_young || (is_last && client->data_frame < link->closed.effective_frame &&
                         kafka_time_between(&client->data_time, &link->closed.time) <= PROMPT);
 }
 
@@ -221,7 +221,7 @@ static struct drop classify(const struct kafka_lru *listeners, const struct kafk
     if (!is_closed || kafka_drops_frame(&link->tcp->drops) > link->server->last_payload.frame) {
         return drop;
     }
-    if (drop.request != NULL && drop.request->request_frame >= link->closed.horizon) {
+    if (drop.request != NULL && drop.request->request_frame >= link->closed.effective_frame) {
         drop.request = NULL;
     }
     bool is_prompt = kafka_time_between(&link->tcp->last_data, &link->closed.time) <= PROMPT;
@@ -229,7 +229,8 @@ static struct drop classify(const struct kafka_lru *listeners, const struct kafk
     if (is_reset(link) && is_prompt && drop.idle >= MIN_IDLE &&
         link->client->acknowledged <= link->client->burst.start) {
         drop.cause = AFTER_IDLE;
-    } else if (connection != NULL && large != NULL && is_prompt && large->request_frame < link->closed.horizon &&
+    } else if (connection != NULL && large != NULL && is_prompt &&
+               large->request_frame < link->closed.effective_frame &&
                large->request_size > find_listener(listeners, link)->max_answered) {
         drop.request = large;
         drop.cause = explain_request(find_listener(listeners, link), link, large);

@@ -413,7 +413,7 @@ static void add_rejected_response(struct kafka_lru *map, const struct kafka_conn
     const struct kafka_close_info close = kafka_tcp_close_info(connection);
 
     if (exchange != NULL && exchange->identity != NULL && exchange->partial_response != NULL &&
-        exchange->is_first_of_version && close.by_client && close.horizon > exchange->response_frame &&
+        exchange->is_first_of_version && close.by_client && close.effective_frame > exchange->response_frame &&
         connection->tcp->client->syn.frame != 0 && kafka_api_find(exchange->api_key) != NULL) {
         add_timeout(map, &(struct request_wait){connection, exchange, .end = {close.frame, close.time}}, 0);
     }

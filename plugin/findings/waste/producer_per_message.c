@@ -62,7 +62,7 @@ static bool is_single_use(const struct use *use)
 
     return !use->is_exempt && closed.by_client &&
            (!use->exchange->expects_response ||
-            (use->exchange->response_frame != 0 && use->exchange->response_frame < closed.horizon)) &&
+            (use->exchange->response_frame != 0 && use->exchange->response_frame < closed.effective_frame)) &&
            kafka_time_between(&client->syn.time, &closed.time) <= MAX_LIFETIME;
 }
 
