@@ -266,20 +266,22 @@ static void add_delay(struct kafka_tcp_flow *flow, enum kafka_tcp_delay_kind kin
 /* Records the time lost if a retransmission carries the byte that the receiver waited for. Its ACK may be first. */
 static void track_loss(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment, struct kafka_tcp_span span)
 {
-    bool is_acknowledged = flow->hole_since.frame != 0 && span.start == flow->hole && flow->tcp->all->has_early_acks &&
-                           kafka_tcp_lacks(flow, span);
+    bool is_acknowledged =
+        flow->hole_since.frame != 0 && span.start == flow->hole && flow->tcp->all->has_early_acks &&
+        (kafka_tcp_lacks(flow, span) || kafka_time_between(&flow->hole_ack, &segment->at.time) < MIN_LOSS_TIME);
     const struct kafka_frame_time *since = is_acknowledged ? &flow->hole_since : &flow->progress;
     const struct kafka_period loss = {since->time, segment->at.time};
 
     if (since->frame != 0 && (is_acknowledged || (span.start <= flow->acknowledged && flow->acknowledged < span.end)) &&
         kafka_tcp_peer(flow)->zero_window_since.frame == 0 && kafka_period_length(loss) >= MIN_LOSS_TIME) {
         kafka_periods_add(&flow->losses, flow->tcp->all->scope, loss);
+        /* The ACK has counted the delay if there was an earlier retransmission. */
+        if (is_acknowledged && flow->loss_frame <= since->frame) {
+            add_delay(flow, KAFKA_TCP_DELAY_LOSS, since, &segment->at);
+        }
+        flow->progress = is_acknowledged ? segment->at : flow->progress;
         flow->loss_frame = segment->at.frame;
         flow->loss_length = segment->length;
-        if (is_acknowledged) {
-            add_delay(flow, KAFKA_TCP_DELAY_LOSS, since, &segment->at);
-            flow->progress = segment->at;
-        }
     }
 }
 
@@ -596,7 +598,8 @@ static void track_acknowledgment(struct kafka_tcp_flow *flow, const struct kafka
 
     track_delivery(peer, segment, acknowledged);
     if (acknowledged > peer->acknowledged && peer->acknowledged < peer->reached &&
-        kafka_ranges_next_gap(&peer->captured, peer->acknowledged) == peer->acknowledged) {
+        kafka_time_between(&peer->progress.time, &segment->at.time) >= MIN_LOSS_TIME) {
+        peer->hole_ack = segment->at.time;
         peer->hole_since = peer->progress;
         peer->hole = peer->acknowledged;
     }
