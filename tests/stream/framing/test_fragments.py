@@ -8,6 +8,7 @@ import pytest
 
 from tests.common.coverage import OUT_OF_ORDER, omissions
 from tests.common.dissection import dissect
+from tests.common.gui import wireshark
 from tests.common.marks import PASSES
 from tests.common.messages import heartbeat_request, heartbeat_response, metadata_request, produce_request
 from tests.common.pcap_writer import CLIENT, Capture, Connection
@@ -73,6 +74,11 @@ def test_export_keeps_all_segments(tshark: Tshark, scratch: Path, order: tuple[i
         pytest.skip("this tshark omits the other segments even if TCP reassembles them")
     tshark.read(path, options)
     assert [row["kafka.fragment.count"] for row in tshark.fields(copy, ["kafka.fragment.count"])] == [[], [], ["3"]]
+
+
+def test_filter_while_the_gui_loads(scratch: Path) -> None:
+    path = sent_in_order((2, 1, 0)).write(scratch / "message.pcap")
+    assert wireshark(0).read(path, ["-Y", "kafka", "-Tfields", "-eframe.number"]).text.split() == ["4", "5", "8"]
 
 
 def test_info_of_a_late_first_segment(tshark: Tshark, scratch: Path) -> None:
