@@ -82,7 +82,7 @@ static const struct {
     [KAFKA_OMITTED_EARLY] = {KAFKA_GAP_UNIDENTIFIED_RESPONSES,
                              {.kind = "early-responses",
                               "captured before the request and not analyzed",
-                              "sort the capture with reordercap, or capture on the client or broker"}},
+                              "capture on the client or the broker"}},
     [KAFKA_OMITTED_UNCHECKED] = {KAFKA_GAP_UNCHECKED_MESSAGES,
                                  {.kind = "no-tcp-header",
                                   "not checked for packet loss because the plugin saw no TCP header",
@@ -123,7 +123,7 @@ static const struct {
     [KAFKA_OMITTED_TLS_PARTIAL] = {KAFKA_GAP_TLS_CONNECTIONS,
                                    {.kind = "tls-partial",
                                     "only partly decrypted",
-                                    "decryption needs every segment in order, TCP reassembly and a complete key log"}},
+                                    "decryption needs every segment, TCP reassembly and a complete key log"}},
     [KAFKA_OMITTED_TLS_FAILED] =
         {KAFKA_GAP_TLS_CONNECTIONS,
          {.kind = "tls-failed", "not established", "{option} lists failed handshakes", .option = "-z kafka,errors"}},

@@ -330,7 +330,7 @@ static void describe_writes(const struct context *context, wmem_strbuf_t *line)
         append_count(line, &without_acks, "sent with acks=0");
         append_count(line, &duplicates, "already stored");
         append_count(line, &failed, "failed");
-        append_count(line, &unanswered, "unanswered");
+        append_count(line, &unanswered, context->gap == NULL ? "unanswered" : "with unknown outcome");
         if (failing != NULL) {
             wmem_strbuf_append_printf(line, "; none acknowledged for %s (%s)",
                                       kafka_describe_topic(context->report, failing->key.topic),
@@ -498,7 +498,8 @@ static void describe_path(const struct context *context, wmem_strbuf_t *line)
 static const char *describe_gap(const struct context *context)
 {
     const struct kafka_coverage coverage = kafka_coverage_counts(KAFKA_SINCE_RESET);
-    uint64_t unread = kafka_coverage_total(&coverage, KAFKA_GAP_UNREAD_MESSAGES);
+    uint64_t unread =
+        kafka_coverage_total(&coverage, KAFKA_GAP_UNREAD_MESSAGES) + coverage.omitted[KAFKA_OMITTED_EARLY].count;
     wmem_strbuf_t *text = wmem_strbuf_new(context->report->scope, "");
     int64_t encrypted = 0;
     int64_t expected = 0;

@@ -14,7 +14,9 @@ static void identify_unmatched(struct kafka_pdu_view *view)
     packet_info *pinfo = view->show.pinfo;
     const struct kafka_assumption *assumption = view->assumption;
 
-    kafka_text_string(&view->title, "Response (request not captured)");
+    kafka_text_string(&view->title, view->show.pdu != NULL && view->show.pdu->is_early
+                                        ? "Response (captured before its request)"
+                                        : "Response (request not captured)");
     kafka_text_begin(&view->title);
     if (assumption != NULL && assumption->count <= MAX_TITLE_CANDIDATES) {
         kafka_text_string(&view->title, ": ");

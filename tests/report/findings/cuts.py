@@ -21,6 +21,7 @@ class Cuts:
     """The cuts of one capture. Their names also seed the random ones."""
 
     def __init__(self, path: Path) -> None:
+        self.path = path
         self.frames = list(frames(path))
         self.cuts: dict[str, Callable[[], list[Frame]]] = {}
         for length in SNAPSHOT_LENGTHS:
@@ -67,6 +68,19 @@ class Cuts:
             for frame in self.frames
         ]
         return self._write(sorted(late, key=lambda frame: frame.time_ns), path)
+
+    def write_swapped(self, path: Path) -> Path:
+        """Writes all packets, but swaps a fifth of the data segments that follow one another within a millisecond."""
+        generator, result, latest = random.Random(1), list(self.frames), {}
+        for segment in (segment for segment in segments(self.path) if segment.wire_length):
+            latest.pop((segment.target, segment.source), None)
+            earlier = latest.pop((segment.source, segment.target), None)
+            if earlier is None or segment.time_ns - earlier.time_ns > 10**6 or generator.random() > 0.2:
+                latest[segment.source, segment.target] = segment
+                continue
+            for one, other in (earlier, segment), (segment, earlier):
+                result[one.frame - 1] = replace(self.frames[other.frame - 1], time_ns=one.time_ns)
+        return self._write(result, path)
 
     @staticmethod
     def _write(kept: list[Frame], path: Path) -> Path:

@@ -29,6 +29,12 @@ APPROXIMATE = {
     "drills/writes-behind-long-polls",
     "staged/commit-per-record",
 }
+# Without keys, the reason for a failed TLS handshake is unknown if its segments are out of order.
+FAILED_HANDSHAKES = {
+    "drills/certificate-not-trusted",
+    "drills/tls-at-plaintext-listener",
+    "drills/tls-client-certificate-expired",
+}
 # The commits do go backwards. The Fetch responses that excuse this are captured before their requests.
 TRUE_WITHOUT_RESPONSES = {"staged/healthy-seeks": {"commit-rewound"}}
 
@@ -54,6 +60,11 @@ def test_recorded_with_one_direction_late(name: str, scratch: Path) -> None:
         assert counts(findings(cuts.write_late("responses", microseconds, path))) == expected
     gained = kinds(findings(cuts.write_late("requests", 1000, path))) - kinds(original)
     assert gained == TRUE_WITHOUT_RESPONSES.get(name, set())
+
+
+@pytest.mark.parametrize("name", sweeps([name for name in RECORDED if name not in FAILED_HANDSHAKES], QUICK))
+def test_recorded_with_swapped_segments(name: str, scratch: Path) -> None:
+    assert counts(findings(Cuts(case(name)).write_swapped(scratch / "swapped.pcap"))) == counts(findings(case(name)))
 
 
 @pytest.fixture
@@ -262,6 +273,27 @@ def test_a_response_before_its_request(t: Traffic, head: int, passes: tuple[str,
     assert min(map(float, values(path, "kafka.time", passes))) >= 0
     statuses = [row["status"] for row in table(path, "messages", passes, check_stderr=False)]
     assert statuses[1:] == (["answered"] if head else ["request_missing", "response_captured_first"])
+
+
+def test_a_write_with_an_early_response_is_not_unanswered(t: Traffic) -> None:
+    client = Client(t)
+    client.produce(t.batch(), 0, delay=10)
+    client.produce(t.batch(), 1, delay=0)
+    assert "1 record acknowledged, 1 with unknown outcome" in measured(write(t, "requests"))["writes"]
+
+
+@pytest.mark.parametrize("late", [None, "responses"])
+@pytest.mark.parametrize("attempts", [1, 2])
+def test_a_retransmission_after_its_ack_is_a_delay(t: Traffic, late: str | None, attempts: int) -> None:
+    client = Client(t)
+    client.heartbeat()
+    client.tcp.request(heartbeat_request(9))
+    start = client.tcp.sent[SERVER]
+    for wait in [10] + [200] * attempts:
+        t.wait(wait)
+        client.tcp.segment(SERVER, start, heartbeat_response(9))
+    client.tcp.flags(CLIENT, ACK)
+    assert "1 retransmission delay," in measured(write(t, late))["path"]
 
 
 def test_an_earlier_response_does_not_answer_a_reused_correlation_id(t: Traffic) -> None:
