@@ -86,11 +86,18 @@ struct kafka_connection *kafka_connection_get(packet_info *pinfo)
     conversation_t *conversation = kafka_conversation_get(pinfo);
     struct kafka_connection *connection = conversation_get_proto_data(conversation, PROTO_DATA_KEY);
     const struct kafka_tcp_flow *flow = kafka_tcp_hook_flow(pinfo);
-    /* The two conversations of a redirected connection share their state. */
-    struct kafka_connection *shared = flow != NULL && flow->tcp->is_redirected ? flow->tcp->connection : NULL;
+    /*
+     * TCP may split a connection into two conversations, which then share their state: if it is redirected, or, since
+     * Wireshark 4.4, if one side's FIN is captured before the other's SYN.
+     */
+    bool is_split =
+        flow != NULL && (flow->tcp->is_redirected ||
+                         (connection == NULL && MAX(flow->fin.frame, kafka_tcp_peer(flow)->fin.frame) != 0));
+    struct kafka_connection *shared = is_split ? flow->tcp->connection : NULL;
 
     if (connection == NULL || (shared != NULL && shared != connection)) {
         connection = shared != NULL ? shared : kafka_connection_new(wmem_file_scope());
+        connection->tcp_analysis = NULL;
         conversation_add_proto_data(conversation, PROTO_DATA_KEY, connection);
     }
     return connection;

@@ -34,7 +34,7 @@ LOSSLESS = [
     "resegment+retransmit+overlap+duplicate+late_broker",
     "all",
 ]
-QUICK = {*product(TRAFFIC[:1], LOSSLESS, [0]), *product(TRAFFIC[:4], ["all"], [0])}
+QUICK = {*product(TRAFFIC[:1], LOSSLESS, [0]), *product(TRAFFIC[:4], ["all"], [0]), ("kcat-4.4", "all", 6)}
 CASES = [*product(TRAFFIC, LOSSLESS, range(2)), *product(TRAFFIC, ["all"], range(2, 16))]
 
 
