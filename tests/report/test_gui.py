@@ -92,4 +92,4 @@ def test_menu_is_numbered() -> None:
 def test_preference_page_has_no_limits_or_internals() -> None:
     assert state(LOST, "Page") == ["slow_response"]
     limits = state(LOST, "Advanced")
-    assert len(limits) == 7 and all(name.startswith("max_") for name in limits)
+    assert len(limits) == 8 and all(name.startswith("max_") for name in limits)

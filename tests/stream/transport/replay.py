@@ -165,7 +165,8 @@ class LineNormalizer(dict[str, str]):
     IGNORED = re.compile(
         r" *\[(Session Expiry|No Response|Connection Ended|Time to Connection End|Queued|Throttled|Waiting"
         r"|Last Follower|Unknown|Broker Processing|Transfer|Client Zero Window|Request Transfer|(\w+ )?Age"
-        r"|Processing Includes Replication)\b"
+        r"|Processing Includes Replication|Kafka Message Reassembled|\d+ Kafka Fragments?|Frame: \d+, payload"
+        r"|Fragment Count|Reassembled Length)\b"
     )
     ENDING = re.compile(r"(The client closed the connection|No response by the end).*")
 

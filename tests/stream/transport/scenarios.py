@@ -337,6 +337,7 @@ SCENARIOS |= {
         fixed(100), transforms=(reorder(3),), preamble=http_connect, endpoints=server_at(3128)
     ),
     "SOCKS 5, late by 3": Scenario(fixed(100), transforms=(reorder(3),), preamble=socks, endpoints=server_at(1080)),
+    "PROXY 2, late by 3": Scenario(fixed(100), transforms=(reorder(3),), preamble=proxy_v2),
     "SOCKS 5": Scenario(preamble=socks, endpoints=server_at(1080)),
     "SOCKS 5, small segments": Scenario(fixed(100), preamble=socks, endpoints=server_at(1080)),
     "no reassembly": Scenario(
@@ -359,7 +360,6 @@ SCENARIOS |= {
 for _name, _proxy in (("PROXY 1", proxy_v1), ("PROXY 2", proxy_v2)):
     SCENARIOS |= {
         _name: Scenario(preamble=_proxy),
-        f"{_name}, late by 3": Scenario(fixed(100), transforms=(reorder(3),), preamble=_proxy),
         f"{_name}, another port": Scenario(preamble=_proxy, endpoints=server_at(OTHER_PORT)),
         f"{_name}, with the request": Scenario(preamble=_proxy, coalesce_preamble=True, coalesced=True),
         f"{_name}, with the request, small segments": Scenario(

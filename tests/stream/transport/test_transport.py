@@ -64,18 +64,28 @@ def failures(tshark: Tshark, names: tuple[str, ...]) -> dict[str, str]:
     for passes, args in (("one pass", ()), ("two passes", ("-2", "-o", "kafka.detect_findings:off"))):
         shown = replay.read(tshark, args)
         for name, scenario in scenarios.items():
-            if "late by" in name and not args:
-                # In one pass, the bytes after a gap are printed before their message is known.
-                for messages in shown[name].values():
-                    messages[:] = [message for message in messages if not message[0].startswith("Continuation")]
             if scenario.limitation:
                 differences = compare_subset([shown[original] for original in REFERENCES], shown[name])
+            elif "late by" in name:
+                differences = compare_exact(in_any_order(shown[reference(scenario)]), in_any_order(shown[name]))
             else:
                 differences = compare_exact(shown[reference(scenario)], shown[name])
             if failure := next(differences, None):
                 found[name].append(f"{passes}: {failure}")
     replay.path.unlink()
     return {name: "\n".join(found[name]) for name in scenarios}
+
+
+def in_any_order(shown: Messages) -> Messages:
+    """Removes what depends on the order in which messages become complete, and the bytes printed before that."""
+    return {
+        flow: [
+            [line for line in message if "Requests in Flight" not in line]
+            for message in sorted(messages, key=message_key)
+            if not message[0].startswith("Continuation")
+        ]
+        for flow, messages in shown.items()
+    }
 
 
 def compare_exact(original: Messages, other: Messages) -> Iterator[str]:
