@@ -25,7 +25,9 @@ static bool is_to_broker(const struct kafka_connection *connection, const packet
     const struct kafka_client_side *client = connection->client;
 
     if (client != NULL && pinfo->num >= client->first_frame) {
-        return pinfo->srcport == client->port && addresses_equal(&pinfo->src, &client->address);
+        /* The ports decide if they can, because Wireshark 4.6 replaces the addresses inside an HTTP tunnel. */
+        return pinfo->srcport == client->port &&
+               (pinfo->srcport != pinfo->destport || addresses_equal(&pinfo->src, &client->address));
     }
     return pinfo->destport == pinfo->match_uint;
 }
