@@ -100,6 +100,7 @@ static void list_remove(struct link *node)
 static void list_concatenate(struct link *list, struct link *other)
 {
     if (other->next != other) {
+        /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): the links of a circular list are never NULL */
         other->next->previous = list->previous;
         other->previous->next = list;
         list->previous->next = other->next;
@@ -116,6 +117,7 @@ static void *list_item(const struct link *list, struct link *node)
 
 static void *list_first(const struct link *list)
 {
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): removing a node also updates its list, through the circular links */
     return list_item(list, list->next);
 }
 
@@ -138,6 +140,7 @@ static struct piece *copy_piece(struct piece original, int64_t end)
 
     *piece = original;
     piece->cost = sizeof *piece + captured;
+    /* NOLINTNEXTLINE(clang-analyzer-core.NonNullParamChecker): `captured` is 0 for a piece without bytes */
     piece->bytes = captured > 0 ? memcpy(piece + 1, original.bytes, captured) : NULL;
     piece->stream->size += piece->cost;
     piece->stream->pool->size += piece->cost;
@@ -171,6 +174,7 @@ static void discard_piece(struct piece *piece)
 
 static struct piece *oldest_piece(const struct kafka_stream_pool *pool)
 {
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): removing a node also updates its list, through the circular links */
     return (struct piece *)(void *)((char *)pool->pieces.next - offsetof(struct piece, in_pool));
 }
 
