@@ -39,7 +39,7 @@ void kafka_fragments_track(struct kafka_connection *connection, const struct kaf
 }
 
 /* The list may use half of the frame's items, which leaves the rest for the message. */
-static void show_list(tvbuff_t *tvb, proto_tree *tree, const struct kafka_reassembled *message)
+static void show_list(tvbuff_t *segment, tvbuff_t *tvb, proto_tree *tree, const struct kafka_reassembled *message)
 {
     proto_item *root =
         proto_tree_add_none_format(tree, hf_fragments, tvb, 0, (int)message->length, "%u Kafka Fragment%s (%u bytes)",
@@ -60,7 +60,8 @@ static void show_list(tvbuff_t *tvb, proto_tree *tree, const struct kafka_reasse
         proto_item_append_text(root, ", %u not listed", message->fragment_count - shown);
     }
     proto_item_set_generated(proto_tree_add_uint(list, hf_fragment_count, tvb, 0, 0, message->fragment_count));
-    proto_item_set_generated(proto_tree_add_uint(list, hf_reassembled_length, tvb, 0, 0, message->length));
+    /* An item in another data source resets the check for loops, which in 4.6 expects increasing offsets. */
+    proto_item_set_generated(proto_tree_add_uint(list, hf_reassembled_length, segment, 0, 0, message->length));
 }
 
 tvbuff_t *kafka_fragments_show(tvbuff_t *segment, packet_info *pinfo, proto_tree *tree,
@@ -73,7 +74,7 @@ tvbuff_t *kafka_fragments_show(tvbuff_t *segment, packet_info *pinfo, proto_tree
         kafka_depend_on_frame(pinfo, message->fragments[i].at.frame);
     }
     if (tree != NULL) {
-        show_list(tvb, tree, message);
+        show_list(segment, tvb, tree, message);
     }
     return tvb;
 }
