@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "net/tls.h"
 
+#include <string.h>
+
 #include "net/close.h"
 
 enum { CLIENT_HELLO = 1, SERVER_HELLO = 2 };
@@ -15,6 +17,17 @@ enum { FINISHED_LENGTH = 53, LONG_FINISHED_LENGTH = 69, PADDED_LONG_FINISHED_LEN
 
 /* A server that closes later than this after the client's last handshake message may just have found it idle. */
 #define MAX_REJECTION_DELAY (5000 * KAFKA_MILLISECOND)
+
+/* Limits for the handshake segments that wait at a gap: the first segments of a flow, and the bytes of all flows. */
+#define MAX_HANDSHAKE_SEGMENTS 32
+#define MAX_HELD_SIZE          ((size_t)16 * 1024 * 1024)
+
+struct kafka_tls_held {
+    struct kafka_tls_held *next;
+    int64_t start; /* stream offset */
+    struct kafka_tcp_segment segment;
+    uint8_t payload[];
+};
 
 static bool is_error(int code)
 {
@@ -104,29 +117,18 @@ static bool starts_with_hello(const struct kafka_tcp_segment *segment)
            (bytes[KAFKA_TLS_HEADER_SIZE] == CLIENT_HELLO || bytes[KAFKA_TLS_HEADER_SIZE] == SERVER_HELLO);
 }
 
-void kafka_tls_track(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
+/* Reads the record headers in a segment at stream offset `start`. */
+static void read_segment(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment, int64_t start)
 {
     struct kafka_tls_flow *tls = &flow->tls;
-    int64_t start = flow->segment_end - segment->length;
 
-    if (segment->length == 0 || (segment->flags & KAFKA_TCP_RST) != 0) {
-        return;
-    }
-    /* Plaintext Kafka can contain anything, but a TLS listener rejects it with its first bytes. */
-    if (flow->tcp->messages > 0 && !flow->tcp->is_decrypted && (start > 0 || flow->syn.frame == 0)) {
-        return;
-    }
-    tls->order.frame = segment->at.frame;
-    tls->order.start = start;
-    if (tls->order.hello_end == 0 && starts_with_hello(segment)) {
-        tls->order.hello_end = start + KAFKA_TLS_HEADER_SIZE + kafka_tls_record_length(segment->payload);
-    }
+    tls->has_skipped |= kafka_tcp_lacks(flow, (struct kafka_tcp_span){flow->sent.start, start});
     /* After a loss, try the start of each segment, where every write by the application puts a record. */
     if (tls->next + tls->head_size < start) {
         tls->next = start;
         tls->head_size = 0;
     }
-    while (tls->next <= flow->segment_end) {
+    while (tls->next <= start + segment->length) {
         int64_t position = tls->next + tls->head_size - start;
         if (tls->is_in_data) {
             tls->is_in_data = false;
@@ -151,10 +153,89 @@ void kafka_tls_track(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment
     }
 }
 
+/*
+ * Returns whether a segment, captured at `time`, should wait for the bytes before offset `start`. The outcome of a
+ * handshake depends on the order of its records. A gap is permanent if it is not filled soon after its ACK.
+ */
+static bool must_wait(const struct kafka_tcp_flow *flow, int64_t start, const nstime_t *time)
+{
+    const struct kafka_tcp *tcp = flow->tcp;
+    const struct kafka_tcp_flow *peer = kafka_tcp_peer(flow);
+
+    if (tcp->is_tls_established || flow->segments > MAX_HANDSHAKE_SEGMENTS || flow->tls.has_skipped ||
+        peer->syn.frame == 0 || flow->rst.frame != 0 || peer->rst.frame != 0 ||
+        tcp->all->tls_held_size > MAX_HELD_SIZE) {
+        return false;
+    }
+    int64_t gap = kafka_ranges_next_gap(&flow->captured, flow->sent.start);
+    bool has_reply = gap < flow->answered && !tcp->all->has_early_acks;
+    bool is_overdue = (flow->fin.frame != 0 && peer->fin.frame != 0) ||
+                      kafka_time_between(time, &tcp->all->last_time) >= KAFKA_TCP_MAX_SKEW;
+    return gap < start && !has_reply && !(gap < flow->acknowledged && is_overdue);
+}
+
+static void hold(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment, int64_t start)
+{
+    struct kafka_tls_held *held = wmem_alloc(flow->tcp->all->scope, sizeof *held + segment->captured);
+    struct kafka_tls_held **link = &flow->tls.held;
+
+    while (*link != NULL && (*link)->start < start) {
+        link = &(*link)->next;
+    }
+    *held = (struct kafka_tls_held){*link, start, *segment};
+    held->segment.payload = memcpy(held->payload, segment->payload, segment->captured);
+    flow->tcp->all->tls_held_size += sizeof *held + segment->captured;
+    *link = held;
+}
+
+/* Reads and frees the held segments that need not wait any longer. */
+static void release(struct kafka_tcp_flow *flow)
+{
+    struct kafka_tls_held *held;
+
+    while ((held = flow->tls.held) != NULL && !must_wait(flow, held->start, &held->segment.at.time)) {
+        read_segment(flow, &held->segment, held->start);
+        flow->tls.held = held->next;
+        flow->tcp->all->tls_held_size -= sizeof *held + held->segment.captured;
+        wmem_free(flow->tcp->all->scope, held);
+    }
+}
+
+static void track_payload(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
+{
+    struct kafka_tls_flow *tls = &flow->tls;
+    int64_t start = flow->segment_end - segment->length;
+
+    if (segment->length == 0 || (segment->flags & KAFKA_TCP_RST) != 0) {
+        return;
+    }
+    /* Plaintext Kafka can contain anything, but a TLS listener rejects it with its first bytes. */
+    if (flow->tcp->messages > 0 && !flow->tcp->is_decrypted && (start > 0 || flow->syn.frame == 0)) {
+        return;
+    }
+    tls->order.frame = segment->at.frame;
+    tls->order.start = start;
+    if (tls->order.hello_end == 0 && starts_with_hello(segment)) {
+        tls->order.hello_end = start + KAFKA_TLS_HEADER_SIZE + kafka_tls_record_length(segment->payload);
+    }
+    if (tls->held == NULL && !must_wait(flow, start, &segment->at.time)) {
+        read_segment(flow, segment, start);
+    } else if (flow->last_payload.frame == segment->at.frame) {
+        hold(flow, segment, start);
+    }
+}
+
+void kafka_tls_track(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
+{
+    release(kafka_tcp_peer(flow));
+    track_payload(flow, segment);
+    release(flow);
+}
+
 /* Returns whether all records of a flow were seen, so that the absence of one is evidence. */
 static bool is_intact(const struct kafka_tcp_flow *flow)
 {
-    return flow->late.count == 0 && kafka_tcp_is_complete(flow);
+    return !flow->tls.has_skipped && kafka_tcp_is_complete(flow);
 }
 
 /* Completes `failure` for a connection that closed before it was known to be established. False if it did not fail. */
@@ -190,13 +271,15 @@ static void find_failure(const struct kafka_tcp_flow *flow, const struct kafka_f
 {
     struct kafka_tcp *tcp = flow->tcp;
     const struct kafka_tcp_flow *client = tcp->client;
-    struct kafka_tls_failure failure = {.at = *now, .client = client, .by_client = flow == client, .alert_code = -1};
+    const struct kafka_tcp_flow *sender = is_error(flow->tls.alert_code) ? flow : kafka_tcp_peer(flow);
+    struct kafka_tls_failure failure = {.at = *now, .client = client, .by_client = sender == client, .alert_code = -1};
 
-    if (flow->tls.alert.frame == now->frame && is_error(flow->tls.alert_code)) {
+    if (sender->tls.alert.frame != 0 && is_error(sender->tls.alert_code)) {
         bool is_plaintext = tcp->messages > 0 && !client->tls.has_hello;
         failure.kind = is_plaintext ? KAFKA_TLS_FAILED_PLAINTEXT : KAFKA_TLS_FAILED_ALERT;
-        failure.alert_code = flow->tls.alert_code;
-    } else if ((flow->fin.frame != now->frame && flow->rst.frame != now->frame && flow->read_frame != now->frame) ||
+        failure.alert_code = sender->tls.alert_code;
+    } else if ((flow->fin.frame != now->frame && flow->rst.frame != now->frame && flow->read_frame != now->frame &&
+                flow->last_retransmission.frame != now->frame) ||
                !classify_close(&failure)) {
         return;
     }
@@ -213,7 +296,7 @@ void kafka_tls_end_segment(struct kafka_tcp_flow *flow, const struct kafka_frame
     if (is_decrypted) {
         tls->undecrypted_frame = 0;
         /* A record is decrypted in the segment that completes it. */
-        if (tls->alert.frame != 0 && tls->alert_code < 0 && tls->next <= flow->segment_end) {
+        if (tls->alert.frame != 0 && tls->alert_code < 0 && tls->next <= flow->reached) {
             tls->alert = *now;
             read_alert(tls, alert);
         }

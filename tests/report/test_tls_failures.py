@@ -33,14 +33,21 @@ def handshake(tls: Tls) -> list[tuple[str, bytes]]:
     return flights
 
 
-def failures(scratch: Path, flights: list, size: int = 1448, keys: bool = False, lost: int = -1) -> list[tuple]:
-    """Sends the flights, after which the client is the first to send a FIN."""
+def failures(
+    scratch: Path, flights: list, size: int = 1448, keys: bool = False, lost: int = -1, is_reversed: bool = False
+) -> list[tuple]:
+    """Sends the flights, after which the client is the first to send a FIN.
+
+    With `is_reversed`, the segments of each flight are captured in reverse order.
+    """
     connection = Connection(Capture()).open()
     for number, (side, data) in enumerate(flights):
         if number == lost:
             connection.skip(side, len(data))
         else:
-            connection.send(side, data, size)
+            frames, count = connection.capture.frames, len(connection.send(side, data, size))
+            if is_reversed:
+                frames[-count:] = reversed(frames[-count:])
     connection.close()
     options = ["-o", f"tls.keylog_file:{scratch / 'keys'}"] if keys else []
     rows = table(connection.capture.write(scratch / "tls.pcap"), "errors", options, check_stderr=False)
@@ -115,6 +122,23 @@ def test_only_unfinished_handshakes_fail(scratch: Path, version: ssl.TLSVersion,
         assert failures(scratch, flights, lost=lost) == []
     assert failures(scratch, flights[:1]) == [("TLS_NO_SERVER_HELLO", "client", False)]
     assert failures(scratch, flights[:-2]) == [("TLS_HANDSHAKE_CLOSED", "client", False)]
+
+
+@pytest.mark.parametrize("version", [V12, V13])
+@pytest.mark.parametrize("is_rejected", [False, True])
+def test_reordered_handshakes(scratch: Path, version: ssl.TLSVersion, is_rejected: bool) -> None:
+    tls = Tls(scratch / "keys", version)
+    tls.server.verify_mode = ssl.CERT_REQUIRED if is_rejected else ssl.CERT_NONE
+    flights = handshake(tls)
+    expected = failures(scratch, flights)
+    assert len(expected) == is_rejected
+    assert failures(scratch, flights, size=200, is_reversed=True) == expected
+
+
+def test_a_readable_alert_after_a_drop(scratch: Path) -> None:
+    tls = Tls(scratch / "keys", V12)
+    tls.server.verify_mode = ssl.CERT_REQUIRED
+    assert failures(scratch, handshake(tls), lost=1) == [("TLS_HANDSHAKE_FAILURE", "broker", False)]
 
 
 def test_plaintext_client(scratch: Path) -> None:
