@@ -144,7 +144,7 @@ static struct kafka_frame_time find_late_ack(const struct kafka_exchange *exchan
     if (client == NULL) {
         return (struct kafka_frame_time){0};
     }
-    if (client->last_payload.frame == exchange->request_frame && client->delivered.frame > exchange->request_frame &&
+    if (client->delivered_frame == exchange->request_frame &&
         kafka_time_between(&exchange->request_time, &client->delivered.time) >= MAX_ACK_DELAY) {
         return client->delivered;
     }
@@ -251,7 +251,7 @@ static struct kafka_times compute_times(const struct kafka_exchange *exchange,
         const struct kafka_tcp_flow *client = response->tcp->client;
         times.network = consume_until(&remaining, loss_after(client, &exchange->request_time));
         /* A large request may need several rounds of retransmissions. */
-        if (client->last_payload.frame == exchange->request_frame && client->loss_frame > exchange->request_frame) {
+        if (client->delivered_frame == exchange->request_frame && client->loss_frame > exchange->request_frame) {
             times.network +=
                 consume_until(&remaining, kafka_time_between(&exchange->request_time, &client->delivered.time));
         }

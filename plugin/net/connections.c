@@ -34,9 +34,6 @@
 /* Older drops become final. */
 #define MAX_RECENT_DROPS 256
 
-/* How long data may follow its ACK in a capture that has shown such an order. */
-#define MAX_SKEW (100 * KAFKA_MILLISECOND)
-
 /* A key is an array of two endpoints, in either order. */
 static unsigned hash_key(const void *key)
 {
@@ -251,13 +248,19 @@ static void track_tls(struct kafka_tcp_flow *flow, const struct kafka_tcp_segmen
     }
 }
 
+/* An extra element of `delays` has the late ACKs before the latest one, so that it can be retracted. */
+enum { EARLIER_LATE_ACKS = KAFKA_TCP_DELAY_KINDS };
+
 static void add_delay(struct kafka_tcp_flow *flow, enum kafka_tcp_delay_kind kind, const struct kafka_frame_time *start,
                       const struct kafka_frame_time *end)
 {
     int64_t length = kafka_period_length((struct kafka_period){start->time, end->time});
 
     if (flow->delays == NULL) {
-        flow->delays = wmem_alloc0(flow->tcp->all->scope, KAFKA_TCP_DELAY_KINDS * sizeof *flow->delays);
+        flow->delays = wmem_alloc0(flow->tcp->all->scope, (EARLIER_LATE_ACKS + 1) * sizeof *flow->delays);
+    }
+    if (kind == KAFKA_TCP_DELAY_LATE_ACK) {
+        flow->delays[EARLIER_LATE_ACKS] = flow->delays[kind];
     }
     kafka_tcp_delays_merge(&flow->delays[kind],
                            &(struct kafka_tcp_delays){1, end->frame, length, length, *start, *end});
@@ -267,7 +270,8 @@ static void add_delay(struct kafka_tcp_flow *flow, enum kafka_tcp_delay_kind kin
 static void track_loss(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment, struct kafka_tcp_span span)
 {
     bool is_acknowledged =
-        flow->hole_since.frame != 0 && span.start == flow->hole && flow->tcp->all->has_early_acks &&
+        flow->hole_since.frame != 0 && span.start <= flow->hole && flow->hole < span.end &&
+        flow->tcp->all->has_early_acks &&
         (kafka_tcp_lacks(flow, span) || kafka_time_between(&flow->hole_ack, &segment->at.time) < MIN_LOSS_TIME);
     const struct kafka_frame_time *since = is_acknowledged ? &flow->hole_since : &flow->progress;
     const struct kafka_period loss = {since->time, segment->at.time};
@@ -278,6 +282,10 @@ static void track_loss(struct kafka_tcp_flow *flow, const struct kafka_tcp_segme
         /* The ACK has counted the delay if there was an earlier retransmission. */
         if (is_acknowledged && flow->loss_frame <= since->frame) {
             add_delay(flow, KAFKA_TCP_DELAY_LOSS, since, &segment->at);
+            /* The ACK seemed late only because the retransmission had not been captured yet. */
+            if (flow->delays[KAFKA_TCP_DELAY_LATE_ACK].last.frame > since->frame) {
+                flow->delays[KAFKA_TCP_DELAY_LATE_ACK] = flow->delays[EARLIER_LATE_ACKS];
+            }
         }
         flow->progress = is_acknowledged ? segment->at : flow->progress;
         flow->loss_frame = segment->at.frame;
@@ -298,6 +306,8 @@ static void time_payload(struct kafka_tcp_flow *flow, const struct kafka_tcp_seg
     set_once(&timer->start, segment);
     if (kafka_time_between(&timer->start.time, &segment->at.time) <= MAX_TIMED_BURST) {
         timer->end = flow->sent.end;
+    } else if (kafka_time_between(&timer->next.time, &segment->at.time) > MAX_TIMED_BURST) {
+        timer->next = segment->at;
     }
 }
 
@@ -491,7 +501,12 @@ static void stop_timer(struct kafka_tcp_flow *flow, const struct kafka_tcp_segme
             add_delay(flow, KAFKA_TCP_DELAY_LATE_ACK, &timer->start, &ack->at);
         }
     }
-    timer->start.frame = 0;
+    /* If the directions are skewed, the burst that this ACK released may already have been captured. Time it next. */
+    bool is_released = flow->tcp->all->has_early_acks && timer->next.frame > timer->start.frame &&
+                       acknowledged < flow->sent.end &&
+                       kafka_time_between(&timer->next.time, &ack->at.time) <= MAX_TIMED_BURST;
+    timer->start = is_released ? timer->next : (struct kafka_frame_time){0};
+    timer->end = flow->sent.end;
 }
 
 /* Records the delays that an acknowledgment ends. Call before it is applied to the flow whose data it covers. */
@@ -511,6 +526,7 @@ static void track_delivery(struct kafka_tcp_flow *flow, const struct kafka_tcp_s
         flow->max_delivered = flow->max_length;
         if (ack->length == 0 && flow->acknowledged < flow->sent.end) {
             flow->delivered = ack->at;
+            flow->delivered_frame = flow->last_payload.frame;
         }
     }
     if (receiver->zero_window_since.frame != 0 && ack->window != 0) {
@@ -523,7 +539,7 @@ static void track_delivery(struct kafka_tcp_flow *flow, const struct kafka_tcp_s
 static bool is_dropped(const struct kafka_drop *drop)
 {
     const struct kafka_tcp_connections *all = drop->flow->tcp->all;
-    bool may_follow = all->has_early_acks && kafka_time_between(&drop->at.time, &all->last_time) < MAX_SKEW;
+    bool may_follow = all->has_early_acks && kafka_time_between(&drop->at.time, &all->last_time) < KAFKA_TCP_MAX_SKEW;
     int64_t end = may_follow ? MIN(drop->span.end, drop->flow->reached) : drop->span.end;
 
     return kafka_tcp_lacks(drop->flow, (struct kafka_tcp_span){drop->span.start, end});
