@@ -232,6 +232,8 @@ static void track_lower_commit(struct kafka_consumer *consumer, const struct kaf
         rewind.origin = KAFKA_REWIND_UNSEEN;
     } else if (response->exchange->identity->member == NULL && response->client != reader->client) {
         rewind.origin = KAFKA_REWIND_TOOL;
+    } else if (reader->seek_frame > reader->committed.at.frame) {
+        return;
     } else if (reader->client == NULL || !kafka_reader_is_visible(reader, reader->committed_since.frame)) {
         rewind.origin = KAFKA_REWIND_UNKNOWN;
     } else if (reader->rewinds.last.frame > reader->committed.at.frame && reader->rewinds.offset <= input->offset) {
@@ -325,6 +327,9 @@ static void process(void *context, const void *data)
         }
         track_response(state, reader, input);
     } else if (input->kind == ADDED) {
+        if (input->message.exchange->is_answered_early && input->offset < reader->committed.offset) {
+            reader->seek_frame = input->message.at.frame;
+        }
         reader->forgotten.frame = 0;
     } else if (input->kind != FORGOTTEN) {
         track_commit(consumer, reader, input);
@@ -374,12 +379,14 @@ static void on_fetch_request(const struct kafka_readers *state, const struct kaf
 {
     const struct kafka_fetch_parameters *fetch = &kafka_contents(request)->fetch;
 
-    /* The response to a full request lists all partitions. */
-    if (fetch->epoch <= 0 || !kafka_exchange_state(request)->fetch.is_consumer) {
+    /* The response to a full request lists all partitions, but one that was captured first is not analyzed. */
+    if ((fetch->epoch <= 0 && !request->exchange->is_answered_early) ||
+        !kafka_exchange_state(request)->fetch.is_consumer) {
         return;
     }
     KAFKA_FOR_EACH_ITEM (item, request) {
-        add(state, (struct input){kafka_occurrence_in(request, item->partition), .kind = ADDED});
+        add(state,
+            (struct input){kafka_occurrence_in(request, item->partition), .kind = ADDED, .offset = item->offset});
     }
     for (uint32_t i = 0; i < kafka_list_count(fetch->forgotten); i++) {
         const struct kafka_partition *partition =

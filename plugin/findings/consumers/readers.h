@@ -30,6 +30,7 @@ struct kafka_reader_state {
     struct kafka_frame_time first;             /* Fetch response */
     struct kafka_frame_time seen;              /* the latest Fetch response that listed the partition */
     struct kafka_frame_time forgotten;         /* since when the fetch session has lacked it */
+    uint32_t seek_frame;                       /* latest request below `committed` whose response was captured first */
     uint32_t delivery_frame;                   /* of the latest batch, or 0 */
     int64_t position;                          /* after the latest batch received */
     int64_t data_end;                          /* the same, without markers and aborted batches */

@@ -344,7 +344,9 @@ static void on_message(void *context, const struct kafka_decoded *message)
     if (exchange->is_first_of_version) {
         (void)get_connection(state, message->connection);
     }
-    track_held_write(state, message->connection, exchange, &message->connection->fetch_time);
+    if (!exchange->follows_response) {
+        track_held_write(state, message->connection, exchange, &message->connection->fetch_time);
+    }
 }
 
 /* Returns the oldest request that the broker has received but not answered, or NULL. */

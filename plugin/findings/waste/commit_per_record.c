@@ -64,7 +64,9 @@ static void process(void *context, const void *data)
     bool is_wasteful = false;
 
     if (step != NULL) {
-        const struct kafka_log_offset lag = kafka_partition_lag(step->partition, step->offset, sent.frame);
+        struct kafka_log_offset lag = kafka_partition_lag(step->partition, step->offset, sent.frame);
+        /* The Fetch response with the record may be captured after the commit request. */
+        lag = lag.frame != 0 ? lag : kafka_partition_lag(step->partition, step->offset, input->response.at.frame);
         is_wasteful =
             lag.frame != 0 ? lag.offset >= MIN_LAG : kafka_time_between(&consumer->answered, &sent.time) <= MAX_IDLE;
         consumer->has_lag |= lag.offset >= MIN_LAG;
