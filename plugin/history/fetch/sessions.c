@@ -90,7 +90,7 @@ struct kafka_connection_sessions {
     wmem_map_t *fetch;                 /* session ID → struct kafka_session */
     wmem_map_t *share;                 /* struct kafka_member → struct kafka_session */
     struct kafka_session *opening;     /* the latest fetch session that awaits its ID, or NULL */
-    const struct kafka_exchange *last; /* the latest request in any session */
+    const struct kafka_exchange *last; /* the first request, or the latest that did not close its session */
 };
 
 struct request {
@@ -369,11 +369,14 @@ static struct kafka_session_snapshot *update_session(struct kafka_connection_ses
         apply_changes(session, request);
         session->is_incomplete = session->is_incomplete || request->is_truncated;
     }
-    if (is_last) {
+    /* After a gap, a closed session is kept for the requests that the closing one may have overtaken. */
+    if (!is_last) {
+        connection->last = request->message->exchange;
+        session->last_epoch = request->epoch;
+        session->last_frame = request->message->info.at.frame;
+    } else if (session->last_frame == 0 || request->message->connection->lost_frame <= session->last_frame) {
         wmem_map_remove(session_map(connection, request), session_key(request));
     }
-    session->last_epoch = request->epoch;
-    session->last_frame = request->message->info.at.frame;
     snapshot->id = session->id;
     snapshot->is_share = session->is_share;
     snapshot->first_frame = session->first_frame;
@@ -424,8 +427,8 @@ struct kafka_fetch_request kafka_sessions_track_request(const struct kafka_decod
         (request.is_share || request.id != 0 || request.epoch == KAFKA_SESSION_EPOCH_INITIAL)) {
         if (connection->sessions == NULL) {
             connection->sessions = new_connection(request.sessions->scope);
+            connection->sessions->last = message->exchange;
         }
-        connection->sessions->last = message->exchange;
         found.session = update_session(connection->sessions, &request);
     }
     /* The request that closes a fetch session is itself a full, sessionless fetch (KIP-227). */
