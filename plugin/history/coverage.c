@@ -221,9 +221,10 @@ static void count_undecoded(const struct counter *counter, const struct kafka_tc
     if (counter->follows_overlap && flow->syn.frame == 0 && span.start < flow->head_end && span.end - span.start > 1) {
         add(counter, KAFKA_OMITTED_BEFORE_OVERLAP, 1);
     }
-    int64_t bytes =
-        kafka_ranges_overlap(&flow->captured, (struct kafka_tcp_span){MAX(span.start, flow->head_end), span.end});
     const struct kafka_connection *connection = flow->tcp->connection;
+    bool has_header = connection != NULL && flow == flow->tcp->client && connection->proxy_size > 0;
+    span.start = MAX(span.start, has_header ? connection->proxy_size : flow->head_end);
+    int64_t bytes = kafka_ranges_overlap(&flow->captured, span);
     if (flow->lacks_reassembly) {
         add(counter, KAFKA_OMITTED_NO_REASSEMBLY, bytes > 0);
     } else if (connection != NULL && kafka_stream_has_overflowed(connection->streams[flow == flow->tcp->client])) {

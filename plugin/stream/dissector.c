@@ -147,7 +147,7 @@ int kafka_dissect_tcp(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void 
     if (tvb_captured_length(tvb) > 0 && *tvb_get_ptr(tvb, 0, 1) == 0) {
         return dissect(tvb, pinfo, tree, data);
     }
-    size_t proxy_size = kafka_proxy_show(tvb, pinfo, tree);
+    size_t proxy_size = kafka_proxy_show(tvb, pinfo, tree, data);
     if (proxy_size > 0) {
         dissect_after_proxy(tvb, pinfo, tree, data, proxy_size);
         return (int)tvb_captured_length(tvb);

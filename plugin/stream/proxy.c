@@ -3,6 +3,8 @@
 
 #include "stream/proxy.h"
 #include "host/escape.h"
+#include "host/tcp.h"
+#include "host/tcp_hook.h"
 #include "view/packet.h"
 
 #include <epan/address.h>
@@ -80,15 +82,19 @@ static const char *header_text(tvbuff_t *tvb, packet_info *pinfo, const struct k
                               header->ports[0], header->ports[1]);
 }
 
-size_t kafka_proxy_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
+size_t kafka_proxy_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, const struct tcpinfo *tcp)
 {
     struct kafka_proxy_header header;
+    struct kafka_connection *connection = read_header(tvb, &header) > 0 ? kafka_connection_get(pinfo) : NULL;
+    uint32_t end;
 
-    if (read_header(tvb, &header) == 0 || !kafka_proxy_is_at_start(kafka_connection_get(pinfo), pinfo)) {
+    if (connection == NULL || !(kafka_proxy_is_at_start(connection, pinfo) ||
+                                (tcp != NULL && kafka_tcp_hook_payload_end(pinfo, &end) &&
+                                 kafka_tcp_is_first_byte(connection, pinfo, end + tcp->seq - tcp->nxtseq)))) {
         return 0;
     }
     if (!pinfo->fd->visited) {
-        kafka_connection_get(pinfo)->proxy_size = (uint32_t)header.length;
+        connection->proxy_size = (uint32_t)header.length;
     }
     const char *text = kafka_printable(pinfo->pool, header_text(tvb, pinfo, &header));
     proto_item *root = proto_tree_add_item(tree, proto_kafka, tvb, 0, (int)header.length, ENC_NA);

@@ -5,16 +5,18 @@
 
 #include "compat.h"
 
+#include <epan/dissectors/packet-tcp.h>
+
 #include "history/connection.h"
 
 /* Returns the size of the PROXY header at the start of `tvb`, or 0 if there is none. */
 size_t kafka_proxy_header_size(tvbuff_t *tvb);
 
 /*
- * Shows the PROXY header at the start of `tvb` and returns its size. Returns 0 if there is none or the connection has
- * already carried a message.
+ * Shows the PROXY header at the start of `tvb` and returns its size. Returns 0 if there is none or a message precedes
+ * it in the stream. `tcp` may be NULL.
  */
-size_t kafka_proxy_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree);
+size_t kafka_proxy_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, const struct tcpinfo *tcp);
 
 /* Requests more data if the connection starts with an incomplete PROXY header. Returns whether it did. */
 bool kafka_proxy_wait(tvbuff_t *tvb, packet_info *pinfo);

@@ -337,6 +337,7 @@ SCENARIOS |= {
         fixed(100), transforms=(reorder(3),), preamble=http_connect, endpoints=server_at(3128)
     ),
     "SOCKS 5, late by 3": Scenario(fixed(100), transforms=(reorder(3),), preamble=socks, endpoints=server_at(1080)),
+    "PROXY 1, late by 3": Scenario(fixed(100), transforms=(reorder(3),), preamble=proxy_v1),
     "PROXY 2, late by 3": Scenario(fixed(100), transforms=(reorder(3),), preamble=proxy_v2),
     "SOCKS 5": Scenario(preamble=socks, endpoints=server_at(1080)),
     "SOCKS 5, small segments": Scenario(fixed(100), preamble=socks, endpoints=server_at(1080)),

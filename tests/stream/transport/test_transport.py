@@ -172,6 +172,7 @@ COMMON = (
     "SOCKS 5, late by 3",
     "HTTP CONNECT, late by 3",
     "HTTP CONNECT, port 3128",
+    "PROXY 1, late by 3",
     "PROXY 2",
     "TLS 1.2, records of 1400",
     "TLS 1.3, key update",
