@@ -65,7 +65,9 @@ static void track_plaintext(const struct kafka_framed *framed, bool is_message)
 
     if (!flow->is_framed && (has_request || (flow->syn.frame != 0 && flow == flow->tcp->client))) {
         flow->is_framed = true;
-        flow->head_end = MIN(flow->head_end, framed->span.start);
+        /* The sides of a proxy handshake take turns, so reordered bytes come after it. */
+        int64_t late = flow->has_preamble && flow->late.count > 0 ? flow->late.spans[0].start : 0;
+        flow->head_end = MIN(late > 0 ? MIN(late, flow->head_end) : flow->head_end, framed->span.start);
     }
     flow->source->is_plaintext |= has_request;
     if (is_message && framed->is_complete) {

@@ -31,8 +31,8 @@ typedef void kafka_segment_cb(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tre
 /* Sets the function that receives, in every pass, each payload that TCP did not pass to the plugin. */
 void kafka_tcp_hook_on_withheld(kafka_segment_cb *callback);
 
-/* Records that TCP has passed the current payload to the plugin. */
-void kafka_tcp_hook_set_delivered(void);
+/* Records whether the plugin has read the current payload. One that it passes on to TLS unread counts as withheld. */
+void kafka_tcp_hook_set_delivered(bool is_delivered);
 
 /*
  * Sets `*sequence` to the number in the current TCP header plus the payload's length. Returns false if the packet has

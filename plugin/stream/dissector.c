@@ -138,7 +138,7 @@ static void append_foreign_info(tvbuff_t *tvb, packet_info *pinfo)
 
 int kafka_dissect_tcp(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
 {
-    kafka_tcp_hook_set_delivered();
+    kafka_tcp_hook_set_delivered(true);
     /* An ICMP error only quotes the start of an earlier packet. */
     if (pinfo->flags.in_error_pkt) {
         return (int)tvb_captured_length(tvb);

@@ -112,7 +112,7 @@ int kafka_try_tls(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *dat
     }
     /* Decrypted data also sets first_frame, so later passes must compare it with the current frame. */
     const struct kafka_connection *connection = kafka_connection_get(pinfo);
-    if (connection->first_frame != 0 && connection->first_frame <= pinfo->num) {
+    if (connection->is_confirmed || (connection->first_frame != 0 && connection->first_frame <= pinfo->num)) {
         if (length < KAFKA_TLS_HEADER_SIZE || !may_be_misidentified(connection, pinfo)) {
             return 0;
         }
@@ -123,6 +123,7 @@ int kafka_try_tls(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *dat
     }
     conversation_set_dissector_from_frame_number(kafka_conversation_get(pinfo), first_frame, tls_handle);
     tls_set_appdata_dissector(tls_handle, pinfo, stream_handle);
+    kafka_tcp_hook_set_delivered(first_frame != 0);
     /* Wireshark allows reassembly only for the dissector directly above TCP, which TLS becomes with the next packet. */
     pinfo->can_desegment = pinfo->saved_can_desegment;
     return call_dissector_with_data(tls_handle, tvb, pinfo, tree, data);

@@ -23,11 +23,14 @@
 #include "view/item/fields.h"
 #include "stream/dissector.h"
 #include "host/preferences.h"
+#include "stream/plaintext.h"
 #include "stream/proxy.h"
 #include "host/takeover.h"
 #include "host/tcp.h"
 #include "host/tcp_hook.h"
 #include "view/capture.h"
+
+#define MAX_HELD_BYTES 65536 /* exceeds TCP's initial window */
 
 static heur_dissector_t smpp_heuristic;
 static heur_dissector_t dcerpc_heuristic;
@@ -59,16 +62,6 @@ static bool is_certain_request(tvbuff_t *tvb, size_t offset)
            (kafka_request_has_client_id(&bytes) || end == tvb_reported_length(tvb));
 }
 
-/* Records the sender as the client, regardless of ports and the TCP handshake, unless the client is already known. */
-static void set_sender_as_client(packet_info *pinfo)
-{
-    struct kafka_connection *connection = kafka_connection_get(pinfo);
-
-    if (!pinfo->fd->visited && connection->client == NULL) {
-        kafka_connection_set_client(connection, pinfo, true);
-    }
-}
-
 /* Assigns the connection to this dissector if `tvb` starts with an unambiguous request. Returns whether it did. */
 static bool claim_by_request(tvbuff_t *tvb, packet_info *pinfo)
 {
@@ -77,13 +70,16 @@ static bool claim_by_request(tvbuff_t *tvb, packet_info *pinfo)
         return false;
     }
     /*
-     * With conversation_set_dissector(), later passes would deliver earlier frames that the first pass did not. If the
+     * With conversation_set_dissector(), later passes would deliver earlier frames that were not buffered. If the
      * built-in PROXY dissector is the caller, it must see this frame again in later passes, so start at the next one.
      */
     bool via_proxy = kafka_proxy_is_caller(pinfo);
-    conversation_set_dissector_from_frame_number(kafka_conversation_get(pinfo), pinfo->num + (via_proxy ? 1 : 0),
-                                                 tcp_handle);
-    set_sender_as_client(pinfo);
+    conversation_set_dissector_from_frame_number(kafka_conversation_get(pinfo), pinfo->num + via_proxy, tcp_handle);
+    const struct kafka_tcp_flow *flow = kafka_tcp_hook_flow(pinfo);
+    if (!via_proxy && flow != NULL && flow->tcp->held_frame != 0) {
+        conversation_set_dissector_from_frame_number(kafka_conversation_get(pinfo), flow->tcp->held_frame, tcp_handle);
+    }
+    kafka_connection_set_client(kafka_connection_get(pinfo), pinfo, true);
     return true;
 }
 
@@ -92,19 +88,42 @@ static kafka_heuristic_result recognize_tcp(tvbuff_t *tvb, packet_info *pinfo, p
     return claim_by_request(tvb, pinfo) && kafka_dissect_tcp(tvb, pinfo, tree, data) > 0;
 }
 
-bool kafka_heuristics_select(tvbuff_t *tvb, packet_info *pinfo)
+/* Returns the dissector that TCP selects by port, or NULL. Without a handshake, another protocol's port wins. */
+static dissector_handle_t select_by_port(const struct kafka_tcp_flow *client)
 {
-    dissector_handle_t assigned = conversation_get_dissector(kafka_conversation_get(pinfo), pinfo->num);
-    dissector_handle_t by_source = dissector_get_uint_handle(tcp_ports, pinfo->srcport);
-    dissector_handle_t by_destination = dissector_get_uint_handle(tcp_ports, pinfo->destport);
+    dissector_handle_t by_client = dissector_get_uint_handle(tcp_ports, client->sender.port);
+    dissector_handle_t by_server = dissector_get_uint_handle(tcp_ports, kafka_tcp_peer(client)->sender.port);
+    bool server_wins = MAX(client->syn.frame, kafka_tcp_peer(client)->syn.frame) != 0 &&
+                       by_client == dissector_get_default_uint_handle("tcp.port", client->sender.port);
 
-    if (assigned != NULL) {
-        return assigned == tcp_handle;
+    return by_server != NULL && (server_wins || by_client == NULL || by_client == tcp_handle) ? by_server : by_client;
+}
+
+bool kafka_heuristics_select(tvbuff_t *tvb, packet_info *pinfo, bool is_unread)
+{
+    struct kafka_tcp_flow *flow = kafka_tcp_hook_flow(pinfo);
+    struct kafka_tcp *tcp = flow->tcp;
+    dissector_handle_t by_port = select_by_port(tcp->client != NULL ? tcp->client : flow);
+    bool may_claim = by_port == tcp_handle || (by_port == NULL && kafka_heuristic_is_enabled("kafka_tcp"));
+
+    /* A request at the start of the stream overrules whatever the later segments resembled. */
+    if (tcp->held_frame != 0 && flow->segment_end == tvb_reported_length(tvb) && claim_by_request(tvb, pinfo)) {
+        tcp->has_tls_handshake = tcp->has_tls_data = false;
+        return true;
     }
-    if (by_source == NULL && by_destination == NULL) {
-        return kafka_heuristic_is_enabled("kafka_tcp") && claim_by_request(tvb, pinfo);
+    if (is_unread && !tcp->has_tls_handshake && !tcp->has_tls_data &&
+        !kafka_is_tls_record(tvb_get_ptr(tvb, 0, (int)tvb_captured_length(tvb)), tvb_captured_length(tvb))) {
+        dissector_handle_t assigned = conversation_get_dissector(kafka_conversation_get(pinfo), pinfo->num);
+        if (tcp->candidate != NULL || assigned == tcp_handle ||
+            (assigned == NULL && may_claim && (by_port != NULL || claim_by_request(tvb, pinfo)))) {
+            return true;
+        }
     }
-    return (by_source == NULL || by_source == tcp_handle) && (by_destination == NULL || by_destination == tcp_handle);
+    if (may_claim && flow == tcp->client && flow->syn.frame != 0 && tcp->turns == 1 &&
+        flow->segment_end <= MAX_HELD_BYTES && kafka_tcp_lacks(flow, (struct kafka_tcp_span){0, flow->segment_end})) {
+        kafka_plaintext_hold(tvb, pinfo, flow);
+    }
+    return false;
 }
 
 /* Returns whether another half or leg of the connection shows that a broker sends this flow. */
@@ -151,9 +170,7 @@ static void recognize_broker(packet_info *pinfo, const struct kafka_tcp_flow *fl
     if (connection->client == NULL || flow->tcp->is_redirected) {
         conversation_set_dissector(conversation, tcp_handle);
     }
-    if (connection->client == NULL) {
-        kafka_connection_set_client(connection, pinfo, to_broker);
-    }
+    kafka_connection_set_client(connection, pinfo, to_broker);
 }
 
 /* Returns whether the user assigned the port to another dissector. TLS tries heuristics before its port table. */
@@ -244,7 +261,7 @@ static kafka_heuristic_result recognize_tls(tvbuff_t *tvb, packet_info *pinfo, p
         return true;
     }
     if (is_certain_request(tvb, 0)) {
-        set_sender_as_client(pinfo);
+        kafka_connection_set_client(kafka_connection_get(pinfo), pinfo, true);
     } else if (is_early_response(tvb, pinfo)) {
         kafka_connection_set_client(kafka_connection_get(pinfo), pinfo, false);
     } else {

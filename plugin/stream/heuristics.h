@@ -12,8 +12,9 @@ void kafka_heuristics_handoff(dissector_handle_t tcp, dissector_handle_t stream)
 
 /*
  * Returns whether a payload that TCP withheld is meant for this dissector, going by the conversation, the ports and the
- * heuristic. False if a port belongs to another protocol. The heuristic also claims the connection.
+ * heuristic, which also claims the connection. If not, it is buffered if it may have overtaken a first request.
+ * `is_unread` is false if another dissector has taken the payload. First pass only.
  */
-bool kafka_heuristics_select(tvbuff_t *tvb, packet_info *pinfo);
+bool kafka_heuristics_select(tvbuff_t *tvb, packet_info *pinfo, bool is_unread);
 
 #endif

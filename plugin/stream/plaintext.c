@@ -13,6 +13,7 @@
 #include "stream/claim.h"
 #include "stream/framing.h"
 #include "stream/locate.h"
+#include "stream/roles.h"
 #include "view/capture.h"
 #include "view/packet.h"
 #include "view/pdu/fragments.h"
@@ -100,7 +101,7 @@ static void frame_messages(struct kafka_call *segment, struct kafka_call *call, 
     call->connection->is_confirmed |= direction->sync >= KAFKA_SYNC_CONFIRMED;
 }
 
-/* The kafka_framer. `context` is the call for the current segment. */
+/* The kafka_framer. `context` is the call for the current segment, which has no tvbuff if it is only buffered. */
 static void frame(void *context, struct kafka_stream_data *data)
 {
     struct kafka_call *segment = context;
@@ -116,7 +117,7 @@ static void frame(void *context, struct kafka_stream_data *data)
         kafka_locate_skip_decoded(&call);
         return;
     }
-    if (!kafka_locate_begin(&call)) {
+    if (call.tvb == NULL || !kafka_locate_begin(&call)) {
         kafka_stream_consume(data, data->length, false);
         return;
     }
@@ -171,12 +172,30 @@ static void add_segment(struct kafka_call *call)
     };
 
     kafka_stream_add(stream, &segment, frame, call);
+    /* TCP will withhold the segment that fills the gap, so no proxy dissector will show where the tunnel leads. */
+    if (flow != NULL && flow->has_preamble && flow->tcp->connection == NULL && kafka_tcp_lacks(flow, flow->sent)) {
+        flow->tcp->candidate = call->connection;
+        kafka_connection_set_client(call->connection, call->pinfo, call->to_broker);
+    }
     if (call->to_broker) {
         kafka_connection_update_lost_frame(call->connection, kafka_stream_last_state(stream));
         if (call->captured < call->length) {
             call->connection->request_count_at_loss = call->connection->request_count;
         }
     }
+}
+
+void kafka_plaintext_hold(tvbuff_t *payload, packet_info *pinfo, struct kafka_tcp_flow *flow)
+{
+    struct kafka_call call = {.pinfo = pinfo, .connection = kafka_connection_get(pinfo), .flow = flow};
+
+    call.length = call.captured = tvb_captured_length(payload);
+    call.data = tvb_get_ptr(payload, 0, (int)call.captured);
+    call.sequence = flow->origin + (uint32_t)flow->segment_end - tvb_reported_length(payload);
+    call.to_broker = call.has_sequence = call.can_reassemble = true;
+    flow->tcp->held_frame = flow->tcp->held_frame != 0 ? flow->tcp->held_frame : pinfo->num;
+    kafka_connection_set_client(call.connection, pinfo, true);
+    add_segment(&call);
 }
 
 static struct kafka_segment_range range_of(const struct kafka_call *segment, uint32_t sequence, size_t length)

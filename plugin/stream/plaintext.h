@@ -13,4 +13,7 @@
 /* Dissects a call that has sequence numbers. Returns false if its connection is not recognized as Kafka. */
 bool kafka_plaintext_dissect(struct kafka_call *segment);
 
+/* Buffers the current segment of a client's `flow` without showing it or claiming its connection. First pass only. */
+void kafka_plaintext_hold(tvbuff_t *payload, packet_info *pinfo, struct kafka_tcp_flow *flow);
+
 #endif

@@ -43,8 +43,10 @@ static void set_endpoints(struct kafka_connection *connection, const packet_info
 
 void kafka_connection_set_client(struct kafka_connection *connection, const packet_info *pinfo, bool to_broker)
 {
+    if (pinfo->fd->visited || connection->client != NULL) {
+        return;
+    }
     struct kafka_client_side *client = wmem_new(connection->scope, struct kafka_client_side);
-
     client->first_frame = pinfo->num;
     client->port = (uint16_t)(to_broker ? pinfo->srcport : pinfo->destport);
     copy_address_wmem(connection->scope, &client->address, to_broker ? &pinfo->src : &pinfo->dst);

@@ -7,7 +7,7 @@
 
 #include "stream/call.h"
 
-/* Records the packet's sender (if `to_broker`) or receiver as the client, from this frame onward. First pass only. */
+/* In the first pass, makes the sender (if `to_broker`) or receiver the client from this frame on, if none is known. */
 void kafka_connection_set_client(struct kafka_connection *connection, const packet_info *pinfo, bool to_broker);
 
 /* Tries to identify the client if it is still unknown, then sets call->to_broker and call->direction. */
