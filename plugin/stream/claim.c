@@ -6,6 +6,7 @@
 #include "wire/fit.h"
 #include "wire/header.h"
 #include "wire/sasl.h"
+#include "net/connections.h"
 #include "stream/foreign.h"
 #include "stream/search.h"
 #include "host/tcp.h"
@@ -74,19 +75,21 @@ bool kafka_is_first_message(const struct kafka_call *call)
 
 bool kafka_should_claim(struct kafka_call *call)
 {
-    struct kafka_direction *direction = call->direction;
+    const struct kafka_tcp_flow *flow = call->flow;
     size_t unsure;
 
     if (!call->has_sequence) {
         bool is_kafka = kafka_probe(call, 0, KAFKA_HINT_SEGMENT) != KAFKA_MATCH_NO || starts_with_valid_request(call);
-        direction->sync = is_kafka ? KAFKA_SYNC_CONFIRMED : KAFKA_SYNC_LOST;
+        call->direction->sync = is_kafka ? KAFKA_SYNC_CONFIRMED : KAFKA_SYNC_LOST;
         return is_kafka;
     }
-    if (direction->sync != KAFKA_SYNC_LOST) {
+    if (call->direction->sync != KAFKA_SYNC_LOST) {
         return true;
     }
     bool is_found =
         kafka_search(call, 0, call->at_segment_start ? KAFKA_HINT_SEGMENT : KAFKA_HINT_NONE, &unsure) < call->length;
     call->probe_count = 0;
-    return is_found || (unsure < call->length && call->length <= KAFKA_TINY_SEGMENT && kafka_can_wait(call));
+    /* Zeros that overtake the client's first bytes may be the padding of a TLS hello. */
+    bool early = flow != NULL && flow->syn.frame != 0 && flow->tcp->turns == 1 && kafka_tcp_lacks(flow, flow->sent);
+    return is_found || (unsure < call->length && call->length <= KAFKA_TINY_SEGMENT && kafka_can_wait(call) && !early);
 }

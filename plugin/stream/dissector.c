@@ -7,8 +7,6 @@
 
 #include "stream/dissector.h"
 
-#include <epan/dissectors/packet-tcp.h>
-
 #include "history/track.h"
 #include "host/preferences.h"
 #include "host/tcp.h"
