@@ -51,25 +51,38 @@ static const struct kafka_reassembled *reassemble(const struct kafka_call *call,
     return message;
 }
 
+/* Shows the skipped bytes that this segment was the first to carry. Only those can become its fragments later. */
+static void show_skipped(struct kafka_call *segment, const struct kafka_stream_data *data, struct kafka_boundary skip)
+{
+    uint32_t count;
+    const struct kafka_fragment *parts = kafka_stream_fragments(data, skip.size, segment->pinfo->pool, &count);
+
+    for (uint32_t i = 0; i < count; i++) {
+        size_t offset = parts[i].sequence - segment->sequence;
+        /* The frame number alone is not unique under a read filter. */
+        if (parts[i].at.frame == segment->pinfo->num && offset < segment->length) {
+            skip.size = MIN(parts[i].length, segment->length - offset);
+            kafka_show_boundary(segment, offset, &skip);
+        }
+    }
+}
+
 /* Shows what was located at `offset` in `call`: from the segment if that has all of it, and otherwise from a copy. */
 static void show_located(struct kafka_call *segment, const struct kafka_call *call,
                          const struct kafka_stream_data *data, size_t offset, struct kafka_boundary boundary)
 {
     /* A wrong length prefix is shown whole, even if the next message starts inside it. */
     size_t length = MIN(MAX(boundary.size, KAFKA_LENGTH_SIZE), call->length - offset);
-    int64_t start = (int32_t)(call->sequence + (uint32_t)offset - segment->sequence);
 
     segment->direction = call->direction;
     if (boundary.kind == KAFKA_BOUNDARY_SKIP) {
         /* Bytes after a gap in a known message are ordinary segments of it. Others are shown in their own frame. */
         bool is_awaited = offset < call->start_offset && call->direction->is_interrupted && kafka_can_wait(call);
-        int64_t size = MIN(start + (int64_t)boundary.size, (int64_t)segment->length) - MAX(start, 0);
-        if (size > 0 && !is_awaited) {
-            boundary.size = (size_t)size;
-            kafka_show_boundary(segment, (size_t)MAX(start, 0), &boundary);
+        if (!is_awaited) {
+            show_skipped(segment, data, boundary);
         }
     } else if (kafka_stream_is_in_segment(data, length)) {
-        kafka_show_boundary(segment, (size_t)start, &boundary);
+        kafka_show_boundary(segment, call->sequence + (uint32_t)offset - segment->sequence, &boundary);
     } else {
         struct kafka_call message = show_reassembled(segment, reassemble(call, data, offset, length));
         kafka_show_boundary(&message, 0, &boundary);

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.common.gui import wireshark
 from tests.common.marks import sweeps
 from tests.common.tshark import Tshark
 from tests.stream.reassembly.impairments import impaired, original
@@ -76,3 +77,12 @@ def test_drops(tshark: Tshark, scratch: Path, impairments: str, mode: str, seeds
     assert 0 < incomplete < complete / 10
     if wrong or len(missing) > complete / 1000:
         pytest.fail(describe(f"{impairments}, {complete} complete messages", missing, wrong), pytrace=False)
+
+
+@pytest.mark.parametrize("seed", sweeps([1, 2, 3, 4], 1))
+def test_reloading_keeps_the_rows(tshark: Tshark, scratch: Path, seed: int) -> None:
+    """The GUI filters in the first pass when it reloads, and in a later pass otherwise."""
+    path = impaired("pipelined", "all", seed).write(scratch / "impaired.pcap")
+    options = ["-Y", "kafka", "-Tfields", "-eframe.number"]
+    assert wireshark(0).read(path, options).text.split() == tshark.read(path, ["-2", *options]).text.split() != []
+    assert tshark.read(path, ["-2", "-Y", "kafka.continuation"]).text == ""
