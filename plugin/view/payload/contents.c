@@ -31,6 +31,7 @@ struct builder {
     bool is_displayed;
     struct kafka_json_writer preview;
     unsigned depth;
+    unsigned values;                                /* seen so far, including containers */
     struct level levels[KAFKA_VALUE_MAX_DEPTH + 2]; /* a windowed key adds one */
 };
 
@@ -184,6 +185,14 @@ static void on_event(void *context, const struct kafka_value_event *event)
     if (event->kind == KAFKA_VALUE_END) {
         close_container(builder, event);
         return;
+    }
+    /* Values may share an offset. 4.6 takes 50,000 such items for a loop, unless one has another data source. */
+    if (KAFKA_WIRESHARK_AT_LEAST(4, 6) && ++builder->values % 8192 == 0 &&
+        kafka_payload_reserve_items(builder->view, 1)) {
+        tvbuff_t *other = tvb_new_child_real_data(builder->view->body, (const uint8_t *)"", 1, 1);
+        bool was_visible = proto_tree_set_visible(builder->view->tree, true);
+        proto_item_set_hidden(kafka_add_label(builder->view->tree, other, 1, 0)); /* the check ignores offset 0 */
+        proto_tree_set_visible(builder->view->tree, was_visible);
     }
     g_string_truncate(path, parent->path_length);
     if (event->name != NULL) {

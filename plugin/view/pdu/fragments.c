@@ -61,7 +61,10 @@ static void show_list(tvbuff_t *segment, tvbuff_t *tvb, proto_tree *tree, const 
     }
     proto_item_set_generated(proto_tree_add_uint(list, hf_fragment_count, tvb, 0, 0, message->fragment_count));
     /* An item in another data source resets the check for loops, which in 4.6 expects increasing offsets. */
-    proto_item_set_generated(proto_tree_add_uint(list, hf_reassembled_length, segment, 0, 0, message->length));
+    bool was_visible = proto_tree_set_visible(tree, true); /* an invisible tree may omit the item */
+    int end = (int)tvb_captured_length(segment);           /* the check ignores offset 0 */
+    proto_item_set_generated(proto_tree_add_uint(list, hf_reassembled_length, segment, end, 0, message->length));
+    proto_tree_set_visible(tree, was_visible);
 }
 
 tvbuff_t *kafka_fragments_show(tvbuff_t *segment, packet_info *pinfo, proto_tree *tree,

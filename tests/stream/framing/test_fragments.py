@@ -81,6 +81,26 @@ def test_filter_while_the_gui_loads(scratch: Path) -> None:
     assert wireshark(0).read(path, ["-Y", "kafka", "-Tfields", "-eframe.number"]).text.split() == ["4", "5", "8"]
 
 
+@pytest.mark.parametrize("options", [(), ("-2",), OUT_OF_ORDER], ids=["one-pass", "two-pass", "out-of-order"])
+def test_many_fields_after_the_list(tshark: Tshark, scratch: Path, options: tuple[str, ...]) -> None:
+    """Wireshark 4.6 reports a dissector bug after 50,000 items that start before the last listed segment."""
+    message = produce_request(2, bytes(Batch([Record(i) for i in range(20_000)])))
+    *earlier, late, last = range(-(-len(message) // SEGMENT))
+    path = sent_in_order((*earlier, last, late), message).write(scratch / "records.pcap")
+    names = ["kafka.fragment", "kafka.record_length", "kafka.message_key", "kafka.message_value"]
+    row = tshark.fields(path, names, options)[-1]
+    assert [len(row[name]) for name in names[1:]] == [20_000] * 3
+    assert len(row["kafka.fragment"]) > len(earlier)
+
+
+def test_many_fields_in_one_value(tshark: Tshark, scratch: Path) -> None:
+    """The members of a JSON value all have the same offset, which Wireshark 4.6 must not take for a loop."""
+    connection = opened()
+    connection.request(produce(str(list(range(60_000))).encode()))
+    row = tshark.fields(connection.capture.write(scratch / "json.pcap"), ["kafka.decoded"])[-1]
+    assert row["kafka.decoded"] == [f"value={i}" for i in range(60_000)]
+
+
 def test_info_of_a_late_first_segment(tshark: Tshark, scratch: Path) -> None:
     lines = tshark.read(sent_in_order((2, 0, 1)).write(scratch / "message.pcap"), []).text.splitlines()
     assert "] Start of Produce" in lines[FIRST_FRAME]
