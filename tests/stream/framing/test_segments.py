@@ -385,3 +385,15 @@ def test_keep_alive(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -> N
     dissection = dissect(tshark, capture, scratch, passes)
     assert dissection.correlation_ids == [1, 1, 2, 2]
     assert dissection.malformed == []
+
+
+@PASSES
+def test_a_late_first_byte_without_a_handshake(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -> None:
+    capture, request = Capture(), heartbeat_request(1)
+    connection = Connection(capture)
+    start = connection.sent[CLIENT]
+    connection.skip(CLIENT, 1)
+    connection.request(request[1:] + heartbeat_request(2))
+    connection.response(heartbeat_response(2))
+    connection.segment(CLIENT, start, request[:1])
+    assert dissect(tshark, capture, scratch, passes).correlation_ids == [2, 2, 1]
