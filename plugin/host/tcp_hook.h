@@ -31,7 +31,7 @@ typedef void kafka_segment_cb(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tre
 /* Sets the function that receives, in every pass, each payload that TCP did not pass to the plugin. */
 void kafka_tcp_hook_on_withheld(kafka_segment_cb *callback);
 
-/* Records whether the plugin has read the current payload. One that it passes on to TLS unread counts as withheld. */
+/* Records whether the plugin has read the current payload. If not, the payload is handled as withheld. */
 void kafka_tcp_hook_set_delivered(bool is_delivered);
 
 /*

@@ -248,7 +248,7 @@ static void track_tls(struct kafka_tcp_flow *flow, const struct kafka_tcp_segmen
     }
 }
 
-/* An extra element of `delays` has the late ACKs before the latest one, so that it can be retracted. */
+/* An extra element of `delays` has the late ACKs before the latest one, so that the latest can be retracted. */
 enum { EARLIER_LATE_ACKS = KAFKA_TCP_DELAY_KINDS };
 
 static void add_delay(struct kafka_tcp_flow *flow, enum kafka_tcp_delay_kind kind, const struct kafka_frame_time *start,

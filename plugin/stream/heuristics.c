@@ -107,7 +107,8 @@ bool kafka_heuristics_select(tvbuff_t *tvb, packet_info *pinfo, bool is_unread)
     bool may_claim = by_port == tcp_handle || (by_port == NULL && kafka_heuristic_is_enabled("kafka_tcp"));
 
     /* A request at the start of the stream overrules whatever the later segments resembled. */
-    if (tcp->held_frame != 0 && flow->segment_end == tvb_reported_length(tvb) && claim_by_request(tvb, pinfo)) {
+    if (tcp->held_frame != 0 && flow == tcp->client && flow->segment_end == tvb_reported_length(tvb) &&
+        claim_by_request(tvb, pinfo)) {
         tcp->has_tls_handshake = tcp->has_tls_data = false;
         return true;
     }

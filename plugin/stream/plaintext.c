@@ -186,7 +186,8 @@ static void add_segment(struct kafka_call *call)
 
     kafka_stream_add(stream, &segment, frame, call);
     /* TCP will withhold the segment that fills the gap, so no proxy dissector will show where the tunnel leads. */
-    if (flow != NULL && flow->has_preamble && flow->tcp->connection == NULL && kafka_tcp_lacks(flow, flow->sent)) {
+    if (call->tvb != NULL && flow != NULL && flow->has_preamble && flow->tcp->connection == NULL &&
+        kafka_tcp_lacks(flow, flow->sent)) {
         flow->tcp->candidate = call->connection;
         kafka_connection_set_client(call->connection, call->pinfo, call->to_broker);
     }

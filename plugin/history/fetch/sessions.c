@@ -90,7 +90,7 @@ struct kafka_connection_sessions {
     wmem_map_t *fetch;                 /* session ID → struct kafka_session */
     wmem_map_t *share;                 /* struct kafka_member → struct kafka_session */
     struct kafka_session *opening;     /* the latest fetch session that awaits its ID, or NULL */
-    const struct kafka_exchange *last; /* the first request, or the latest that did not close its session */
+    const struct kafka_exchange *last; /* the latest request that did not close its session, or else the first */
 };
 
 struct request {

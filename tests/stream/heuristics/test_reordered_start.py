@@ -123,3 +123,13 @@ def test_another_protocol_keeps_its_connection(tshark: Tshark, scratch: Path) ->
     path = start.send(Capture(), (2, 1, 0)).capture.write(scratch / "start.pcap")
     for options in ((), ("-2",)):
         assert rows(tshark, path, (*options, "-Ykafka"), "frame.number") == []
+
+
+def test_reordered_text_is_dissected_as_without_the_plugin(tshark: Tshark, scratch: Path) -> None:
+    capture, line = Capture(), b"a line of some unknown text protocol\r\n"
+    connection = Connection(capture, server_port=OTHER_PORT).open()
+    start = connection.sent[CLIENT]
+    for index in 0, 2, 1, 3:
+        connection.segment(CLIENT, start + index * len(line), line)
+    path = capture.write(scratch / "text.pcap")
+    assert tshark.read(path, []).text == Tshark(plugin=False).read(path, []).text
