@@ -115,6 +115,10 @@ bool kafka_heuristics_select(tvbuff_t *tvb, packet_info *pinfo, bool is_unread)
     if (is_unread && !tcp->has_tls_handshake && !tcp->has_tls_data &&
         !kafka_is_tls_record(tvb_get_ptr(tvb, 0, (int)tvb_captured_length(tvb)), tvb_captured_length(tvb))) {
         dissector_handle_t assigned = conversation_get_dissector(kafka_conversation_get(pinfo), pinfo->num);
+        /* The built-in PROXY dissector keeps the conversation, but would have passed the payload on. */
+        if (assigned != NULL && dissector_handle_get_protocol_index(assigned) == proto_get_id_by_filter_name("proxy")) {
+            assigned = NULL;
+        }
         if (tcp->candidate != NULL || assigned == tcp_handle ||
             (assigned == NULL && may_claim && (by_port != NULL || claim_by_request(tvb, pinfo)))) {
             return true;
