@@ -70,6 +70,7 @@ struct kafka_tcp_connections *kafka_tcp_connections_new(wmem_allocator_t *scope)
     all->sources = wmem_map_new(scope, hash_endpoint, is_same_endpoint);
     all->sightings = wmem_map_new(scope, kafka_int64_hash, g_int64_equal);
     all->tls_failures = wmem_map_new(scope, kafka_direct_hash, g_direct_equal);
+    all->server_names = wmem_map_new(scope, kafka_str_hash, g_str_equal);
     return all;
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "net/close.h"
+#include "wire/proxy.h"
 
 enum { CLIENT_HELLO = 1, SERVER_HELLO = 2 };
 enum { LEVEL_WARNING = 1, LEVEL_FATAL = 2 };
@@ -28,6 +29,54 @@ struct kafka_tls_held {
     struct kafka_tcp_segment segment;
     uint8_t payload[];
 };
+
+/* The body of a Client Hello, as far as it is in its first record. */
+struct kafka_tls_hello {
+    struct kafka_tcp_span missing; /* the rest of that record */
+    size_t length;                 /* of the whole body */
+    size_t size;                   /* of `bytes` */
+    uint8_t *bytes;
+};
+
+static void set_server_name(struct kafka_tcp *tcp, const char *name)
+{
+    tcp->lacks_server_name = name[0] == '\0';
+    tcp->server_name = wmem_map_lookup(tcp->all->server_names, name);
+    if (tcp->server_name == NULL && !tcp->lacks_server_name) {
+        char *copy = wmem_strdup(tcp->all->scope, name);
+        wmem_map_insert(tcp->all->server_names, copy, copy);
+        tcp->server_name = copy;
+    }
+}
+
+/* Adds a segment at stream offset `start` to the Client Hello. Frees the hello unless more bytes can give its name. */
+static void read_hello(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment, int64_t start)
+{
+    struct kafka_tcp_connections *all = flow->tcp->all;
+    struct kafka_tls_hello *hello = flow->tls.hello;
+    char name[KAFKA_TLS_NAME_SIZE];
+
+    if (hello == NULL || hello->missing.start < start || hello->missing.start >= start + segment->captured) {
+        return;
+    }
+    size_t size = (size_t)(MIN(start + segment->captured, hello->missing.end) - hello->missing.start);
+    hello->bytes = wmem_realloc(all->scope, hello->bytes, hello->size + size);
+    memcpy(hello->bytes + hello->size, segment->payload + (hello->missing.start - start), size);
+    hello->size += size;
+    hello->missing.start += (int64_t)size;
+    all->tls_held_size += size;
+    enum kafka_status status =
+        kafka_tls_read_server_name((struct kafka_cursor){hello->bytes, 0, hello->length, hello->size}, name);
+    if (status == KAFKA_OK) {
+        set_server_name(flow->tcp, name);
+    }
+    if (status != KAFKA_TRUNCATED || hello->missing.start == hello->missing.end ||
+        segment->captured < segment->length || all->tls_held_size > MAX_HELD_SIZE / 2) {
+        all->tls_held_size -= hello->size;
+        wmem_free(all->scope, hello->bytes);
+        wmem_free(all->scope, g_steal_pointer(&flow->tls.hello));
+    }
+}
 
 static bool is_error(int code)
 {
@@ -94,6 +143,12 @@ static void track_record(struct kafka_tcp_flow *flow, const struct kafka_frame_t
     if (type == KAFKA_TLS_HANDSHAKE && length >= 4 &&
         body[0] == (flow == flow->tcp->client ? CLIENT_HELLO : SERVER_HELLO) &&
         (!tls->has_changed_cipher || (kafka_load32(body) & 0xffffff) == length - 4)) {
+        if (!tls->has_hello && body[0] == CLIENT_HELLO && length > 4) {
+            tls->hello = wmem_new0(flow->tcp->all->scope, struct kafka_tls_hello);
+            tls->hello->missing.start = tls->next + tls->head_size;
+            tls->hello->missing.end = tls->next + KAFKA_TLS_HEADER_SIZE + length;
+            tls->hello->length = kafka_load32(body) & 0xffffff;
+        }
         tls->has_hello = true;
         flow->tcp->has_tls_handshake = true;
     } else if (type == KAFKA_TLS_DATA || (type == KAFKA_TLS_HANDSHAKE && tls->has_changed_cipher)) {
@@ -121,7 +176,13 @@ static bool starts_with_hello(const struct kafka_tcp_segment *segment)
 static void read_segment(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment, int64_t start)
 {
     struct kafka_tls_flow *tls = &flow->tls;
+    struct kafka_proxy_header header;
 
+    if (start == 0 && tls->next == 0 && kafka_proxy_header_read(segment->payload, segment->captured, &header) > 0) {
+        flow->tcp->has_proxy_header = true;
+        tls->next = (int64_t)header.length;
+    }
+    read_hello(flow, segment, start);
     tls->has_skipped |= kafka_tcp_lacks(flow, (struct kafka_tcp_span){flow->sent.start, start});
     /* After a loss, try the start of each segment, where every write by the application puts a record. */
     if (tls->next + tls->head_size < start) {
@@ -147,6 +208,7 @@ static void read_segment(struct kafka_tcp_flow *flow, const struct kafka_tcp_seg
         }
         if (has_head(tls)) {
             track_record(flow, &segment->at);
+            read_hello(flow, segment, start);
             tls->next += KAFKA_TLS_HEADER_SIZE + kafka_tls_record_length(tls->head);
             tls->head_size = 0;
         }

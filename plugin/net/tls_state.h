@@ -40,6 +40,7 @@ struct kafka_tls_flow {
     struct kafka_tls_order order;
 
     struct kafka_tls_held *held;             /* handshake segments after a gap, in stream order; or NULL */
+    struct kafka_tls_hello *hello;           /* the Client Hello until its server name has been read; or NULL */
     bool has_skipped;                        /* a segment was read although earlier bytes were missing */
     int64_t next;                            /* stream offset of the next record */
     uint8_t head[KAFKA_TLS_HEADER_SIZE + 4]; /* its header and that of a handshake message */

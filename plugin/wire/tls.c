@@ -1,6 +1,75 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "wire/tls.h"
 
+#include <string.h>
+
+enum { VERSION_AND_RANDOM_SIZE = 34, SERVER_NAME_EXTENSION = 0, HOST_NAME_TYPE = 0 };
+
+/*
+ * Skips `skip` bytes and a vector with a length of `width` bytes. Returns a cursor over the contents, which may be
+ * truncated. Returns an empty cursor if `status` is or becomes an error.
+ */
+static struct kafka_cursor read_vector(struct kafka_cursor *from, size_t skip, size_t width, enum kafka_status *status)
+{
+    struct kafka_span span = {.offset = from->offset + skip + width};
+
+    *status = *status == KAFKA_OK ? kafka_need(from, skip + width) : *status;
+    if (*status == KAFKA_OK) {
+        const uint8_t *prefix = from->data + from->offset + skip;
+        size_t length = width == 1 ? prefix[0] : kafka_load16(prefix);
+        *status = length <= from->limit - span.offset ? KAFKA_OK : KAFKA_BAD_LENGTH;
+        span.length = *status == KAFKA_OK ? length : 0;
+        from->offset = span.offset + span.length;
+    }
+    return kafka_enter_span(from, &span);
+}
+
+static enum kafka_status read_host_name(struct kafka_cursor extension, char *name)
+{
+    enum kafka_status status = kafka_need(&extension, kafka_remaining(&extension));
+    struct kafka_cursor list = read_vector(&extension, 0, 2, &status);
+    size_t type_offset = list.offset;
+    const struct kafka_cursor host = read_vector(&list, 1, 2, &status);
+    size_t length = kafka_remaining(&host);
+
+    if (length > 0 && host.data[host.limit - 1] == '.') {
+        length--;
+    }
+    if (length == 0 || length >= KAFKA_TLS_NAME_SIZE || list.data[type_offset] != HOST_NAME_TYPE) {
+        return status != KAFKA_OK ? status : KAFKA_BAD_LENGTH;
+    }
+    for (size_t i = 0; i < length; i++) {
+        uint8_t byte = host.data[host.offset + i];
+        name[i] = (char)(byte >= 'A' && byte <= 'Z' ? byte - 'A' + 'a' : byte);
+    }
+    name[length] = '\0';
+    bool is_valid = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-_.") == length && name[length - 1] != '.';
+    return is_valid ? KAFKA_OK : KAFKA_BAD_LENGTH;
+}
+
+enum kafka_status kafka_tls_read_server_name(struct kafka_cursor hello, char name[KAFKA_TLS_NAME_SIZE])
+{
+    enum kafka_status status = KAFKA_OK;
+
+    (void)read_vector(&hello, VERSION_AND_RANDOM_SIZE, 1, &status); /* session ID */
+    (void)read_vector(&hello, 0, 2, &status);                       /* cipher suites */
+    (void)read_vector(&hello, 0, 1, &status);                       /* compression methods */
+    /* The list of extensions is optional before TLS 1.3. */
+    struct kafka_cursor list = kafka_remaining(&hello) > 0 ? read_vector(&hello, 0, 2, &status) : hello;
+    while (status == KAFKA_OK && kafka_remaining(&list) > 0) {
+        size_t type_offset = list.offset;
+        const struct kafka_cursor extension = read_vector(&list, 2, 2, &status);
+        if (status == KAFKA_OK && kafka_load16(list.data + type_offset) == SERVER_NAME_EXTENSION) {
+            return read_host_name(extension, name);
+        }
+    }
+    name[0] = '\0';
+    if (status != KAFKA_OK) {
+        return status;
+    }
+    return kafka_remaining(&hello) > 0 ? KAFKA_BAD_LENGTH : kafka_need(&hello, 0);
+}
+
 const char *kafka_tls_alert_name(uint8_t code)
 {
     static const char *const names[UINT8_MAX + 1] = {

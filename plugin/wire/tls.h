@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Recognizes TLS record headers: content type, version and length (RFC 8446, section 5.1). */
+/* Recognizes TLS record headers (RFC 8446, section 5.1), and reads the server name of a Client Hello. */
 #ifndef KAFKA_WIRE_TLS_H
 #define KAFKA_WIRE_TLS_H
 
@@ -8,6 +8,7 @@
 #define KAFKA_TLS_HEADER_SIZE 5
 #define KAFKA_TLS_ALERT_SIZE  2
 #define KAFKA_TLS_MAX_LENGTH  (16384 + 2048)
+#define KAFKA_TLS_NAME_SIZE   256
 
 /* Content types, the first byte of a record. */
 enum { KAFKA_TLS_CHANGE_CIPHER = 20, KAFKA_TLS_ALERT = 21, KAFKA_TLS_HANDSHAKE = 22, KAFKA_TLS_DATA = 23 };
@@ -34,5 +35,12 @@ static inline bool kafka_is_tls_record(const uint8_t *bytes, size_t length)
 
 /* Returns the name of an error alert (RFC 8446, section 6) in the form "TLS_UNKNOWN_CA", or NULL if it has none. */
 const char *kafka_tls_alert_name(uint8_t code);
+
+/*
+ * Reads the server name (RFC 6066, section 3). `hello` covers the body of a Client Hello. On KAFKA_OK, `name` is in
+ * lower case without a trailing dot, or empty if the complete hello has none. Returns KAFKA_TRUNCATED if more bytes are
+ * needed, and another error if the hello is malformed or the name is not a host name.
+ */
+enum kafka_status kafka_tls_read_server_name(struct kafka_cursor hello, char name[KAFKA_TLS_NAME_SIZE]);
 
 #endif

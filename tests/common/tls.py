@@ -72,11 +72,11 @@ class Tls:
         for context in (self.client, self.server):
             context.minimum_version = context.maximum_version = version
 
-    def connection(self) -> Callable[[bool, bytes], Conversation]:
+    def connection(self, server_name: str | None = None) -> Callable[[bool, bytes], Conversation]:
         """Returns a function that encrypts the next message. Its first call also emits the handshake."""
         to_client, to_server, from_client, from_server = (ssl.MemoryBIO() for _ in range(4))
         session = self.session if self.resume else None
-        client = self.client.wrap_bio(to_client, from_client, session=session)
+        client = self.client.wrap_bio(to_client, from_client, server_hostname=server_name, session=session)
         server = self.server.wrap_bio(to_server, from_server, server_side=True)
         records = 0
 
