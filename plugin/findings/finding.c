@@ -66,8 +66,8 @@ const char *kafka_finding_topic(const struct kafka_finding *finding)
     return topic != NULL ? topic->text : finding->topic;
 }
 
-static const char *const part_names[] = {"kind",  "error", "broker",    "address",  "host",
-                                         "group", "topic", "partition", "client_id"};
+static const char *const part_names[] = {"kind",  "error", "broker",    "address",   "host",
+                                         "group", "topic", "partition", "client_id", "cluster"};
 
 static const char *format_number(wmem_allocator_t *scope, int32_t number, int32_t unknown)
 {
@@ -85,7 +85,8 @@ static const char **list_parts(wmem_allocator_t *scope, const struct kafka_findi
                                                    finding->group,
                                                    kafka_finding_topic(finding),
                                                    format_number(scope, finding->partition, -1),
-                                                   finding->client_id};
+                                                   finding->client_id,
+                                                   finding->cluster};
 
     return (const char **)wmem_memdup(scope, (const void *)parts, sizeof parts);
 }

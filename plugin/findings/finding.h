@@ -55,7 +55,7 @@ struct kafka_finding {
     const char *client_id; /* interned */
     const char *host;      /* the client's address */
     const char *address;   /* of the broker or host concerned, without the port */
-    const char *cluster;   /* a label (model/clusters.h), only for comparison */
+    const char *cluster;   /* a label (model/clusters.h); in a finished report, the ID if there are several clusters */
     int64_t offset;        /* the first offset concerned */
     int64_t count;         /* the main number, such as the records lost */
     int64_t delay;         /* of the slowest request, in nanoseconds */

@@ -307,6 +307,10 @@ struct kafka_finding_report kafka_findings_report(const struct kafka_findings *f
     kafka_explain_slow_reads(&report);
     KAFKA_FOR_EACH (struct kafka_finding, finding, report.findings) {
         resolve_topic(findings, &report, finding);
+        finding->cluster = kafka_cluster_to_show(findings->history->model, finding->cluster);
+        if (finding->cluster != NULL) {
+            kafka_finding_observe(&report, finding, "The cluster is %s", finding->cluster);
+        }
     }
     report.uncompared_records = findings->uncompared;
     report.findings = kafka_findings_fold(&report);

@@ -33,4 +33,11 @@ static inline const struct kafka_topic *kafka_key_topic(const struct kafka_key *
     return key->partition != NULL ? key->partition->topic : key->topic;
 }
 
+/* Returns a key for a broker: its cluster and ID, or else its address. */
+static inline struct kafka_key kafka_broker_key(const struct kafka_broker *broker)
+{
+    return (struct kafka_key){.name = broker->node.id >= 0 ? broker->node.cluster : broker->address,
+                              .number = broker->node.id};
+}
+
 #endif

@@ -96,28 +96,28 @@ bool kafka_report_has_kind(const struct kafka_finding_report *report, enum kafka
 
 int32_t kafka_finding_broker_id(const struct kafka_finding_report *report, const struct kafka_broker_peer *peer)
 {
-    return peer != NULL ? kafka_brokers_find(report->history->model->brokers, peer, UINT32_MAX, true) : -1;
+    return kafka_broker_of(report->history->model, peer).node.id;
 }
 
-void kafka_finding_set_cluster(const struct kafka_finding_report *report, struct kafka_finding *finding,
-                               const struct kafka_endpoint *listener)
+void kafka_finding_set_broker(struct kafka_finding *finding, const struct kafka_broker *broker)
 {
-    const char *cluster = kafka_cluster_at(report->history->model, listener);
+    finding->broker = broker->node.id;
+    finding->address = broker->host;
+    finding->cluster = broker->node.cluster != NULL ? broker->node.cluster : finding->cluster;
+}
 
-    finding->cluster = cluster != NULL ? cluster : finding->cluster;
+const char *kafka_name_broker(const struct kafka_finding_report *report, const struct kafka_broker *broker)
+{
+    return broker->node.id >= 0      ? wmem_strdup_printf(report->scope, "broker %d", broker->node.id)
+           : broker->address != NULL ? wmem_strdup_printf(report->scope, "broker %s", broker->address)
+                                     : "a broker";
 }
 
 const char *kafka_describe_broker(const struct kafka_finding_report *report, const struct kafka_broker_peer *peer)
 {
-    int32_t id = kafka_finding_broker_id(report, peer);
+    const struct kafka_broker broker = kafka_broker_of(report->history->model, peer);
 
-    if (id >= 0) {
-        return wmem_strdup_printf(report->scope, "broker %d", id);
-    }
-    if (peer == NULL || peer->endpoint.length == 0) {
-        return "a broker";
-    }
-    return wmem_strdup_printf(report->scope, "broker %s", kafka_format_endpoint(report->scope, &peer->endpoint));
+    return kafka_name_broker(report, &broker);
 }
 
 const char *kafka_describe_client(const struct kafka_finding_report *report, const struct kafka_client *client)
@@ -181,7 +181,7 @@ const char *kafka_describe_duration(const struct kafka_finding_report *report, i
 const char *kafka_describe_silence(enum kafka_silence_kind silence)
 {
     return silence == KAFKA_SILENT_PROCESS
-               ? "The broker sent nothing on any connection, although its host acknowledged packets"
+               ? "The broker sent nothing on any connection, although TCP acknowledged packets"
                : "The broker sent nothing on any captured connection";
 }
 

@@ -52,11 +52,11 @@ bool kafka_report_has_kind(const struct kafka_finding_report *report, enum kafka
 /* Returns the ID now known for a connection's broker, or -1. `peer` may be NULL. */
 int32_t kafka_finding_broker_id(const struct kafka_finding_report *report, const struct kafka_broker_peer *peer);
 
-/* Sets the finding's cluster to that of the listener at an endpoint, if that is known. */
-void kafka_finding_set_cluster(const struct kafka_finding_report *report, struct kafka_finding *finding,
-                               const struct kafka_endpoint *listener);
+/* Sets the finding's broker ID and address, and its cluster if that is known. */
+void kafka_finding_set_broker(struct kafka_finding *finding, const struct kafka_broker *broker);
 
-/* Describes a connection's broker as "broker 3", "broker 10.0.0.1:9092" or, for NULL, "a broker". */
+/* These return "broker 3", "broker kafka-3:9092", "broker 10.0.0.1:9092" or "a broker". `peer` may be NULL. */
+const char *kafka_name_broker(const struct kafka_finding_report *report, const struct kafka_broker *broker);
 const char *kafka_describe_broker(const struct kafka_finding_report *report, const struct kafka_broker_peer *peer);
 
 /* Describes a client as "billing at 10.0.0.5", or by the part that is known, or as "a client". */

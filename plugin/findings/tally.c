@@ -11,7 +11,7 @@ void kafka_tally_add(struct kafka_tally *tally, const struct kafka_occurrence *r
         tally->broker = broker;
         tally->partition = partition;
     }
-    if (tally->broker != NULL && !kafka_endpoints_equal(&tally->broker->endpoint, &broker->endpoint)) {
+    if (tally->broker != NULL && !kafka_peers_equal(tally->broker, broker)) {
         tally->broker = NULL;
     }
     tally->partition = tally->partition == partition ? partition : -1;
@@ -36,9 +36,7 @@ void kafka_tally_describe(const struct kafka_finding_report *report, const struc
     finding->partition = tally->partition;
     finding->client_id = tally->client->id;
     finding->host = tally->client->address;
-    finding->broker = kafka_finding_broker_id(report, tally->broker);
-    finding->cluster = tally->client->cluster;
-    if (tally->broker != NULL) {
-        kafka_finding_set_cluster(report, finding, &tally->broker->endpoint);
-    }
+    const struct kafka_broker_id node = kafka_broker_of(report->history->model, tally->broker).node;
+    finding->broker = node.id;
+    finding->cluster = node.cluster != NULL ? node.cluster : tally->client->cluster;
 }

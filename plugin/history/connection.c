@@ -26,17 +26,27 @@ struct kafka_connection *kafka_connection_new(wmem_allocator_t *scope)
 void kafka_connection_update_endpoints(struct kafka_connection *connection)
 {
     const struct kafka_tcp *tcp = connection->tcp;
+    const struct kafka_tcp_flow *client = kafka_tcp_original(tcp->client);
+    const struct kafka_tcp_flow *server = kafka_tcp_peer(client);
 
-    /* The other leg or half shows by the time both sides have sent data. */
-    connection->broker.is_provisional =
-        tcp->client->syn.frame == 0 && (tcp->client->segments == 0 || kafka_tcp_peer(tcp->client)->last.frame == 0);
-    if (tcp->is_redirected || tcp->has_copy || kafka_tcp_is_copy(tcp)) {
-        const struct kafka_tcp_flow *client = kafka_tcp_original(tcp->client);
+    /* Wireshark 4.6 supplies no addresses inside an HTTP tunnel. */
+    if (tcp->is_redirected || tcp->has_copy || kafka_tcp_is_copy(tcp) || connection->client_endpoint.length == 0) {
         connection->client_endpoint = client->sender;
-        connection->broker.endpoint = kafka_tcp_peer(client)->sender;
-        /* A redirect usually leads to one proxy for all brokers. */
-        connection->broker.translated = client->tcp->is_redirected ? NULL : &client->tcp->translated;
+        connection->broker.endpoint = server->sender;
     }
+    /* The server's first segments show a translation or a restart. */
+    if (server != connection->broker.flow || server->segments <= 2) {
+        connection->broker.flow = server;
+        connection->broker.generation = 0;
+    }
+}
+
+struct kafka_broker_peer kafka_peer_of(const struct kafka_tcp_flow *server)
+{
+    const struct kafka_connection *connection = server->tcp->connection;
+
+    return connection != NULL ? connection->broker
+                              : (struct kafka_broker_peer){.endpoint = server->sender, .flow = server};
 }
 
 struct kafka_connection *kafka_connection_original(struct kafka_connection *connection)

@@ -22,6 +22,7 @@ struct kafka_exchange {
     int32_t correlation_id;
     bool expects_response;     /* false for Produce with acks=0 */
     bool awaits_followers;     /* Produce with acks=all */
+    bool needs_leader;         /* of a Fetch request: no follower would serve it */
     bool allows_auto_create;   /* Metadata request that allows automatic topic creation */
     bool is_first_of_version;  /* first request with this API and version on the connection */
     bool is_suspect;           /* may be misframed, so its correlation ID is not used to resynchronize */

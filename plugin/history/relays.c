@@ -49,8 +49,8 @@ static bool is_relayed(const struct kafka_model *model, const struct kafka_relay
         first->request_size != second->request_size || first->request_frame >= second->request_frame ||
         outer->client_id != inner->client_id || inner->connection->relay.is_refuted ||
         !has_different_route(outer->connection, inner->connection) ||
-        kafka_clusters_differ(kafka_cluster_at(model, &outer->connection->broker.endpoint),
-                              kafka_cluster_at(model, &inner->connection->broker.endpoint))) {
+        kafka_clusters_differ(kafka_peer_cluster(model, &outer->connection->broker),
+                              kafka_peer_cluster(model, &inner->connection->broker))) {
         return false;
     }
     /* A client retries only after a response or a close. */

@@ -3,6 +3,7 @@
 
 #include "history/authentications.h"
 #include "history/cluster/auto_create.h"
+#include "history/cluster/evidence.h"
 #include "history/coverage.h"
 #include "history/exchange_state.h"
 #include "history/fetch/followers.h"
@@ -545,6 +546,7 @@ static void track_message(struct kafka_decoded *message, struct kafka_pdu *pdu, 
         message->sender = kafka_connection_sender(connection, history->model, message->exchange);
     }
     track_unreadable(connection);
+    kafka_track_broker(message);
     if (info->body.message != NULL) {
         track_context(message);
     }
@@ -559,7 +561,6 @@ static void track_message(struct kafka_decoded *message, struct kafka_pdu *pdu, 
             track_response(message, wait);
         }
     }
-    kafka_brokers_resolve(history->model->brokers, &connection->broker, info->api_key, info->at.frame);
 }
 
 const struct kafka_decoded *kafka_track(struct kafka_history *history, wmem_allocator_t *pool,
@@ -573,6 +574,7 @@ const struct kafka_decoded *kafka_track(struct kafka_history *history, wmem_allo
     struct kafka_wait wait = {0};
 
     kafka_decoded_set_pdu(message, connection, pdu, &received->bytes, NULL);
+    kafka_peer_update(history->model, &connection->broker, arrival->last.frame);
     const struct kafka_api *api = kafka_api_find(message->info.api_key);
     if (api != NULL) {
         track_message(message, pdu, &received->bytes, &wait);

@@ -133,8 +133,7 @@ struct kafka_lags kafka_meter_find_lags(const struct kafka_meter *meter, const s
     }
     /* A consumer that has stopped fetching learns no new high watermark. Another broker may be in another cluster. */
     const struct kafka_written_end *write = kafka_rows_find(written, kafka_partition_key(partition, NULL));
-    bool has_write =
-        write != NULL && kafka_endpoints_equal(&write->connection->broker.endpoint, &log->source->broker.endpoint);
+    bool has_write = write != NULL && kafka_peers_equal(&write->connection->broker, &log->source->broker);
     return (struct kafka_lags){
         lag_at(meter, &commits.first, log), lag_at(meter, &commits.latest, log),
         distance(commits.latest.committed.offset, MAX(log->latest.offset, has_write ? write->offset : -1))};

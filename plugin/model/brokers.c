@@ -2,180 +2,399 @@
 #include "model/brokers.h"
 
 #include "containers/hash.h"
-#include "wire/schema/schema.h"
+#include "model/clusters.h"
+#include "net/connections.h"
 
-/* Values of kafka_broker.id. */
-enum { ID_UNKNOWN = -1, ID_AMBIGUOUS = -2 };
+/* Holds any host name (RFC 1035, section 2.3.4). */
+#define HOST_SIZE 256
 
-/* Maps an endpoint to the broker listening on it. */
-struct listener {
-    struct kafka_endpoint at;
-    int32_t id;       /* -1 if messages conflict */
-    const char *host; /* advertised host; NULL if the broker was identified as a partition leader */
+/* What a fact is about. Each comment gives the text and the number of its key. */
+enum subject {
+    ADVERTISED, /* a host name or IP address, or NULL for any name; the port, or 0 for any */
+    FOLLOWER,   /* a follower's IP address; the port that it fetches from */
+    SERVER,     /* an IP address; the port and the number of restarts. The fact comes from connections to it. */
+    MEMBER,     /* a server name or IP address; as for SERVER, or 0 for any port. The fact has only the cluster. */
+    NODE_ID,    /* NULL; an ID. The fact has the clusters that use it. */
+    LISTENER,   /* a cluster ID, or NULL for any; the node ID and a port */
+    RACK,       /* a cluster ID, or NULL for any; the node ID */
+};
+
+struct key {
+    enum subject subject;
+    const char *text; /* interned */
+    uint64_t number;
+};
+
+struct fact {
+    struct key key;
+    struct kafka_broker_id node; /* the ID is negative after a conflict, and the cluster is a label */
+    uint32_t frame;              /* of the first evidence */
+    uint32_t conflict_frame;     /* 0 if there was no conflict */
+    const char *text;            /* of a LISTENER or RACK; for a SERVER, a TLS server name that led to it */
 };
 
 struct kafka_brokers {
     wmem_allocator_t *scope;
-    wmem_map_t *all;      /* struct kafka_endpoint → struct listener */
-    wmem_map_t *active;   /* set of struct kafka_endpoint that have answered a request */
-    wmem_map_t *racks;    /* broker ID → rack */
-    wmem_map_t *interned; /* set of struct kafka_broker */
-    uint32_t generation;  /* incremented for each new address */
+    wmem_map_t *facts;     /* struct key → struct fact */
+    wmem_map_t *endpoints; /* set of struct kafka_endpoint */
+    uint32_t generation;   /* incremented when a fact changes */
 };
 
-static unsigned hash_broker(const void *key)
+static unsigned hash_key(const void *data)
 {
-    const struct kafka_broker *broker = key;
+    const struct key *key = data;
 
-    return KAFKA_HASH_WORDS(broker->id, kafka_endpoint_hash(&broker->endpoint), (uintptr_t)broker->provisional);
+    return KAFKA_HASH_WORDS(key->subject, (uintptr_t)key->text, key->number);
 }
 
-static gboolean is_same_broker(const void *a, const void *b)
+static gboolean keys_equal(const void *one, const void *other)
 {
-    const struct kafka_broker *one = a;
-    const struct kafka_broker *other = b;
+    const struct key *a = one;
+    const struct key *b = other;
 
-    return one->id == other->id && one->provisional == other->provisional &&
-           kafka_endpoints_equal(&one->endpoint, &other->endpoint);
+    return a->subject == b->subject && a->text == b->text && a->number == b->number;
 }
 
 struct kafka_brokers *kafka_brokers_new(wmem_allocator_t *scope)
 {
-    struct kafka_brokers *brokers = wmem_new0(scope, struct kafka_brokers);
+    const struct kafka_brokers brokers = {scope, wmem_map_new(scope, hash_key, keys_equal),
+                                          wmem_map_new(scope, kafka_endpoint_hash, kafka_endpoints_equal), 1};
 
-    brokers->scope = scope;
-    brokers->all = wmem_map_new(scope, kafka_endpoint_hash, kafka_endpoints_equal);
-    brokers->active = wmem_map_new(scope, kafka_endpoint_hash, kafka_endpoints_equal);
-    brokers->racks = wmem_map_new(scope, kafka_direct_hash, g_direct_equal);
-    brokers->interned = wmem_map_new(scope, hash_broker, is_same_broker);
-    return brokers;
+    return wmem_memdup(scope, &brokers, sizeof brokers);
 }
 
-static struct listener *find_address(const struct kafka_brokers *brokers, const struct kafka_endpoint *at)
+/* Never returns NULL: an unknown fact has frame 0 and no ID. */
+static const struct fact *find(const struct kafka_model *model, struct key key)
 {
-    return at->length > 0 ? wmem_map_lookup(brokers->all, at) : NULL;
+    static const struct fact unknown = {.node.id = -1};
+    const struct fact *fact = wmem_map_lookup(model->brokers->facts, &key);
+
+    return fact != NULL ? fact : &unknown;
 }
 
-static const struct listener *find_peer(const struct kafka_brokers *brokers, const struct kafka_broker_peer *peer)
+static bool nodes_conflict(struct kafka_broker_id one, struct kafka_broker_id other)
 {
-    const struct listener *listener = find_address(brokers, &peer->endpoint);
+    return one.id != other.id || kafka_clusters_differ(one.cluster, other.cluster);
+}
 
-    return listener == NULL && peer->translated != NULL ? find_address(brokers, peer->translated) : listener;
+/* Adds a fact, or merges `node` into it. A `text` other than NULL replaces the previous one. */
+static void record(const struct kafka_model *model, struct key key, struct kafka_broker_id node, const char *text,
+                   uint32_t frame)
+{
+    struct kafka_brokers *brokers = model->brokers;
+    struct fact *fact = wmem_map_lookup(brokers->facts, &key);
+
+    if (fact == NULL) {
+        fact = wmem_memdup(model->scope, &(struct fact){key, node, frame, .text = text}, sizeof *fact);
+        wmem_map_insert(brokers->facts, &fact->key, fact);
+        brokers->generation++;
+    }
+    const struct fact old = *fact;
+    if (old.node.id >= 0 && nodes_conflict(old.node, node)) {
+        fact->node.id = -1;
+        fact->conflict_frame = frame;
+    }
+    fact->node.cluster = kafka_clusters_join(old.node.cluster, node.cluster);
+    fact->text = text != NULL ? text : old.text;
+    brokers->generation +=
+        fact->node.id != old.node.id || fact->node.cluster != old.node.cluster || fact->text != old.text;
+}
+
+/* Interns and frees `text`, which may be NULL. `is_quoted` is true if it comes from a Kafka message. */
+static const char *intern(const struct kafka_model *model, char *text, bool is_quoted)
+{
+    const char *interned = text != NULL ? kafka_strings_intern(model->strings, text, is_quoted)->text : NULL;
+
+    wmem_free(NULL, text);
+    return interned;
+}
+
+static const char *ip_address(const struct kafka_model *model, const struct kafka_endpoint *at)
+{
+    return intern(model, kafka_format_address(NULL, at), false);
+}
+
+static const char *with_port(const struct kafka_model *model, const char *host, uint16_t port, bool is_quoted)
+{
+    host = kafka_name_key(host);
+    return host != NULL
+               ? intern(model, wmem_strdup_printf(NULL, strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host, port),
+                        is_quoted)
+               : NULL;
+}
+
+/* An advertised host: a name, an IP address, or the two addresses of "localhost". */
+struct host {
+    const char *name; /* interned, in the form of a TLS server name; NULL if there are addresses */
+    unsigned count;
+    struct kafka_endpoint addresses[2];
+};
+
+/* The result is empty if the host or port is invalid. */
+static struct host parse_host(const struct kafka_model *model, struct kafka_name name, int32_t port)
+{
+    struct host host = {0};
+    char text[HOST_SIZE] = {0};
+
+    if (port <= 0 || port > UINT16_MAX || name.length == 0 || name.length >= sizeof text) {
+        return host;
+    }
+    for (size_t i = 0; i < name.length; i++) {
+        text[i] = g_ascii_tolower((char)name.bytes[i]);
+    }
+    host.count = kafka_parse_endpoints(text, (uint16_t)port, host.addresses);
+    if (host.count == 0) {
+        /* A server name has no trailing dot (RFC 6066, section 3). Without it, "10.0.0.1." would be an address. */
+        bool has_dot = name.length > 1 && text[name.length - 1] == '.' && !g_ascii_isdigit(text[name.length - 2]);
+        host.name = kafka_model_intern(model, (struct kafka_name){(const uint8_t *)text, name.length - has_dot});
+    }
+    return host;
+}
+
+const char *kafka_listener_name(const struct kafka_model *model, struct kafka_name host, int32_t port)
+{
+    const struct host parsed = parse_host(model, host, port);
+
+    return with_port(model, parsed.count > 0 ? ip_address(model, parsed.addresses) : parsed.name, (uint16_t)port,
+                     parsed.count == 0);
+}
+
+/* Returns the peer's interned TLS server name. NULL if it has none, or if that only spells an address. */
+static const char *server_name(const struct kafka_model *model, const struct kafka_broker_peer *peer)
+{
+    const char *name = peer->flow != NULL ? kafka_tcp_server_name(peer->flow) : NULL;
+    struct kafka_endpoint unused[2];
+
+    return name != NULL && kafka_parse_endpoints(name, 0, unused) == 0
+               ? kafka_strings_intern(model->strings, name, false)->text
+               : NULL;
+}
+
+static struct key server_key(enum subject subject, const char *host, const struct kafka_broker_peer *peer)
+{
+    uint64_t restarts = peer->flow != NULL ? peer->flow->restarts : 0;
+
+    return (struct key){subject, host, restarts << 16 | peer->endpoint.port};
+}
+
+static struct key node_key(enum subject subject, struct kafka_broker_id node, uint16_t port)
+{
+    return (struct key){subject, node.cluster, (uint64_t)(uint32_t)node.id << 16 | port};
+}
+
+/* Records a text for a broker, and also for its ID alone, in case a connection's cluster is unknown. */
+static void set_text(const struct kafka_model *model, struct key key, struct kafka_broker_id node, const char *text)
+{
+    record(model, key, node, text, 0);
+    key.text = NULL;
+    record(model, key, node, text, 0);
+}
+
+static const char *find_text(const struct kafka_model *model, struct key key)
+{
+    const struct fact *fact = find(model, key);
+
+    return fact->node.id >= 0 ? fact->text : NULL;
+}
+
+void kafka_brokers_add_endpoint(struct kafka_brokers *brokers, const struct kafka_endpoint *at)
+{
+    if (at->length > 0 && !kafka_brokers_is_known(brokers, at)) {
+        wmem_map_insert(brokers->endpoints, wmem_memdup(brokers->scope, at, sizeof *at), NULL);
+    }
 }
 
 bool kafka_brokers_is_known(const struct kafka_brokers *brokers, const struct kafka_endpoint *at)
 {
-    return find_address(brokers, at) != NULL || wmem_map_contains(brokers->active, at);
+    return wmem_map_contains(brokers->endpoints, at);
 }
 
-/* An identified peer is in `all` already. */
-void kafka_brokers_mark_active(struct kafka_brokers *brokers, const struct kafka_broker_peer *peer)
+void kafka_brokers_advertise(const struct kafka_model *model, struct kafka_broker_id node, struct kafka_name host,
+                             int32_t port, struct kafka_broker_peer *sender, uint32_t frame)
 {
-    if (peer->frame == 0 && peer->endpoint.length > 0 && !kafka_brokers_is_known(brokers, &peer->endpoint)) {
-        wmem_map_insert(brokers->active, wmem_memdup(brokers->scope, &peer->endpoint, sizeof peer->endpoint), NULL);
-    }
-}
-
-void kafka_brokers_add_address(struct kafka_brokers *brokers, const struct kafka_endpoint *at, int32_t id,
-                               const char *host)
-{
-    struct listener *listener = find_address(brokers, at);
-
-    if (listener == NULL) {
-        listener = wmem_new(brokers->scope, struct listener);
-        *listener = (struct listener){*at, id, host != NULL ? wmem_strdup(brokers->scope, host) : NULL};
-        wmem_map_insert(brokers->all, &listener->at, listener);
-        brokers->generation++;
-    } else if (listener->id != id) {
-        listener->id = -1;
-    }
-}
-
-void kafka_broker_peer_set_id(struct kafka_broker_peer *peer, int32_t id, uint32_t frame)
-{
-    if (peer->frame == 0) {
-        peer->frame = frame;
-        peer->id = id;
-    } else if (peer->id != id) {
-        peer->id = -1;
-    }
-}
-
-/* Returns whether any broker can serve the API. Clients send these requests while bootstrapping. */
-static bool is_bootstrap_api(int16_t api_key)
-{
-    return api_key == KAFKA_API_API_VERSIONS || api_key == KAFKA_API_SASL_HANDSHAKE ||
-           api_key == KAFKA_API_SASL_AUTHENTICATE || api_key == KAFKA_API_METADATA ||
-           api_key == KAFKA_API_DESCRIBE_CLUSTER;
-}
-
-void kafka_brokers_resolve(const struct kafka_brokers *brokers, struct kafka_broker_peer *peer, int16_t api_key,
-                           uint32_t frame)
-{
-    if (peer->frame != 0 || peer->checked_generation == brokers->generation || is_bootstrap_api(api_key)) {
+    if (node.id < 0) {
         return;
     }
-    const struct listener *listener = find_peer(brokers, peer);
-    peer->checked_generation = brokers->generation;
-    if (listener != NULL && listener->id >= 0) {
-        kafka_broker_peer_set_id(peer, listener->id, frame);
+    const struct host parsed = parse_host(model, host, port);
+    record(model, (struct key){NODE_ID, NULL, (uint64_t)node.id}, node, NULL, frame);
+    if (parsed.name != NULL) {
+        record(model, (struct key){ADVERTISED, parsed.name, (uint16_t)port}, node, NULL, frame);
+        record(model, (struct key){ADVERTISED, parsed.name, 0}, node, NULL, frame);
+        record(model, (struct key){ADVERTISED, NULL, (uint16_t)port}, node, NULL, frame);
+        set_text(model, node_key(LISTENER, node, (uint16_t)port), node,
+                 with_port(model, parsed.name, (uint16_t)port, true));
+    }
+    for (const struct kafka_endpoint *at = parsed.addresses; at < parsed.addresses + parsed.count; at++) {
+        kafka_brokers_add_endpoint(model->brokers, at);
+        record(model, (struct key){ADVERTISED, ip_address(model, at), at->port}, node, NULL, frame);
+        /* A broker that lists its own address is identified even if others have had that address. */
+        if (sender != NULL && kafka_endpoints_equal(at, &sender->endpoint)) {
+            kafka_peer_add_evidence(model, sender, KAFKA_RULE_ADDRESS, node, frame);
+        }
     }
 }
 
-int32_t kafka_brokers_find(const struct kafka_brokers *brokers, const struct kafka_broker_peer *peer, uint32_t frame,
-                           bool is_later_pass)
+void kafka_brokers_add_follower(const struct kafka_model *model, int32_t id, const struct kafka_endpoint *client,
+                                const struct kafka_broker_peer *leader, uint32_t frame)
 {
-    if (peer->frame != 0) {
-        return is_later_pass || peer->frame <= frame ? peer->id : -1;
+    if (!kafka_addresses_equal(client, &leader->endpoint) && !kafka_endpoint_is_loopback(client)) {
+        record(model, (struct key){FOLLOWER, ip_address(model, client), leader->endpoint.port},
+               (struct kafka_broker_id){leader->known.node.cluster, id}, NULL, frame);
     }
-    const struct listener *listener = is_later_pass ? find_peer(brokers, peer) : NULL;
-    return listener != NULL ? listener->id : -1;
-}
-const char *kafka_brokers_host(const struct kafka_brokers *brokers, const struct kafka_endpoint *at, int32_t id)
-{
-    const struct listener *listener = find_address(brokers, at);
-
-    return listener != NULL && listener->id == id ? listener->host : NULL;
 }
 
-void kafka_brokers_set_rack(struct kafka_brokers *brokers, int32_t id, const char *rack)
+void kafka_peer_add_evidence(const struct kafka_model *model, struct kafka_broker_peer *peer,
+                             enum kafka_broker_rule rule, struct kafka_broker_id node, uint32_t frame)
 {
-    wmem_map_insert(brokers->racks, GINT_TO_POINTER(id), (void *)rack);
-}
-
-const char *kafka_brokers_rack(const struct kafka_brokers *brokers, int32_t id)
-{
-    return id >= 0 ? wmem_map_lookup(brokers->racks, GINT_TO_POINTER(id)) : NULL;
-}
-
-static const struct kafka_broker *intern(struct kafka_brokers *brokers, const struct kafka_endpoint *at, int32_t id,
-                                         const struct kafka_broker_peer *provisional)
-{
-    const struct kafka_broker key = {.endpoint = *at, .id = id, .provisional = provisional};
-    struct kafka_broker *broker = wmem_map_lookup(brokers->interned, &key);
-
-    if (broker == NULL) {
-        broker = wmem_memdup(brokers->scope, &key, sizeof key);
-        broker->address = kafka_format_endpoint(brokers->scope, at);
-        wmem_map_insert(brokers->interned, broker, broker);
+    if (peer->rule != KAFKA_RULE_NONE && rule > peer->rule) {
+        return;
     }
+    node.id = rule == peer->rule && nodes_conflict(peer->node, node) ? -1 : node.id;
+    peer->rule = rule;
+    peer->node = node;
+    peer->generation = 0;
+    if (peer->endpoint.length == 0) {
+        return;
+    }
+    record(model, server_key(SERVER, ip_address(model, &peer->endpoint), peer), node, server_name(model, peer), frame);
+    /* If an advertised port leads to another broker, ports are mapped, and that one identifies nothing. */
+    const struct key port = {ADVERTISED, NULL, peer->endpoint.port};
+    if (node.id >= 0 && find(model, port)->node.id >= 0) {
+        record(model, port, node, NULL, frame);
+    }
+}
+
+void kafka_peer_set_cluster(const struct kafka_model *model, struct kafka_broker_peer *peer, const char *cluster)
+{
+    if (cluster == NULL || cluster == peer->cluster) {
+        return;
+    }
+    peer->cluster = kafka_clusters_join(peer->cluster, cluster);
+    peer->generation = 0;
+    const char *host = kafka_broker_of(model, peer).host;
+    if (host != NULL) {
+        record(model, server_key(MEMBER, host, peer), (struct kafka_broker_id){cluster, -1}, NULL, 0);
+        record(model, (struct key){MEMBER, host, 0}, (struct kafka_broker_id){cluster, -1}, NULL, 0);
+    }
+}
+
+/* Applies the rules that need no message on the connection itself, and sets the ID from the first that matches. */
+static void look_up(const struct kafka_model *model, const struct kafka_broker_peer *peer, const char *name,
+                    struct kafka_broker *broker)
+{
+    const struct kafka_tcp *tcp = peer->flow != NULL ? peer->flow->tcp : NULL;
+    const char *ip = ip_address(model, &peer->endpoint);
+    uint16_t port = peer->endpoint.port;
+    uint32_t start = tcp != NULL ? tcp->first.frame : UINT32_MAX;
+    /* A redirect usually leads to one proxy for all brokers. */
+    const struct kafka_endpoint *translated =
+        tcp != NULL && !tcp->is_redirected && tcp->translated.length > 0 ? &tcp->translated : &peer->endpoint;
+    const struct fact *advertised = find(model, (struct key){ADVERTISED, ip, port});
+    const struct fact *server = find(model, server_key(SERVER, ip, peer));
+    const struct fact *by_port = find(model, (struct key){ADVERTISED, NULL, port});
+    /* Once the client has sent data, a router may choose the broker by a server name or a proxy handshake. */
+    bool may_be_routed =
+        tcp != NULL && tcp->talker != NULL &&
+        (name != NULL || server->text != NULL || (peer->flow->has_preamble && !tcp->has_tls_handshake));
+    bool is_reassigned = server->frame < advertised->conflict_frame && advertised->conflict_frame < start;
+    const struct {
+        const struct fact *fact;
+        enum kafka_broker_rule rule;
+        bool applies;
+    } rules[] = {
+        {find(model, (struct key){ADVERTISED, name, port}), KAFKA_RULE_SERVER_NAME, name != NULL},
+        {find(model, (struct key){ADVERTISED, name, 0}), KAFKA_RULE_SERVER_NAME, name != NULL},
+        {advertised, KAFKA_RULE_ADDRESS, true},
+        {find(model, (struct key){ADVERTISED, ip_address(model, translated), translated->port}), KAFKA_RULE_ADDRESS,
+         true},
+        {server, KAFKA_RULE_SAME_ADDRESS, !may_be_routed && !is_reassigned},
+        {find(model, (struct key){FOLLOWER, ip, port}), KAFKA_RULE_REPLICA_ID, !may_be_routed && server->frame == 0},
+        /* An older connection may go to a stale bootstrap address, or to a cluster whose Metadata is missing. */
+        {by_port, KAFKA_RULE_PORT,
+         !may_be_routed && kafka_clusters_listings(model) != NULL &&
+             (start > by_port->frame || find(model, (struct key){MEMBER, ip, 0})->node.cluster != NULL)},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(rules); i++) {
+        const struct kafka_broker_id node = rules[i].fact->node;
+        if (rules[i].applies && node.id >= 0 && !kafka_clusters_differ(node.cluster, broker->node.cluster)) {
+            broker->node =
+                (struct kafka_broker_id){node.cluster != NULL ? node.cluster : broker->node.cluster, node.id};
+            broker->rule = rules[i].rule;
+            return;
+        }
+    }
+    broker->node.cluster =
+        broker->node.cluster != NULL ? broker->node.cluster : kafka_cluster_id(advertised->node.cluster);
+}
+
+struct kafka_broker kafka_broker_of(const struct kafka_model *model, const struct kafka_broker_peer *peer)
+{
+    if (peer == NULL || peer->generation == model->brokers->generation) {
+        return peer != NULL ? peer->known : (struct kafka_broker){.node.id = -1};
+    }
+    const char *name = server_name(model, peer);
+    const char *host = name != NULL ? name : ip_address(model, &peer->endpoint);
+    const char *cluster = kafka_cluster_id(
+        peer->cluster != NULL ? peer->cluster : find(model, server_key(MEMBER, host, peer))->node.cluster);
+    struct kafka_broker broker = {
+        {cluster, -1}, .host = host, .address = with_port(model, host, peer->endpoint.port, false)};
+
+    if (peer->endpoint.length > 0) {
+        look_up(model, peer, name, &broker);
+    }
+    if (peer->rule != KAFKA_RULE_NONE && (broker.rule == KAFKA_RULE_NONE || peer->rule <= broker.rule) &&
+        !kafka_clusters_differ(peer->node.cluster, cluster)) {
+        broker.node = (struct kafka_broker_id){peer->node.cluster != NULL ? peer->node.cluster : broker.node.cluster,
+                                               peer->node.id};
+        broker.rule = peer->rule;
+    }
+    broker.node = kafka_broker_id_resolve(model, broker.node);
+    broker.listener =
+        broker.rule > KAFKA_RULE_ADDRESS ? kafka_broker_listener(model, broker.node, peer->endpoint.port) : NULL;
+    broker.listener = broker.listener != NULL ? broker.listener : broker.address;
     return broker;
 }
 
-const struct kafka_broker *kafka_broker_intern(struct kafka_brokers *brokers, const struct kafka_broker_peer *peer)
+void kafka_peer_update(const struct kafka_model *model, struct kafka_broker_peer *peer, uint32_t frame)
 {
-    int32_t id = peer->id >= 0 ? peer->id : ID_AMBIGUOUS;
-
-    return intern(brokers, &peer->endpoint, peer->frame != 0 ? id : ID_UNKNOWN, peer->is_provisional ? peer : NULL);
+    if (peer->generation != model->brokers->generation) {
+        peer->known = kafka_broker_of(model, peer);
+        peer->generation = model->brokers->generation;
+    }
+    /* Keep a match with an advertised address, which may be reassigned. A bootstrapping client may be in a new cluster.
+     */
+    enum kafka_broker_rule rule = peer->known.rule;
+    if (peer->is_working && rule != peer->rule && (rule == KAFKA_RULE_SERVER_NAME || rule == KAFKA_RULE_ADDRESS)) {
+        kafka_peer_add_evidence(model, peer, rule, peer->known.node, frame);
+    }
 }
 
-const struct kafka_broker *kafka_broker_resolve(struct kafka_brokers *brokers, const struct kafka_broker *broker)
+bool kafka_brokers_equal(const struct kafka_broker *one, const struct kafka_broker *other)
 {
-    if (broker != NULL && broker->provisional != NULL) {
-        broker = intern(brokers, &broker->provisional->endpoint, broker->id, NULL);
-    }
-    const struct listener *listener =
-        broker != NULL && broker->id == ID_UNKNOWN ? find_address(brokers, &broker->endpoint) : NULL;
+    return one->node.id >= 0 && other->node.id >= 0 ? !nodes_conflict(one->node, other->node)
+                                                    : one->address == other->address;
+}
 
-    return listener != NULL && listener->id >= 0 ? intern(brokers, &broker->endpoint, listener->id, NULL) : broker;
+struct kafka_broker_id kafka_broker_id_resolve(const struct kafka_model *model, struct kafka_broker_id node)
+{
+    if (node.cluster == NULL && node.id >= 0) {
+        node.cluster = kafka_cluster_id(find(model, (struct key){NODE_ID, NULL, (uint64_t)node.id})->node.cluster);
+    }
+    return node;
+}
+
+const char *kafka_broker_listener(const struct kafka_model *model, struct kafka_broker_id node, uint16_t port)
+{
+    return find_text(model, node_key(LISTENER, node, port));
+}
+
+void kafka_broker_set_rack(const struct kafka_model *model, struct kafka_broker_id node, const char *rack)
+{
+    set_text(model, node_key(RACK, node, 0), node, rack);
+}
+
+const char *kafka_broker_rack(const struct kafka_model *model, struct kafka_broker_id node)
+{
+    return find_text(model, node_key(RACK, node, 0));
 }

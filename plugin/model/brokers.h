@@ -1,78 +1,119 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Brokers, by address and by ID.
+ * Decides which broker a connection leads to. A broker is a cluster and a node ID; addresses and names are evidence.
  *
- * A connection never changes brokers, so its address is resolved only once. The lookup is deferred until the first
- * non-bootstrap request, because a newly started client may belong to a different cluster.
+ * Each connection collects evidence under the rules below. The strongest rule wins, and a conflict within one rule
+ * leaves the broker unknown. A connection without evidence of its own, such as a failed attempt, is looked up in what
+ * the rest of the capture says about its address. Each step takes constant time.
  */
 #ifndef KAFKA_MODEL_BROKERS_H
 #define KAFKA_MODEL_BROKERS_H
 
+#include "model/model.h"
 #include "net/endpoint.h"
 
-/*
- * A broker at one address. Equal IDs at different addresses remain distinct, because they may belong to different
- * clusters.
- */
+struct kafka_tcp_flow;
+
+/* The rules, strongest first. history/cluster/evidence.h finds those that depend on a request. */
+enum kafka_broker_rule {
+    KAFKA_RULE_NONE,
+    KAFKA_RULE_SERVER_NAME,  /* the TLS server name is the advertised host of one broker */
+    KAFKA_RULE_ADDRESS,      /* the IP address and port are advertised for one broker */
+    KAFKA_RULE_LIST_OFFSETS, /* the request succeeded, so this is the partition's leader */
+    KAFKA_RULE_COORDINATOR,  /* a group request succeeded, so this is the broker that FindCoordinator named */
+    KAFKA_RULE_PRODUCE,      /* as for ListOffsets, but a former leader may still answer */
+    KAFKA_RULE_FETCH,        /* likewise; not for a consumer with a rack, which may read from a follower */
+    KAFKA_RULE_SAME_ADDRESS, /* another connection to the address was identified, with no restart in between */
+    KAFKA_RULE_REPLICA_ID,   /* the host fetches as a follower, from the same port of another host */
+    KAFKA_RULE_PORT,         /* one broker is advertised with this port and a host name */
+};
+
+/* A broker's identity. */
+struct kafka_broker_id {
+    const char *cluster; /* interned cluster ID, or NULL if it is unknown */
+    int32_t id;          /* negative if unknown */
+};
+
+/* What is known about the broker of a connection. Strings are interned, and NULL if the transport is not IP. */
 struct kafka_broker {
-    struct kafka_endpoint endpoint;
-    int32_t id;                                  /* negative if unknown */
-    const char *address;                         /* "10.0.0.1:9092" or "[::1]:9092"; NULL if the transport is not IP */
-    const struct kafka_broker_peer *provisional; /* the peer, if its endpoint may still change; otherwise NULL */
+    struct kafka_broker_id node;
+    enum kafka_broker_rule rule; /* that gave the ID */
+    const char *host;            /* the TLS server name, or else the IP address */
+    const char *address;         /* the same with the port: "kafka-1:9092", "10.0.0.1:9092" or "[::1]:9092" */
+    /* The advertised host name and port if known, or else `address`. It outlasts a change of the IP address. */
+    const char *listener;
 };
 
 /* The broker side of a connection. Must be zero-initialized. */
 struct kafka_broker_peer {
     struct kafka_endpoint endpoint;
-    const struct kafka_endpoint *translated; /* its address after translation; NULL or of length 0 if there is none */
-    bool is_provisional;                     /* `endpoint` may yet turn out to be a translated one */
-    uint32_t frame;                          /* frame in which the broker was identified, or 0 */
-    int32_t id;                              /* broker ID, or -1 if messages conflict */
-    uint32_t checked_generation;             /* generation of the address table at the last lookup */
+    const struct kafka_tcp_flow *flow; /* the server's, before address translation; NULL without TCP */
+    struct kafka_broker known;         /* as of the latest kafka_peer_update() */
+    uint32_t generation;               /* of the model when `known` was set; reset it to 0 after any change */
+    bool is_working;                   /* it has received a request that is not part of bootstrapping */
+    /* The connection's own evidence: */
+    enum kafka_broker_rule rule; /* the strongest so far */
+    struct kafka_broker_id node; /* according to that rule; the ID is negative after a conflict */
+    const char *cluster;         /* label (clusters.h) from its Metadata responses and topic IDs */
+    uint32_t checked_frame;      /* private to history/cluster/evidence.c */
 };
-
-struct kafka_brokers;
 
 /* Allocates empty state that lives as long as `scope`. */
 struct kafka_brokers *kafka_brokers_new(wmem_allocator_t *scope);
 
-/* Records that a broker listens at an endpoint. `host` is the advertised one, or NULL; it is copied. */
-void kafka_brokers_add_address(struct kafka_brokers *brokers, const struct kafka_endpoint *at, int32_t id,
-                               const char *host);
+/* Returns an advertised host and port in the form of kafka_broker.listener, or NULL if either is invalid. */
+const char *kafka_listener_name(const struct kafka_model *model, struct kafka_name host, int32_t port);
 
-/* Returns the host under which the broker with `id` was advertised at an endpoint, or NULL. */
-const char *kafka_brokers_host(const struct kafka_brokers *brokers, const struct kafka_endpoint *at, int32_t id);
+/* The functions that record evidence are for the first pass only. `frame` is the current one. */
 
-/* Records that the peer has answered a request. */
-void kafka_brokers_mark_active(struct kafka_brokers *brokers, const struct kafka_broker_peer *peer);
+/* Records that a broker is advertised at a host and port, in a response from `sender`, which may be NULL. */
+void kafka_brokers_advertise(const struct kafka_model *model, struct kafka_broker_id node, struct kafka_name host,
+                             int32_t port, struct kafka_broker_peer *sender, uint32_t frame);
 
-/* Sets the peer's broker ID, or invalidates it on a conflict. */
-void kafka_broker_peer_set_id(struct kafka_broker_peer *peer, int32_t id, uint32_t frame);
+/* Records that a follower at the IP address of `client` has sent a Fetch request to `leader`. */
+void kafka_brokers_add_follower(const struct kafka_model *model, int32_t id, const struct kafka_endpoint *client,
+                                const struct kafka_broker_peer *leader, uint32_t frame);
 
-/* Records the rack of a broker ID. `rack` must be interned. */
-void kafka_brokers_set_rack(struct kafka_brokers *brokers, int32_t id, const char *rack);
+/* Records that a rule identifies the peer as `node`. A negative ID is a conflict. */
+void kafka_peer_add_evidence(const struct kafka_model *model, struct kafka_broker_peer *peer,
+                             enum kafka_broker_rule rule, struct kafka_broker_id node, uint32_t frame);
 
-/* Returns the latest rack of a broker ID, or NULL. */
-const char *kafka_brokers_rack(const struct kafka_brokers *brokers, int32_t id);
+/* Records that the peer belongs to a cluster. Ignores NULL. */
+void kafka_peer_set_cluster(const struct kafka_model *model, struct kafka_broker_peer *peer, const char *cluster);
 
-/* Returns whether the endpoint has been advertised as a broker or has answered a request. First pass only. */
+/* Brings peer->known up to date. Call for every message. */
+void kafka_peer_update(const struct kafka_model *model, struct kafka_broker_peer *peer, uint32_t frame);
+
+/* Records that an endpoint is advertised, or has answered a request; and returns whether that has happened so far. */
+void kafka_brokers_add_endpoint(struct kafka_brokers *brokers, const struct kafka_endpoint *at);
 bool kafka_brokers_is_known(const struct kafka_brokers *brokers, const struct kafka_endpoint *at);
 
-/* Tries to identify `peer` by its address. Call for every request and response in the first pass. */
-void kafka_brokers_resolve(const struct kafka_brokers *brokers, struct kafka_broker_peer *peer, int16_t api_key,
-                           uint32_t frame);
+/* Returns the broker of a connection, given the packets so far. Any pass. For NULL, everything is unknown. */
+struct kafka_broker kafka_broker_of(const struct kafka_model *model, const struct kafka_broker_peer *peer);
 
-/*
- * Returns the broker ID of `peer`, or -1 if unknown. In the first pass the result is limited to what is known at
- * `frame`; later passes also use information from later frames.
- */
-int32_t kafka_brokers_find(const struct kafka_brokers *brokers, const struct kafka_broker_peer *peer, uint32_t frame,
-                           bool is_later_pass);
+/* Returns the interned ID of the peer's cluster, or NULL. */
+static inline const char *kafka_peer_cluster(const struct kafka_model *model, const struct kafka_broker_peer *peer)
+{
+    return kafka_broker_of(model, peer).node.cluster;
+}
 
-/* Returns the broker of a connection, with the ID known so far; never NULL. */
-const struct kafka_broker *kafka_broker_intern(struct kafka_brokers *brokers, const struct kafka_broker_peer *peer);
+/* Compares brokers by cluster and ID if both have an ID, and otherwise by address. */
+bool kafka_brokers_equal(const struct kafka_broker *one, const struct kafka_broker *other);
 
-/* Returns the broker with the ID and endpoint that are known by now. `broker` may be NULL. */
-const struct kafka_broker *kafka_broker_resolve(struct kafka_brokers *brokers, const struct kafka_broker *broker);
+/* Compares the brokers of two connections, as they were known at their latest messages. */
+static inline bool kafka_peers_equal(const struct kafka_broker_peer *one, const struct kafka_broker_peer *other)
+{
+    return kafka_brokers_equal(&one->known, &other->known);
+}
+
+/* Fills in an unknown cluster if only one cluster has advertised the ID. */
+struct kafka_broker_id kafka_broker_id_resolve(const struct kafka_model *model, struct kafka_broker_id node);
+
+/* Returns the interned host name and port with which a broker was last advertised on that port, or NULL. */
+const char *kafka_broker_listener(const struct kafka_model *model, struct kafka_broker_id node, uint16_t port);
+
+/* These record and return the latest rack of a broker. It is interned, and NULL if unknown. */
+void kafka_broker_set_rack(const struct kafka_model *model, struct kafka_broker_id node, const char *rack);
+const char *kafka_broker_rack(const struct kafka_model *model, struct kafka_broker_id node);
 
 #endif

@@ -4,12 +4,19 @@
 #define KAFKA_MODEL_CLIENTS_H
 
 #include "net/drops.h"
-#include "model/model.h"
+#include "model/brokers.h"
 #include "net/endpoint.h"
 #include "net/time.h"
 
 /* A client that names more groups than this is attributed to none of them. */
 #define KAFKA_MAX_CLIENT_GROUPS 100
+
+/* A FindCoordinator response for one group. */
+struct kafka_coordinator {
+    const struct kafka_group *group; /* NULL if there was no such response */
+    struct kafka_broker_id node;
+    struct kafka_frame_time at;
+};
 
 /* Strings are interned, and NULL if unknown. */
 struct kafka_client {
@@ -19,6 +26,7 @@ struct kafka_client {
     const char *version;                   /* of the library */
     const char *rack;                      /* from any request that has a rack ID */
     const char *cluster;                   /* label (clusters.h) of the brokers that have answered it */
+    struct kafka_coordinator coordinator;  /* the latest that it looked up */
     struct kafka_frame_time last_delivery; /* when it last received records; frame 0 if never */
     struct kafka_frame_time last_fetch;    /* its latest Fetch request; frame 0 if there was none */
     struct kafka_drops unreadable;         /* of its connections (net/connections.h); for the detectors */
@@ -34,6 +42,12 @@ void kafka_model_identify(struct kafka_model *model, struct kafka_identity *iden
 static inline struct kafka_client *kafka_client_if_distinct(struct kafka_client *client)
 {
     return client->address != NULL && client->id != NULL ? client : NULL;
+}
+
+/* Returns whether the client is a node that replicates the metadata log (KIP-595). */
+static inline bool kafka_client_is_raft(const struct kafka_client *client)
+{
+    return client->id != NULL && g_str_has_prefix(client->id, "raft-client-");
 }
 
 /* Returns the client's group, or NULL if it has none or several. Fetch requests do not name it. */

@@ -7,15 +7,10 @@
 #include "model/events.h"
 
 struct kafka_clusters {
-    wmem_map_t *all;        /* set of struct kafka_listing */
-    wmem_map_t *by_address; /* these two prefer a listing with a cluster ID */
-    wmem_map_t *by_id;
-    wmem_map_t *labels; /* struct kafka_endpoint → cluster label */
+    wmem_map_t *all;   /* set of struct kafka_listing */
+    const char *label; /* of all listings */
     struct kafka_listing *newest;
 };
-
-/* The value in by_id for an ID that several clusters have. */
-static const struct kafka_listing ambiguous;
 
 static unsigned hash_listing(const void *key)
 {
@@ -37,24 +32,7 @@ static struct kafka_clusters *new_clusters(wmem_allocator_t *scope)
     struct kafka_clusters *clusters = wmem_new0(scope, struct kafka_clusters);
 
     clusters->all = wmem_map_new(scope, hash_listing, listings_equal);
-    clusters->by_address = wmem_map_new(scope, kafka_str_hash, g_str_equal);
-    clusters->by_id = wmem_map_new(scope, kafka_direct_hash, g_direct_equal);
-    clusters->labels = wmem_map_new(scope, kafka_endpoint_hash, kafka_endpoints_equal);
     return clusters;
-}
-
-static void index_listing(const struct kafka_clusters *clusters, const struct kafka_listing *listing)
-{
-    const struct kafka_listing *same_id = wmem_map_lookup(clusters->by_id, GINT_TO_POINTER(listing->id));
-
-    if (listing->cluster_id != NULL || !wmem_map_contains(clusters->by_address, listing->address)) {
-        wmem_map_insert(clusters->by_address, listing->address, (void *)listing);
-    }
-    if (same_id == NULL || (same_id != &ambiguous && same_id->cluster_id == NULL)) {
-        wmem_map_insert(clusters->by_id, GINT_TO_POINTER(listing->id), (void *)listing);
-    } else if (listing->cluster_id != NULL && listing->cluster_id != same_id->cluster_id) {
-        wmem_map_insert(clusters->by_id, GINT_TO_POINTER(listing->id), (void *)&ambiguous);
-    }
 }
 
 static struct kafka_listing *intern(const struct kafka_model *model, const struct kafka_listing *key)
@@ -87,10 +65,9 @@ static struct kafka_listing *intern_listing(const struct kafka_model *model, con
         listing->broker = intern(model, &(struct kafka_listing){cluster_id, .id = broker->id});
         listing->older = clusters->newest;
         clusters->newest = listing;
-        index_listing(clusters, listing);
+        clusters->label = kafka_clusters_join(clusters->label, cluster_id);
     }
     listing->broker->is_missing = false;
-    listing->rack = kafka_model_intern(model, broker->rack);
     return listing;
 }
 
@@ -155,20 +132,6 @@ const struct kafka_listing *kafka_clusters_listings(const struct kafka_model *mo
     return model->clusters != NULL ? model->clusters->newest : NULL;
 }
 
-const struct kafka_listing *kafka_clusters_find(const struct kafka_model *model, int32_t id, const char *address)
-{
-    const struct kafka_clusters *clusters = model->clusters;
-
-    if (clusters == NULL) {
-        return NULL;
-    }
-    const struct kafka_listing *listing = address != NULL ? wmem_map_lookup(clusters->by_address, address) : NULL;
-    if (listing == NULL || listing->id != id) {
-        listing = wmem_map_lookup(clusters->by_id, GINT_TO_POINTER(id));
-    }
-    return listing != &ambiguous ? listing : NULL;
-}
-
 static const char several_clusters[] = "several";
 
 const char *kafka_clusters_join(const char *one, const char *other)
@@ -181,18 +144,17 @@ bool kafka_clusters_differ(const char *one, const char *other)
     return one != other && one != NULL && other != NULL && one != several_clusters && other != several_clusters;
 }
 
-void kafka_clusters_add_listener(struct kafka_model *model, const char *cluster_id, const struct kafka_endpoint *at)
+const char *kafka_cluster_id(const char *label)
 {
-    const char *known = kafka_cluster_at(model, at);
-    const char *label = kafka_clusters_join(known, cluster_id);
-
-    if (label != known && at->length > 0) {
-        model->clusters = model->clusters != NULL ? model->clusters : new_clusters(model->scope);
-        wmem_map_insert(model->clusters->labels, wmem_memdup(model->scope, at, sizeof *at), (void *)label);
-    }
+    return label != several_clusters ? label : NULL;
 }
 
-const char *kafka_cluster_at(const struct kafka_model *model, const struct kafka_endpoint *at)
+bool kafka_has_several_clusters(const struct kafka_model *model)
 {
-    return model->clusters != NULL && at->length > 0 ? wmem_map_lookup(model->clusters->labels, at) : NULL;
+    return model->clusters != NULL && model->clusters->label == several_clusters;
+}
+
+const char *kafka_cluster_to_show(const struct kafka_model *model, const char *label)
+{
+    return kafka_has_several_clusters(model) ? kafka_cluster_id(label) : NULL;
 }

@@ -7,7 +7,6 @@
 #define KAFKA_MODEL_CLUSTERS_H
 
 #include "model/model.h"
-#include "net/endpoint.h"
 #include "net/time.h"
 
 /* A broker under one advertised address. Strings are interned. */
@@ -15,7 +14,6 @@ struct kafka_listing {
     const char *cluster_id; /* NULL before Metadata v2 */
     const char *address;    /* "host:port" or "[::1]:port" */
     int32_t id;
-    const char *rack;             /* or NULL */
     struct kafka_listing *broker; /* shared by its addresses; has no address itself */
     bool is_missing;              /* set in `broker`: the latest response that could have listed it did not */
     struct kafka_listing *older;  /* the one that was first listed before it, or NULL */
@@ -34,12 +32,6 @@ void kafka_clusters_update(struct kafka_model *model, const char *cluster_id, wm
 const struct kafka_listing *kafka_clusters_listings(const struct kafka_model *model);
 
 /*
- * Returns the listing of a broker: the latest one with its address (may be NULL) and ID, or else one with its ID if no
- * other cluster has that ID. Otherwise returns NULL.
- */
-const struct kafka_listing *kafka_clusters_find(const struct kafka_model *model, int32_t id, const char *address);
-
-/*
  * A cluster label says which cluster something belongs to. It is an interned cluster ID, NULL if that is unknown, or a
  * marker for several clusters. Returns the label that covers both of its arguments.
  */
@@ -48,10 +40,13 @@ const char *kafka_clusters_join(const char *one, const char *other);
 /* Returns whether each label names a single cluster, and they are not the same. */
 bool kafka_clusters_differ(const char *one, const char *other);
 
-/* Records that a cluster has a listener at an endpoint. `cluster_id` is interned or NULL. First pass only. */
-void kafka_clusters_add_listener(struct kafka_model *model, const char *cluster_id, const struct kafka_endpoint *at);
+/* Returns the cluster ID in a label, or NULL if it stands for none or several. */
+const char *kafka_cluster_id(const char *label);
 
-/* Returns the cluster label of the listener at an endpoint. */
-const char *kafka_cluster_at(const struct kafka_model *model, const struct kafka_endpoint *at);
+/* Returns whether Metadata responses have had different cluster IDs so far. */
+bool kafka_has_several_clusters(const struct kafka_model *model);
+
+/* Like kafka_cluster_id(), but returns NULL unless there are several clusters. */
+const char *kafka_cluster_to_show(const struct kafka_model *model, const char *label);
 
 #endif

@@ -2,6 +2,7 @@
 #include "model/partitions.h"
 
 #include "containers/list.h"
+#include "model/clusters.h"
 #include "model/events.h"
 
 /* A name with more topic IDs than this identifies none of them. */
@@ -74,7 +75,7 @@ static bool has_stale_epoch(const struct kafka_leadership *known, const struct k
     }
     /* If either epoch came with a name, the lower one may also be that of a recreated topic. */
     bool is_same_broker =
-        known->source != NULL && update->source != NULL && kafka_endpoints_equal(known->source, update->source);
+        known->source != NULL && update->source != NULL && kafka_peers_equal(known->source, update->source);
     return kafka_time_between(&known->confirmed, now) < (is_same_broker ? MAX_REORDERING : MAX_METADATA_LAG);
 }
 
@@ -93,12 +94,14 @@ struct kafka_leadership *kafka_partition_update(const struct kafka_model *model,
     bool is_stale = (trails_log && is_new_leader) || has_stale_epoch(&previous, partition->topic, update, &now->time);
 
     if (partition->leadership == NULL) {
-        partition->leadership = wmem_new(model->scope, struct kafka_leadership);
+        partition->leadership = wmem_new0(model->scope, struct kafka_leadership);
     }
     struct kafka_leadership *current = partition->leadership;
+    const char *cluster = kafka_clusters_join(current->cluster, kafka_peer_cluster(model, update->source));
     *current = previous;
+    current->cluster = cluster;
     current->frame = now->frame;
-    current->is_disputed |= is_new_leader && (previous.recipient != NULL || is_stale);
+    current->is_disputed |= is_new_leader && update->epoch >= 0 && update->epoch == previous.epoch;
     if (is_stale) {
         return current;
     }

@@ -6,7 +6,7 @@
 #ifndef KAFKA_MODEL_PARTITIONS_H
 #define KAFKA_MODEL_PARTITIONS_H
 
-#include "model/model.h"
+#include "model/brokers.h"
 #include "net/time.h"
 
 /* Value of kafka_leadership.leader if no message has named one. Kafka itself uses -1 for an offline partition. */
@@ -22,13 +22,11 @@ struct kafka_leadership {
     uint32_t isr_frame;                    /* latest frame that listed the ISR; 0 if it is unknown */
     uint32_t frame;                        /* of the latest update; 0 if nothing is known */
     /* For recognizing stale updates: */
-    const struct kafka_endpoint *source; /* of the latest update that was applied */
-    nstime_t confirmed;                  /* time of that update */
-    struct kafka_frame_time logged;      /* latest record in the metadata log; frame 0 if there was none */
-    /* For identifying brokers as the leaders of partitions (history/cluster/metadata.c): */
-    const struct kafka_client *recipient; /* NULL if addresses suffice */
-    nstime_t received;
-    bool is_disputed; /* another leader has been named since there was a recipient */
+    const struct kafka_broker_peer *source; /* of the latest update that was applied */
+    nstime_t confirmed;                     /* time of that update */
+    struct kafka_frame_time logged;         /* latest record in the metadata log; frame 0 if there was none */
+    const char *cluster; /* label (clusters.h) of the brokers that have reported this form of the partition */
+    bool is_disputed;    /* different leaders were named for the same epoch */
 };
 
 /* What a message reports about a partition's replicas. */
@@ -37,7 +35,7 @@ struct kafka_leadership_update {
     int32_t epoch;      /* -1 if absent */
     const uint8_t *isr; /* big-endian 32-bit broker IDs; NULL if absent */
     uint32_t isr_count;
-    const struct kafka_endpoint *source; /* the broker that responded, which is kept; NULL for the metadata log */
+    const struct kafka_broker_peer *source; /* the broker that responded, which is kept; NULL for the metadata log */
 };
 
 /*

@@ -131,6 +131,27 @@ static void set_sender(struct kafka_tcp_flow *flow, const struct kafka_endpoint 
         wmem_map_insert(all->sources, wmem_memdup(all->scope, sender, sizeof *sender), flow->source);
     }
     flow->source->latest = flow;
+    flow->restarts = flow->source->restarts;
+}
+
+/* Sets flow->named if the flow is that of a server with a name. */
+static void find_named_source(struct kafka_tcp_flow *flow)
+{
+    struct kafka_tcp_source *source = flow->source;
+    const struct kafka_tcp *tcp = flow->tcp;
+
+    if (tcp->server_name == NULL || flow == tcp->client || flow->named != NULL) {
+        return;
+    }
+    if (source->by_name == NULL) {
+        source->by_name = wmem_map_new(tcp->all->scope, kafka_direct_hash, g_direct_equal);
+    }
+    flow->named = wmem_map_lookup(source->by_name, tcp->server_name);
+    if (flow->named == NULL) {
+        flow->named = wmem_new0(tcp->all->scope, struct kafka_tcp_source);
+        source->sole_name = wmem_map_size(source->by_name) == 0 ? tcp->server_name : NULL;
+        wmem_map_insert(source->by_name, tcp->server_name, flow->named);
+    }
 }
 
 /* Returns whether a segment with new endpoints fits a flow that has had no packets, according to the peer's. */
@@ -330,8 +351,13 @@ static void track_waits(struct kafka_tcp_flow *flow, const struct kafka_tcp_segm
     struct kafka_tcp_flow *peer = kafka_tcp_peer(flow);
 
     kafka_tcp_track_waits(
-        &flow->waits, &peer->waits, flow->source,
+        &flow->waits, &peer->waits, kafka_tcp_server_source(flow),
         &(struct kafka_tcp_data){segment->at, span.start, peer->sent.end, flow->burst.frame == segment->at.frame});
+    kafka_tcp_track_source(flow->source, &segment->at, flow->segments == 1 && peer->syn.frame != 0);
+    flow->restarts = flow->segments == 1 ? flow->source->restarts : flow->restarts;
+    if (flow->named != NULL) {
+        kafka_tcp_track_source(flow->named, &segment->at, false);
+    }
     /* If the reply to this data was captured first, it is the peer that waits. */
     if (peer->last_payload.frame != 0 && span.end <= flow->answered) {
         flow->waits.current.start.frame = 0;
@@ -424,6 +450,9 @@ static void track_sequence(struct kafka_tcp_flow *flow, const struct kafka_tcp_s
         track_payload(flow, segment, (struct kafka_tcp_span){start, flow->segment_end});
     } else {
         kafka_tcp_track_sign_of_life(flow->source, &segment->at);
+        if (flow->named != NULL) {
+            kafka_tcp_track_sign_of_life(flow->named, &segment->at);
+        }
     }
     extend(flow, flow->segment_end);
     flow->reached = MIN(MAX(flow->reached, flow->segment_end), flow->sent.end);
@@ -652,6 +681,17 @@ static void track_close_order(const struct kafka_tcp_flow *flow, const struct ka
     }
 }
 
+/* Marks a source that is the first to close a connection, or has not answered a SYN. */
+static void track_interruption(const struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
+{
+    const struct kafka_tcp_flow *peer = kafka_tcp_peer(flow);
+
+    flow->source->is_interrupted |=
+        (segment->flags & (KAFKA_TCP_FIN | KAFKA_TCP_RST)) != 0 && peer->fin.frame == 0 && peer->tls.alert.frame == 0;
+    peer->source->is_interrupted |=
+        flow->syn_count > 0 && (segment->flags & (KAFKA_TCP_SYN | KAFKA_TCP_ACK)) == KAFKA_TCP_SYN;
+}
+
 struct kafka_tcp_flow *kafka_tcp_track(struct kafka_tcp_connections *all, const struct kafka_tcp_segment *segment)
 {
     struct kafka_tcp_flow *flow = ensure_flow(all, segment);
@@ -661,6 +701,8 @@ struct kafka_tcp_flow *kafka_tcp_track(struct kafka_tcp_connections *all, const 
     }
     all->last_time = segment->at.time;
     all->has_empty_segments |= segment->length == 0;
+    find_named_source(flow);
+    track_interruption(flow, segment);
     track_close_order(flow, segment);
     /* The numbers in an RST are unreliable, because its sender may not know the connection. */
     if ((segment->flags & KAFKA_TCP_RST) != 0) {

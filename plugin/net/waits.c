@@ -49,7 +49,7 @@ static void end_wait(struct kafka_tcp_waits *waits, const struct kafka_tcp_sourc
 }
 
 void kafka_tcp_track_waits(struct kafka_tcp_waits *sender, struct kafka_tcp_waits *receiver,
-                           struct kafka_tcp_source *source, const struct kafka_tcp_data *data)
+                           const struct kafka_tcp_source *source, const struct kafka_tcp_data *data)
 {
     const struct kafka_frame_time *now = &data->at;
 
@@ -62,10 +62,16 @@ void kafka_tcp_track_waits(struct kafka_tcp_waits *sender, struct kafka_tcp_wait
         sender->awaited = data->peer_end;
     }
     sender->current.bursts += data->starts_burst;
+}
+
+void kafka_tcp_track_source(struct kafka_tcp_source *source, const struct kafka_frame_time *now, bool is_first)
+{
     if (source->has_sent && kafka_time_between(&source->last_data, &now->time) >= LONG_WAIT) {
         source->silence = (struct kafka_period){source->last_data, now->time};
         source->was_alive = is_alive(source, &now->time);
+        source->restarts += is_first && source->is_interrupted;
     }
+    source->is_interrupted = false;
     source->sign_of_life.frame = 0;
     source->has_sent = true;
     source->last_data = now->time;

@@ -26,6 +26,10 @@ struct kafka_tcp_source {
     struct kafka_period silence;          /* the latest long one that has ended */
     bool was_alive;                       /* a packet without data arrived in the middle of it */
     struct kafka_frame_time sign_of_life; /* the first such packet in the ongoing silence */
+    bool is_interrupted; /* since its latest data, it has closed a connection or failed to accept one */
+    uint32_t restarts; /* times that it served a new connection after such a silence; it may be another process then */
+    wmem_map_t *by_name;   /* interned TLS server name → struct kafka_tcp_source of its connections; or NULL */
+    const char *sole_name; /* the key if there is exactly one; otherwise NULL */
 };
 
 /* The time from a flow's first data after the peer's to the peer's next data. */
@@ -53,9 +57,12 @@ struct kafka_tcp_data {
     bool starts_burst;
 };
 
-/* Updates the waits of the sender and the receiver, and the sender's `source`. */
+/* Updates the waits of the sender and the receiver. `source` is the sender's, before this data. */
 void kafka_tcp_track_waits(struct kafka_tcp_waits *sender, struct kafka_tcp_waits *receiver,
-                           struct kafka_tcp_source *source, const struct kafka_tcp_data *data);
+                           const struct kafka_tcp_source *source, const struct kafka_tcp_data *data);
+
+/* Tracks a packet with new payload. `is_first` is true for the first one of a new connection. */
+void kafka_tcp_track_source(struct kafka_tcp_source *source, const struct kafka_frame_time *now, bool is_first);
 
 /* Tracks a packet without payload, other than an RST. */
 void kafka_tcp_track_sign_of_life(struct kafka_tcp_source *source, const struct kafka_frame_time *now);

@@ -27,9 +27,9 @@ const struct kafka_topic *kafka_report_topic_of(const struct kafka_topic_ref *re
     return kafka_report_topic(kafka_topic_intern((*current_history)->model->topics, ref));
 }
 
-const struct kafka_broker *kafka_report_broker(const struct kafka_broker_peer *peer)
+struct kafka_broker kafka_report_broker(const struct kafka_broker_peer *peer)
 {
-    return kafka_broker_intern((*current_history)->model->brokers, peer);
+    return kafka_broker_of((*current_history)->model, peer);
 }
 
 const char *kafka_name_text(const struct kafka_tapped *message, const uint8_t *bytes, size_t length)

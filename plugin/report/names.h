@@ -33,8 +33,8 @@ const struct kafka_history *kafka_report_history(void);
 const struct kafka_topic *kafka_report_topic(const struct kafka_topic *topic);
 const struct kafka_topic *kafka_report_topic_of(const struct kafka_topic_ref *ref);
 
-/* Returns the broker side of a connection. A cell resolves its ID when it is written. */
-const struct kafka_broker *kafka_report_broker(const struct kafka_broker_peer *peer);
+/* Returns kafka_broker_of() for the current capture. */
+struct kafka_broker kafka_report_broker(const struct kafka_broker_peer *peer);
 
 /* Like kafka_name_to_text(). The result is valid for the current packet. */
 const char *kafka_name_text(const struct kafka_tapped *message, const uint8_t *bytes, size_t length);

@@ -31,7 +31,7 @@ struct kafka_cell kafka_cell_topic(const struct kafka_topic *topic)
     return kafka_cell_if(topic != NULL, (struct kafka_cell){KAFKA_CELL_TOPIC, .topic = topic});
 }
 
-struct kafka_cell kafka_cell_broker(const struct kafka_broker *broker)
+struct kafka_cell kafka_cell_broker(const struct kafka_broker_peer *broker)
 {
     return kafka_cell_if(broker != NULL, (struct kafka_cell){KAFKA_CELL_BROKER, .broker = broker});
 }

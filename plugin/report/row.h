@@ -78,7 +78,7 @@ struct kafka_cell {
         const char *data;
         const struct kafka_element *elements;
         const struct kafka_topic *topic;
-        const struct kafka_broker *broker;
+        const struct kafka_broker_peer *broker;
     };
 };
 
@@ -113,7 +113,7 @@ static inline struct kafka_cell kafka_cell_bytes(const uint8_t *bytes, size_t le
 struct kafka_cell kafka_cell_string(const char *text);
 struct kafka_cell kafka_cell_json(const char *json);
 struct kafka_cell kafka_cell_topic(const struct kafka_topic *topic);
-struct kafka_cell kafka_cell_broker(const struct kafka_broker *broker);
+struct kafka_cell kafka_cell_broker(const struct kafka_broker_peer *broker);
 
 /* Constructors for KAFKA_CELL_SECONDS. They round to microseconds and return null if unset or out of range. */
 struct kafka_cell kafka_cell_seconds(const nstime_t *duration);

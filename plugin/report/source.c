@@ -12,7 +12,7 @@ void kafka_connection_cells(struct kafka_cell *cells, wmem_allocator_t *scope,
 
     cells[0] = kafka_cell_string(kafka_format_address(scope, client));
     cells[1] = kafka_cell_if(client->length > 0, kafka_cell_integer(client->port));
-    cells[2] = kafka_cell_broker(kafka_report_broker(&connection->broker));
+    cells[2] = kafka_cell_broker(&connection->broker);
 }
 
 void kafka_source_begin(struct kafka_cell *cells, const struct kafka_tapped *message)

@@ -39,6 +39,7 @@ static void set_endpoints(struct kafka_connection *connection, const packet_info
 
     connection->client_endpoint = to_broker ? source : destination;
     connection->broker.endpoint = to_broker ? destination : source;
+    connection->broker.generation = 0;
 }
 
 void kafka_connection_set_client(struct kafka_connection *connection, const packet_info *pinfo, bool to_broker)

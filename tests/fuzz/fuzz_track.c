@@ -347,8 +347,7 @@ static void query_message(struct kafka_history *history, const struct kafka_rece
     struct kafka_body body;
 
     query_authentication(message);
-    fuzz_sink = (unsigned)kafka_brokers_find(history->model->brokers, &message->connection->broker, message->pdu->frame,
-                                             is_later_pass);
+    fuzz_sink = (unsigned)kafka_broker_of(history->model, &message->connection->broker).node.id;
     if (exchange != NULL) {
         query_exchange(&query);
     } else if (message->pdu->kind == KAFKA_PDU_RESPONSE) {

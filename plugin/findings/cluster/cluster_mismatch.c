@@ -50,9 +50,7 @@ static void add_claim(const struct clusters *clusters, const struct kafka_decode
                       const struct kafka_advertised *listener)
 {
     const struct claim claim = {cluster_id, message->connection, message->info.at};
-    const struct kafka_key key = {.address = message->sender->client->address,
-                                  .name = listener->endpoint.length == 0 ? listener->host : NULL,
-                                  .endpoint = listener->endpoint};
+    const struct kafka_key key = {.address = message->sender->client->address, .name = listener->address};
     struct claim *known = kafka_lru_get(clusters->claims, &key);
 
     if (known->cluster_id != NULL && known->cluster_id != cluster_id && is_current(known, &claim.at)) {
@@ -86,7 +84,7 @@ static void on_message(void *state, const struct kafka_decoded *message)
         }
     }
     add_claim(state, message, cluster_id,
-              &(struct kafka_advertised){.id = -1, .endpoint = message->connection->broker.endpoint});
+              &(struct kafka_advertised){.id = -1, .address = message->connection->broker.known.address});
 }
 
 static void report_findings(const void *state, struct kafka_finding_report *report)
@@ -99,13 +97,11 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
         const struct kafka_advertised *listener = &mismatch->listener;
         struct kafka_finding *finding =
             kafka_finding_add(report, KAFKA_FINDING_CLUSTER_MISMATCH, &(struct kafka_key){.client = mismatch->client},
-                              &mismatch->evidence, "Two clusters claim %s",
-                              listener->endpoint.length != 0 ? kafka_format_endpoint(report->scope, &listener->endpoint)
-                                                             : listener->host);
-        kafka_finding_observe(
-            report, finding, "It belongs to cluster %s according to %s, but to cluster %s according to %s",
-            claims[0].cluster_id, kafka_format_endpoint(report->scope, &claims[0].connection->broker.endpoint),
-            claims[1].cluster_id, kafka_format_endpoint(report->scope, &claims[1].connection->broker.endpoint));
+                              &mismatch->evidence, "Two clusters claim %s", listener->address);
+        kafka_finding_observe(report, finding,
+                              "It belongs to cluster %s according to %s, but to cluster %s according to %s",
+                              claims[0].cluster_id, claims[0].connection->broker.known.address, claims[1].cluster_id,
+                              claims[1].connection->broker.known.address);
         finding->broker = listener->id;
     }
 }

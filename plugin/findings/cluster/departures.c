@@ -23,13 +23,14 @@ struct departure {
 };
 
 struct broker {
+    const char *cluster;
     struct kafka_frame_time fetched;
     const struct kafka_tcp *tcp; /* of that request, or NULL */
     uint32_t departure_frame;    /* of its latest departure, or 0 */
 };
 
 struct state {
-    struct kafka_lru *brokers;    /* by ID */
+    struct kafka_lru *brokers;    /* by cluster and ID */
     struct kafka_lru *departures; /* by broker and frame */
 };
 
@@ -42,9 +43,15 @@ static void *create(struct kafka_history *history)
     return state;
 }
 
-static struct broker *get_broker(const struct state *state, int32_t id)
+static struct broker *get_broker(const struct state *state, const char *cluster, int32_t id)
 {
-    return kafka_lru_get(state->brokers, &(struct kafka_key){.number = id});
+    /* A follower may be seen before any Metadata, so the first cluster to use an ID takes the entry without one. */
+    struct broker *first = kafka_lru_get(state->brokers, &(struct kafka_key){.number = id});
+
+    first->cluster = first->cluster != NULL ? first->cluster : cluster;
+    return kafka_clusters_differ(first->cluster, cluster)
+               ? kafka_lru_get(state->brokers, &(struct kafka_key){.name = cluster, .number = id})
+               : first;
 }
 
 static struct kafka_key departure_key(const struct broker *broker)
@@ -71,9 +78,9 @@ static void on_event(void *context, const struct kafka_event *event)
     const struct state *state = context;
 
     if (event->kind == KAFKA_EVENT_BROKER_LISTED) {
-        (void)end_departure(state, get_broker(state, event->listing->id), &event->at);
+        (void)end_departure(state, get_broker(state, event->listing->cluster_id, event->listing->id), &event->at);
     } else if (event->kind == KAFKA_EVENT_BROKER_UNLISTED) {
-        struct broker *broker = get_broker(state, event->listing->id);
+        struct broker *broker = get_broker(state, event->listing->cluster_id, event->listing->id);
         broker->departure_frame = event->at.frame;
         const struct kafka_key key = departure_key(broker);
         *(struct departure *)kafka_lru_get(state->departures, &key) =
@@ -87,7 +94,8 @@ static void on_message(void *context, const struct kafka_decoded *message)
         kafka_contents(message)->fetch.replica < 0) {
         return;
     }
-    struct broker *broker = get_broker(context, kafka_contents(message)->fetch.replica);
+    struct broker *broker =
+        get_broker(context, message->connection->broker.known.node.cluster, kafka_contents(message)->fetch.replica);
     const struct kafka_tcp *tcp = broker->tcp;
     bool has_paused = kafka_time_between(&broker->fetched.time, &message->info.at.time) >= KAFKA_MIN_STALL;
     /* A broker that has lost only its controller keeps fetching. */
@@ -105,13 +113,16 @@ static bool is_onset(const struct kafka_finding *finding, const struct departure
 {
     int64_t lead = kafka_time_between(&finding->evidence.first.time, &departure->at.time);
     bool is_stall = finding->delay >= KAFKA_MIN_STALL && lead >= MIN_DELAY;
+    bool is_same = finding->broker == departure->listing->id;
 
-    if (lead < 0 || lead > MAX_DELAY || kafka_clusters_differ(finding->cluster, departure->listing->cluster_id)) {
+    if (lead < 0 || kafka_clusters_differ(finding->cluster, departure->listing->cluster_id)) {
         return false;
     }
-    return finding->broker == departure->listing->id
-               ? is_stall || finding->kind == KAFKA_FINDING_BROKER_DOWN || finding->kind == KAFKA_FINDING_BROKER_FROZEN
-               : is_stall && finding->advice == KAFKA_ADVICE_REQUEST_STALLED_REPLICATION;
+    /* A client may refresh its metadata only after a request has timed out, long after the outage began. */
+    if (is_same && (finding->kind == KAFKA_FINDING_BROKER_DOWN || finding->kind == KAFKA_FINDING_BROKER_FROZEN)) {
+        return lead <= MAX(MAX_DELAY, finding->delay + MIN_DELAY);
+    }
+    return is_stall && lead <= MAX_DELAY && (is_same || finding->advice == KAFKA_ADVICE_REQUEST_STALLED_REPLICATION);
 }
 
 static struct kafka_finding *add_finding(struct kafka_finding_report *report, const struct departure *departure,

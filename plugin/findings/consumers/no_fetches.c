@@ -15,7 +15,7 @@ struct client {
 };
 
 struct host {
-    const struct kafka_endpoint *broker;
+    const struct kafka_broker_peer *broker;
     bool has_several;
 };
 
@@ -90,10 +90,10 @@ static struct kafka_lru *list_hosts(const struct kafka_finding_report *report)
     struct kafka_lru *hosts = kafka_lru_new_totals(report->scope, sizeof(struct host));
 
     for (const struct kafka_tcp *tcp = report->history->tcp->newest; tcp != NULL; tcp = tcp->previous) {
-        if (tcp->client != NULL && tcp->messages > 0) {
+        if (tcp->connection != NULL && tcp->messages > 0) {
             struct host *host = get_host(hosts, tcp);
-            const struct kafka_endpoint *broker = &kafka_tcp_peer(tcp->client)->sender;
-            host->has_several |= host->broker != NULL && !kafka_endpoints_equal(host->broker, broker);
+            const struct kafka_broker_peer *broker = &tcp->connection->broker;
+            host->has_several |= host->broker != NULL && !kafka_peers_equal(host->broker, broker);
             host->broker = broker;
         }
     }

@@ -174,7 +174,7 @@ static bool is_concurrent(const struct kafka_reader_state *reader, const struct 
     return reader->client == response->client && reader->connection != response->connection &&
            response->connection->first_frame < reader->seen.frame &&
            reader->connection->response_frame > response->at.frame &&
-           kafka_endpoints_equal(&reader->connection->broker.endpoint, &response->connection->broker.endpoint);
+           kafka_peers_equal(&reader->connection->broker, &response->connection->broker);
 }
 
 static void track_response(const struct kafka_readers *state, struct kafka_reader_state *reader,
@@ -224,7 +224,7 @@ static void track_lower_commit(struct kafka_consumer *consumer, const struct kaf
 
     /* Concurrent requests have no order, and another broker may belong to another cluster. */
     if (reader->coordinator == NULL ||
-        !kafka_endpoints_equal(&reader->coordinator->broker.endpoint, &response->connection->broker.endpoint) ||
+        !kafka_peers_equal(&reader->coordinator->broker, &response->connection->broker) ||
         (input->kind == LOOKUP && response->exchange->request_frame < reader->committed.at.frame)) {
         return;
     }

@@ -78,9 +78,7 @@ static struct kafka_key loss_key(const struct log *log)
 
 static bool is_same_broker(const struct kafka_connection *one, const struct kafka_connection *other)
 {
-    return kafka_endpoints_equal(&one->broker.endpoint, &other->broker.endpoint) ||
-           (one->broker.frame != 0 && other->broker.frame != 0 && one->broker.id >= 0 &&
-            one->broker.id == other->broker.id);
+    return kafka_peers_equal(&one->broker, &other->broker);
 }
 
 static void add_lost(struct loss *loss, const struct run *run, int64_t first)
@@ -233,7 +231,7 @@ static void track_write(struct state *state, const struct input *write)
 static bool is_follower(const struct state *state, const struct kafka_occurrence *response,
                         const struct kafka_connection *leader)
 {
-    int32_t id = kafka_brokers_find(state->history->model->brokers, &leader->broker, response->at.frame, true);
+    int32_t id = kafka_broker_of(state->history->model, &leader->broker).node.id;
     const struct kafka_endpoint *address = &leader->broker.endpoint;
 
     return id >= 0 ? response->exchange->state != NULL && id == response->exchange->state->fetch.replica

@@ -112,10 +112,8 @@ static struct kafka_key other_key(const struct recent *first, const struct kafka
                                   const struct kafka_partition *partition)
 {
     const struct kafka_model *model = message->history->model;
-    const struct kafka_endpoint *earlier = &first->attempt.connection->broker.endpoint;
-    const struct kafka_endpoint *current = &message->connection->broker.endpoint;
-    const char *cluster = kafka_endpoints_equal(earlier, current) ? NULL : kafka_cluster_at(model, current);
-    bool is_elsewhere = cluster != NULL && kafka_clusters_differ(cluster, kafka_cluster_at(model, earlier));
+    const char *cluster = kafka_peer_cluster(model, &message->connection->broker);
+    bool is_elsewhere = kafka_clusters_differ(cluster, kafka_peer_cluster(model, &first->attempt.connection->broker));
     bool is_same = !is_elsewhere && kafka_partitions_equal(first->attempt.partition, partition);
 
     return (struct kafka_key){.partition = is_same ? NULL : partition,

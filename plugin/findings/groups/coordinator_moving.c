@@ -46,8 +46,7 @@ static void on_message(void *state, const struct kafka_decoded *message)
     }
     struct group *group = kafka_lru_get(state, &(struct kafka_key){.group = member->group});
     if (group->client != NULL &&
-        (group->coordinator == NULL ||
-         !kafka_endpoints_equal(&group->coordinator->broker.endpoint, &message->connection->broker.endpoint))) {
+        (group->coordinator == NULL || !kafka_peers_equal(&group->coordinator->broker, &message->connection->broker))) {
         add_move(group, &message->info.at);
     }
     group->coordinator = message->connection;

@@ -73,7 +73,7 @@ static int64_t count_attempts(const struct run *run)
 
 static void add_failure(const struct scan *scan, struct run *run, const struct kafka_link *link, enum failure failure)
 {
-    const struct kafka_key listener = {.endpoint = link->server->sender};
+    const struct kafka_key listener = {.name = link->broker.address};
     const struct server *server = kafka_lru_find(scan->servers, &listener);
     const struct kafka_frame_time *times[] = {&link->tcp->first, &link->client->last};
 
@@ -124,7 +124,7 @@ static bool is_filtered(const struct run *run)
 static enum diagnosis find_diagnosis(const struct scan *scan, const struct run *run, bool has_recovered)
 {
     const struct kafka_link *link = run->links.first;
-    const struct kafka_key any_server = kafka_route_key(scan->report, link, (struct kafka_endpoint){0});
+    const struct kafka_key any_server = kafka_route_key(scan->report, link, NULL);
 
     if (is_filtered(run)) {
         return FILTERED;
@@ -145,7 +145,7 @@ static enum diagnosis find_diagnosis(const struct scan *scan, const struct run *
         !sent_data_after(scan, &any_server, &run->links.evidence.first)) {
         return CUT_OFF;
     }
-    if (kafka_lru_find(scan->servers, &(struct kafka_key){.endpoint = link->server->sender}) == NULL &&
+    if (kafka_lru_find(scan->servers, &(struct kafka_key){.name = link->broker.address}) == NULL &&
         !kafka_brokers_is_known(scan->report->history->model->brokers, &link->server->sender)) {
         return MAYBE_STALE;
     }
@@ -167,7 +167,7 @@ static void end_run(const struct scan *scan, const struct route *route, bool has
         return;
     }
     struct route *total = kafka_lru_get(
-        scan->totals, &(struct kafka_key){.endpoint = run->links.first->server->sender, .category = diagnosis});
+        scan->totals, &(struct kafka_key){.name = run->links.first->broker.listener, .category = diagnosis});
     kafka_link_tally_merge(&total->run.links, &run->links);
     for (enum failure failure = 0; failure < FAILURE_KINDS; failure++) {
         total->run.attempts[failure] += run->attempts[failure];
@@ -214,6 +214,7 @@ static void report_total(struct kafka_finding_report *report, const struct route
         kafka_finding_observe(report, finding, "%" PRId64 " attempts in %s %s", count,
                               kafka_describe_duration(report, kafka_evidence_duration(&run->links.evidence)), outcome);
     }
+    kafka_observe_other_names(report, finding, run->links.first->server);
     finding->count = count;
     finding->advice = find_advice(run, diagnosis);
     if (diagnosis == BLOCKED) {
@@ -232,11 +233,19 @@ static void report_total(struct kafka_finding_report *report, const struct route
     }
 }
 
-static void add_success(const struct scan *scan, struct route *route, const struct kafka_link *link)
+static struct route *get_route(const struct scan *scan, const struct kafka_link *link, const char *address)
 {
-    const struct kafka_key listener = {.endpoint = link->server->sender};
-    const struct kafka_key port = {.endpoint.port = listener.endpoint.port};
-    const struct kafka_key any_server = kafka_route_key(scan->report, link, (struct kafka_endpoint){0});
+    const struct kafka_key key = kafka_route_key(scan->report, link, address);
+
+    return kafka_lru_get(scan->routes, &key);
+}
+
+static void add_success(const struct scan *scan, const struct kafka_link *link, const char *address)
+{
+    struct route *route = get_route(scan, link, address);
+    const struct kafka_key listener = {.name = address};
+    const struct kafka_key port = {.endpoint.port = link->server->sender.port};
+    const struct kafka_key any_server = kafka_route_key(scan->report, link, NULL);
     const struct kafka_key keys[] = {listener, port, kafka_host_key(link->server), any_server};
 
     /* A connection that predates the capture may show its first packet at any time. */
@@ -261,14 +270,20 @@ static void report_findings(const void *state G_GNUC_UNUSED, struct kafka_findin
                               kafka_lru_new_totals(report->scope, sizeof(struct route))};
 
     for (const struct kafka_link *link = links.begin; link < links.end; link++) {
-        const struct kafka_key key = kafka_route_key(report, link, link->server->sender);
-        struct route *route = kafka_lru_get(scan.routes, &key);
+        struct route *route = get_route(&scan, link, link->broker.address);
         if (link->client->syn.frame != 0 && !link->server->has_origin) {
             add_failure(&scan, &route->run, link, link->server->rst.frame != 0 ? REFUSED : IGNORED);
         } else if (kafka_link_is_rejected(link)) {
             add_failure(&scan, &route->run, link, REJECTED);
         } else if (link->server->last_payload.frame != 0) {
-            add_success(&scan, route, link);
+            add_success(&scan, link, link->broker.address);
+            /* An attempt that fails before TLS has no server name, so a success also counts for the bare address. */
+            const char *bare =
+                kafka_broker_of(report->history->model, &(struct kafka_broker_peer){.endpoint = link->server->sender})
+                    .address;
+            if (bare != link->broker.address) {
+                add_success(&scan, link, bare);
+            }
         }
     }
     for (struct route *route = NULL; (route = kafka_lru_next(scan.routes, route)) != NULL;) {

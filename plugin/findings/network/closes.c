@@ -117,7 +117,7 @@ static void on_message(void *state, const struct kafka_decoded *message)
         return;
     }
     struct listener *listener =
-        kafka_lru_get(state, &(struct kafka_key){.endpoint = message->connection->broker.endpoint});
+        kafka_lru_get(state, &(struct kafka_key){.name = message->connection->broker.known.address});
     listener->max_answered = MAX(listener->max_answered, message->exchange->request_size);
     if (message->info.api_key == KAFKA_API_API_VERSIONS && !kafka_contents(message)->has_errors) {
         (void)kafka_walk_partitions(&message->info.body, on_version, &(struct version_walk){listener, -1});
@@ -129,7 +129,7 @@ static void on_message(void *state, const struct kafka_decoded *message)
 static const struct listener *find_listener(const struct kafka_lru *listeners, const struct kafka_link *link)
 {
     static const struct listener unknown;
-    const struct listener *listener = kafka_lru_find(listeners, &(struct kafka_key){.endpoint = link->server->sender});
+    const struct listener *listener = kafka_lru_find(listeners, &(struct kafka_key){.name = link->broker.address});
 
     return listener != NULL ? listener : &unknown;
 }
@@ -469,7 +469,7 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
     for (const struct kafka_link *link = links.begin; link < links.end; link++) {
         struct drop drop = classify(state, link);
         const struct kafka_key host = kafka_host_key(link->client);
-        struct kafka_key key = kafka_route_key(report, link, link->server->sender);
+        struct kafka_key key = kafka_route_key(report, link, link->broker.listener);
         struct route *route = kafka_lru_get(routes, &key);
         check_survival(route, link);
         if (drop.cause == AFTER_IDLE && kafka_lru_find(cut_hosts, &host) != NULL) {
@@ -477,8 +477,8 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
         }
         if (drop.cause != NO_DROP && !is_black_hole(link, has_black_hole)) {
             /* Undelivered data usually concerns one broker, and the other causes one client. */
-            key.endpoint =
-                drop.cause == UNDELIVERED ? key.endpoint : (struct kafka_endpoint){.port = key.endpoint.port};
+            key.name = drop.cause == UNDELIVERED ? key.name : NULL;
+            key.endpoint.port = link->server->sender.port;
             key.category = drop.cause;
             add_drop(kafka_lru_get(all, &key), route, link, &drop);
         }

@@ -36,8 +36,9 @@ static bool is_server(const struct kafka_history *history, const struct kafka_tc
             (tcp->talker == NULL || tcp->has_tls_handshake || tcp->has_tls_data));
 }
 
-static struct kafka_link make_link(const struct kafka_tcp_flow *server)
+static struct kafka_link make_link(const struct kafka_model *model, const struct kafka_tcp_flow *server)
 {
+    const struct kafka_broker_peer peer = kafka_peer_of(server);
     const struct kafka_tcp *tcp = server->tcp;
     const struct kafka_tcp_flow *client = kafka_tcp_peer(server);
     const struct kafka_exchange *request = tcp->connection != NULL ? tcp->connection->last_request : NULL;
@@ -49,6 +50,7 @@ static struct kafka_link make_link(const struct kafka_tcp_flow *server)
         .server = server,
         .connection = request != NULL ? tcp->connection : NULL,
         .sender = request != NULL && request->identity != NULL ? request->identity->client : NULL,
+        .broker = kafka_broker_of(model, &peer),
         .closed = kafka_tcp_find_close_for(client),
         .is_encrypted = is_encrypted,
         .is_foreign = tcp->messages == 0 && request == NULL && !is_encrypted && client->has_preamble,
@@ -66,9 +68,9 @@ struct kafka_links kafka_links_collect(const struct kafka_finding_report *report
     struct kafka_link *begin = all + count;
     for (const struct kafka_tcp *tcp = report->history->tcp->newest; tcp != NULL; tcp = tcp->previous) {
         if (is_server(report->history, &tcp->flows[1])) {
-            *--begin = make_link(&tcp->flows[1]);
+            *--begin = make_link(report->history->model, &tcp->flows[1]);
         } else if (is_server(report->history, &tcp->flows[0])) {
-            *--begin = make_link(&tcp->flows[0]);
+            *--begin = make_link(report->history->model, &tcp->flows[0]);
         }
     }
     return (struct kafka_links){begin, all + count};
@@ -83,12 +85,12 @@ struct kafka_key kafka_host_key(const struct kafka_tcp_flow *flow)
 }
 
 struct kafka_key kafka_route_key(const struct kafka_finding_report *report, const struct kafka_link *link,
-                                 struct kafka_endpoint server)
+                                 const char *server)
 {
     const char *address = kafka_format_address(report->scope, &link->client->sender);
 
     return (struct kafka_key){.address = kafka_model_intern(report->history->model, kafka_name_of(address)),
-                              .endpoint = server};
+                              .name = server};
 }
 
 const struct kafka_exchange *kafka_link_large_request(const struct kafka_link *link)
@@ -181,6 +183,18 @@ bool kafka_flow_is_stuck_at_size(const struct kafka_tcp_flow *flow)
            (is_receiver_alive || flow->max_delivered > 0);
 }
 
+void kafka_observe_other_names(const struct kafka_finding_report *report, struct kafka_finding *finding,
+                               const struct kafka_tcp_flow *server)
+{
+    const struct kafka_tcp_source *address = server->source;
+    const nstime_t *start = &finding->evidence.first.time;
+
+    if (kafka_tcp_server_source(server) != address && kafka_time_between(&server->named->last_data, start) >= 0 &&
+        kafka_time_between(start, &address->last_data) >= MIN_IDLE) {
+        kafka_finding_observe(report, finding, "Other server names worked at that address");
+    }
+}
+
 void kafka_link_tally_merge(struct kafka_link_tally *tally, const struct kafka_link_tally *other)
 {
     const struct kafka_link *link = other->first;
@@ -192,8 +206,7 @@ void kafka_link_tally_merge(struct kafka_link_tally *tally, const struct kafka_l
         other->has_other_hosts || !kafka_addresses_equal(&link->client->sender, &tally->first->client->sender);
     tally->has_other_clients |=
         other->has_other_clients || tally->has_other_hosts || (other->sender != NULL && other->sender != tally->sender);
-    tally->has_other_servers |=
-        other->has_other_servers || !kafka_endpoints_equal(&link->server->sender, &tally->first->server->sender);
+    tally->has_other_servers |= other->has_other_servers || !kafka_brokers_equal(&link->broker, &tally->first->broker);
     tally->count += other->count;
     kafka_evidence_merge(&tally->evidence, &other->evidence);
 }
@@ -218,23 +231,15 @@ const char *kafka_link_tally_client_name(const struct kafka_finding_report *repo
                : kafka_format_address(report->scope, &tally->first->client->sender);
 }
 
-static int32_t find_broker_id(const struct kafka_finding_report *report, const struct kafka_link *link)
-{
-    const struct kafka_broker_peer peer = {.endpoint = link->server->sender};
-
-    return kafka_finding_broker_id(report, link->connection != NULL ? &link->connection->broker : &peer);
-}
-
 const char *kafka_link_tally_server_name(const struct kafka_finding_report *report,
                                          const struct kafka_link_tally *tally)
 {
-    int32_t id = find_broker_id(report, tally->first);
+    const struct kafka_broker *broker = &tally->first->broker;
 
     if (tally->has_other_servers) {
         return "several brokers";
     }
-    return id >= 0 ? wmem_strdup_printf(report->scope, "broker %d", id)
-                   : kafka_format_endpoint(report->scope, &tally->first->server->sender);
+    return broker->node.id >= 0 ? kafka_name_broker(report, broker) : broker->address;
 }
 
 static void observe_ends(const struct kafka_finding_report *report, struct kafka_finding *finding,
@@ -254,7 +259,6 @@ struct kafka_finding *kafka_link_tally_report(struct kafka_finding_report *repor
                                               const struct kafka_link_tally *tally, const char *format, ...)
 {
     const struct kafka_key subject = {.client = tally->has_other_clients ? NULL : tally->sender};
-    const struct kafka_tcp_flow *side = tally->has_other_servers ? tally->first->client : tally->first->server;
     va_list arguments;
 
     va_start(arguments, format);
@@ -264,9 +268,10 @@ struct kafka_finding *kafka_link_tally_report(struct kafka_finding_report *repor
     observe_ends(report, finding, tally);
     kafka_finding_add_icmp(report, finding, tally->icmp);
     finding->count = tally->count;
-    finding->broker = tally->has_other_servers ? -1 : find_broker_id(report, tally->first);
     finding->host = kafka_format_address(report->scope, &tally->first->client->sender);
-    finding->address = kafka_format_address(report->scope, &side->sender);
-    kafka_finding_set_cluster(report, finding, &side->sender);
+    finding->address = finding->host;
+    if (!tally->has_other_servers) {
+        kafka_finding_set_broker(finding, &tally->first->broker);
+    }
     return finding;
 }

@@ -15,6 +15,7 @@ struct kafka_link {
     const struct kafka_tcp_flow *server;
     const struct kafka_connection *connection; /* NULL unless it had a readable request */
     const struct kafka_client *sender;         /* of the latest such request, or NULL */
+    struct kafka_broker broker;
     struct kafka_close_info closed;
     bool is_encrypted; /* TLS that was not decrypted */
     bool is_foreign;   /* the client began with neither Kafka nor TLS */
@@ -32,9 +33,9 @@ struct kafka_links kafka_links_collect(const struct kafka_finding_report *report
 /* Returns a key for the sender's address, without its port. */
 struct kafka_key kafka_host_key(const struct kafka_tcp_flow *flow);
 
-/* Returns a key for the client's address together with `server`, of which the address or port may be zero. */
+/* Returns a key for the client's address together with `server`, an interned host or listener, or NULL. */
 struct kafka_key kafka_route_key(const struct kafka_finding_report *report, const struct kafka_link *link,
-                                 struct kafka_endpoint server);
+                                 const char *server);
 
 /* Returns the link's first close as evidence. */
 static inline struct kafka_frame_time kafka_link_end(const struct kafka_link *link)
@@ -56,6 +57,10 @@ int64_t kafka_flow_stuck_time(const struct kafka_tcp_flow *flow);
 
 /* Returns whether a flow is stuck at a segment that is larger than any it has delivered, and may exceed an MTU. */
 bool kafka_flow_is_stuck_at_size(const struct kafka_tcp_flow *flow);
+
+/* Observes if, since the finding began, the server's address has sent data only under other TLS server names. */
+void kafka_observe_other_names(const struct kafka_finding_report *report, struct kafka_finding *finding,
+                               const struct kafka_tcp_flow *server);
 
 /* The links that show one problem. Must be zero-initialized. */
 struct kafka_link_tally {

@@ -13,16 +13,16 @@ void *kafka_listeners_new(struct kafka_history *history)
     return kafka_lru_new(history, sizeof(struct kafka_listener), MAX_LISTENERS);
 }
 
-static struct kafka_listener *get_listener(struct kafka_lru *listeners, const struct kafka_endpoint *endpoint)
+static struct kafka_listener *get_listener(struct kafka_lru *listeners, const char *name)
 {
-    return kafka_lru_get(listeners, &(struct kafka_key){.endpoint = *endpoint});
+    return kafka_lru_get(listeners, &(struct kafka_key){.name = name});
 }
 
 void kafka_listeners_on_error(void *state, const struct kafka_decoded *message,
                               const struct kafka_response_error *error)
 {
     if (error->code == KAFKA_ERROR_NOT_LEADER_OR_FOLLOWER || error->code == KAFKA_ERROR_FENCED_LEADER_EPOCH) {
-        get_listener(state, &message->connection->broker.endpoint)->handover = message->info.at;
+        get_listener(state, message->connection->broker.known.listener)->handover = message->info.at;
     }
 }
 
@@ -54,10 +54,8 @@ static void end_silence(struct kafka_silence *silences, const struct kafka_frame
 static void track_response(struct kafka_listener *listener, const struct kafka_decoded *message)
 {
     const struct kafka_frame_time *now = &message->info.at;
-    const char *client_id = message->sender->client->id;
 
-    if (message->info.api_key == KAFKA_API_FETCH &&
-        (client_id == NULL || !g_str_has_prefix(client_id, "raft-client-"))) {
+    if (message->info.api_key == KAFKA_API_FETCH && !kafka_client_is_raft(message->sender->client)) {
         listener->first_fetch = listener->first_fetch.frame != 0 ? listener->first_fetch : *now;
         listener->last_fetch = *now;
     }
@@ -96,8 +94,9 @@ static void track_advertised(struct kafka_listener *listener, const struct kafka
         listener->advertised = *broker;
         listener->recipient = message->sender->client;
     }
+    listener->is_only_broker = kafka_advertised_count(message) == 1;
     listener->last_advertised_frame = message->info.at.frame;
-    listener->source = &message->connection->broker.endpoint;
+    listener->source = &message->connection->broker;
     listener->silences->listed = message->info.at;
     if (broker->led > 0) {
         struct kafka_advertised *leader = &listener->silences->leader;
@@ -111,14 +110,6 @@ static void track_advertised(struct kafka_listener *listener, const struct kafka
     }
 }
 
-enum entry_kind { LISTENER, ALIAS };
-
-/* Returns an entry of which only `peer` is used: it leads from a broker that has a host name to its address. */
-static struct kafka_listener *get_alias(struct kafka_lru *listeners, int32_t id, uint16_t port)
-{
-    return kafka_lru_get(listeners, &(struct kafka_key){.category = ALIAS, .number = id, .endpoint.port = port});
-}
-
 uint32_t kafka_advertised_count(const struct kafka_decoded *message)
 {
     bool is_metadata = message->info.api_key == KAFKA_API_METADATA && kafka_response_errors(message)->is_complete;
@@ -129,8 +120,10 @@ uint32_t kafka_advertised_count(const struct kafka_decoded *message)
 struct kafka_advertised kafka_advertised_at(const struct kafka_decoded *message, uint32_t index)
 {
     const struct kafka_advertised_broker *listed = wmem_array_index(kafka_contents(message)->brokers, index);
-    const char *host = listed->id >= 0 ? kafka_model_intern(message->history->model, listed->host) : NULL;
-    struct kafka_advertised broker = {listed->id, host, .endpoint.port = (uint16_t)listed->port};
+    const char *address = kafka_listener_name(message->history->model, listed->host, listed->port);
+    const char *host =
+        listed->id >= 0 && address != NULL ? kafka_model_intern(message->history->model, listed->host) : NULL;
+    struct kafka_advertised broker = {listed->id, host, address, .endpoint.port = (uint16_t)listed->port};
     struct kafka_endpoint at[2];
 
     if (host != NULL && kafka_parse_endpoints(host, broker.endpoint.port, at) > 0) {
@@ -160,13 +153,10 @@ static void track_metadata(struct kafka_lru *listeners, const struct kafka_decod
         }
     }
     for (const struct kafka_advertised *broker = brokers; broker < brokers + count; broker++) {
-        struct kafka_listener *listener = get_listener(listeners, &broker->endpoint);
-        track_advertised(listener, message, broker);
-        listener->is_only_broker = count == 1;
-        const struct kafka_broker_peer *peer =
-            broker->endpoint.length == 0 ? get_alias(listeners, broker->id, broker->endpoint.port)->peer : NULL;
-        if (peer != NULL) {
-            track_advertised(get_listener(listeners, &peer->endpoint), message, broker);
+        track_advertised(get_listener(listeners, broker->address), message, broker);
+        if (broker->endpoint.length == 0) {
+            track_advertised(kafka_lru_get(listeners, &(struct kafka_key){.endpoint = broker->endpoint}), message,
+                             broker);
         }
     }
 }
@@ -176,11 +166,7 @@ void kafka_listeners_on_message(void *state, const struct kafka_decoded *message
     if (message->info.is_request || message->connection->broker.endpoint.length == 0) {
         return;
     }
-    track_response(get_listener(state, &message->connection->broker.endpoint), message);
-    const struct kafka_broker_peer *peer = &message->connection->broker;
-    if (peer->frame != 0) {
-        get_alias(state, peer->id, peer->endpoint.port)->peer = peer;
-    }
+    track_response(get_listener(state, message->connection->broker.known.listener), message);
     if (kafka_advertised_count(message) > 0) {
         track_metadata(state, message);
     }

@@ -12,6 +12,7 @@
 struct kafka_advertised {
     int32_t id;
     const char *host;               /* interned; NULL if the entry is invalid */
+    const char *address;            /* from kafka_listener_name() */
     struct kafka_endpoint endpoint; /* only the port, if `host` is a name */
     uint32_t led;                   /* number of partitions in the response that the broker leads */
     const struct kafka_partition *first_led[3];
@@ -34,15 +35,15 @@ struct kafka_silence {
     bool is_abrupt;                 /* it was serving Fetch requests and had not given up any partitions */
 };
 
-/* An endpoint without an address stands for all listeners that are advertised by host name with its port. */
+/* The key's name is kafka_broker.listener. A key with only a port stands for all host names with that port. */
 struct kafka_listener {
     const struct kafka_broker_peer *peer; /* of the latest response, or NULL */
     struct kafka_advertised advertised;   /* preferably as a leader; `host` is NULL if it never was */
     const struct kafka_client *recipient; /* of `advertised` */
     uint32_t advertised_frame;            /* the first one */
     uint32_t last_advertised_frame;
-    const struct kafka_endpoint *source; /* sender of that frame */
-    bool is_shared;                      /* advertised for several brokers */
+    const struct kafka_broker_peer *source; /* sender of that frame */
+    bool is_shared;                         /* advertised for several brokers */
     bool is_only_broker;
     struct kafka_frame_time first_fetch; /* Fetch responses, except those of the metadata quorum */
     struct kafka_frame_time last_fetch;
@@ -50,7 +51,7 @@ struct kafka_listener {
     struct kafka_silence silences[KAFKA_SILENCES]; /* [0] is ongoing; the others are the longest that have ended */
 };
 
-/* Detector hooks. The state is a struct kafka_lru of struct kafka_listener, by endpoint. */
+/* Detector hooks. The state is a struct kafka_lru of struct kafka_listener. */
 void *kafka_listeners_new(struct kafka_history *history);
 void kafka_listeners_on_error(void *state, const struct kafka_decoded *message,
                               const struct kafka_response_error *error);

@@ -4,6 +4,7 @@
  * prove no outage, because a controlled shutdown moves the leadership first.
  */
 #include "findings/detector.h"
+#include "findings/network/links.h"
 #include "findings/network/listeners.h"
 #include "findings/timeline/timeline.h"
 #include "history/close.h"
@@ -23,14 +24,16 @@
 /* Stands for any endpoint with a Kafka port, in a capture in which no broker could be reached at all. */
 static const struct kafka_listener unknown_listener = {.advertised.id = -1};
 
-/* The failures to reach an endpoint during one silence. */
+/* The failures to reach a listener during one silence. */
 struct outage {
     const struct kafka_listener *listener;
     const struct kafka_silence *silence;
-    const struct kafka_endpoint *endpoint;
+    const struct kafka_tcp_flow *server; /* of one of the failures */
+    struct kafka_broker broker;
     struct kafka_evidence evidence;
-    int64_t attempts;              /* SYNs that were not accepted */
+    int64_t attempts;              /* SYNs that were not accepted, or only by a proxy */
     int64_t refused;               /* among them, with an RST */
+    int64_t closed;                /* among them, accepted and closed without a response */
     int64_t stuck;                 /* connections that retransmitted data in vain */
     const struct kafka_icmp *icmp; /* about one of these failures, or NULL */
     bool has_data;                 /* the endpoint sent data on a connection that it accepted in this silence */
@@ -39,18 +42,22 @@ struct outage {
 struct scan {
     const struct kafka_lru *listeners;
     struct kafka_finding_report *report;
-    struct kafka_lru *outages; /* by endpoint and silence */
+    struct kafka_lru *outages; /* by listener and silence */
     bool has_traffic;          /* some connection to a Kafka port was accepted or carried data */
 };
 
-static const struct kafka_listener *find_listener(const struct scan *scan, const struct kafka_endpoint *endpoint)
+static const struct kafka_listener *find_listener(const struct scan *scan, const struct kafka_broker *broker)
 {
-    return kafka_lru_find(scan->listeners, &(struct kafka_key){.endpoint = *endpoint});
+    const struct kafka_listener *known = kafka_lru_find(scan->listeners, &(struct kafka_key){.name = broker->listener});
+    /* Responses that preceded the broker's identification were tracked under its address. */
+    const struct kafka_listener *early = kafka_lru_find(scan->listeners, &(struct kafka_key){.name = broker->address});
+
+    return (known == NULL || known->peer == NULL) && early != NULL ? early : known;
 }
 
 static const struct kafka_listener *find_named(const struct scan *scan, uint16_t port)
 {
-    return find_listener(scan, &(struct kafka_endpoint){.port = port});
+    return kafka_lru_find(scan->listeners, &(struct kafka_key){.endpoint.port = port});
 }
 
 static bool has_kafka_port(const struct scan *scan, const struct kafka_endpoint *server)
@@ -62,12 +69,14 @@ static bool has_kafka_port(const struct scan *scan, const struct kafka_endpoint 
 }
 
 /* Returns the outage that a packet in `frame` would belong to, or NULL if `server` is not a silent listener. */
-static struct outage *get_outage(const struct scan *scan, const struct kafka_endpoint *server, uint32_t frame)
+static struct outage *get_outage(const struct scan *scan, const struct kafka_tcp_flow *server, uint32_t frame)
 {
-    const struct kafka_listener *listener = find_listener(scan, server);
+    const struct kafka_broker_peer peer = kafka_peer_of(server);
+    const struct kafka_broker broker = kafka_broker_of(scan->report->history->model, &peer);
+    const struct kafka_listener *listener = find_listener(scan, &broker);
 
-    listener = listener != NULL ? listener : find_named(scan, server->port);
-    if (listener == NULL && !scan->has_traffic && has_kafka_port(scan, server)) {
+    listener = listener != NULL ? listener : find_named(scan, server->sender.port);
+    if (listener == NULL && !scan->has_traffic && has_kafka_port(scan, &server->sender)) {
         listener = &unknown_listener;
     }
     for (unsigned i = 0; listener != NULL && i < KAFKA_SILENCES; i++) {
@@ -75,9 +84,9 @@ static struct outage *get_outage(const struct scan *scan, const struct kafka_end
         if (frame <= silence->start.frame || (i > 0 && frame >= silence->end.frame)) {
             continue;
         }
-        struct outage *outage = kafka_lru_get(scan->outages, &(struct kafka_key){.number = i, .endpoint = *server});
-        if (outage->listener == NULL) {
-            *outage = (struct outage){.listener = listener, .silence = silence, .endpoint = server};
+        struct outage *outage = kafka_lru_get(scan->outages, &(struct kafka_key){.name = broker.listener, .number = i});
+        if (outage->evidence.count == 0) {
+            *outage = (struct outage){listener, silence, server, broker, .has_data = outage->has_data};
         }
         return outage;
     }
@@ -96,7 +105,7 @@ static void add_icmp(struct outage *outage, const struct kafka_tcp_flow *client)
 static void scan_attempt(const struct scan *scan, const struct kafka_tcp_flow *client)
 {
     const struct kafka_tcp_flow *server = kafka_tcp_peer(client);
-    struct outage *outage = get_outage(scan, &server->sender, client->syn.frame);
+    struct outage *outage = get_outage(scan, server, client->syn.frame);
 
     if (outage == NULL) {
         return;
@@ -111,12 +120,36 @@ static void scan_attempt(const struct scan *scan, const struct kafka_tcp_flow *c
     }
 }
 
+/* Returns the frame in which the server closed the connection that had its last response, or 0. */
+static uint32_t find_server_close(const struct kafka_silence *silence)
+{
+    const struct kafka_close_info closed =
+        silence->tcp != NULL ? kafka_tcp_find_close(silence->tcp) : (struct kafka_close_info){0};
+
+    return closed.by_client ? 0 : closed.frame;
+}
+
+/* A proxy whose broker has stopped closes the open connections. It accepts new ones, but closes them at once. */
+static void scan_rejection(const struct scan *scan, const struct kafka_link *link)
+{
+    /* Any other request may be the reason for the close. */
+    bool is_harmless = link->connection == NULL || link->connection->last_request->api_key == KAFKA_API_API_VERSIONS;
+    struct outage *outage =
+        is_harmless && kafka_link_is_rejected(link) ? get_outage(scan, link->server, link->tcp->first.frame) : NULL;
+
+    if (outage != NULL && find_server_close(outage->silence) != 0) {
+        outage->attempts++;
+        outage->closed++;
+        kafka_evidence_add(&outage->evidence, &link->tcp->first);
+    }
+}
+
 /* A host that has lost power sends no RST, and clients keep their connections until a request times out. */
 static void scan_retransmissions(const struct scan *scan, const struct kafka_tcp_flow *client)
 {
     const struct kafka_period *loss = kafka_periods_get(&client->losses, 0);
     struct outage *outage = loss != NULL && kafka_period_length(*loss) >= KAFKA_MIN_SILENCE
-                                ? get_outage(scan, &kafka_tcp_peer(client)->sender, client->loss_frame)
+                                ? get_outage(scan, kafka_tcp_peer(client), client->loss_frame)
                                 : NULL;
 
     /* After a long pause, a firewall may merely have forgotten the connection. */
@@ -137,12 +170,9 @@ static bool is_after_failure(const struct outage *outage, const struct kafka_fra
 static bool closed_as_leader(const struct outage *outage)
 {
     const struct kafka_silence *silence = outage->silence;
+    uint32_t closed = find_server_close(silence);
 
-    if (silence->tcp == NULL) {
-        return false;
-    }
-    const struct kafka_close_info closed = kafka_tcp_find_close(silence->tcp);
-    return closed.frame != 0 && !closed.by_client && silence->led.frame > closed.frame &&
+    return closed != 0 && silence->led.frame > closed &&
            kafka_time_between(&silence->led.time, &outage->evidence.first.time) < METADATA_DELAY;
 }
 
@@ -181,17 +211,11 @@ static void observe_led(const struct kafka_finding_report *report, struct kafka_
     }
 }
 
-static int32_t find_id(const struct kafka_finding_report *report, const struct outage *outage)
-{
-    return outage->listener->peer != NULL ? kafka_finding_broker_id(report, outage->listener->peer)
-                                          : outage->listener->advertised.id;
-}
-
 static void report_down(const struct scan *scan, const struct outage *outage)
 {
     struct kafka_finding_report *report = scan->report;
     const struct kafka_silence *silence = outage->silence;
-    const struct kafka_listener *named = find_named(scan, outage->endpoint->port);
+    const struct kafka_listener *named = find_named(scan, outage->server->sender.port);
     int64_t duration = kafka_evidence_duration(&outage->evidence);
     bool is_leader = is_after_failure(outage, &silence->led);
     bool is_alone = (silence->start.frame != 0 || duration >= MIN_UNCONFIRMED) &&
@@ -212,15 +236,19 @@ static void report_down(const struct scan *scan, const struct outage *outage)
     kafka_evidence_add_frame(&evidence, silence->led.frame);
     kafka_evidence_add_frame(&evidence, silence->end.frame);
     kafka_evidence_merge(&evidence, &outage->evidence);
-    int32_t id = find_id(report, outage);
-    const char *endpoint = kafka_format_endpoint(report->scope, outage->endpoint);
     const struct kafka_advertised *leader =
         outage->listener->is_shared ? &unknown_listener.advertised : &silence->leader;
     struct kafka_finding *finding = kafka_finding_add(
         report, KAFKA_FINDING_BROKER_DOWN, &(struct kafka_key){.partition = leader->first_led[0]}, &evidence,
-        "Broker %s was unreachable for at least %s", id >= 0 ? wmem_strdup_printf(report->scope, "%d", id) : endpoint,
+        "%s was unreachable for at least %s", kafka_capitalize(report, kafka_name_broker(report, &outage->broker)),
         kafka_describe_duration(report, duration));
-    kafka_finding_observe(report, finding, "The capture has %s to %s", describe_failures(report, outage), endpoint);
+    kafka_finding_observe(report, finding, "The capture has %s to %s", describe_failures(report, outage),
+                          outage->broker.address);
+    if (outage->closed > 0) {
+        kafka_finding_observe(report, finding, "%s accepted %" PRId64 " of them, and closed each without a response",
+                              kafka_format_endpoint(report->scope, &outage->server->sender), outage->closed);
+    }
+    kafka_observe_other_names(report, finding, outage->server);
     observe_led(report, finding, leader,
                 is_leader ? "The partitions that it still led" : "The partitions that it had led");
     if (silence->end.frame != 0) {
@@ -228,11 +256,9 @@ static void report_down(const struct scan *scan, const struct outage *outage)
     }
     finding->advice = is_refused(outage) ? KAFKA_ADVICE_BROKER_DOWN_REFUSED : finding->advice;
     finding->end_frame = silence->end.frame;
-    finding->broker = id;
     finding->count = outage->attempts;
     kafka_finding_add_icmp(report, finding, outage->icmp);
-    finding->address = kafka_format_address(report->scope, outage->endpoint);
-    kafka_finding_set_cluster(report, finding, outage->endpoint);
+    kafka_finding_set_broker(finding, &outage->broker);
 }
 
 static void report_unreachable(struct kafka_finding_report *report, const struct outage *outage)
@@ -257,8 +283,8 @@ static void report_unreachable(struct kafka_finding_report *report, const struct
     kafka_evidence_merge(&evidence, &outage->evidence);
     const struct kafka_advertised *leader = listener->is_shared ? &unknown_listener.advertised : broker;
     const struct kafka_key subject = {.partition = leader->first_led[0], .client = listener->recipient};
-    const char *endpoint = kafka_format_endpoint(report->scope, outage->endpoint);
-    const char *name = listener->is_shared ? "a broker" : wmem_strdup_printf(report->scope, "broker %d", broker->id);
+    const char *endpoint = kafka_format_endpoint(report->scope, &outage->server->sender);
+    const char *name = outage->broker.node.id >= 0 ? kafka_name_broker(report, &outage->broker) : "a broker";
     struct kafka_finding *finding =
         kafka_finding_add(report, KAFKA_FINDING_ADVERTISED_UNREACHABLE, &subject, &evidence, "%s cannot reach %s at %s",
                           kafka_name_client(listener->recipient), name, endpoint);
@@ -271,15 +297,14 @@ static void report_unreachable(struct kafka_finding_report *report, const struct
     finding->count = outage->attempts;
     kafka_finding_add_icmp(report, finding, outage->icmp);
     finding->advice = is_alive && !is_named ? KAFKA_ADVICE_ADVERTISED_UNREACHABLE_RUNNING : finding->advice;
-    finding->address = kafka_format_address(report->scope, outage->endpoint);
-    kafka_finding_set_cluster(report, finding, outage->endpoint);
-    finding->broker = leader->id;
+    kafka_finding_set_broker(finding, &outage->broker);
 }
 
 /* Returns whether later Metadata responses omit the listener, which shows that the cluster has lost the broker too. */
 static bool is_withdrawn(const struct scan *scan, const struct kafka_listener *listener)
 {
-    const struct kafka_listener *source = listener->source != NULL ? find_listener(scan, listener->source) : NULL;
+    const struct kafka_listener *source =
+        listener->source != NULL ? find_listener(scan, &listener->source->known) : NULL;
 
     return source != NULL && !listener->is_shared && source->last_advertised_frame > listener->last_advertised_frame;
 }
@@ -305,8 +330,8 @@ static void list_outage(const struct scan *scan, const struct outage *outage)
 {
     struct kafka_finding_report *report = scan->report;
     const struct kafka_frame_time *times[] = {&outage->evidence.first, &outage->silence->end};
-    int32_t id = find_id(report, outage);
-    const char *address = kafka_format_endpoint(report->scope, outage->endpoint);
+    int32_t id = outage->broker.node.id;
+    const char *address = outage->broker.address;
     const char *name = id >= 0 ? wmem_strdup_printf(report->scope, "broker %d", id) : "the broker";
 
     for (size_t i = 0; i < G_N_ELEMENTS(times) && times[i]->frame != 0 && is_lost(scan, outage); i++) {
@@ -315,6 +340,7 @@ static void list_outage(const struct scan *scan, const struct outage *outage)
                                "%s at %s %s", name, address, i == 0 ? "could not be reached" : "responded");
         event->broker = id;
         event->address = address;
+        event->cluster = outage->broker.node.cluster;
         event->is_unfinished = outage->attempts < MIN_ATTEMPTS; /* a middlebox may have dropped the connections */
     }
 }
@@ -334,6 +360,10 @@ static void for_each_outage(const void *state, struct kafka_finding_report *repo
             scan_attempt(&scan, tcp->client);
             scan_retransmissions(&scan, tcp->client);
         }
+    }
+    const struct kafka_links links = kafka_links_collect(report);
+    for (const struct kafka_link *link = links.begin; link < links.end; link++) {
+        scan_rejection(&scan, link);
     }
     for (const struct outage *each = NULL; (each = kafka_lru_next(scan.outages, each)) != NULL;) {
         /* The detectors in network/ report a filter or an MTU. Neither shows whether the broker is running. */

@@ -112,7 +112,9 @@ static struct host *get_host(struct kafka_lru *hosts, const struct kafka_tcp_flo
 
 static struct path *get_paths(const struct scan *scan, const struct kafka_link *link)
 {
-    const struct kafka_key key = kafka_route_key(scan->report, link, kafka_host_key(link->server).endpoint);
+    struct kafka_key key = kafka_route_key(scan->report, link, NULL);
+
+    key.endpoint = kafka_host_key(link->server).endpoint;
 
     return kafka_lru_get(scan->paths, &key);
 }

@@ -142,7 +142,7 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
         if (finding != NULL) {
             finding->count = each->count;
             finding->broker = kafka_finding_broker_id(report, broker);
-            finding->address = kafka_format_address(report->scope, &broker->endpoint);
+            finding->address = broker->known.host;
         }
     }
 }

@@ -16,16 +16,17 @@
 struct stalls {
     struct kafka_evidence evidence;
     struct kafka_period longest;
-    const struct kafka_endpoint *client; /* of the longest */
+    const struct kafka_link *link; /* of the longest */
     int64_t count;
     int64_t silent;                  /* connections on which it waited while the broker sent nothing at all */
     enum kafka_silence_kind silence; /* the most specific one */
     bool is_abandoned;
 };
 
-static void add_wait(struct kafka_lru *brokers, const struct kafka_tcp_flow *client, const struct kafka_tcp_wait *wait,
+static void add_wait(struct kafka_lru *brokers, const struct kafka_link *link, const struct kafka_tcp_wait *wait,
                      bool is_abandoned)
 {
+    const struct kafka_tcp_flow *client = link->client;
     const struct kafka_period period = {wait->start.time, wait->end.time};
     const struct kafka_tcp_waits *waits = &client->waits;
     /* Nothing in a TLS handshake waits by design. */
@@ -35,12 +36,12 @@ static void add_wait(struct kafka_lru *brokers, const struct kafka_tcp_flow *cli
         (!is_handshake && waits->count / MIN_RATIO < MAX(waits->long_count, 1))) {
         return;
     }
-    struct stalls *stalls = kafka_lru_get(brokers, &(struct kafka_key){.endpoint = kafka_tcp_peer(client)->sender});
+    struct stalls *stalls = kafka_lru_get(brokers, &(struct kafka_key){.name = link->broker.listener});
     bool overlaps = kafka_period_length(kafka_period_intersect(period, stalls->longest)) > 0;
     if (kafka_period_length(period) > kafka_period_length(stalls->longest)) {
         stalls->silent = overlaps ? stalls->silent : 0;
         stalls->longest = period;
-        stalls->client = &client->sender;
+        stalls->link = link;
         overlaps = true;
     }
     stalls->count++;
@@ -60,31 +61,31 @@ static void add_link(struct kafka_lru *brokers, const struct kafka_link *link)
     /* Time that TCP spent on retransmissions is a fault of the path. */
     if (client->loss_frame <= client->waits.longest.start.frame &&
         broker->loss_frame <= client->waits.longest.start.frame) {
-        add_wait(brokers, client, &client->waits.longest, false);
+        add_wait(brokers, link, &client->waits.longest, false);
     }
     if (broker->sent.end == client->waits.awaited && kafka_tcp_is_delivered(client, current.start.frame)) {
         current.end =
             (struct kafka_frame_time){MAX(client->last.frame, broker->last.frame), kafka_tcp_observed_until(client)};
         /* Without a later packet, the capture may lack the rest of the connection. */
         if (client->last.frame > current.start.frame) {
-            current.silence =
-                kafka_tcp_find_silence(broker->source, (struct kafka_period){current.start.time, current.end.time});
+            current.silence = kafka_tcp_find_silence(kafka_tcp_server_source(broker),
+                                                     (struct kafka_period){current.start.time, current.end.time});
         }
-        add_wait(brokers, client, &current, link->closed.by_client);
+        add_wait(brokers, link, &current, link->closed.by_client);
     }
 }
 
 static void report_stalls(struct kafka_finding_report *report, const struct stalls *stalls)
 {
-    const struct kafka_endpoint *broker = &kafka_lru_key(stalls)->endpoint;
+    const struct kafka_broker *broker = &stalls->link->broker;
     bool is_silent = stalls->silent > 1;
     bool is_frozen = is_silent && stalls->silence == KAFKA_SILENT_PROCESS;
-    const char *client = kafka_format_address(report->scope, stalls->client);
+    const char *client = kafka_format_address(report->scope, &stalls->link->client->sender);
     const char *longest = kafka_describe_duration(report, kafka_period_length(stalls->longest));
-    struct kafka_finding *finding = kafka_finding_add(
-        report, is_frozen ? KAFKA_FINDING_BROKER_FROZEN : KAFKA_FINDING_REQUEST_STALLED, NULL, &stalls->evidence,
-        is_frozen ? "Broker %s was frozen for up to %s" : "Broker %s took up to %s to respond",
-        kafka_format_endpoint(report->scope, broker), longest);
+    struct kafka_finding *finding =
+        kafka_finding_add(report, is_frozen ? KAFKA_FINDING_BROKER_FROZEN : KAFKA_FINDING_REQUEST_STALLED, NULL,
+                          &stalls->evidence, is_frozen ? "%s was frozen for up to %s" : "%s took up to %s to respond",
+                          kafka_capitalize(report, kafka_name_broker(report, broker)), longest);
 
     kafka_finding_observe(report, finding,
                           "There were long waits on %s with usually prompt responses, the longest by %s",
@@ -100,7 +101,7 @@ static void report_stalls(struct kafka_finding_report *report, const struct stal
     finding->severity = is_silent || stalls->is_abandoned ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
     finding->count = stalls->count;
     finding->host = client;
-    finding->address = kafka_format_address(report->scope, broker);
+    kafka_finding_set_broker(finding, broker);
 }
 
 static void report_findings(const void *state _U_, struct kafka_finding_report *report)

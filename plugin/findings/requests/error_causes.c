@@ -53,9 +53,18 @@ static struct kafka_explanation explain_wrong_leader(const struct kafka_decoded 
                                                      const struct kafka_partition *partition)
 {
     const struct kafka_leadership *leadership = kafka_partition_leadership(partition);
-    int32_t asked =
-        kafka_brokers_find(response->history->model->brokers, &response->connection->broker, UINT32_MAX, true);
+    const struct kafka_broker_peer *peer = &response->connection->broker;
+    const char *name = peer->flow != NULL ? peer->flow->tcp->server_name : NULL;
+    const char *listener =
+        kafka_broker_listener(response->history->model,
+                              (struct kafka_broker_id){leadership->cluster, leadership->leader}, peer->endpoint.port);
+    int32_t asked = peer->known.node.id;
 
+    if (name != NULL && peer->known.rule != KAFKA_RULE_SERVER_NAME && listener != NULL &&
+        listener != peer->known.address) {
+        return (struct kafka_explanation){KAFKA_EXPLAINED_SERVER_NAME, leadership->frame, .broker = leadership->leader,
+                                          .server_name = name, .listener = listener};
+    }
     if (leadership->leader < 0 || asked < 0 || asked == leadership->leader ||
         leadership->leader_frame > response->exchange->request_frame) {
         return (struct kafka_explanation){0};
@@ -133,6 +142,12 @@ void kafka_explanation_describe(const struct kafka_finding_report *report, const
                               explanation->broker);
         finding->advice = KAFKA_ADVICE_PARTITION_OFFLINE_DISK;
         finding->broker = explanation->broker;
+        break;
+    case KAFKA_EXPLAINED_SERVER_NAME:
+        kafka_finding_observe(report, finding,
+                              "The TLS server name is %s, but the leader, broker %d, is advertised as %s",
+                              explanation->server_name, explanation->broker, explanation->listener);
+        finding->advice = KAFKA_ADVICE_PERSISTENT_ERROR_SERVER_NAME;
         break;
     case KAFKA_EXPLAINED_STALE_LEADER:
         kafka_finding_explain(report, finding,

@@ -137,7 +137,7 @@ static struct kafka_key make_key(const struct request_wait *wait, enum cause cau
     if (cause == LONG_POLL) {
         key.client = wait->exchange->identity->client;
     } else if (cause != REPLICATION) {
-        key.endpoint = wait->connection->broker.endpoint;
+        key.name = wait->connection->broker.known.listener;
     }
     return key;
 }
@@ -222,8 +222,9 @@ static struct kafka_key classify(const struct request_wait *wait)
     if (tcp == NULL || wait->delay < KAFKA_MIN_STALL || wait->exchange->api_key == KAFKA_API_DELETE_RECORDS) {
         return make_key(wait, UNKNOWN);
     }
-    enum kafka_silence_kind silence = kafka_tcp_find_silence(
-        kafka_tcp_peer(tcp->client)->source, (struct kafka_period){wait->exchange->request_time, wait->end.time});
+    enum kafka_silence_kind silence =
+        kafka_tcp_find_silence(kafka_tcp_server_source(kafka_tcp_peer(tcp->client)),
+                               (struct kafka_period){wait->exchange->request_time, wait->end.time});
     /* The path may fail while a long poll is pending, but hardly between the ACK and an immediate response. */
     bool is_frozen = silence == KAFKA_SILENT_PROCESS || find_allowance(wait->exchange) == 0;
     return make_key(wait, silence == KAFKA_NOT_SILENT ? UNKNOWN : is_frozen ? FROZEN : SILENT);
@@ -578,9 +579,7 @@ static void report_stalls(struct kafka_finding_report *report, const struct stal
     }
     kafka_tally_describe(report, tally, finding);
     finding->broker = cause == FOLLOWER ? (int32_t)key->number : finding->broker;
-    finding->address = cause != FOLLOWER && tally->broker != NULL
-                           ? kafka_format_address(report->scope, &tally->broker->endpoint)
-                           : NULL;
+    finding->address = cause != FOLLOWER ? kafka_broker_of(report->history->model, tally->broker).host : NULL;
     finding->delay = cause != LONG_POLL ? stalls->longest : -1;
     finding->severity = find_severity(stalls, cause);
     finding->advice = find_advice(stalls, cause);

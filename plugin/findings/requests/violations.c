@@ -35,7 +35,7 @@ static void add(struct kafka_lru *tallies, const struct kafka_decoded *message, 
     if (message->info.is_request) {
         key.client = message->sender->client;
     } else {
-        key.endpoint = message->connection->broker.endpoint;
+        key.object = message->connection->broker.known.listener;
     }
     kafka_tally_add(kafka_lru_get(tallies, &key), &occurrence);
 }

@@ -34,7 +34,7 @@ struct name {
 
 /* A follower's first Fetch request after a pause. */
 struct resumption {
-    int32_t id;
+    struct kafka_broker_id node;
     struct kafka_frame_time at;
 };
 
@@ -42,7 +42,7 @@ struct journal {
     wmem_allocator_t *scope;
     wmem_array_t *entries;
     wmem_array_t *resumptions;
-    struct kafka_lru *followers; /* broker ID → struct kafka_frame_time of its latest Fetch request */
+    struct kafka_lru *followers; /* broker → struct kafka_frame_time of its latest Fetch request */
     struct kafka_lru *groups;
     /* A group or partition, with or without a client → the struct kafka_broker_peer * that last served it. */
     struct kafka_lru *servers;
@@ -73,12 +73,6 @@ static struct group *get_group(const struct journal *journal, const struct kafka
     return kafka_lru_get(journal->groups, &(struct kafka_key){.group = group});
 }
 
-static bool is_same_broker(const struct kafka_broker_peer *one, const struct kafka_broker_peer *other)
-{
-    return kafka_endpoints_equal(&one->endpoint, &other->endpoint) ||
-           (one->frame != 0 && other->frame != 0 && one->id >= 0 && one->id == other->id);
-}
-
 /* Returns the broker that served the key before, or NULL if there was none or it was the same. */
 static const struct kafka_broker_peer *replace_server(const struct journal *journal, const struct kafka_key *key,
                                                       const struct kafka_broker_peer *now)
@@ -87,7 +81,7 @@ static const struct kafka_broker_peer *replace_server(const struct journal *jour
     const struct kafka_broker_peer *before = *last;
 
     *last = now;
-    return before != NULL && !is_same_broker(before, now) ? before : NULL;
+    return before != NULL && !kafka_peers_equal(before, now) ? before : NULL;
 }
 
 /* Clients are followed separately, because they may use different listeners or clusters. The first to move counts. */
@@ -211,12 +205,13 @@ static void track_names(const struct journal *journal, const struct kafka_decode
 }
 
 /* A restarted broker replicates long before any client happens to refresh its metadata. */
-static void track_follower(struct journal *journal, int32_t id, const struct kafka_frame_time *now)
+static void track_follower(struct journal *journal, struct kafka_broker_id node, const struct kafka_frame_time *now)
 {
-    struct kafka_frame_time *last = kafka_lru_get(journal->followers, &(struct kafka_key){.number = id});
+    struct kafka_frame_time *last =
+        kafka_lru_get(journal->followers, &(struct kafka_key){.name = node.cluster, .number = node.id});
 
     if (last->frame == 0 || kafka_time_between(&last->time, &now->time) >= MIN_FOLLOWER_PAUSE) {
-        kafka_list_add(&journal->resumptions, journal->scope, &(struct resumption){id, *now},
+        kafka_list_add(&journal->resumptions, journal->scope, &(struct resumption){node, *now},
                        sizeof(struct resumption));
     }
     *last = *now;
@@ -236,7 +231,10 @@ static void on_message(void *state, const struct kafka_decoded *message)
     }
     if (message->info.is_request && message->info.api_key == KAFKA_API_FETCH &&
         kafka_contents(message)->fetch.replica >= 0) {
-        track_follower(journal, kafka_contents(message)->fetch.replica, &message->info.at);
+        const struct kafka_broker_id node = {
+            kafka_cluster_to_show(message->history->model, message->connection->broker.known.node.cluster),
+            kafka_contents(message)->fetch.replica};
+        track_follower(journal, node, &message->info.at);
     }
     if (!message->info.is_request && message->info.api_key == KAFKA_API_METADATA) {
         track_names(journal, message);
@@ -271,15 +269,18 @@ static void list_listing(struct kafka_finding_report *report, const struct kafka
 
     event->broker = change->listing->id;
     event->address = change->listing->address;
+    event->cluster = change->listing->cluster_id;
 }
 
 static void list_move(struct kafka_finding_report *report, struct kafka_partition_changes *changes,
                       const struct entry *entry)
 {
     const struct kafka_broker_peer *peer = &entry->event.connection->broker;
-    int32_t id = kafka_finding_broker_id(report, peer);
+    const struct kafka_broker before = kafka_broker_of(report->history->model, entry->old_broker);
+    const struct kafka_broker after = kafka_broker_of(report->history->model, peer);
+    int32_t id = after.node.id;
 
-    if (id >= 0 && id == kafka_finding_broker_id(report, entry->old_broker)) {
+    if (kafka_brokers_equal(&before, &after) || kafka_clusters_differ(before.node.cluster, after.node.cluster)) {
         return;
     }
     const char *from = kafka_describe_broker(report, entry->old_broker);
@@ -291,7 +292,8 @@ static void list_move(struct kafka_finding_report *report, struct kafka_partitio
                                            "coordinator of group %s moved from %s to %s", group->id, from, to);
     event->group = group;
     event->broker = id;
-    event->address = kafka_format_endpoint(report->scope, &peer->endpoint);
+    event->address = after.address;
+    event->cluster = after.node.cluster;
     event->identity = group == NULL ? "leader" : wmem_strdup_printf(report->scope, "coordinator %s", group->id);
     event->state = kafka_timeline_broker(report->scope, event);
 }
@@ -400,8 +402,9 @@ static void list_events(const void *state, struct kafka_finding_report *report)
     for (uint32_t i = 0; i < kafka_list_count(journal->resumptions); i++) {
         const struct resumption *each = wmem_array_index(journal->resumptions, i);
         struct kafka_timeline_event *event = kafka_timeline_add(report, KAFKA_TIMELINE_BROKER_BACK, &each->at,
-                                                                "broker %d resumed replication", each->id);
-        event->broker = each->id;
+                                                                "broker %d resumed replication", each->node.id);
+        event->broker = each->node.id;
+        event->cluster = each->node.cluster;
         event->needs_loss = true;
     }
     for (const void *each = NULL; (each = kafka_lru_next(journal->groups, each)) != NULL;) {

@@ -37,10 +37,9 @@ static int compare_events(const void *one, const void *other)
 /* Returns whether an event changes the state of its broker. `states` has the latest such event of each. */
 static bool is_transition(const struct kafka_model *model, struct kafka_lru *states, struct kafka_timeline_event *event)
 {
-    const struct kafka_listing *listing = kafka_clusters_find(model, event->broker, event->address);
-    const struct kafka_key key = {.number = event->broker,
-                                  .name = listing != NULL ? listing->cluster_id
-                                                          : kafka_model_intern(model, kafka_name_of(event->address))};
+    const struct kafka_key key = kafka_broker_key(
+        &(struct kafka_broker){kafka_broker_id_resolve(model, (struct kafka_broker_id){event->cluster, event->broker}),
+                               .address = event->address});
     const struct kafka_timeline_event **last = (const struct kafka_timeline_event **)kafka_lru_get(states, &key);
 
     if (*last != NULL ? (*last)->kind == event->kind : event->needs_loss) {
@@ -73,6 +72,11 @@ void kafka_timeline_finish(struct kafka_finding_report *report, bool is_interim)
             event->identity =
                 wmem_strdup_printf(report->scope, "broker %s", kafka_timeline_broker(report->scope, event));
             event->state = event->kind == KAFKA_TIMELINE_BROKER_LOST ? "lost" : "back";
+        }
+        const char *cluster = kafka_cluster_to_show(report->history->model, event->cluster);
+        if (cluster != NULL) {
+            event->identity = wmem_strdup_printf(report->scope, "%s in %s", event->identity, cluster);
+            event->description = wmem_strdup_printf(report->scope, "%s (cluster %s)", event->description, cluster);
         }
         if (!is_broker || is_transition(report->history->model, states, event)) {
             wmem_array_append(events, (const void *)&event, 1);

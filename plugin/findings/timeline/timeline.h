@@ -31,7 +31,8 @@ struct kafka_timeline_event {
     struct kafka_frame_time at; /* when the capture shows it; for a rebalance or a transaction, its end */
     int64_t duration;           /* nanoseconds */
     int32_t broker;
-    const char *address;      /* of the broker, with the port */
+    const char *cluster;      /* a label (model/clusters.h) */
+    const char *address;      /* of the broker, with the port; interned */
     wmem_array_t *partitions; /* struct kafka_timeline_partition */
     const struct kafka_group *group;
     const struct kafka_client *client;

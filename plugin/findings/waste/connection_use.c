@@ -46,8 +46,8 @@ static enum kafka_finding_kind classify(const struct kafka_link *link)
 /* The connections of one kind from one host. */
 struct usage {
     struct kafka_link_tally links;
-    int64_t max_per_listener;             /* seconds, as in struct rate */
-    const struct kafka_endpoint *busiest; /* the listener with that many */
+    int64_t max_per_listener; /* seconds, as in struct rate */
+    const char *busiest;      /* the host of the listener with that many */
 };
 
 /* The connections of one kind from one host to one listener. */
@@ -77,7 +77,7 @@ static void report_usage(struct kafka_finding_report *report, const struct usage
             kafka_link_tally_report(report, kind, links, "%" PRId64 " connections from %s %s", links->count,
                                     kafka_link_tally_client_name(report, links), behavior);
         kafka_finding_observe(report, finding, "They were opened within %s", kafka_describe_duration(report, duration));
-        finding->address = kafka_format_address(report->scope, usage->busiest);
+        finding->address = usage->busiest;
     }
 }
 
@@ -92,16 +92,16 @@ static void report_findings(const void *state G_GNUC_UNUSED, struct kafka_findin
         if (kind == KAFKA_FINDING_KINDS) {
             continue;
         }
-        struct kafka_key key = kafka_route_key(report, link, link->server->sender);
+        struct kafka_key key = kafka_route_key(report, link, link->broker.listener);
         key.category = kind;
         struct rate *rate = kafka_lru_get(counts, &key);
         int64_t count = rate->seconds + (rate->latest != link->tcp->first.time.secs);
         *rate = (struct rate){count, link->tcp->first.time.secs};
-        key.endpoint = (struct kafka_endpoint){0};
+        key.name = NULL;
         struct usage *usage = kafka_lru_get(all, &key);
         if (count >= usage->max_per_listener) {
             usage->max_per_listener = count;
-            usage->busiest = &link->server->sender;
+            usage->busiest = link->broker.host;
         }
         kafka_link_tally_add(&usage->links, link);
         kafka_evidence_add(&usage->links.evidence, &link->tcp->first);

@@ -14,7 +14,7 @@ struct fetch {
     struct kafka_occurrence response;
     const char *rack;
     const char *broker_rack;
-    int32_t broker;
+    struct kafka_broker_id broker;
     int32_t nearby;     /* an in-sync replica in `rack`, or -1 */
     uint32_t isr_frame; /* 0 if the ISR is unknown */
 };
@@ -28,7 +28,7 @@ struct route {
 
 struct state {
     struct kafka_backlog *backlog;
-    const struct kafka_brokers *brokers;
+    const struct kafka_model *model;
     struct kafka_lru *routes; /* by partition and client */
 };
 
@@ -42,7 +42,8 @@ static void find_replica(const struct state *state, struct fetch *fetch)
     }
     fetch->isr_frame = leadership->isr_frame;
     for (uint32_t i = 0; i < MIN(leadership->isr_count, MAX_REPLICAS); i++) {
-        if (kafka_brokers_rack(state->brokers, leadership->isr[i]) == fetch->rack) {
+        if (kafka_broker_rack(state->model, (struct kafka_broker_id){fetch->broker.cluster, leadership->isr[i]}) ==
+            fetch->rack) {
             fetch->nearby = leadership->isr[i];
         }
     }
@@ -62,7 +63,7 @@ static void process(void *context, const void *input)
         return;
     }
     struct route *route = kafka_lru_get(state->routes, &key);
-    if (route->responses == 0 || route->first.broker != fetch.broker) {
+    if (route->responses == 0 || route->first.broker.id != fetch.broker.id) {
         *route = (struct route){.first = fetch};
         kafka_evidence_add_frame(&route->evidence, fetch.isr_frame);
         kafka_evidence_add_frame(&route->evidence, fetch.response.exchange->request_frame);
@@ -76,7 +77,7 @@ static void *create(struct kafka_history *history)
     struct state *state = wmem_new0(history->scope, struct state);
 
     state->backlog = kafka_backlog_new(history, sizeof(struct fetch), process, state);
-    state->brokers = history->model->brokers;
+    state->model = history->model;
     state->routes = kafka_lru_new(history, sizeof(struct route), KAFKA_LRU_LIMIT);
     return state;
 }
@@ -89,9 +90,9 @@ static void on_set(void *context, const struct kafka_decoded *message, const str
     if (rack == NULL || set->origin != KAFKA_SET_FETCH || set->is_replication || kafka_remaining(&set->records) == 0) {
         return;
     }
-    int32_t broker = kafka_brokers_find(state->brokers, &message->connection->broker, message->info.at.frame, true);
-    struct fetch fetch = {kafka_occurrence_in(message, set->partition), rack,
-                          kafka_brokers_rack(state->brokers, broker), broker, .nearby = -1};
+    const struct kafka_broker_id broker = message->connection->broker.known.node;
+    struct fetch fetch = {kafka_occurrence_in(message, set->partition), rack, kafka_broker_rack(state->model, broker),
+                          broker, .nearby = -1};
     if (fetch.broker_rack != NULL) {
         find_replica(state, &fetch);
         kafka_backlog_add(state->backlog, &fetch);
@@ -122,12 +123,12 @@ static void report_findings(const void *context, struct kafka_finding_report *re
                           "%s fetched %s from broker %d %" PRId64
                           " times, although broker %d in its own rack was in sync",
                           kafka_describe_client(report, key->client), kafka_describe_partition(report, key->partition),
-                          worst->first.broker, worst->responses, worst->first.nearby);
+                          worst->first.broker.id, worst->responses, worst->first.nearby);
     if (others > 0) {
         kafka_finding_observe(report, finding, "The same holds for %s",
                               kafka_describe_count(report, others, "more assignment"));
     }
-    finding->broker = worst->first.broker;
+    finding->broker = worst->first.broker.id;
     finding->count = worst->responses;
 }
 

@@ -66,8 +66,7 @@ static void on_message(void *state, const struct kafka_decoded *message)
     bool is_metadata = message->info.api_key == KAFKA_API_METADATA && !message->info.is_request;
 
     if (is_metadata || message->exchange->is_first_of_version) {
-        int32_t broker = kafka_brokers_find(message->history->model->brokers, &message->connection->broker,
-                                            message->info.at.frame, true);
+        int32_t broker = kafka_broker_of(message->history->model, &message->connection->broker).node.id;
         (void)kafka_lru_get(detector->paths,
                             &(struct kafka_key){.address = message->sender->client->address, .number = broker});
     }

@@ -42,8 +42,7 @@ static void on_message(void *state, const struct kafka_decoded *message)
     const struct kafka_connection *previous = client->connection;
     /* Producers that run side by side may just be idle. */
     if (previous != NULL && kafka_tcp_close_info(previous).by_client) {
-        client->has_several_brokers |=
-            !kafka_endpoints_equal(&previous->broker.endpoint, &message->connection->broker.endpoint);
+        client->has_several_brokers |= !kafka_peers_equal(&previous->broker, &message->connection->broker);
         client->ended++;
     }
     client->connection = message->connection;

@@ -1,10 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Tracks what responses say about the cluster: topic names, broker addresses and racks, leaders and in-sync replicas.
- *
- * Addresses identify the broker at the other end of a connection. If host names are advertised instead, a broker that
- * accepts a Produce request is identified as the leader of the partition.
- */
+/* Tracks what responses say about the cluster: topic names, listed brokers, leaders and in-sync replicas. */
 #ifndef KAFKA_HISTORY_CLUSTER_METADATA_H
 #define KAFKA_HISTORY_CLUSTER_METADATA_H
 

@@ -113,8 +113,8 @@ static bool follows(const struct kafka_follower *follower, const struct kafka_co
     const struct kafka_broker_peer *b = &connection->broker;
     const struct kafka_endpoint *own = &follower->fetcher->connection->client_endpoint;
 
-    if (a->frame != 0 && b->frame != 0 && a->id >= 0 && b->id >= 0) {
-        return a->id == b->id;
+    if (a->known.node.id >= 0 && b->known.node.id >= 0) {
+        return kafka_peers_equal(a, b);
     }
     /* Another port is another listener of the same broker, unless the brokers share a host. */
     return kafka_addresses_equal(&a->endpoint, &b->endpoint) &&

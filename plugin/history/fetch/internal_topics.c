@@ -216,6 +216,7 @@ const struct kafka_field *kafka_internal_find_previous(const struct kafka_intern
 struct registration {
     const struct kafka_trackers *trackers;
     const uint8_t *data;
+    uint32_t frame;
     int32_t broker;                     /* -1 until read */
     int64_t broker_epoch;               /* -1 until read */
     struct kafka_span host;             /* host of the current endpoint */
@@ -224,16 +225,10 @@ struct registration {
 
 static void add_listener(const struct registration *registration, uint16_t port)
 {
-    char host[256];
+    const struct kafka_name host = {registration->data + registration->host.offset, registration->host.length};
 
-    if (registration->broker >= 0 && registration->host.length > 0 && registration->host.length < sizeof host) {
-        memcpy(host, registration->data + registration->host.offset, registration->host.length);
-        host[registration->host.length] = '\0';
-        struct kafka_endpoint at[2];
-        for (unsigned i = 0, count = kafka_parse_endpoints(host, port, at); i < count; i++) {
-            kafka_brokers_add_address(registration->trackers->model->brokers, &at[i], registration->broker, host);
-        }
-    }
+    kafka_brokers_advertise(registration->trackers->model, (struct kafka_broker_id){NULL, registration->broker}, host,
+                            port, NULL, registration->frame);
 }
 
 /*
@@ -281,9 +276,11 @@ static void on_registration_leaf(void *context, const struct kafka_leaf *leaf)
     }
 }
 
-static void track_registration(const struct kafka_trackers *trackers, const struct kafka_logged_record *record)
+static void track_registration(const struct kafka_trackers *trackers, const struct kafka_logged_record *record,
+                               uint32_t frame)
 {
-    struct registration registration = {.trackers = trackers, .data = record->data, .broker = -1, .broker_epoch = -1};
+    struct registration registration = {
+        .trackers = trackers, .data = record->data, .frame = frame, .broker = -1, .broker_epoch = -1};
     struct kafka_visitor visitor = kafka_noop_visitor;
 
     if (kafka_internal_walk(record->topic, record->data, record->key, record->value, &visitor, NULL)) {
@@ -316,7 +313,7 @@ static void on_record(void *context, const struct kafka_data_record *found)
     if (ctx->record.topic->types[0].key == NULL && kafka_topic_record_read(data, &found->value, &naming)) {
         kafka_topics_add_name(ctx->log->trackers.model->topics, &naming, NULL, ctx->now->frame);
     } else {
-        track_registration(&ctx->log->trackers, &ctx->record);
+        track_registration(&ctx->log->trackers, &ctx->record, ctx->now->frame);
     }
 }
 

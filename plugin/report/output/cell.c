@@ -7,13 +7,15 @@
 #include "report/names.h"
 #include "wire/text/escape.h"
 #include "wire/text/builder.h"
+#include "model/clusters.h"
 #include "wire/text/kind.h"
 
 const struct kafka_companion *kafka_companion_of(enum kafka_cell_type type)
 {
     static const struct kafka_companion bytes = {"_base64", "Replaces the previous column for binary data"};
     static const struct kafka_companion topic = {"_id", "Topic ID, only if the name is unknown or inferred"};
-    static const struct kafka_companion broker = {"_address", "IP address and port of the broker"};
+    static const struct kafka_companion broker = {"_address",
+                                                  "TLS server name or IP address of the broker, with the port"};
 
     return type == KAFKA_CELL_BYTES    ? &bytes
            : type == KAFKA_CELL_TOPIC  ? &topic
@@ -30,9 +32,9 @@ struct kafka_cell kafka_cell_split(const struct kafka_cell *cell, struct kafka_c
         return kafka_cell_string(topic->ref.is_id ? NULL : topic->text);
     }
     if (cell->type == KAFKA_CELL_BROKER) {
-        const struct kafka_broker *broker = kafka_broker_resolve(kafka_report_history()->model->brokers, cell->broker);
-        *companion = kafka_cell_string(broker->address);
-        return kafka_cell_nonnegative(broker->id);
+        const struct kafka_broker broker = kafka_report_broker(cell->broker);
+        *companion = kafka_cell_string(broker.address);
+        return kafka_cell_nonnegative(broker.node.id);
     }
     *companion = (struct kafka_cell){0};
     return *cell;
@@ -269,7 +271,9 @@ void kafka_cell_append_text(GString *out, const struct kafka_cell *cell, size_t 
         break;
     default:
         kafka_cell_append_json(out, &value);
-        if (shows_address && companion.type != KAFKA_CELL_NULL) {
+        /* With several clusters, the ID alone is ambiguous. */
+        if (companion.type != KAFKA_CELL_NULL &&
+            (shows_address || kafka_has_several_clusters(kafka_report_history()->model))) {
             g_string_append_printf(out, " (%s)", companion.data);
         }
         break;

@@ -23,8 +23,7 @@ static const struct kafka_column columns[KAFKA_SUMMARY_COLUMNS] = {
     [KAFKA_SUMMARY_CLUSTER_ID] = {"cluster_id", KAFKA_CELL_STRING, "Cluster ID", .text_width = NAME_WIDTH},
     [KAFKA_SUMMARY_BROKER] = {"broker", KAFKA_CELL_INTEGER, "Broker ID", .text = KAFKA_SHOW_ALWAYS},
     [KAFKA_SUMMARY_CLIENT_ID] = {"client_id", KAFKA_CELL_STRING, "Client ID", .text_width = NAME_WIDTH},
-    [KAFKA_SUMMARY_ADDRESS] = {"address", KAFKA_CELL_STRING,
-                               "Address of a client or broker; the advertised one for a broker without traffic",
+    [KAFKA_SUMMARY_ADDRESS] = {"address", KAFKA_CELL_STRING, "IP address of a client; host and port of a broker",
                                .text_width = 2 * NAME_WIDTH},
     [KAFKA_SUMMARY_TOPIC] = {"topic", KAFKA_CELL_TOPIC, "Topic name", .text_width = NAME_WIDTH},
     [KAFKA_SUMMARY_GROUP] = {"group", KAFKA_CELL_STRING, "Group ID", .text_width = NAME_WIDTH},
@@ -126,10 +125,11 @@ struct traffic {
 
 struct summary {
     struct kafka_lru *subjects[SECTIONS];
-    struct kafka_lru *brokers; /* struct kafka_broker → struct traffic */
+    struct kafka_lru *brokers; /* struct kafka_broker_peer → struct traffic */
     struct kafka_lru *counted; /* set of what has been counted for a subject, such as a partition */
     nstime_t first;            /* of the messages */
     nstime_t last;
+    bool has_unidentified; /* some traffic went to a broker whose ID is unknown */
 };
 
 /* Strings in the key must be interned. */
@@ -187,8 +187,8 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
     struct summary *summary = report->state;
     const struct kafka_identity *sender = message->decoded->sender;
     const nstime_t *now = &message->pinfo->abs_ts;
-    struct traffic *broker = kafka_lru_get(
-        summary->brokers, &(struct kafka_key){.object = kafka_report_broker(&message->connection->broker)});
+    struct traffic *broker =
+        kafka_lru_get(summary->brokers, &(struct kafka_key){.object = &message->connection->broker});
 
     broker->requests += message->pdu->kind == KAFKA_PDU_REQUEST && message->pdu->exchange != NULL;
     broker->errors += kafka_count_errors(message->decoded);
@@ -199,21 +199,19 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
     summary->last = nstime_is_unset(&summary->last) || nstime_cmp(now, &summary->last) > 0 ? *now : summary->last;
 }
 
-/* `listing` may be NULL. */
-static struct subject *get_broker(const struct kafka_report *report, int32_t id, const char *address,
-                                  const struct kafka_listing *listing)
+/* A broker with several listeners or addresses is shown with the first. */
+static struct subject *get_broker(const struct kafka_report *report, const struct kafka_broker *broker)
 {
-    const char *cluster_id = listing != NULL ? listing->cluster_id : NULL;
-    struct subject *subject = get_subject(
-        report, BROKER,
-        (struct kafka_key){.address = intern(kafka_cell_string(address)), .name = cluster_id, .number = id});
+    struct subject *subject = get_subject(report, BROKER, kafka_broker_key(broker));
 
-    subject->cells[KAFKA_SUMMARY_BROKER] = kafka_cell_nonnegative(id);
-    subject->cells[KAFKA_SUMMARY_ADDRESS] = kafka_cell_string(address);
-    subject->cells[KAFKA_SUMMARY_CLUSTER_ID] = kafka_cell_string(cluster_id);
-    subject->cells[KAFKA_SUMMARY_RACK] = kafka_cell_string(listing != NULL ? listing->rack : NULL);
-    subject->cells[KAFKA_SUMMARY_NOT_IN_METADATA] =
-        kafka_cell_if(listing != NULL, kafka_cell_boolean(listing != NULL && listing->broker->is_missing));
+    if (subject->cells[KAFKA_SUMMARY_ADDRESS].type == KAFKA_CELL_NULL) {
+        subject->cells[KAFKA_SUMMARY_BROKER] = kafka_cell_nonnegative(broker->node.id);
+        subject->cells[KAFKA_SUMMARY_ADDRESS] = kafka_cell_string(broker->listener);
+        subject->cells[KAFKA_SUMMARY_CLUSTER_ID] = kafka_cell_string(broker->node.cluster);
+        subject->cells[KAFKA_SUMMARY_RACK] =
+            kafka_cell_string(kafka_broker_rack(kafka_report_history()->model, broker->node));
+    }
+    ((struct summary *)report->state)->has_unidentified |= broker->node.id < 0;
     return subject;
 }
 
@@ -227,16 +225,9 @@ static void collect_encrypted(const struct kafka_report *report, const struct ka
         if (!link->is_encrypted) {
             continue;
         }
-        const struct kafka_broker *broker =
-            kafka_broker_resolve(history->model->brokers,
-                                 kafka_report_broker(&(struct kafka_broker_peer){.endpoint = link->server->sender}));
-        const struct kafka_listing *listing = kafka_clusters_find(history->model, broker->id, broker->address);
         const struct kafka_cell client = kafka_cell_string(kafka_format_address(report->scope, &link->client->sender));
-        add(get_broker(report, broker->id, broker->address, listing), KAFKA_SUMMARY_ENCRYPTED, kafka_cell_integer(1));
+        add(get_broker(report, &link->broker), KAFKA_SUMMARY_ENCRYPTED, kafka_cell_integer(1));
         add(get_client(report, client, (struct kafka_cell){0}), KAFKA_SUMMARY_ENCRYPTED, kafka_cell_integer(1));
-        if (listing != NULL) {
-            (void)is_first(report, (struct kafka_key){.name = listing->cluster_id, .number = broker->id});
-        }
     }
 }
 
@@ -246,29 +237,30 @@ static void collect_brokers(const struct kafka_report *report, const struct kafk
     const struct summary *summary = report->state;
 
     for (const struct traffic *each = NULL; (each = kafka_lru_next(summary->brokers, each)) != NULL;) {
-        const struct kafka_broker *broker = kafka_broker_resolve(model->brokers, kafka_lru_key(each)->object);
-        const struct kafka_listing *listing = kafka_clusters_find(model, broker->id, broker->address);
-        add_traffic(get_broker(report, broker->id, broker->address, listing), each);
+        const struct kafka_broker broker = kafka_broker_of(model, kafka_lru_key(each)->object);
+        add_traffic(get_broker(report, &broker), each);
         add_traffic(capture, each);
-        if (listing != NULL) {
-            (void)is_first(report, (struct kafka_key){.name = listing->cluster_id, .number = broker->id});
-            (void)get_subject(report, CLUSTER, (struct kafka_key){.name = listing->cluster_id});
-        }
+        (void)is_first(report, (struct kafka_key){.category = CLUSTER, .name = broker.node.cluster});
     }
     for (const struct kafka_listing *each = kafka_clusters_listings(model); each != NULL; each = each->older) {
-        const struct kafka_key key = {.name = each->cluster_id};
-        if (kafka_clusters_find(model, each->id, each->address) != each && each->cluster_id == NULL) {
+        const struct kafka_broker broker = {
+            kafka_broker_id_resolve(model, (struct kafka_broker_id){each->cluster_id, each->id}),
+            .listener = each->address};
+        const struct kafka_key key = {.category = CLUSTER, .name = broker.node.cluster};
+        if (broker.node.cluster != each->cluster_id) {
             continue; /* another response has the cluster ID */
         }
-        if (report->arguments.filter != NULL && kafka_lru_find(summary->subjects[CLUSTER], &key) == NULL) {
+        if (report->arguments.filter != NULL && kafka_lru_find(summary->counted, &key) == NULL) {
             continue;
         }
         struct subject *cluster = get_subject(report, CLUSTER, key);
+        struct subject *row = get_broker(report, &broker);
         cluster->cells[KAFKA_SUMMARY_CLUSTER_ID] = kafka_cell_string(each->cluster_id);
-        add(cluster, KAFKA_SUMMARY_BROKERS,
-            kafka_cell_integer(is_first(report, (struct kafka_key){.object = cluster, .number = each->id})));
-        if (is_first(report, (struct kafka_key){.name = each->cluster_id, .number = each->id})) {
-            add_traffic(get_broker(report, each->id, each->address, each), &(struct traffic){0});
+        add(cluster, KAFKA_SUMMARY_BROKERS, kafka_cell_integer(is_first(report, (struct kafka_key){.object = row})));
+        row->cells[KAFKA_SUMMARY_NOT_IN_METADATA] = kafka_cell_boolean(each->broker->is_missing);
+        /* A broker without known traffic has had none, unless some traffic could not be attributed or read. */
+        if (!summary->has_unidentified && row->cells[KAFKA_SUMMARY_ENCRYPTED].type == KAFKA_CELL_NULL) {
+            add_traffic(row, &(struct traffic){0});
         }
     }
 }

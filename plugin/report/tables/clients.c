@@ -215,13 +215,12 @@ static void list_removed_versions(const GArray *apis, struct kafka_elements *lis
 
 static void list_broker_racks(const struct client *client, struct kafka_elements *list)
 {
-    struct kafka_brokers *brokers = kafka_report_history()->model->brokers;
+    const struct kafka_model *model = kafka_report_history()->model;
     GList *racks = g_hash_table_get_keys(client->connections);
 
     for (GList *item = racks; item != NULL; item = item->next) {
         const struct kafka_connection *connection = item->data;
-        item->data =
-            (void *)kafka_brokers_rack(brokers, kafka_brokers_find(brokers, &connection->broker, UINT32_MAX, true));
+        item->data = (void *)kafka_broker_rack(model, kafka_broker_of(model, &connection->broker).node);
     }
     racks = g_list_sort(g_list_remove_all(racks, NULL), (GCompareFunc)strcmp);
     for (const GList *item = racks; item != NULL; item = item->next) {

@@ -117,7 +117,7 @@ static void add_row(void *context, const struct kafka_response_error *error)
         [COLUMN_TRANSACTIONAL_ID] = name_cell(message, error->transactional_id),
         [COLUMN_RESOURCE] = name_cell(message, error->resource),
         [COLUMN_CLIENT_ID] = name_cell(message, error->client_id),
-        [COLUMN_BROKER] = kafka_cell_broker(kafka_report_broker(&message->connection->broker)),
+        [COLUMN_BROKER] = kafka_cell_broker(&message->connection->broker),
         [COLUMN_FORWARDED] = kafka_cell_boolean(error->is_forwarded),
         [COLUMN_ASSUMED] = kafka_cell_boolean(kafka_tapped_is_assumed(message)),
         [COLUMN_CLIENT_ADDRESS] = kafka_cell_string(kafka_client_address(message->decoded->sender->client)),
@@ -154,7 +154,7 @@ static void on_tls_failure(struct kafka_report *report, const packet_info *pinfo
                            const struct kafka_tls_failure *failure)
 {
     const struct kafka_coverage_settings settings = {.is_kafka_port = kafka_is_configured_port};
-    const struct kafka_broker_peer broker = {.endpoint = kafka_tcp_peer(failure->client)->sender};
+    const struct kafka_broker_peer broker = kafka_peer_of(kafka_tcp_peer(failure->client));
     struct unlisted *unlisted = report->state;
     struct kafka_elements subject = {0};
 
@@ -171,7 +171,7 @@ static void on_tls_failure(struct kafka_report *report, const packet_info *pinfo
         [COLUMN_ERROR] = kafka_cell_string(kafka_tls_failure_name(pinfo->pool, failure)),
         [COLUMN_ROUTINE] = kafka_cell_boolean(false),
         [COLUMN_SUBJECT] = kafka_cell_strings(&subject),
-        [COLUMN_BROKER] = kafka_cell_broker(kafka_report_broker(&broker)),
+        [COLUMN_BROKER] = kafka_cell_broker(wmem_memdup(report->scope, &broker, sizeof broker)),
         [COLUMN_FORWARDED] = kafka_cell_boolean(false),
         [COLUMN_ASSUMED] = kafka_cell_boolean(failure->is_inferred),
         [COLUMN_CLIENT_ADDRESS] = kafka_cell_string(client),

@@ -4,6 +4,7 @@
 #include "report/tables/tables.h"
 
 #include "containers/hash.h"
+#include "findings/lru.h"
 #include "history/times.h"
 
 enum {
@@ -65,7 +66,7 @@ enum { PROCESSING, QUEUED, THROTTLED, WAITING, NETWORK, TRANSFER, UNKNOWN, COMPO
 /* All members are interned. At most one of the last three is set. */
 struct key {
     const char *api;
-    const struct kafka_broker *broker;
+    const struct kafka_broker_peer *broker;
     const char *client_id;
     const struct kafka_topic *topic;
 };
@@ -145,7 +146,7 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
     }
     latency->message = message;
     if (report->options[OPTION_BY].number == BY_BROKER) {
-        add_response(latency, (struct key){.broker = kafka_report_broker(&message->connection->broker)});
+        add_response(latency, (struct key){.broker = &message->connection->broker});
     } else if (report->options[OPTION_BY].number == BY_CLIENT) {
         add_response(latency, (struct key){.client_id = kafka_identity_name(message, KAFKA_IDENTITY_CLIENT_ID)});
     } else {
@@ -163,7 +164,9 @@ static int compare_times(const void *a, const void *b)
 
 static const char *key_name(const struct key *key)
 {
-    return key->broker != NULL ? key->broker->address : key->topic != NULL ? key->topic->text : key->client_id;
+    return key->broker != NULL  ? kafka_report_broker(key->broker).address
+           : key->topic != NULL ? key->topic->text
+                                : key->client_id;
 }
 
 /* Sorts by descending total processing time. */
@@ -211,22 +214,37 @@ static void add_row(void *data, void *report)
     kafka_report_add_row(report, row);
 }
 
-static void merge_resolved(void *key _U_, void *value, void *merged)
+/* Returns the connection that stands for all those to the same broker: the one with the lowest address so far. */
+static const struct kafka_broker_peer *find_representative(struct kafka_lru *brokers,
+                                                           const struct kafka_broker_peer *peer)
 {
-    const struct series *series = value;
-    struct key resolved = series->key;
+    const struct kafka_broker broker = kafka_report_broker(peer);
+    const struct kafka_key key = kafka_broker_key(&broker);
+    const struct kafka_broker_peer **lowest = (const struct kafka_broker_peer **)kafka_lru_get(brokers, &key);
 
-    resolved.broker = kafka_broker_resolve(kafka_report_history()->model->brokers, resolved.broker);
-    resolved.topic = kafka_use_topic_name(resolved.topic);
-    add_samples(merged, &resolved, series->processing->data, series->processing->len, series->totals);
+    if (*lowest == NULL || g_strcmp0(broker.address, kafka_report_broker(*lowest).address) < 0) {
+        *lowest = peer;
+    }
+    return *lowest;
 }
 
 static void finish(struct kafka_report *report)
 {
     struct latency *latency = report->state;
     GHashTable *merged = g_hash_table_new_full(hash_key, keys_equal, NULL, free_series);
+    struct kafka_lru *brokers = kafka_lru_new_totals(report->scope, sizeof(struct kafka_broker_peer *));
+    GList *all = g_hash_table_get_values(latency->series);
 
-    g_hash_table_foreach(latency->series, merge_resolved, merged);
+    for (const GList *each = all; each != NULL; each = each->next) {
+        (void)find_representative(brokers, ((const struct series *)each->data)->key.broker);
+    }
+    for (; all != NULL; all = g_list_delete_link(all, all)) {
+        const struct series *series = all->data;
+        struct key resolved = series->key;
+        resolved.broker = find_representative(brokers, resolved.broker);
+        resolved.topic = kafka_use_topic_name(resolved.topic);
+        add_samples(merged, &resolved, series->processing->data, series->processing->len, series->totals);
+    }
     kafka_report_add_sorted(report, merged, compare_series, add_row);
     g_hash_table_destroy(merged);
     if (report->rows->len > 0 && kafka_format_is_text(report->writer->format)) {

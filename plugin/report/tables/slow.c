@@ -46,7 +46,7 @@ struct response {
     const char *api;
     struct kafka_elements topics;
     const char *client;
-    const struct kafka_broker *broker;
+    const struct kafka_broker_peer *broker;
     char *reason;
 };
 
@@ -109,7 +109,7 @@ static void on_message(struct kafka_report *report, const struct kafka_tapped *m
         .api = kafka_api_text(exchange->api_key),
         .topics = topics,
         .client = kafka_identity_name(message, KAFKA_IDENTITY_CLIENT_ID),
-        .broker = kafka_report_broker(&message->connection->broker),
+        .broker = &message->connection->broker,
         .reason = g_strdup(kafka_times_reason(pinfo->pool, &times, &elapsed, kafka_cites_frames() ? pinfo->num : 0)),
     };
     g_array_insert_val(slow->responses, rank, response);

@@ -175,7 +175,7 @@ static void finish(struct kafka_report *report)
             [COLUMN_AGE] = kafka_cell_if(age >= 0, kafka_cell_nanoseconds(age)),
             [COLUMN_API] = kafka_cell_string(kafka_api_text(request->exchange->api_key)),
             [COLUMN_CLIENT_ID] = kafka_cell_string(kafka_exchange_name(request->exchange, KAFKA_IDENTITY_CLIENT_ID)),
-            [COLUMN_BROKER] = kafka_cell_broker(kafka_report_broker(&request->connection->broker)),
+            [COLUMN_BROKER] = kafka_cell_broker(&request->connection->broker),
             [COLUMN_REASON] = kafka_cell_string(reason != NULL ? reason : default_reason),
             [COLUMN_IDLE] = kafka_cell_if(delivery.idle > 0, kafka_cell_nanoseconds(delivery.idle)),
             [COLUMN_UNACKNOWLEDGED] = kafka_cell_boolean(delivery.is_unacknowledged),

@@ -5,7 +5,7 @@
 
 #include "view/show.h"
 
-/* Adds kafka.broker if the node ID is known. */
+/* Adds what is known of the broker's node ID, its evidence and its cluster. */
 void kafka_brokers_show(struct kafka_show *show);
 
 /* Registers the field. Call once, after kafka_fields_register(). */

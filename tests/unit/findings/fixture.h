@@ -25,6 +25,7 @@ static inline void rig_connect(struct rig *rig, uint16_t port)
 {
     rig->connection = kafka_connection_new(rig->history->scope);
     rig->connection->broker.endpoint = (struct kafka_endpoint){{10, 0, 0, 1}, 4, port};
+    kafka_peer_update(rig->history->model, &rig->connection->broker, rig->now.frame);
     rig->connection->first_frame = rig->now.frame + 1;
 }
 

@@ -3,15 +3,13 @@
 #include "fixture.h"
 
 #include "model/brokers.h"
-#include "history/cluster/metadata.h"
+#include "history/cluster/evidence.h"
 
 #define PRODUCE          0
-#define METADATA         3
 #define FIND_COORDINATOR 10
-#define HEARTBEAT        12
 
 struct cluster {
-    struct kafka_brokers *brokers;
+    struct kafka_model *model;
     struct kafka_history *history;
     uint32_t frame;
 };
@@ -20,7 +18,7 @@ static struct cluster make_cluster(void **state)
 {
     struct kafka_history *history = kafka_history_new(*state);
 
-    return (struct cluster){.brokers = history->model->brokers, .history = history};
+    return (struct cluster){.model = history->model, .history = history};
 }
 
 /* Returns the endpoint 10.0.0.<last_octet>:9092. */
@@ -36,7 +34,7 @@ static void track(struct cluster *cluster, struct kafka_broker_peer *endpoint, c
         make_message(cluster->history, body, api_key, false, version, ++cluster->frame);
 
     response->connection->broker = *endpoint;
-    kafka_metadata_track(response);
+    kafka_track_broker(response);
     *endpoint = response->connection->broker;
 }
 
@@ -52,15 +50,12 @@ static void find_coordinator(struct cluster *cluster, struct kafka_broker_peer *
     track(cluster, endpoint, &body, FIND_COORDINATOR, 0);
 }
 
-/*
- * Returns the first-pass broker ID after a broker-specific request. Metadata can go to any broker and does not count.
- */
+/* Returns the broker ID after a request that is not part of bootstrapping. */
 static int32_t resolve_broker(struct cluster *cluster, struct kafka_broker_peer *endpoint)
 {
-    kafka_brokers_resolve(cluster->brokers, endpoint, METADATA, cluster->frame);
-    assert_int_equal(endpoint->frame, 0);
-    kafka_brokers_resolve(cluster->brokers, endpoint, HEARTBEAT, ++cluster->frame);
-    return kafka_brokers_find(cluster->brokers, endpoint, cluster->frame, false);
+    endpoint->is_working = true;
+    kafka_peer_update(cluster->model, endpoint, ++cluster->frame);
+    return endpoint->known.node.id;
 }
 
 static void test_hosts(void **state)
@@ -93,7 +88,7 @@ static void test_unknown_broker(void **state)
     assert_int_equal(resolve_broker(&cluster, &endpoint), -1);
     find_coordinator(&cluster, &endpoint, 1, "10.0.0.2", 9092);
     assert_int_equal(resolve_broker(&cluster, &unknown), -1);
-    assert_int_equal(kafka_brokers_find(cluster.brokers, &unknown, 1, true), -1);
+    assert_int_equal(kafka_broker_of(cluster.model, &unknown).node.id, -1);
 }
 
 static void test_later_passes(void **state)
@@ -104,15 +99,29 @@ static void test_later_passes(void **state)
 
     assert_int_equal(resolve_broker(&cluster, &endpoint), -1);
     find_coordinator(&cluster, &other, 5, "10.0.0.1", 9092);
-    assert_int_equal(kafka_brokers_find(cluster.brokers, &endpoint, cluster.frame, false), -1);
-    assert_int_equal(kafka_brokers_find(cluster.brokers, &endpoint, 1, true), 5);
+    assert_int_equal(kafka_broker_of(cluster.model, &endpoint).node.id, 5);
     /* A resolved connection keeps its ID when another broker later takes over the address. */
     assert_int_equal(resolve_broker(&cluster, &endpoint), 5);
     find_coordinator(&cluster, &other, 6, "10.0.0.1", 9092);
-    assert_int_equal(kafka_brokers_find(cluster.brokers, &endpoint, cluster.frame, false), 5);
+    assert_int_equal(kafka_broker_of(cluster.model, &endpoint).node.id, 5);
     struct kafka_broker_peer late = make_endpoint(1);
     assert_int_equal(resolve_broker(&cluster, &late), -1);
-    assert_int_equal(kafka_brokers_find(cluster.brokers, &late, cluster.frame, true), -1);
+    assert_int_equal(kafka_broker_of(cluster.model, &late).node.id, -1);
+}
+
+/* Tries each pair of rules that a connection can have evidence under, with different brokers. */
+static void test_strongest_rule_wins(void **state)
+{
+    for (enum kafka_broker_rule first = KAFKA_RULE_SERVER_NAME; first <= KAFKA_RULE_FETCH; first++) {
+        for (enum kafka_broker_rule second = KAFKA_RULE_SERVER_NAME; second <= KAFKA_RULE_FETCH; second++) {
+            struct cluster cluster = make_cluster(state);
+            struct kafka_broker_peer peer = make_endpoint(1);
+            kafka_peer_add_evidence(cluster.model, &peer, first, (struct kafka_broker_id){NULL, 1}, 1);
+            kafka_peer_add_evidence(cluster.model, &peer, second, (struct kafka_broker_id){NULL, 2}, 2);
+            kafka_peer_add_evidence(cluster.model, &peer, first, (struct kafka_broker_id){NULL, 1}, 3);
+            assert_int_equal(resolve_broker(&cluster, &peer), first < second ? 1 : second < first ? 2 : -1);
+        }
+    }
 }
 
 static void put_new_leader(struct builder *body, int id, const char *host)
@@ -147,9 +156,8 @@ static void test_new_leader(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        CAPTURE_TEST(test_hosts),
-        CAPTURE_TEST(test_unknown_broker),
-        CAPTURE_TEST(test_later_passes),
+        CAPTURE_TEST(test_hosts),        CAPTURE_TEST(test_unknown_broker),
+        CAPTURE_TEST(test_later_passes), CAPTURE_TEST(test_strongest_rule_wins),
         CAPTURE_TEST(test_new_leader),
     };
 

@@ -57,7 +57,7 @@ def strip_second_pass_fields(item: Item, frame: int, confirmed: Confirmed) -> It
     children = []
     show, showname = item.show, item.showname
     for child in item.children:
-        if child.name in (BROKER, *SECOND_PASS_FIELDS) or (
+        if child.name in (BROKER, f"{BROKER}.evidence", f"{BROKER}.cluster", *SECOND_PASS_FIELDS) or (
             child.name == "_ws.expert" and any(c.name in SECOND_PASS_FIELDS for c in child.children)
         ):
             continue

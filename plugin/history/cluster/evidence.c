@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "history/cluster/evidence.h"
+
+#include "containers/list.h"
+#include "model/clusters.h"
+#include "model/partitions.h"
+#include "net/copies.h"
+
+/* A leader or coordinator can move without a trace in the capture, so what was said about it expires. */
+#define MAX_AGE (30000 * KAFKA_MILLISECOND)
+
+/* Up to this age, it even overrides what other connections have shown about the address. */
+#define FRESH_AGE (1000 * KAFKA_MILLISECOND)
+
+/* Adds the broker that was named at `named` as evidence, unless the request is too far from that time. */
+static void add_evidence(const struct kafka_decoded *response, enum kafka_broker_rule rule, struct kafka_broker_id node,
+                         const nstime_t *named)
+{
+    struct kafka_broker_peer *peer = &response->connection->broker;
+    int64_t age = kafka_time_between(named, &response->exchange->request_time);
+    bool contradicts =
+        peer->known.node.id >= 0 && peer->known.node.id != node.id && peer->known.rule != KAFKA_RULE_PORT;
+
+    if (node.id >= 0 && age >= -FRESH_AGE && age <= MAX_AGE) {
+        node.id = contradicts && age > FRESH_AGE ? -1 : node.id;
+        kafka_peer_add_evidence(response->history->model, peer, rule, node, response->info.at.frame);
+    }
+}
+
+/* Returns the cluster label of the connection, or else that of its client. */
+static const char *find_cluster(const struct kafka_decoded *response)
+{
+    const char *cluster = kafka_peer_cluster(response->history->model, &response->connection->broker);
+
+    return cluster != NULL ? cluster : response->sender->client->cluster;
+}
+
+/* Returns the latest leadership of a partition in the connection's cluster, or NULL if that is ambiguous. */
+static const struct kafka_leadership *find_leadership(const struct kafka_decoded *response,
+                                                      const struct kafka_partition *partition)
+{
+    const struct kafka_partition_forms forms = kafka_partition_forms(partition);
+    const struct kafka_leadership *latest = NULL;
+    const char *own = find_cluster(response);
+    const char *label = NULL;
+
+    for (unsigned i = 0; i < forms.count; i++) {
+        const struct kafka_leadership *each = forms.all[i]->leadership;
+        if (each != NULL && !kafka_clusters_differ(each->cluster, own)) {
+            label = kafka_clusters_join(label, each->cluster);
+            latest = latest == NULL || each->frame > latest->frame ? each : latest;
+        }
+    }
+    /* A client that started before the capture may use the same topic name in a cluster whose Metadata is missing. */
+    bool may_be_elsewhere = own == NULL && label != NULL && response->connection->lacks_handshake;
+    return label == kafka_cluster_id(label) && !may_be_elsewhere ? latest : NULL;
+}
+
+/* Only the first success after each report of a leader counts, because that is when the report is freshest. */
+static void track_leader(const struct kafka_decoded *response, enum kafka_broker_rule rule)
+{
+    struct kafka_broker_peer *peer = &response->connection->broker;
+    uint32_t checked = peer->rule == rule ? peer->checked_frame : 0;
+
+    if (peer->rule != KAFKA_RULE_NONE && peer->rule < rule) {
+        return;
+    }
+    KAFKA_FOR_EACH_ITEM (item, response) {
+        const struct kafka_partition *partition = item->partition;
+        if (!item->has_error || item->error != 0 || partition->topic == NULL) {
+            continue;
+        }
+        if (partition->topic->ref.is_id && partition->leadership != NULL) {
+            kafka_peer_set_cluster(response->history->model, peer, kafka_cluster_id(partition->leadership->cluster));
+        }
+        const struct kafka_leadership *known = find_leadership(response, partition);
+        /* Right after a change of leader, the former one may still answer. */
+        if (known != NULL && !known->is_disputed && known->frame > checked &&
+            known->leader_frame < MIN(checked != 0 ? checked : UINT32_MAX, response->exchange->request_frame)) {
+            add_evidence(response, rule, (struct kafka_broker_id){known->cluster, known->leader}, &known->confirmed);
+        }
+    }
+    peer->checked_frame = peer->rule == rule ? response->info.at.frame : peer->checked_frame;
+}
+
+static void track_coordinator(const struct kafka_decoded *response)
+{
+    const struct kafka_coordinator *named = &response->sender->client->coordinator;
+    const struct kafka_contents *contents = kafka_contents(response);
+
+    if (named->group != NULL && named->group == response->sender->group &&
+        response->connection->broker.rule != KAFKA_RULE_COORDINATOR &&
+        named->at.frame < response->exchange->request_frame && contents->result == KAFKA_WALK_COMPLETE &&
+        !contents->has_errors &&
+        kafka_clusters_join(named->node.cluster, find_cluster(response)) == kafka_cluster_id(find_cluster(response))) {
+        add_evidence(response, KAFKA_RULE_COORDINATOR, named->node, &named->at.time);
+    }
+}
+
+static void track_advertised(const struct kafka_decoded *response)
+{
+    const struct kafka_model *model = response->history->model;
+    const struct kafka_contents *contents = kafka_contents(response);
+    struct kafka_broker_peer *peer = &response->connection->broker;
+
+    kafka_peer_set_cluster(model, peer, kafka_model_intern(model, contents->cluster_id));
+    for (uint32_t i = 0; i < kafka_list_count(contents->brokers); i++) {
+        const struct kafka_advertised_broker *broker = wmem_array_index(contents->brokers, i);
+        const struct kafka_broker_id node = {
+            kafka_cluster_id(peer->cluster != NULL ? peer->cluster : peer->known.node.cluster), broker->id};
+        kafka_brokers_advertise(model, node, broker->host, broker->port, peer, response->info.at.frame);
+        if (broker->rack.length > 0) {
+            kafka_broker_set_rack(model, node, kafka_model_intern(model, broker->rack));
+        }
+        if (response->info.api_key == KAFKA_API_FIND_COORDINATOR && response->sender->group != NULL) {
+            response->sender->client->coordinator =
+                (struct kafka_coordinator){response->sender->group, node, response->info.at};
+        }
+    }
+}
+
+static void track_response(const struct kafka_decoded *response)
+{
+    switch (response->info.api_key) {
+    case KAFKA_API_METADATA:
+    case KAFKA_API_FIND_COORDINATOR:
+    case KAFKA_API_DESCRIBE_CLUSTER:
+    case KAFKA_API_SHARE_ACKNOWLEDGE:
+        track_advertised(response);
+        break;
+    case KAFKA_API_LIST_OFFSETS:
+        track_leader(response, KAFKA_RULE_LIST_OFFSETS);
+        break;
+    case KAFKA_API_PRODUCE:
+        track_leader(response, KAFKA_RULE_PRODUCE);
+        track_advertised(response);
+        break;
+    case KAFKA_API_FETCH:
+    case KAFKA_API_SHARE_FETCH:
+        if (response->exchange->needs_leader) {
+            track_leader(response, KAFKA_RULE_FETCH);
+        }
+        track_advertised(response);
+        break;
+    case KAFKA_API_JOIN_GROUP:
+    case KAFKA_API_SYNC_GROUP:
+    case KAFKA_API_OFFSET_COMMIT:
+    case KAFKA_API_OFFSET_FETCH:
+    case KAFKA_API_HEARTBEAT:
+    case KAFKA_API_CONSUMER_GROUP_HEARTBEAT:
+    case KAFKA_API_SHARE_GROUP_HEARTBEAT:
+    case KAFKA_API_STREAMS_GROUP_HEARTBEAT:
+        track_coordinator(response);
+        break;
+    default:
+        break;
+    }
+}
+
+static void track_request(const struct kafka_decoded *request)
+{
+    const struct kafka_contents *contents = kafka_contents(request);
+    const struct kafka_connection *connection = request->connection;
+
+    /* A consumer with a rack may read from a follower (KIP-392). A truncated request may have had a rack. */
+    request->exchange->needs_leader = contents->rack.length == 0 && contents->result == KAFKA_WALK_COMPLETE;
+    /* A broker also fetches from the controllers, on a port that it does not listen on itself. */
+    if (contents->fetch.replica >= 0 && !connection->is_replication && !kafka_client_is_raft(request->sender->client)) {
+        kafka_brokers_add_follower(request->history->model, contents->fetch.replica, &connection->client_endpoint,
+                                   &connection->broker, request->info.at.frame);
+    }
+}
+
+/* Returns whether any broker can serve the API. Clients send these requests while bootstrapping. */
+static bool is_bootstrap_api(int16_t api_key)
+{
+    return api_key == KAFKA_API_API_VERSIONS || api_key == KAFKA_API_SASL_HANDSHAKE ||
+           api_key == KAFKA_API_SASL_AUTHENTICATE || api_key == KAFKA_API_METADATA ||
+           api_key == KAFKA_API_DESCRIBE_CLUSTER;
+}
+
+void kafka_track_broker(const struct kafka_decoded *message)
+{
+    const struct kafka_model *model = message->history->model;
+    struct kafka_broker_peer *peer = &message->connection->broker;
+
+    peer->is_working |= !is_bootstrap_api(message->info.api_key);
+    kafka_peer_update(model, peer, message->info.at.frame);
+    if (message->info.body.message == NULL || kafka_tcp_is_copy(message->connection->tcp)) {
+        return;
+    }
+    if (message->info.is_request) {
+        track_request(message);
+        return;
+    }
+    if (peer->rule == KAFKA_RULE_NONE || message->exchange->is_first_of_version) {
+        kafka_brokers_add_endpoint(model->brokers, &peer->endpoint);
+    }
+    track_response(message);
+    kafka_peer_update(model, peer, message->info.at.frame);
+}
