@@ -37,6 +37,8 @@ from tests.common.messages import (
 from tests.common.pcap_writer import CLIENT, SERVER, Capture, split_payload
 from tests.common.pcap_writer import Connection as BaseConnection
 from tests.common.records import BOMBS, GZIP, ZSTD, Batch, LegacyRecord, Record, compressed_batch
+from tests.common.routed import NAMES
+from tests.common.traffic import Client, Traffic
 from tests.common.translation import add_broker_leg
 from tests.common.tshark import Tshark, fork_server_library, scratch_dir
 
@@ -73,6 +75,19 @@ def connections(count: int) -> Capture:
         exchange(connection, 1)
         connection.close()
     return capture
+
+
+def named_brokers(count: int) -> Capture:
+    """Each connection identifies a broker at a new address, by writing to a partition that it leads."""
+    traffic = Traffic()
+    for i in range(count):
+        tcp = Connection(traffic, server_address=f"10.2.{i >> 8}.{i & 255}")
+        traffic.connection = lambda *_, tcp=tcp: tcp
+        client = Client(traffic)
+        client.metadata(NAMES, [[node] for node in NAMES])
+        client.produce(traffic.batch(), i // 3, i % 3, delay=1)
+        tcp.close()
+    return traffic
 
 
 def translated_connections(count: int) -> Capture:
@@ -303,6 +318,7 @@ class Kind(NamedTuple):
 
 KINDS = {
     "connections": Kind("connections, two requests each", connections, 1000),
+    "names": Kind("connections to brokers with host names, each at a new address", named_brokers, 12500),
     "copies": Kind("connections that are captured twice", translated_connections, 12500),
     "exchanges": Kind("requests and responses", exchanges, 4000),
     "requests": Kind("requests without response", requests_only, 5000),

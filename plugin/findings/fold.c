@@ -327,14 +327,20 @@ static int compare_effects(const void *one, const void *other)
     return compare_faults(*(const struct kafka_finding *const *)one, *(const struct kafka_finding *const *)other, true);
 }
 
-/* By severity, then by descending count. */
+/* Waits on encrypted connections weigh by their length, because their count is only that of the connections. */
+static int64_t weight_of(const struct kafka_finding *finding)
+{
+    return finding->advice == KAFKA_ADVICE_REQUEST_STALLED_ENCRYPTED ? finding->delay : finding->count;
+}
+
+/* By severity, then by descending weight. */
 static int compare_weights(const void *one, const void *other)
 {
     const struct kafka_finding *a = *(const struct kafka_finding *const *)one;
     const struct kafka_finding *b = *(const struct kafka_finding *const *)other;
+    int order = (weight_of(a) < weight_of(b)) - (weight_of(a) > weight_of(b));
 
-    return a->severity == b->severity && a->count != b->count ? (a->count < b->count) - (a->count > b->count)
-                                                              : compare_severities(one, other);
+    return a->severity == b->severity && order != 0 ? order : compare_severities(one, other);
 }
 
 /* Returns the weightiest of `count` findings, which now stands for the others. */

@@ -83,6 +83,16 @@ def _pcapng_frames(raw: bytes) -> Iterator[Frame]:
         offset += size
 
 
+def key_log(path: Path) -> bytes:
+    """Returns the TLS keys in the Decryption Secrets Blocks of an uncompressed little-endian pcapng file."""
+    raw, offset, keys = path.read_bytes(), 0, b""
+    while raw.startswith(b"\x0a\x0d\x0d\x0a") and offset < len(raw):
+        kind, size, _, length = struct.unpack_from("<4I", raw, offset)
+        keys += raw[offset + 16 : offset + 16 + length] if kind == 10 else b""
+        offset += size
+    return keys
+
+
 def _tick_ns(options: bytes, order: str) -> int:
     offset = 0
     while offset + 4 <= len(options):

@@ -124,7 +124,7 @@ def test_mapped_ports(tshark: Tshark, scratch: Path) -> None:
 
 
 def test_stale_leader_is_ignored(tshark: Tshark, scratch: Path) -> None:
-    """Leader metadata does not identify a broker if it is old or the leader has changed."""
+    """Leader metadata does not identify a broker if it is old."""
     pcap = Capture()
     names = {1: "kafka-1", 2: "kafka-2"}
     bootstrap = connect(pcap, 50000, FIRST)
@@ -133,7 +133,10 @@ def test_stale_leader_is_ignored(tshark: Tshark, scratch: Path) -> None:
     exchange_produce(connect(pcap, 50001, SECOND), 1)
     exchange_metadata(bootstrap, 2, names, leader=2)
     exchange_produce(connect(pcap, 50002, SECOND), 1)
-    assert broker_ids(tshark, pcap, scratch) == [{50000: "----", 50001: "--", 50002: "--"}] * 2
+    assert broker_ids(tshark, pcap, scratch) == [
+        {50000: "----", 50001: "--", 50002: "-2"},
+        {50000: "----", 50001: "22", 50002: "22"},
+    ]
 
 
 def test_two_clusters(tshark: Tshark, scratch: Path) -> None:

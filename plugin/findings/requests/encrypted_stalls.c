@@ -100,6 +100,7 @@ static void report_stalls(struct kafka_finding_report *report, const struct stal
     }
     finding->severity = is_silent || stalls->is_abandoned ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
     finding->count = stalls->count;
+    finding->delay = kafka_period_length(stalls->longest);
     finding->host = client;
     kafka_finding_set_broker(finding, broker);
 }

@@ -24,6 +24,7 @@ enum {
     COLUMN_NETWORK,
     COLUMN_TRANSFER,
     COLUMN_UNKNOWN,
+    COLUMN_CLUSTER_ID,
     COLUMN_COUNT
 };
 
@@ -51,6 +52,8 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
                          .text = KAFKA_SHOW_IF_NOTABLE},
     [COLUMN_UNKNOWN] = {"unknown", KAFKA_CELL_SECONDS, "Total time that cannot be attributed",
                         .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_CLUSTER_ID] = {"cluster_id", KAFKA_CELL_STRING, "Cluster ID of the broker", .text = KAFKA_SHOW_NEVER,
+                           .only_with = "by=broker"},
 };
 
 enum { OPTION_BY };
@@ -210,6 +213,7 @@ static void add_row(void *data, void *report)
         [COLUMN_NETWORK] = kafka_cell_nanoseconds(series->totals[NETWORK]),
         [COLUMN_TRANSFER] = kafka_cell_nanoseconds(series->totals[TRANSFER]),
         [COLUMN_UNKNOWN] = kafka_cell_nanoseconds(series->totals[UNKNOWN]),
+        [COLUMN_CLUSTER_ID] = kafka_cell_string(kafka_report_broker(series->key.broker).node.cluster),
     };
     kafka_report_add_row(report, row);
 }

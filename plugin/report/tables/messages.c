@@ -46,6 +46,7 @@ enum {
     COLUMN_TRANSFER,
     COLUMN_ASSUMED,
     COLUMN_UNCONFIRMED,
+    COLUMN_CLUSTER_ID,
     COLUMN_COUNT
 };
 
@@ -118,6 +119,7 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
         {"unconfirmed", KAFKA_CELL_BOOLEAN,
          "It may be a part of a record: no response has matched since the start of the capture or a gap",
          .text = KAFKA_SHOW_NEVER},
+    [COLUMN_CLUSTER_ID] = {"cluster_id", KAFKA_CELL_STRING, "Cluster ID of the broker", .text = KAFKA_SHOW_NEVER},
 };
 
 struct messages {
@@ -241,6 +243,7 @@ static void add_response(struct kafka_report *report, const struct kafka_tapped 
     };
 
     kafka_connection_cells(&row[COLUMN_CONNECTION], message->pinfo->pool, message->connection);
+    row[COLUMN_CLUSTER_ID] = kafka_cell_string(kafka_report_broker(&message->connection->broker).node.cluster);
     if (kafka_tapped_errors(message, on_error, row).is_complete && kafka_tapped_api(message, &api_key, &version)) {
         row[COLUMN_THROTTLE_TIME] =
             kafka_cell_milliseconds(kafka_throttle_time(kafka_api_find(api_key), version, &message->bytes));
@@ -269,6 +272,7 @@ static void add_request(struct kafka_report *report, const struct kafka_exchange
     };
 
     kafka_connection_cells(&row[COLUMN_CONNECTION], report->scope, connection);
+    row[COLUMN_CLUSTER_ID] = kafka_cell_string(kafka_report_broker(&connection->broker).node.cluster);
     set_request(row, report->scope, exchange);
     kafka_report_add_row(report, row);
     wmem_free_all(report->scope); /* a streaming report stores nothing else there */

@@ -3,13 +3,14 @@
 
 import random
 import struct
+import subprocess
 from collections import defaultdict
 from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-from tests.common.pcap_reader import Frame, frames, segments
+from tests.common.pcap_reader import Frame, frames, key_log, segments
 
 SNAPSHOT_LENGTHS = (96, 128, 200, 256, 512, 1500)
 LOSS_RATES = (0.01, 0.05, 0.2, 0.5)
@@ -82,13 +83,16 @@ class Cuts:
                 result[one.frame - 1] = replace(self.frames[other.frame - 1], time_ns=one.time_ns)
         return self._write(result, path)
 
-    @staticmethod
-    def _write(kept: list[Frame], path: Path) -> Path:
+    def _write(self, kept: list[Frame], path: Path) -> Path:
         parts = [struct.pack("<IHHiIII", 0xA1B23C4D, 2, 4, 0, 0, 262144, 1)]
         for frame in kept:
             parts += [struct.pack("<IIII", *divmod(frame.time_ns, 10**9), len(frame.data), frame.wire_length)]
             parts += [frame.data]
         path.write_bytes(b"".join(parts))
+        if keys := key_log(self.path):
+            log, plain = path.with_suffix(".keys"), path.rename(path.with_suffix(".plain"))
+            log.write_bytes(keys)
+            subprocess.run(["editcap", "--inject-secrets", f"tls,{log}", plain, path], check=True)
         path.chmod(0o644)
         return path
 

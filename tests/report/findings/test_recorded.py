@@ -46,7 +46,7 @@ def has(row: dict, name: str, value: str) -> bool:
 
 
 def test_every_capture_is_listed() -> None:
-    paths = [path for folder in ("drills", "incidents", "staged") for path in CASES.glob(f"{folder}/*.pcap*")]
+    paths = [path for folder in ("drills", "incidents", "names", "staged") for path in CASES.glob(f"{folder}/*.pcap*")]
     assert {f"{path.parent.name}/{path.name.split('.')[0]}" for path in paths} == set(LISTED)
 
 

@@ -63,7 +63,9 @@ def read_subjects(row: Row, topic_names: dict[str, str]) -> list[Subject]:
 
 
 def _is_same(one: Subject, other: Subject) -> bool:
-    """A finding about a whole topic is not one about a partition."""
+    """A finding about a whole topic is not one about a partition. A broker's address may change."""
+    if any(part.startswith("broker=") for part in one & other):
+        one, other = (Subject(part for part in each if not part.startswith("address=")) for each in (one, other))
     return (one <= other or other <= one) and not any(part.startswith("partition=") for part in one ^ other)
 
 

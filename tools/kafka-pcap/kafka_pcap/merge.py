@@ -60,8 +60,18 @@ CREATE TABLE topics AS FROM chunk_topic_ids
 QUALIFY rank() OVER (PARTITION BY topic_id ORDER BY inferred) = 1
     AND row_number() OVER (PARTITION BY topic_id, topic ORDER BY inferred, file, frame) = 1;
 CREATE TABLE names AS FROM topics QUALIFY count(*) OVER (PARTITION BY topic_id) = 1;
-CREATE TABLE brokers AS SELECT broker_address, min(broker) AS id FROM chunk_messages
-GROUP BY ALL HAVING min(broker) = max(broker);
+
+-- Rows that precede the evidence for their broker lack its ID. They get that of their connection, or else the only one
+-- of their address. The latter does not apply if the plugin had seen that ID and still left the connection unknown.
+CREATE MACRO sole(value) AS if(min(value) = max(value), min(value), NULL);
+CREATE TABLE brokers AS SELECT broker_address, sole(broker) AS id, sole(cluster_id) AS cluster
+FROM chunk_messages GROUP BY broker_address;
+CREATE TABLE identified AS WITH firsts AS (
+    SELECT chunk, broker_address, min(chunk_row) AS first_row FROM chunk_messages WHERE broker IS NOT NULL GROUP BY ALL
+)
+SELECT {CONNECTION}, coalesce(sole(broker), if(bool_or(chunk_row > first_row), NULL, min(id))) AS id
+FROM chunk_messages LEFT JOIN firsts USING (chunk, broker_address) JOIN brokers USING (broker_address)
+GROUP BY {CONNECTION};
 
 -- A client that reuses a port can repeat a key. Rows are different messages if one run of tshark listed both, or if
 -- they contradict each other. Under such a key, only rows from the same frame are copies.
@@ -93,10 +103,12 @@ INSERT INTO superseded SELECT chunk, chunk_row FROM rejoined;
 
 MESSAGES = f"""
 SELECT t.* EXCLUDE (chunk, chunk_row) REPLACE (
-    coalesce(t.broker, brokers.id) AS broker,
+    coalesce(t.broker, identified.id) AS broker,
+    coalesce(t.cluster_id, brokers.cluster) AS cluster_id,
     if(request.status IS NULL, t.status, 'answered') AS status,
     {", ".join(f"coalesce(request.{name}, t.{name}) AS {name}" for name in REQUEST_COLUMNS)})
-FROM kept t LEFT JOIN rejoined request USING ({CONNECTION}, response_key) LEFT JOIN brokers USING (broker_address)
+FROM kept t LEFT JOIN rejoined request USING ({CONNECTION}, response_key)
+LEFT JOIN identified USING ({CONNECTION}) LEFT JOIN brokers USING (broker_address)
 """
 
 # By kind: how each warning begins, and the rows that it counts. The plugin warns about the packets that are missing.
@@ -151,14 +163,14 @@ def _details(table: str) -> str:
             PARTITION BY {_identity("file", "frame")} ORDER BY size DESC, decoded DESC, assumed, file, frame) > 1
     )
     SELECT t.* EXCLUDE (chunk, chunk_row) REPLACE (
-        coalesce(t.broker, brokers.id) AS broker,
+        coalesce(t.broker, identified.id) AS broker,
         coalesce(names.topic, t.topic) AS topic,
         if(NOT names.inferred, NULL, t.topic_id) AS topic_id,
         coalesce(t.client_id, request.client_id) AS client_id,
         coalesce(request.follower, if(t.assumed AND t.api = 'Fetch' AND NOT t.follower, NULL, t.follower)) AS follower)
     FROM (FROM chunk_{table} ANTI JOIN redundant USING (chunk, file, frame, message_key)) t
     LEFT JOIN (SELECT *, response_key AS message_key FROM rejoined) request USING ({CONNECTION}, message_key)
-    LEFT JOIN names USING (topic_id) LEFT JOIN brokers USING (broker_address)
+    LEFT JOIN names USING (topic_id) LEFT JOIN identified USING ({CONNECTION})
     """
 
 

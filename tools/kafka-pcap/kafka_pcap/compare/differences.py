@@ -35,13 +35,13 @@ class Difference:
 
 
 def _finding_key(subject: str, names: Names) -> frozenset[tuple[str, str]]:
-    """Omits the addresses and the partition, which vary between runs."""
+    """Omits the addresses, the partition and the cluster, which vary between runs."""
     parts = dict(part.partition("=")[::2] for part in subject.split("\t"))
     if "topic" in parts:
         parts["topic"] = names.topics.get(parts["topic"], parts["topic"])
     if "client_id" in parts:
         parts["client_id"] = pattern(parts["client_id"])
-    return frozenset(part for part in parts.items() if part[0] not in ("host", "address", "partition"))
+    return frozenset(part for part in parts.items() if part[0] not in ("host", "address", "partition", "cluster"))
 
 
 def _effect_keys(subjects: str, names: Names) -> set[frozenset[tuple[str, str]]]:

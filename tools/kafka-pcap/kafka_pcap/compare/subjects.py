@@ -144,28 +144,32 @@ class Names:
 
     def __init__(self, *captures: Tables) -> None:
         ids = sorted((row for tables in captures for row in tables["topic_ids"]), key=lambda row: not row["inferred"])
-        brokers = [row for tables in captures for row in tables["summary"] if row["section"] == "broker"]
+        brokers = [row for tables in captures for row in tables["latency"] if row["broker"] is not None]
+        self.has_clusters = any(len({row["cluster_id"] for row in each["summary"]} - {None}) > 1 for each in captures)
         self.topics = {row["topic_id"]: row["topic"] for row in ids if row["topic"]}
-        self.brokers = {row["address"]: row["broker"] for row in brokers if row["broker"] is not None}
+        names = [(at, set(map(self.broker, rows))) for at, rows in _grouped(brokers, lambda row: row["broker_address"])]
+        self.brokers = {address: found.pop() for address, found in names if len(found) == 1}
 
     def topic(self, row: Row) -> str:
         return row["topic"] or self.topics.get(row["topic_id"]) or f"ID {row['topic_id']}"
 
     def broker(self, row: Row) -> str:
-        address = row["broker_address"]
-        return str(self.brokers.get(address, address) if row["broker"] is None else row["broker"])
+        """Returns the broker's ID, with its cluster if a capture has several; or else its address."""
+        if row["broker"] is None:
+            return str(self.brokers.get(row["broker_address"], row["broker_address"]))
+        return f"{row['broker']} in {row['cluster_id']}" if self.has_clusters and row["cluster_id"] else str(row["broker"])
 
 
 def collect(tables: Tables, names: Names) -> dict[Subject, Values]:
     """Returns the values of each subject. The capture must have a duration."""
     sections = defaultdict(list, _grouped(tables["summary"], lambda row: row["section"]))
     duration = sections["capture"][0]["duration"]
-    listed = [row["broker"] for row in sections["broker"] if not row["not_in_metadata"]] if sections["cluster"] else []
+    listed = [row for row in sections["broker"] if row["broker"] is not None and not row["not_in_metadata"]]
     errors = Counter((row["error"], row["api"] or "") for row in tables["errors"] if not row["routine"])
     subjects: dict[Subject, Values] = {
         Subject("cluster"): {
             "ID": _setting(row["cluster_id"] for row in sections["cluster"]),
-            "brokers": _setting(listed),
+            "brokers": _setting(names.broker(row) if names.has_clusters else row["broker"] for row in listed if sections["cluster"]),
         },
         **{Subject("error", *key): {"errors/s": Rate(count, duration, is_rare=True)} for key, count in errors.items()},
     }

@@ -246,7 +246,7 @@ class Tables:
         source = """
             SELECT bucket, duration, ['client ' || client_id, broker_name] AS labels
             FROM (SELECT bucket, client_id, broker_name, max(duration) AS duration FROM exchanges GROUP BY ALL)
-            UNION ALL SELECT bucket_of(time), duration, ['client ' || client_id, 'broker ' || broker] FROM slow"""
+            UNION ALL SELECT bucket_of(time), duration, ['client ' || client_id, broker_name] FROM slow_responses"""
         everything = self._series(f"SELECT 'all requests', bucket, max(duration) FROM ({source}) GROUP BY bucket")
         return Lines(self._subjects(source, "max(duration)"), everything)
 
@@ -356,9 +356,8 @@ class Tables:
     def slowest(self) -> list[Row]:
         """Returns the first rows of kafka,slow."""
         return self._rows(f"""
-            SELECT * REPLACE (epoch(time) AS time),
-                coalesce('broker ' || broker, broker_address) AS broker_name
-            FROM slow ORDER BY duration DESC, file, frame LIMIT {MAX_SLOW}""")
+            SELECT * REPLACE (epoch(time) AS time)
+            FROM slow_responses ORDER BY duration DESC, file, frame LIMIT {MAX_SLOW}""")
 
     def brokers(self) -> list[Row]:
         """Returns the requests and errors of each broker, and the percentiles of its response time for Produce."""
@@ -369,13 +368,16 @@ class Tables:
                 SELECT place, count(*) FILTER (is_request) AS requests, sum(error_count) AS errors
                 FROM placed GROUP BY place
             ), addresses AS (
-                SELECT place, label, min(broker_address) AS address, count(DISTINCT broker_address) AS addresses
+                SELECT place, label, count(DISTINCT broker_address) AS addresses,
+                    first(broker_address ORDER BY is_uncounted IS NULL, broker_address) AS address,
+                    if(bool_or(is_uncounted), NULL, 0) AS without_traffic
                 FROM brokers LEFT JOIN (SELECT broker_name, broker_address FROM exchanges
-                    UNION SELECT broker_name, broker_address FROM events UNION FROM summarized_brokers)
+                    UNION SELECT broker_name, broker_address FROM events UNION BY NAME FROM summarized_brokers)
                     ON name = broker_name
                 GROUP BY ALL
             )
-            SELECT * REPLACE (coalesce(requests, 0) AS requests, coalesce(errors, 0) AS errors)
+            SELECT * EXCLUDE (without_traffic)
+                REPLACE (coalesce(requests, without_traffic) AS requests, coalesce(errors, without_traffic) AS errors)
             FROM addresses LEFT JOIN sums USING (place) LEFT JOIN percentiles(keyed) ON key = place ORDER BY place""")
 
     def clients(self) -> list[Row]:

@@ -44,20 +44,25 @@ CREATE MACRO bucket_of(time) AS if(time IS NULL, NULL, least(
     floor((epoch(time) - getvariable('period').start) / getvariable('period').width),
     getvariable('period').buckets - 1))::INTEGER;
 
--- Some events have only the address of a broker whose ID another row has.
-CREATE TABLE broker_ids AS SELECT broker_address, min(broker) AS broker_id
-FROM (SELECT broker_address, broker FROM messages UNION SELECT broker_address, broker FROM timeline)
-GROUP BY ALL HAVING min(broker) = max(broker);
+-- The ID and the cluster at each address, for the rows that lack them. The cluster is shown only if there are several.
+CREATE TABLE broker_ids AS SELECT broker_address, if(min(broker) = max(broker), min(broker), NULL) AS broker_id,
+    if(min(cluster_id) = max(cluster_id), min(cluster_id), NULL) AS cluster
+FROM (SELECT broker_address, broker, cluster_id FROM messages UNION SELECT broker_address, broker, NULL FROM timeline
+    UNION SELECT address, broker, cluster_id FROM summary WHERE section = 'broker')
+GROUP BY broker_address;
+SET VARIABLE has_clusters = (SELECT count(DISTINCT cluster) > 1 FROM broker_ids);
+CREATE MACRO name_broker(id, cluster, address) AS
+    coalesce('broker ' || id || if(getvariable('has_clusters'), ' in ' || cluster, ''), address);
 
 CREATE MACRO named(topic, topic_id) AS coalesce(topic, 'ID ' || topic_id);
 CREATE MACRO count_of(code) AS split_part(code, ' ', 2)::BIGINT;
 
 CREATE VIEW exchanges AS
-SELECT *, bucket_of(time) AS bucket, coalesce('broker ' || coalesce(broker, broker_id), broker_address) AS broker_name,
+SELECT *, bucket_of(time) AS bucket, name_broker(broker, cluster_id, broker_address) AS broker_name,
     coalesce(list_sum([count_of(code) FOR code IN error_codes]), 0) AS error_count,
     request_key IS NOT NULL AND NOT interrupted AS is_request,
     latency - waiting AS duration  -- As in kafka,slow.
-FROM messages LEFT JOIN broker_ids USING (broker_address);
+FROM messages;
 
 CREATE VIEW errors AS
 SELECT * EXCLUDE (error), split_part(code, ' ', 1) AS error, count_of(code) AS count FROM (
@@ -65,18 +70,22 @@ SELECT * EXCLUDE (error), split_part(code, ' ', 1) AS error, count_of(code) AS c
     UNION ALL SELECT *, unnest(routine_codes), true FROM exchanges);
 
 CREATE VIEW events AS
-SELECT *, bucket_of(time) AS bucket, coalesce('broker ' || coalesce(broker, broker_id), broker_address) AS broker_name,
+SELECT *, bucket_of(time) AS bucket, name_broker(coalesce(broker, broker_id), cluster, broker_address) AS broker_name,
     coalesce('group ' || "group", named(topic, topic_id) || coalesce('-' || partition, ''), broker_name) AS subject
 FROM timeline LEFT JOIN broker_ids USING (broker_address) WHERE finding IS NULL;
 
+CREATE VIEW slow_responses AS SELECT slow.*, name_broker(broker, cluster, broker_address) AS broker_name
+FROM slow LEFT JOIN broker_ids USING (broker_address);
+
 CREATE VIEW summarized_brokers AS
-SELECT DISTINCT coalesce('broker ' || coalesce(broker, broker_id), address) AS broker_name, address AS broker_address
+SELECT DISTINCT name_broker(coalesce(broker, broker_id), cluster, address) AS broker_name, address AS broker_address,
+    requests IS NULL AS is_uncounted
 FROM summary LEFT JOIN broker_ids ON address = broker_address WHERE section = 'broker';
 
 -- What the findings are about, by labels such as "group billing". `place` ascends from the first finding.
 CREATE TABLE subjects AS WITH own AS (
     SELECT rank, 0 AS turn, unnest(['client ' || client_id, 'group ' || "group", 'topic ' || named(topic, topic_id),
-        'broker ' || broker]) AS label
+        name_broker(broker, [part[9:] FOR part IN identity IF part ^@ 'cluster='][1], NULL)]) AS label
     FROM findings
 ), others AS (
     SELECT rank, 1 AS turn, regexp_replace(part, '(_id)?=', ' ') AS label
@@ -124,7 +133,7 @@ CREATE TABLE flows AS WITH sent AS (
 SELECT t.*, if(consumed IS NULL, NULL, group_id) AS group_id
 FROM (SELECT bucket, client_address AS address, shown(client_id) AS client_id, produced, failed, consumed,
         named(shown(topic), shown(topic_id)) AS topic_name,
-        coalesce('broker ' || coalesce(broker, broker_id), broker_address) AS broker_name
+        name_broker(broker, cluster, broker_address) AS broker_name
     FROM sums LEFT JOIN broker_ids USING (broker_address)) t
 LEFT JOIN readers USING (address, client_id, topic_name);
 
