@@ -99,6 +99,10 @@ static void check_flow(const struct capture *capture, const struct kafka_tcp_flo
         REQUIRE(flow->icmp->since.frame <= flow->icmp->at.frame);
         REQUIRE(strstr(kafka_icmp_describe(tcp->all->scope, flow->icmp), flow->icmp->name) != NULL);
     }
+    if (tcp->server_name != NULL) {
+        REQUIRE(!tcp->lacks_server_name &&
+                wmem_map_lookup(tcp->all->server_names, tcp->server_name) == tcp->server_name);
+    }
     if (tcp->tls_failure != NULL) {
         REQUIRE(g_str_has_prefix(kafka_tls_failure_name(tcp->all->scope, tcp->tls_failure), "TLS_"));
     }
