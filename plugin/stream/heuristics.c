@@ -116,7 +116,7 @@ bool kafka_heuristics_select(tvbuff_t *tvb, packet_info *pinfo, bool is_unread)
         !kafka_is_tls_record(tvb_get_ptr(tvb, 0, (int)tvb_captured_length(tvb)), tvb_captured_length(tvb))) {
         dissector_handle_t assigned = conversation_get_dissector(kafka_conversation_get(pinfo), pinfo->num);
         /* The built-in PROXY dissector keeps the conversation, but would have passed the payload on. */
-        if (assigned != NULL && dissector_handle_get_protocol_index(assigned) == proto_get_id_by_filter_name("proxy")) {
+        if (kafka_proxy_is_builtin(assigned)) {
             assigned = NULL;
         }
         if (tcp->candidate != NULL || assigned == tcp_handle ||

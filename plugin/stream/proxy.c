@@ -22,6 +22,11 @@ void kafka_proxy_handoff(void)
     proto_proxy = proto_get_id_by_filter_name("proxy");
 }
 
+bool kafka_proxy_is_builtin(dissector_handle_t handle)
+{
+    return handle != NULL && dissector_handle_get_protocol_index(handle) == proto_proxy;
+}
+
 bool kafka_proxy_is_caller(const packet_info *pinfo)
 {
     wmem_list_frame_t *current = wmem_list_tail(pinfo->layers);

@@ -24,6 +24,9 @@ bool kafka_proxy_wait(tvbuff_t *tvb, packet_info *pinfo);
 /* Returns whether a PROXY header is still possible, that is, no earlier packet of the connection was Kafka. */
 bool kafka_proxy_is_at_start(const struct kafka_connection *connection, const packet_info *pinfo);
 
+/* Returns whether `handle`, which may be NULL, is Wireshark's built-in PROXY protocol dissector. */
+bool kafka_proxy_is_builtin(dissector_handle_t handle);
+
 /* Returns whether the caller is Wireshark's built-in PROXY protocol dissector. */
 bool kafka_proxy_is_caller(const packet_info *pinfo);
 
