@@ -292,6 +292,10 @@ void kafka_tls_track(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment
     release(kafka_tcp_peer(flow));
     track_payload(flow, segment);
     release(flow);
+    if (flow != flow->tcp->client && flow->last_payload.frame == segment->at.frame && flow->tls.alert.frame == 0) {
+        flow->source->may_accept_proxy_header |= flow->tcp->has_proxy_header || flow->syn.frame == 0;
+        flow->source->may_accept_no_name |= flow->tcp->server_name == NULL;
+    }
 }
 
 /* Returns whether all records of a flow were seen, so that the absence of one is evidence. */

@@ -22,6 +22,9 @@ struct kafka_tcp_source {
     struct kafka_tcp_flow *latest; /* its flow in the connection that started last */
     bool has_sent;
     bool is_plaintext; /* it has sent a Kafka message without TLS */
+    /* It has served a connection that had, or may have had, a PROXY header or no TLS server name: */
+    bool may_accept_proxy_header;
+    bool may_accept_no_name;
     nstime_t last_data;
     struct kafka_period silence;          /* the latest long one that has ended */
     bool was_alive;                       /* a packet without data arrived in the middle of it */

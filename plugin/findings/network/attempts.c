@@ -228,6 +228,9 @@ static void report_total(struct kafka_finding_report *report, const struct route
     } else if (count < MIN_ATTEMPTS) {
         finding->severity = KAFKA_FINDING_WARNING;
     }
+    if (run->attempts[REJECTED] == count) {
+        kafka_link_observe_opening(report, finding, run->links.first);
+    }
     if (finding->advice == KAFKA_ADVICE_CONNECTION_FAILING_LIMIT) {
         kafka_finding_observe(report, finding, "The host had at least %" PRId64 " open connections", total->open);
     }

@@ -102,6 +102,7 @@ static bool is_tls_rejected(const struct kafka_tls_failure *failure)
 
 /* The failed handshakes of one client address that have the same name. */
 struct handshakes {
+    const struct kafka_link *first;
     const struct kafka_tls_failure *failure;
     struct kafka_evidence evidence;
     int64_t count;
@@ -134,6 +135,14 @@ static void report_handshakes(void *key G_GNUC_UNUSED, void *value, void *contex
         kafka_finding_explain(report, finding, "%s",
                               is_plaintext ? "The listener uses TLS, and the client does not"
                                            : "That listener does not use TLS");
+    } else if (!failure->by_client && !server->tls.has_hello && server->syn.frame != 0 &&
+               kafka_tcp_is_complete(server)) {
+        /* No certificate was sent. An alert shows that the listener uses TLS. */
+        finding->advice = KAFKA_ADVICE_CONNECTION_FAILING_CLOSED;
+        kafka_link_observe_opening(report, finding, failed->first);
+        if (server->tls.alert.frame != 0 && finding->advice != KAFKA_ADVICE_CONNECTION_FAILING_PROXY_HEADER) {
+            finding->advice = KAFKA_ADVICE_AUTHENTICATION_FAILING_HELLO;
+        }
     }
     finding->address = kafka_format_address(report->scope, &server->sender);
     finding->host = host;
@@ -144,10 +153,19 @@ static void report_tls(struct kafka_finding_report *report)
 {
     wmem_map_t *all = wmem_map_new(report->scope, kafka_str_hash, g_str_equal);
     const struct kafka_links links = kafka_links_collect(report);
+    wmem_map_t *tls_ports = wmem_map_new(report->scope, kafka_direct_hash, g_direct_equal);
 
     for (const struct kafka_link *link = links.begin; link < links.end; link++) {
+        if (link->server->tls.has_hello || link->server->tls.data_frame != 0) {
+            wmem_map_insert(tls_ports, GUINT_TO_POINTER(link->server->sender.port), NULL);
+        }
+    }
+    for (const struct kafka_link *link = links.begin; link < links.end; link++) {
         const struct kafka_tls_failure *failure = link->tcp->tls_failure;
-        if (!is_tls_rejected(failure)) {
+        /* Where TLS works, a close without a reply is a failure to connect, as when a router has no broker. */
+        if (!is_tls_rejected(failure) ||
+            (failure->kind == KAFKA_TLS_FAILED_NO_SERVER_HELLO && !link->server->source->is_plaintext &&
+             wmem_map_contains(tls_ports, GUINT_TO_POINTER(link->server->sender.port)))) {
             continue;
         }
         const char *key = wmem_strdup_printf(report->scope, "%s %u %s %d",
@@ -157,6 +175,7 @@ static void report_tls(struct kafka_finding_report *report)
         struct handshakes *failed = wmem_map_lookup(all, key);
         if (failed == NULL) {
             failed = wmem_new0(report->scope, struct handshakes);
+            failed->first = link;
             wmem_map_insert(all, key, failed);
         }
         failed->failure = failure;

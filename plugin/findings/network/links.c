@@ -43,6 +43,9 @@ static struct kafka_link make_link(const struct kafka_model *model, const struct
     const struct kafka_tcp_flow *client = kafka_tcp_peer(server);
     const struct kafka_exchange *request = tcp->connection != NULL ? tcp->connection->last_request : NULL;
     bool is_encrypted = tcp->messages == 0 && (tcp->has_tls_handshake || tcp->has_tls_data);
+    const struct kafka_close_info closed = kafka_tcp_find_close_for(client);
+    /* The server may close before anything follows a PROXY header. */
+    bool ends_at_header = tcp->has_proxy_header && client->tls.next == client->sent.end && !closed.by_client;
 
     return (struct kafka_link){
         .tcp = tcp,
@@ -51,9 +54,9 @@ static struct kafka_link make_link(const struct kafka_model *model, const struct
         .connection = request != NULL ? tcp->connection : NULL,
         .sender = request != NULL && request->identity != NULL ? request->identity->client : NULL,
         .broker = kafka_broker_of(model, &peer),
-        .closed = kafka_tcp_find_close_for(client),
+        .closed = closed,
         .is_encrypted = is_encrypted,
-        .is_foreign = tcp->messages == 0 && request == NULL && !is_encrypted && client->has_preamble,
+        .is_foreign = tcp->messages == 0 && request == NULL && !is_encrypted && client->has_preamble && !ends_at_header,
     };
 }
 
@@ -120,6 +123,19 @@ bool kafka_link_is_rejected(const struct kafka_link *link)
            link->closed.frame != 0 && !link->closed.by_client && link->server->sent.end <= 1 && !link->is_foreign &&
            kafka_drops_frame(&link->tcp->drops) == 0 && kafka_link_large_request(link) == NULL &&
            (link->tcp->talker != NULL || kafka_time_between(&link->tcp->first.time, &link->closed.time) < MIN_IDLE);
+}
+
+void kafka_link_observe_opening(const struct kafka_finding_report *report, struct kafka_finding *finding,
+                                const struct kafka_link *first)
+{
+    if (first->tcp->lacks_server_name && !first->server->source->may_accept_no_name) {
+        kafka_finding_observe(report, finding, "The first Client Hello had no server name (SNI)");
+        finding->advice = KAFKA_ADVICE_CONNECTION_FAILING_NO_SERVER_NAME;
+    }
+    if (first->tcp->has_proxy_header && !first->server->source->may_accept_proxy_header) {
+        kafka_finding_observe(report, finding, "The first connection began with a PROXY protocol header");
+        finding->advice = KAFKA_ADVICE_CONNECTION_FAILING_PROXY_HEADER;
+    }
 }
 
 /* Returns the bytes that the receiver is waiting for and that did not pass the point of capture either. */

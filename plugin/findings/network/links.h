@@ -49,6 +49,13 @@ const struct kafka_exchange *kafka_link_large_request(const struct kafka_link *l
 /* Returns whether the server accepted the connection, but closed it without sending data or receiving much. */
 bool kafka_link_is_rejected(const struct kafka_link *link);
 
+/*
+ * Observes a PROXY header or a missing server name on `first`, the first rejected connection of a finding, and sets the
+ * advice. Does nothing if the listener may have served such a connection.
+ */
+void kafka_link_observe_opening(const struct kafka_finding_report *report, struct kafka_finding *finding,
+                                const struct kafka_link *first);
+
 /* Returns the delays of a flow's data, including a zero window that has not ended. */
 struct kafka_tcp_delays kafka_flow_delays(const struct kafka_tcp_flow *flow, enum kafka_tcp_delay_kind kind);
 
