@@ -409,6 +409,7 @@ void kafka_coverage_count(const struct kafka_coverage *tracked, const struct kaf
     for (const struct kafka_tcp *tcp = all->newest; tcp != NULL; tcp = tcp->previous) {
         bool is_readable = tcp->messages > 0 || tcp->is_decrypted || (tcp->has_request && tcp->connection != NULL);
         counter.port = server_port(&counter, tcp);
+        total->has_proxy_headers |= tcp->has_proxy_header && is_readable;
         total->has_copies |= tcp->has_copy && (is_readable || kafka_is_related_port(all, settings, counter.port) ||
                                                kafka_is_related_port(all, settings, tcp->translated.port));
         /* A Decode As rule would not help with a port that is Kafka's already, or with a proxy's tunnel. */

@@ -69,6 +69,7 @@ struct kafka_coverage {
     struct kafka_omitted omitted[KAFKA_OMISSION_KINDS];
     bool has_kafka;  /* the start of a request or an ICMP error was seen, even if `messages` is 0 */
     bool has_copies; /* of Kafka connections (net/copies.h) */
+    bool has_proxy_headers;
     /* Client and server endpoints of up to 64 connections that ended before their copies. */
     struct kafka_endpoint short_legs[64][2];
     unsigned short_leg_count;

@@ -73,7 +73,7 @@ static const struct {
     [KAFKA_OMITTED_UNKNOWN] = {KAFKA_GAP_UNREAD_MESSAGES,
                                {.kind = "unknown-api",
                                 "not read because the API or version is unknown",
-                                "update the plugin"}},
+                                "update the plugin, unless it is a vendor's API (usually key 10000 or higher)"}},
     [KAFKA_OMITTED_UNIDENTIFIED] = {KAFKA_GAP_UNIDENTIFIED_RESPONSES,
                                     {.kind = "unidentified-responses",
                                      "not identified because no matching request had been captured",
@@ -297,6 +297,10 @@ static void warn_about_setup(struct kafka_warnings *warnings, wmem_allocator_t *
     if (coverage->relay.messages >= MIN_RELAYED_MESSAGES ||
         (coverage->relay.messages > 0 && 2 * coverage->relay.messages == coverage->relay.examined)) {
         warn_about_relay(warnings, scope, &coverage->relay);
+    }
+    if (coverage->has_proxy_headers) {
+        KAFKA_NOTE(warnings, "proxy-header", "clients behind a load balancer are shown with its address",
+                   "see their PROXY headers with {option}", .option = "-Y \"kafka.proxy_header or proxy\"");
     }
     if (coverage->has_copies) {
         KAFKA_NOTE(warnings, "address-translation",

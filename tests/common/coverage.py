@@ -46,7 +46,7 @@ def omissions(tshark: Tshark, path: Path, options: Sequence[str] = (), table: st
     lines = [
         line
         for line in stderr.splitlines()
-        if not re.search(r"reset|\(in frames |later periods|note: min to max", line)
+        if not re.search(r"reset|\(in frames |later periods|note: (min to max|clients behind)", line)
     ]
     found = parse_omissions("\n".join(lines))
     assert len(found) == len(lines), stderr

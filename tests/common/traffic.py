@@ -3,6 +3,7 @@
 
 import base64
 import contextlib
+import functools
 import hashlib
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
@@ -58,6 +59,17 @@ class Traffic(Capture):
     def add(self, data: bytes) -> int:
         self.frames.append((self.time_ns, data))
         return len(self.frames)
+
+    @functools.cached_property
+    def _leaders(self) -> dict[tuple, tuple[int, int]]:
+        return {}
+
+    def leader_epoch(self, partition: tuple, leader: int) -> int:
+        """Returns the number of times that the partition's leader has changed, including this call."""
+        previous, epoch = self._leaders.get(partition, (leader, 0))
+        epoch += leader != previous
+        self._leaders[partition] = leader, epoch
+        return epoch
 
     def wait(self, milliseconds: float) -> None:
         self.time_ns += round(milliseconds * 10**6)
@@ -193,14 +205,16 @@ class Client:
         replicas: Sequence[Sequence[int]] = (),
         cluster_id: str = "cluster",
         has_id: bool = False,
+        epoch: int | None = None,
     ) -> None:
         """`brokers` may map IDs to host names. `replicas` has the ISR of each partition, leader first."""
         hosts = brokers if isinstance(brokers, Mapping) else {node: f"10.0.1.{node}" for node in brokers}
         nodes = [int32(node) + compact(host) + int32(9092) + compact(f"r{node}") for node, host in hosts.items()]
-        partitions = [
-            int16(0) + int32(index) + int32(isr[0]) + int32(0) + 2 * compact_array(list(map(int32, isr))) + structs()
-            for index, isr in enumerate(replicas)
-        ]
+        partitions = []
+        for index, isr in enumerate(replicas):
+            elections = self.traffic.leader_epoch((cluster_id, self.topic, index), isr[0])
+            leader = int32(isr[0]) + int32(elections if epoch is None else epoch)
+            partitions.append(int16(0) + int32(index) + leader + 2 * compact_array(list(map(int32, isr))) + structs())
         topic = int16(0) + compact(self.topic.name) + self.topic.id * has_id + b"\0" + structs(*partitions) + int32(0)
         answer = int32(0) + structs(*nodes) + compact(cluster_id) + int32(-1) + structs(topic)
         if has_id:

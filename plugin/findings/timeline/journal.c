@@ -372,6 +372,13 @@ static void list_abort(struct kafka_finding_report *report, const struct kafka_t
     }
 }
 
+/* An election raises the epoch. Diskless clusters have no elections, and name a leader near each client. */
+static bool is_rival_leader(const struct kafka_leadership *before, const struct kafka_leadership *after)
+{
+    return before->leader != after->leader && MIN(before->leader, after->leader) >= 0 && after->epoch >= 0 &&
+           before->epoch == after->epoch;
+}
+
 static void list_events(const void *state, struct kafka_finding_report *report)
 {
     const struct journal *journal = state;
@@ -384,6 +391,8 @@ static void list_events(const void *state, struct kafka_finding_report *report)
             partition != NULL ? kafka_lru_find(journal->names, &(struct kafka_key){.object = partition->topic}) : NULL;
         if (name != NULL && name->is_shared) {
             report->omitted_events++;
+        } else if (is_rival_leader(&entry->before, &entry->after)) {
+            continue;
         } else if (entry->old_broker != NULL) {
             list_move(report, changes, entry);
         } else if (entry->event.kind == KAFKA_EVENT_LEADER_CHANGED) {

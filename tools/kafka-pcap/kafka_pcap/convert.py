@@ -22,7 +22,7 @@ from kafka_pcap.problems import Problem
 from kafka_pcap.rings import describe
 
 # The notes of the plugin that describe the capture or the selection.
-KEPT_NOTES = ("address-translation", *problems.NOT_SEEN, *problems.FILTERED)
+KEPT_NOTES = ("address-translation", "proxy-header", *problems.NOT_SEEN, *problems.FILTERED)
 WARNINGS = "warnings.json"
 
 
