@@ -144,7 +144,7 @@ static void report_handshakes(void *key G_GNUC_UNUSED, void *value, void *contex
             finding->advice = KAFKA_ADVICE_AUTHENTICATION_FAILING_HELLO;
         }
     }
-    finding->address = kafka_format_address(report->scope, &server->sender);
+    finding->address = failed->first->broker.host;
     finding->host = host;
     finding->count = failed->count;
 }
