@@ -282,6 +282,38 @@ static void resolve_topic(const struct kafka_findings *findings, const struct ka
     }
 }
 
+/* Returns whether a finding rests on state that several clusters have updated. */
+static bool mixes_clusters(const struct kafka_finding *finding)
+{
+    const struct kafka_topic *topic = kafka_key_topic(&finding->subject);
+    bool is_group_shared = kafka_group_is_shared(finding->subject.group);
+
+    switch (finding->kind) {
+    case KAFKA_FINDING_OFFSET_RESET:
+    case KAFKA_FINDING_ABORTED_RECORDS_DELIVERED:
+    case KAFKA_FINDING_OPEN_TRANSACTION:
+    case KAFKA_FINDING_COMMIT_REWOUND:
+    case KAFKA_FINDING_RECORDS_REREAD:
+    case KAFKA_FINDING_RESTART_LOOP:
+        return kafka_topic_is_shared(topic, KAFKA_USE_READ);
+    case KAFKA_FINDING_ACKED_RECORDS_LOST:
+    case KAFKA_FINDING_KEY_SPLIT:
+    case KAFKA_FINDING_CONSUMER_STALLED:
+    case KAFKA_FINDING_LAG_GROWING:
+        return kafka_topic_is_shared(topic, KAFKA_USE_OFFSETS) || is_group_shared;
+    case KAFKA_FINDING_UNASSIGNED_PARTITIONS:
+    case KAFKA_FINDING_HOT_PARTITION:
+        return kafka_topic_is_shared(topic, KAFKA_USE_OFFSETS | KAFKA_USE_LEADERS) || is_group_shared;
+    case KAFKA_FINDING_COORDINATOR_MOVING:
+    case KAFKA_FINDING_REBALANCE_STORM:
+    case KAFKA_FINDING_REBALANCE_STALLED:
+    case KAFKA_FINDING_IDLE_MEMBERS:
+        return is_group_shared;
+    default:
+        return false;
+    }
+}
+
 static void collect(const struct kafka_findings *findings, bool reports_last, struct kafka_finding_report *report)
 {
     for (const struct instance *each = findings->all; each->hooks != NULL; each++) {
@@ -305,12 +337,19 @@ struct kafka_finding_report kafka_findings_report(const struct kafka_findings *f
     collect(findings, false, &report);
     collect(findings, true, &report);
     kafka_explain_slow_reads(&report);
-    KAFKA_FOR_EACH (struct kafka_finding, finding, report.findings) {
+    wmem_array_t *all = report.findings;
+    report.findings = wmem_array_new(scope, sizeof(struct kafka_finding *));
+    KAFKA_FOR_EACH (struct kafka_finding, finding, all) {
+        if (mixes_clusters(finding)) {
+            report.omitted++;
+            continue;
+        }
         resolve_topic(findings, &report, finding);
         finding->cluster = kafka_cluster_to_show(findings->history->model, finding->cluster);
         if (finding->cluster != NULL) {
             kafka_finding_observe(&report, finding, "The cluster is %s", finding->cluster);
         }
+        wmem_array_append(report.findings, (const void *)&finding, 1);
     }
     report.uncompared_records = findings->uncompared;
     report.findings = kafka_findings_fold(&report);

@@ -9,6 +9,7 @@
 #include "measure/measurements.h"
 #include "model/brokers.h"
 #include "model/clusters.h"
+#include "model/usage.h"
 #include "net/icmp.h"
 #include "net/waits.h"
 
@@ -18,7 +19,7 @@ struct kafka_finding_report {
     wmem_array_t *findings;                        /* struct kafka_finding * */
     const struct kafka_measurements *measurements; /* of all messages; NULL in a timeline */
     wmem_array_t *events;                          /* struct kafka_timeline_event * (timeline.h), or NULL */
-    uint64_t omitted_events;                       /* changes of topics whose name exists in several clusters */
+    uint64_t omitted;                              /* findings or events about what several clusters share */
     uint64_t uncompared_records; /* redacted without serial numbers, and therefore skipped by a detector */
     /* The text must quote neither records, nor brokers' messages or clients' reasons, which may quote records. */
     bool omits_contents;

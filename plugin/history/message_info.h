@@ -23,6 +23,7 @@ struct kafka_message_info {
     bool is_request;
     size_t start; /* offset of the PDU's length prefix in body.cursor.data */
     struct kafka_body body;
+    const char *cluster; /* ID, as far as known on arrival, or NULL; only for the trackers */
 };
 
 #endif

@@ -29,6 +29,8 @@
 #include "history/secrets.h"
 #include "containers/hash.h"
 #include "containers/list.h"
+#include "model/clusters.h"
+#include "model/usage.h"
 #include "net/copies.h"
 #include "wire/key_fields.h"
 #include "wire/schema/errors.h"
@@ -524,6 +526,30 @@ static void track_unreadable(const struct kafka_connection *connection)
     }
 }
 
+/* Records that the connection's cluster serves the topics and the group of a response. */
+static void track_usage(const struct kafka_decoded *response)
+{
+    struct kafka_usage usage = {KAFKA_USE_READ, response->history->model, &response->connection->broker,
+                                response->sender->client, NULL};
+    int16_t api_key = response->info.api_key;
+    bool is_commit = api_key == KAFKA_API_OFFSET_COMMIT || api_key == KAFKA_API_TXN_OFFSET_COMMIT;
+    const struct kafka_topic *previous = NULL;
+
+    if (response->sender->group != NULL) {
+        kafka_usage_add(&response->sender->group->usages, &usage);
+    }
+    usage.use = api_key == KAFKA_API_METADATA  ? KAFKA_USE_LEADERS
+                : api_key == KAFKA_API_PRODUCE ? KAFKA_USE_WRITE
+                                               : KAFKA_USE_READ;
+    KAFKA_FOR_EACH_ITEM (item, response) {
+        bool has_state = is_commit || api_key == KAFKA_API_METADATA || item->has_records || item->offset >= 0;
+        if (has_state && item->error == 0 && item->partition->topic != NULL && item->partition->topic != previous) {
+            previous = item->partition->topic;
+            kafka_usage_add(previous->usages, &usage);
+        }
+    }
+}
+
 /* Tracks a request or a matched response of a known API. `bytes` are all of its captured bytes. */
 static void track_message(struct kafka_decoded *message, struct kafka_pdu *pdu, const struct kafka_cursor *bytes,
                           struct kafka_wait *wait)
@@ -547,6 +573,8 @@ static void track_message(struct kafka_decoded *message, struct kafka_pdu *pdu, 
     }
     track_unreadable(connection);
     kafka_track_broker(message);
+    message->info.cluster =
+        kafka_cluster_id(kafka_usage_cluster(history->model, &connection->broker, message->sender->client));
     if (info->body.message != NULL) {
         track_context(message);
     }
@@ -559,6 +587,7 @@ static void track_message(struct kafka_decoded *message, struct kafka_pdu *pdu, 
             track_request(message);
         } else {
             track_response(message, wait);
+            track_usage(message);
         }
     }
 }

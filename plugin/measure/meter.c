@@ -5,6 +5,7 @@
 #include "history/exchange_state.h"
 #include "history/group/offsets.h"
 #include "measure/rows.h"
+#include "model/clusters.h"
 #include "wire/schema/errors.h"
 
 /* Bounds the time for one incremental Fetch request, which need not list the partitions that it covers. */
@@ -359,6 +360,11 @@ void kafka_meter_add_message(struct kafka_meter *meter, const struct kafka_decod
     if (message->connection == NULL) {
         meter->sender = (struct kafka_row_key){.api_key = -1};
         return;
+    }
+    if (!message->info.is_request && kafka_contents(message)->item_count > 0) {
+        const char *cluster = message->connection->broker.known.node.cluster;
+        meter->cluster = kafka_clusters_join(meter->cluster, cluster);
+        meter->lacks_cluster |= cluster == NULL;
     }
     if (message->exchange == NULL) {
         meter->sender = (struct kafka_row_key){.connection = message->connection, .api_key = api_key};

@@ -116,7 +116,8 @@ static int64_t lag_at(const struct kafka_meter *meter, const struct kafka_commit
     }
     const struct kafka_log_offset known =
         kafka_partition_watermark(partition_of(meter, log->key), commit->committed.frame);
-    return distance(commit->committed.offset, known.frame >= log->first.frame ? known.offset : log->first.offset);
+    bool is_usable = known.frame >= log->first.frame && !kafka_topic_is_shared(log->key.topic, KAFKA_USE_READ);
+    return distance(commit->committed.offset, is_usable ? known.offset : log->first.offset);
 }
 
 struct kafka_lags kafka_meter_find_lags(const struct kafka_meter *meter, const struct kafka_rows *written,
@@ -127,7 +128,7 @@ struct kafka_lags kafka_meter_find_lags(const struct kafka_meter *meter, const s
     const struct kafka_metered_commits commits = kafka_meter_find_commits(meter, key.group, partition);
 
     /* The offsets of a topic that was created again may belong to either. */
-    if (log == NULL || commits.latest.committed.frame == 0 ||
+    if (log == NULL || commits.latest.committed.frame == 0 || kafka_meter_mixes(meter, key.topic) ||
         kafka_topic_predecessor(kafka_topic_resolve(key.topic)) != NULL) {
         return (struct kafka_lags){-1, -1, -1};
     }
@@ -174,6 +175,9 @@ wmem_array_t *kafka_meter_read_partitions(const struct kafka_meter *meter, const
     }
     KAFKA_FOR_EACH (struct kafka_partition_row, row, rows.list) {
         find_groups(meter, scope, row);
+        if (row->reading.connections[1] != NULL && kafka_meter_mixes(meter, row->key.topic)) {
+            row->reading.refetched = row->reading.skipped = row->reading.fetch_lag = -1;
+        }
         if (row->origin == KAFKA_SET_PRODUCE && row->totals.last_offset >= 0 && row->totals.last_offset < INT64_MAX) {
             add_write(written, row);
         }

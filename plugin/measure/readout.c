@@ -3,6 +3,7 @@
 #include "measure/measurements.h"
 
 #include "measure/rows.h"
+#include "model/clusters.h"
 #include "net/connections.h"
 
 /* A row under construction. */
@@ -185,7 +186,7 @@ static void count_member(const struct builder *builder, const struct kafka_meter
         (member->is_active == latest->is_active && member->answered.frame > latest->answered.frame)) {
         membership->latest = member;
     }
-    if (!member->is_active) {
+    if (!member->is_active || kafka_group_is_shared(member->group)) {
         return;
     }
     bool is_idle = member->assignment != NULL && kafka_list_count(member->assignment) == 0;
@@ -362,7 +363,8 @@ static int64_t find_partition_count(const struct kafka_meter *meter, const struc
             kafka_rows_find(&meter->logs, (struct kafka_row_key){.topic = forms.all[i]});
         latest = log != NULL && log->partition_count.frame > latest.frame ? log->partition_count : latest;
     }
-    return latest.count;
+    bool is_mixed = kafka_clusters_are_several(meter->cluster) && kafka_topic_is_shared(topic, KAFKA_USE_LEADERS);
+    return is_mixed ? -1 : latest.count;
 }
 
 static void complete_producer(const struct builder *builder, struct kafka_topic_row *row)
@@ -400,7 +402,8 @@ static void complete_consumer(const struct builder *builder, struct topic_sum *s
     if (row->used == 0 && (may_fetch_elsewhere || activity->requests.count > 0) && activity->responses == 0) {
         row->records = -1;
     }
-    if (row->records < 0 || (row->redelivered > 0 && may_be_several)) {
+    if (row->records < 0 || (row->redelivered > 0 && may_be_several) ||
+        kafka_meter_mixes(builder->meter, row->key.topic)) {
         row->redelivered = -1;
     }
     /* The row of the topic's ID may count the same partitions. */
@@ -414,7 +417,7 @@ static void complete_consumer(const struct builder *builder, struct topic_sum *s
     row->start_lag = sum->known_lags[0] > 0 ? row->start_lag : -1;
     row->end_lag = sum->known_lags[1] > 0 ? row->end_lag : -1;
     row->fetch_lag = sum->known_lags[2] > 0 ? row->fetch_lag : -1;
-    if (membership == NULL || membership->latest->answered.frame == 0) {
+    if (membership == NULL || membership->latest->answered.frame == 0 || kafka_group_is_shared(row->group)) {
         row->assigned = -1;
         return;
     }

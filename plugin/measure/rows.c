@@ -2,6 +2,7 @@
 #include "measure/rows.h"
 
 #include "containers/hash.h"
+#include "model/clusters.h"
 
 #include <string.h>
 
@@ -44,16 +45,20 @@ const struct kafka_metered_log *kafka_meter_find_log(const struct kafka_meter *m
 {
     const struct kafka_partition_forms forms = kafka_partition_forms(partition);
     const struct kafka_metered_log *latest = NULL;
-    unsigned ids = 0;
 
     for (unsigned i = 0; i < forms.count; i++) {
         const struct kafka_metered_log *log = kafka_rows_find(&meter->logs, kafka_partition_key(forms.all[i], NULL));
         if (log != NULL && log->latest.frame != 0) {
-            ids += log->key.topic->ref.is_id;
             latest = latest == NULL || log->latest.frame > latest->latest.frame ? log : latest;
         }
     }
-    return ids <= 1 ? latest : NULL;
+    return latest;
+}
+
+bool kafka_meter_mixes(const struct kafka_meter *meter, const struct kafka_topic *topic)
+{
+    return (meter->lacks_cluster || kafka_clusters_are_several(meter->cluster)) &&
+           kafka_topic_is_shared(topic, KAFKA_USE_READ);
 }
 
 struct kafka_metered_commits kafka_meter_find_commits(const struct kafka_meter *meter, const struct kafka_group *group,

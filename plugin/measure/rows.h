@@ -7,6 +7,7 @@
 #include "history/records/offset_set.h"
 #include "measure/measurements.h"
 #include "measure/options.h"
+#include "model/usage.h"
 
 /* A map whose values start with a struct kafka_row_key, and stay in the order of their insertion. */
 struct kafka_rows {
@@ -119,7 +120,9 @@ struct kafka_meter {
     struct kafka_rows commits;    /* struct kafka_metered_commits */
     struct kafka_rows ends;       /* struct kafka_delivered_end */
     uint64_t messages;
-    int64_t unmatched; /* responses */
+    int64_t unmatched;   /* responses */
+    const char *cluster; /* label of the responses with partitions */
+    bool lacks_cluster;  /* that of one of them was unknown */
 
     /* Of the current message and record set. */
     struct kafka_frame_time now;
@@ -132,10 +135,10 @@ struct kafka_meter {
     struct kafka_metered_partition *row; /* NULL if the set is ignored */
 };
 
-/*
- * Returns the latest high watermarks of a partition under all its forms, or NULL if there are none or they belong to
- * topics in several clusters.
- */
+/* Returns whether the meter may have a topic's offsets from several clusters. A filter can keep it to one. */
+bool kafka_meter_mixes(const struct kafka_meter *meter, const struct kafka_topic *topic);
+
+/* Returns the latest high watermarks of a partition under all its forms, or NULL. */
 const struct kafka_metered_log *kafka_meter_find_log(const struct kafka_meter *meter,
                                                      const struct kafka_partition *partition);
 

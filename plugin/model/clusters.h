@@ -43,6 +43,12 @@ bool kafka_clusters_differ(const char *one, const char *other);
 /* Returns the cluster ID in a label, or NULL if it stands for none or several. */
 const char *kafka_cluster_id(const char *label);
 
+/* Returns whether a label is the marker for several clusters. */
+static inline bool kafka_clusters_are_several(const char *label)
+{
+    return kafka_cluster_id(label) != label;
+}
+
 /* Returns whether Metadata responses have had different cluster IDs so far. */
 bool kafka_has_several_clusters(const struct kafka_model *model);
 

@@ -3,7 +3,6 @@
 
 #include "containers/list.h"
 #include "model/groups.h"
-#include "model/partitions.h"
 
 /* Bounds the memory for one message. */
 #define MAX_ITEMS (1U << 20)

@@ -59,8 +59,9 @@ struct kafka_rebalance {
 
 struct kafka_group {
     struct kafka_name name;
-    const char *id;      /* interned text of `name` */
-    const char *cluster; /* label (clusters.h) of its coordinators */
+    const char *id;       /* interned text of `name` */
+    const char *cluster;  /* label (clusters.h) of its coordinators */
+    wmem_array_t *usages; /* see usage.h */
     enum kafka_group_type type;
     wmem_map_t *members; /* struct kafka_name → struct kafka_member, including former ones; or NULL */
     GQueue active;       /* the current struct kafka_member, least recently answered first */

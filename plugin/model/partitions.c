@@ -4,6 +4,7 @@
 #include "containers/list.h"
 #include "model/clusters.h"
 #include "model/events.h"
+#include "model/usage.h"
 
 /* A name with more topic IDs than this identifies none of them. */
 #define MAX_IDS 16
@@ -20,9 +21,10 @@ struct kafka_partition_log {
     int64_t start;                   /* the latest log start offset, or 0 */
 };
 
-const struct kafka_leadership *kafka_partition_leadership(const struct kafka_partition *partition)
+static const struct kafka_leadership unknown = {.leader = KAFKA_LEADER_UNKNOWN, .epoch = -1};
+
+static const struct kafka_leadership *latest_leadership(const struct kafka_partition *partition)
 {
-    static const struct kafka_leadership unknown = {.leader = KAFKA_LEADER_UNKNOWN, .epoch = -1};
     const struct kafka_partition_forms forms = kafka_partition_forms(partition);
     const struct kafka_leadership *latest = partition->leadership != NULL ? partition->leadership : &unknown;
 
@@ -34,6 +36,11 @@ const struct kafka_leadership *kafka_partition_leadership(const struct kafka_par
         }
     }
     return latest;
+}
+
+const struct kafka_leadership *kafka_partition_leadership(const struct kafka_partition *partition)
+{
+    return kafka_topic_is_shared(partition->topic, KAFKA_USE_LEADERS) ? &unknown : latest_leadership(partition);
 }
 
 static int compare_ids(const void *a, const void *b)
@@ -83,7 +90,7 @@ struct kafka_leadership *kafka_partition_update(const struct kafka_model *model,
                                                 const struct kafka_leadership_update *update,
                                                 const struct kafka_frame_time *now)
 {
-    const struct kafka_leadership previous = *kafka_partition_leadership(partition);
+    const struct kafka_leadership previous = *latest_leadership(partition);
     struct kafka_event event = {.at = *now, .partition = partition, .previous = &previous};
     bool has_leader = update->leader != KAFKA_LEADER_UNKNOWN;
     bool is_new_leader = has_leader && previous.leader != KAFKA_LEADER_UNKNOWN && update->leader != previous.leader;
@@ -101,7 +108,9 @@ struct kafka_leadership *kafka_partition_update(const struct kafka_model *model,
     *current = previous;
     current->cluster = cluster;
     current->frame = now->frame;
-    current->is_disputed |= is_new_leader && update->epoch >= 0 && update->epoch == previous.epoch;
+    /* An election raises the epoch. Diskless clusters have no elections, and name a leader near each client. */
+    bool is_rival = is_new_leader && MIN(previous.leader, update->leader) >= 0 && update->epoch >= 0;
+    current->is_disputed = update->epoch == previous.epoch && (previous.is_disputed || is_rival);
     if (is_stale) {
         return current;
     }
@@ -246,7 +255,8 @@ struct kafka_log_offset kafka_partition_lag(const struct kafka_partition *partit
 {
     struct kafka_log_offset lag = kafka_partition_watermark(partition, frame);
 
-    if (lag.frame == 0 || committed < 0 || committed > lag.offset) {
+    if (lag.frame == 0 || committed < 0 || committed > lag.offset ||
+        kafka_topic_is_shared(partition->topic, KAFKA_USE_READ)) {
         return (struct kafka_log_offset){0};
     }
     lag.offset -= committed;

@@ -9,9 +9,6 @@
 #include "model/brokers.h"
 #include "net/time.h"
 
-/* Value of kafka_leadership.leader if no message has named one. Kafka itself uses -1 for an offline partition. */
-#define KAFKA_LEADER_UNKNOWN (-2)
-
 struct kafka_leadership {
     int32_t leader;     /* broker ID */
     int32_t epoch;      /* leader epoch; -1 if unknown */
@@ -47,7 +44,7 @@ struct kafka_leadership *kafka_partition_update(const struct kafka_model *model,
                                                 const struct kafka_leadership_update *update,
                                                 const struct kafka_frame_time *now);
 
-/* Returns the latest state; never NULL. */
+/* Returns the latest state; never NULL. It is unknown if several clusters have named leaders (usage.h). */
 const struct kafka_leadership *kafka_partition_leadership(const struct kafka_partition *partition);
 
 /* Records the high watermark in a Fetch response. First pass only. */
@@ -82,7 +79,8 @@ struct kafka_log_offset kafka_partition_log_end(const struct kafka_partition *pa
 
 /*
  * Returns the distance from an offset committed in `frame` to the high watermark at that time, with the frame of the
- * latter. It is unknown if the high watermark is below the offset, and therefore stale.
+ * latter. It is unknown if the high watermark is below the offset, and therefore stale, or if the topic is read in
+ * several clusters.
  */
 struct kafka_log_offset kafka_partition_lag(const struct kafka_partition *partition, int64_t committed, uint32_t frame);
 

@@ -31,6 +31,7 @@ struct kafka_topics {
 
 struct kafka_topic_link {
     struct kafka_topics *topics;
+    wmem_array_t *usages;
     wmem_array_t *ids; /* of a name */
     /* Of an ID: */
     const struct kafka_topic *name; /* NULL if unknown */
@@ -111,6 +112,7 @@ static const struct kafka_topic *ensure_topic(struct kafka_topics *topics, const
         topic->text = format_topic(topics->strings, ref, is_quoted);
         topic->link = wmem_new(topics->scope, struct kafka_topic_link);
         *topic->link = (struct kafka_topic_link){.topics = topics, .generation = UINT64_MAX};
+        topic->usages = &topic->link->usages;
         wmem_map_insert(topics->all, &topic->ref, topic);
     }
     return topic;
@@ -153,6 +155,11 @@ const struct kafka_topic *kafka_topic_intern(struct kafka_topics *topics, const 
     }
     (void)update_link(topics->latest);
     return topics->latest;
+}
+
+void kafka_topics_for_each(const struct kafka_topics *topics, GHFunc callback, void *context)
+{
+    wmem_map_foreach(topics->all, callback, context);
 }
 
 void kafka_topics_add_name(struct kafka_topics *topics, const struct kafka_topic_mapping *mapping, const char *cluster,
@@ -366,7 +373,7 @@ unsigned kafka_producer_partition_hash(const void *key)
 {
     const struct kafka_producer_partition *producer = key;
 
-    return KAFKA_HASH_WORDS(producer->producer_id, (uintptr_t)producer->partition);
+    return KAFKA_HASH_WORDS(producer->producer_id, (uintptr_t)producer->partition, (uintptr_t)producer->cluster);
 }
 
 gboolean kafka_producer_partitions_equal(const void *a, const void *b)
@@ -374,5 +381,6 @@ gboolean kafka_producer_partitions_equal(const void *a, const void *b)
     const struct kafka_producer_partition *one = a;
     const struct kafka_producer_partition *other = b;
 
-    return one->producer_id == other->producer_id && one->partition == other->partition;
+    return one->producer_id == other->producer_id && one->partition == other->partition &&
+           one->cluster == other->cluster;
 }

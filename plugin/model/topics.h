@@ -21,8 +21,12 @@
 struct kafka_topic {
     struct kafka_topic_ref ref;    /* points to an interned copy */
     const char *text;              /* the name as valid UTF-8, or the ID in Kafka's text form */
+    wmem_array_t **usages;         /* see usage.h */
     struct kafka_topic_link *link; /* private */
 };
+
+/* Value of kafka_leadership.leader if no message has named one. Kafka itself uses -1 for an offline partition. */
+#define KAFKA_LEADER_UNKNOWN (-2)
 
 /* Read the state with the functions in partitions.h, which also consider the topic's other forms. */
 struct kafka_partition {
@@ -51,6 +55,9 @@ void kafka_topics_infer_name(struct kafka_topics *topics, const struct kafka_top
 
 /* Returns the topic in the given form, adding it if needed, or NULL if ref->bytes is NULL. */
 const struct kafka_topic *kafka_topic_intern(struct kafka_topics *topics, const struct kafka_topic_ref *ref);
+
+/* Calls `callback` with each form of each topic as its second argument. */
+void kafka_topics_for_each(const struct kafka_topics *topics, GHFunc callback, void *context);
 
 /* Returns NULL for the zero ID, and one object for all names that read alike. Otherwise returns `topic`. */
 const struct kafka_topic *kafka_topic_normalize(struct kafka_topics *topics, const struct kafka_topic *topic);
@@ -119,6 +126,7 @@ static inline struct kafka_partition_ref kafka_partition_to_ref(const struct kaf
 struct kafka_producer_partition {
     int64_t producer_id;
     const struct kafka_partition *partition;
+    const char *cluster; /* its ID if another cluster has used the key first, otherwise NULL */
 };
 
 /* Hash and equality functions for maps keyed by struct kafka_producer_partition. */

@@ -7,6 +7,10 @@
 
 #include "host/preferences.h"
 #include "host/tcp_hook.h"
+#include "history/connection.h"
+#include "model/clusters.h"
+#include "model/usage.h"
+#include "report/names.h"
 
 #define KEY_LOG_OPTION "-o tls.keylog_file:FILE"
 #define COPY_COMMAND   "tshark -r FILE -w NEW -Y '{filter}'"
@@ -283,6 +287,101 @@ static void warn_about_relay(struct kafka_warnings *warnings, wmem_allocator_t *
                "keep one leg with " COPY_COMMAND, .filter = filter);
 }
 
+#define MAX_CLUSTERS      8
+#define MAX_FILTER_LENGTH 8000
+
+static void check_topic(void *key _U_, void *topic, void *is_shared)
+{
+    *(bool *)is_shared |= kafka_topic_is_shared(topic, KAFKA_USE_OFFSETS);
+}
+
+static void check_group(void *key _U_, void *group, void *is_shared)
+{
+    *(bool *)is_shared |= kafka_group_is_shared(group);
+}
+
+/* Returns the cluster ID of a connection, or NULL. */
+static const char *cluster_of(const struct kafka_history *history, const struct kafka_tcp *tcp)
+{
+    const struct kafka_broker_peer peer = kafka_peer_of(kafka_tcp_peer(tcp->client));
+    const struct kafka_identity *sender = tcp->connection != NULL ? tcp->connection->identity : NULL;
+
+    return kafka_cluster_id(kafka_usage_cluster(history->model, &peer, sender != NULL ? sender->client : NULL));
+}
+
+static void add_endpoint(wmem_allocator_t *scope, wmem_strbuf_t *filter, wmem_map_t *added,
+                         const struct kafka_endpoint *at)
+{
+    if (at->length > 0 && wmem_map_insert(added, at, added) == NULL) {
+        const char *ip = at->length == 4 ? "ip" : "ipv6";
+        const char *text = kafka_format_address(scope, at);
+        wmem_strbuf_append_printf(filter, " || (%s.src==%s && tcp.srcport==%u) || (%s.dst==%s && tcp.dstport==%u)", ip,
+                                  text, at->port, ip, text, at->port);
+    }
+}
+
+/* Selects a listener as a whole. If `listeners` has it in several clusters, selects the clients' endpoints instead. */
+static void warn_about_cluster(struct kafka_warnings *warnings, wmem_allocator_t *scope, wmem_map_t *listeners,
+                               const char *cluster)
+{
+    const struct kafka_history *history = kafka_report_history();
+    wmem_strbuf_t *filter = wmem_strbuf_new(scope, "!tcp");
+    wmem_map_t *added = wmem_map_new(scope, kafka_endpoint_hash, kafka_endpoints_equal);
+    bool is_usable = true;
+
+    for (const struct kafka_tcp *tcp = history->tcp->newest; tcp != NULL && is_usable; tcp = tcp->previous) {
+        const struct kafka_endpoint *server = tcp->client != NULL ? &kafka_tcp_peer(tcp->client)->sender : NULL;
+        if (server == NULL) {
+            continue;
+        }
+        const char *owner = kafka_cluster_id(wmem_map_lookup(listeners, server));
+        if (owner == cluster) {
+            add_endpoint(scope, filter, added, server);
+            add_endpoint(scope, filter, added, &tcp->translated);
+        } else if (cluster_of(history, tcp) == cluster) {
+            add_endpoint(scope, filter, added, &tcp->client->sender);
+        }
+        /* The filter would drop a connection that may be the cluster's, and that did more than ask for versions. */
+        bool is_unassigned = owner == NULL && cluster_of(history, tcp) == NULL && tcp->messages > 2;
+        is_usable = !is_unassigned && wmem_strbuf_get_len(filter) <= MAX_FILTER_LENGTH;
+    }
+    KAFKA_WARN(warnings, "several-clusters",
+               "results are incomplete for the topics and groups that another cluster shares with this one",
+               is_usable ? "extract it with " COPY_COMMAND : "capture one cluster at a time", .detail = cluster,
+               .filter = is_usable ? wmem_strbuf_get_str(filter) : NULL);
+}
+
+/* If clusters share a topic or group, adds a warning for each, with a filter for its packets. */
+static void warn_about_clusters(struct kafka_warnings *warnings, wmem_allocator_t *scope)
+{
+    const struct kafka_history *history = kafka_report_history();
+    wmem_map_t *listeners = wmem_map_new(scope, kafka_endpoint_hash, kafka_endpoints_equal);
+    GSList *clusters = NULL;
+    bool is_shared = false;
+
+    if (history == NULL) {
+        return;
+    }
+    kafka_topics_for_each(history->model->topics, check_topic, &is_shared);
+    if (history->model->groups != NULL) {
+        wmem_map_foreach(history->model->groups, check_group, &is_shared);
+    }
+    for (const struct kafka_tcp *tcp = history->tcp->newest; tcp != NULL && is_shared; tcp = tcp->previous) {
+        const char *cluster = tcp->client != NULL ? cluster_of(history, tcp) : NULL;
+        if (cluster == NULL) {
+            continue;
+        }
+        const struct kafka_endpoint *server = &kafka_tcp_peer(tcp->client)->sender;
+        wmem_map_insert(listeners, server, (void *)kafka_clusters_join(wmem_map_lookup(listeners, server), cluster));
+        if (g_slist_find(clusters, cluster) == NULL && g_slist_length(clusters) < MAX_CLUSTERS) {
+            clusters = g_slist_prepend(clusters, (void *)cluster);
+        }
+    }
+    for (; clusters != NULL; clusters = g_slist_delete_link(clusters, clusters)) {
+        warn_about_cluster(warnings, scope, listeners, clusters->data);
+    }
+}
+
 static void warn_about_setup(struct kafka_warnings *warnings, wmem_allocator_t *scope,
                              const struct kafka_coverage *coverage)
 {
@@ -349,6 +448,7 @@ void kafka_warn_about_input(struct kafka_warnings *warnings, enum kafka_extent e
         warn_about_absence(warnings, &coverage);
     }
     warn_about_setup(warnings, scope, &coverage);
+    warn_about_clusters(warnings, scope);
     for (enum kafka_omitted_kind kind = 0; kind < KAFKA_OMISSION_KINDS; kind++) {
         warn_about_omission(warnings, scope, &coverage, kind);
     }

@@ -27,11 +27,6 @@ struct group {
     const struct kafka_member_event *leave; /* likewise, the first one */
 };
 
-struct name {
-    const char *cluster_id;
-    bool is_shared; /* by several clusters, whose leaders the model cannot distinguish without topic IDs */
-};
-
 /* A follower's first Fetch request after a pause. */
 struct resumption {
     struct kafka_broker_id node;
@@ -46,7 +41,6 @@ struct journal {
     struct kafka_lru *groups;
     /* A group or partition, with or without a client → the struct kafka_broker_peer * that last served it. */
     struct kafka_lru *servers;
-    struct kafka_lru *names;        /* topic name → struct name */
     struct kafka_lru *transactions; /* struct kafka_transaction → the struct kafka_client * that started it */
 };
 
@@ -58,7 +52,6 @@ static void *create(struct kafka_history *history)
     journal->followers = kafka_lru_new_window(history, sizeof(struct kafka_frame_time), KAFKA_LRU_LIMIT);
     journal->groups = kafka_lru_new(history, sizeof(struct group), KAFKA_LRU_LIMIT);
     journal->servers = kafka_lru_new_window(history, sizeof(struct kafka_broker_peer *), KAFKA_LRU_LIMIT);
-    journal->names = kafka_lru_new_totals(history->scope, sizeof(struct name));
     journal->transactions = kafka_lru_new_totals(history->scope, sizeof(struct kafka_client *));
     return journal;
 }
@@ -191,19 +184,6 @@ static void on_event(void *state, const struct kafka_event *event)
     }
 }
 
-static void track_names(const struct journal *journal, const struct kafka_decoded *metadata)
-{
-    const char *cluster_id = kafka_model_intern(metadata->history->model, kafka_contents(metadata)->cluster_id);
-
-    KAFKA_FOR_EACH_ITEM (item, metadata) {
-        if (cluster_id != NULL && item->partition->topic != NULL && !item->partition->topic->ref.is_id) {
-            struct name *name = kafka_lru_get(journal->names, &(struct kafka_key){.object = item->partition->topic});
-            *name = (struct name){cluster_id,
-                                  name->is_shared || (name->cluster_id != NULL && name->cluster_id != cluster_id)};
-        }
-    }
-}
-
 /* A restarted broker replicates long before any client happens to refresh its metadata. */
 static void track_follower(struct journal *journal, struct kafka_broker_id node, const struct kafka_frame_time *now)
 {
@@ -235,9 +215,6 @@ static void on_message(void *state, const struct kafka_decoded *message)
             kafka_cluster_to_show(message->history->model, message->connection->broker.known.node.cluster),
             kafka_contents(message)->fetch.replica};
         track_follower(journal, node, &message->info.at);
-    }
-    if (!message->info.is_request && message->info.api_key == KAFKA_API_METADATA) {
-        track_names(journal, message);
     }
     for (uint32_t i = 0; i < kafka_list_count(transactions); i++) {
         const struct kafka_key key = {.object = *(struct kafka_transaction **)wmem_array_index(transactions, i)};
@@ -372,11 +349,16 @@ static void list_abort(struct kafka_finding_report *report, const struct kafka_t
     }
 }
 
-/* An election raises the epoch. Diskless clusters have no elections, and name a leader near each client. */
-static bool is_rival_leader(const struct kafka_leadership *before, const struct kafka_leadership *after)
+static bool mixes_clusters(const struct entry *entry)
 {
-    return before->leader != after->leader && MIN(before->leader, after->leader) >= 0 && after->epoch >= 0 &&
-           before->epoch == after->epoch;
+    const struct kafka_partition *partition = entry->event.partition;
+
+    if (partition == NULL) {
+        return kafka_group_is_shared(entry->event.group);
+    }
+    return kafka_topic_is_shared(partition->topic, KAFKA_USE_LEADERS) ||
+           (entry->old_broker != NULL ? kafka_topic_is_shared(partition->topic, KAFKA_USE_OFFSETS)
+                                      : entry->after.frame == 0);
 }
 
 static void list_events(const void *state, struct kafka_finding_report *report)
@@ -386,12 +368,9 @@ static void list_events(const void *state, struct kafka_finding_report *report)
 
     for (uint32_t i = 0; i < kafka_list_count(journal->entries); i++) {
         const struct entry *entry = wmem_array_index(journal->entries, i);
-        const struct kafka_partition *partition = entry->event.partition;
-        const struct name *name =
-            partition != NULL ? kafka_lru_find(journal->names, &(struct kafka_key){.object = partition->topic}) : NULL;
-        if (name != NULL && name->is_shared) {
-            report->omitted_events++;
-        } else if (is_rival_leader(&entry->before, &entry->after)) {
+        if (mixes_clusters(entry)) {
+            report->omitted++;
+        } else if (entry->after.is_disputed && entry->before.leader != entry->after.leader) {
             continue;
         } else if (entry->old_broker != NULL) {
             list_move(report, changes, entry);
@@ -419,7 +398,9 @@ static void list_events(const void *state, struct kafka_finding_report *report)
     for (const void *each = NULL; (each = kafka_lru_next(journal->groups, each)) != NULL;) {
         const struct kafka_group *group = kafka_lru_key(each)->group;
         const struct kafka_member_event *request = kafka_rebalances_pending(group);
-        if (request != NULL) {
+        if (request != NULL && kafka_group_is_shared(group)) {
+            report->omitted++;
+        } else if (request != NULL) {
             list_request(report, group, request, !request->is_leave || group->active.length > 0)->is_unfinished = true;
         }
     }

@@ -4,6 +4,7 @@
 #include "containers/hash.h"
 #include "containers/list.h"
 #include "history/exchange_state.h"
+#include "model/clusters.h"
 #include "net/connections.h"
 
 /* All releases allocate producer IDs to brokers in blocks of this size, from 0 (KIP-730, and ZooKeeper before it). */
@@ -14,6 +15,7 @@ struct producer_entry {
     struct kafka_producer producer;
     const struct kafka_connection *connection; /* of all batches from `connection_frame` on */
     uint32_t connection_frame;
+    const char *cluster; /* ID, or NULL if unknown */
 };
 
 struct block {
@@ -39,16 +41,22 @@ struct kafka_producers *kafka_producers_new(wmem_allocator_t *scope)
     return producers;
 }
 
-static struct producer_entry *ensure_producer(struct kafka_producers *producers,
-                                              const struct kafka_producer_partition *key)
+/* Each cluster assigns its own producer IDs. */
+static struct producer_entry *ensure_producer(struct kafka_producers *producers, struct kafka_producer_partition key,
+                                              const char *cluster)
 {
-    struct producer_entry *entry = wmem_map_lookup(producers->all, key);
+    struct producer_entry *entry = wmem_map_lookup(producers->all, &key);
 
+    if (entry != NULL && kafka_clusters_differ(entry->cluster, cluster)) {
+        key.cluster = cluster;
+        entry = wmem_map_lookup(producers->all, &key);
+    }
     if (entry == NULL) {
         entry = wmem_new0(producers->scope, struct producer_entry);
-        entry->key = *key;
+        entry->key = key;
         wmem_map_insert(producers->all, &entry->key, entry);
     }
+    entry->cluster = kafka_clusters_join(entry->cluster, cluster);
     struct kafka_producer *producer = &entry->producer;
     uint32_t capacity = kafka_producer_needed_capacity(producer);
     if (capacity > producer->cache_capacity) {
@@ -113,8 +121,8 @@ struct kafka_exchange *kafka_producers_track_batch(const struct kafka_decoded *r
     struct kafka_batch_anomaly anomaly = {.offset = batch->offset - request->info.start};
     const struct kafka_producer_batch sequences = {batch->base_sequence, kafka_batch_last_sequence(batch),
                                                    exchange->request_frame, (uint32_t)anomaly.offset, exchange};
-    struct producer_entry *entry =
-        ensure_producer(producers, &(struct kafka_producer_partition){batch->producer_id, partition});
+    struct producer_entry *entry = ensure_producer(
+        producers, (struct kafka_producer_partition){batch->producer_id, partition, NULL}, request->info.cluster);
     struct kafka_producer_batch before = entry->producer.last;
 
     if (entry->connection != request->connection) {

@@ -2,6 +2,7 @@
 #include "history/produce/transaction_log.h"
 
 #include "containers/list.h"
+#include "model/clusters.h"
 #include "wire/record/control.h"
 #include "wire/record/record_set.h"
 
@@ -44,7 +45,7 @@ static struct start_list *find_starts(const struct kafka_transaction_log *log, i
     struct start_list *starts = NULL;
 
     for (unsigned i = 0; starts == NULL && i < forms.count; i++) {
-        starts = wmem_map_lookup(log->partitions, &(struct kafka_producer_partition){producer_id, forms.all[i]});
+        starts = wmem_map_lookup(log->partitions, &(struct kafka_producer_partition){producer_id, forms.all[i], NULL});
     }
     return starts;
 }
@@ -57,7 +58,7 @@ static void add_start(const struct kafka_transaction_log *log, struct kafka_tran
 
     if (starts == NULL) {
         starts = wmem_new0(log->scope, struct start_list);
-        starts->key = (struct kafka_producer_partition){transaction->producer_id, partition};
+        starts->key = (struct kafka_producer_partition){transaction->producer_id, partition, NULL};
         wmem_map_insert(log->partitions, &starts->key, starts);
     }
     if (starts->count > 0 && starts->list[starts->count - 1].transaction == transaction) {
@@ -110,17 +111,18 @@ static struct kafka_transaction *find_started_before(const struct kafka_transact
 
 /* Returns the transaction that a marker ends, or NULL. Completes the transaction if it is still ongoing. */
 static struct kafka_transaction *match_marker(const struct kafka_transaction_log *log,
-                                              const struct kafka_frame_time *at,
+                                              const struct kafka_message_info *info,
                                               const struct kafka_partition *partition, const struct kafka_batch *batch,
                                               bool is_committed)
 {
-    struct kafka_transaction_history *history = kafka_transactions_find(log->transactions, batch->producer_id);
+    struct kafka_transaction_history *history =
+        kafka_transactions_find(log->transactions, batch->producer_id, info->cluster);
 
     if (history == NULL) {
         return NULL;
     }
     struct kafka_transaction *transaction = find_started_before(log, batch->producer_id, partition, batch->base_offset);
-    if (transaction == NULL) {
+    if (transaction == NULL || kafka_clusters_differ(transaction->history->cluster, info->cluster)) {
         transaction = history->ended;
         return transaction != NULL && transaction->has_unique_epoch && transaction->producer_id == batch->producer_id &&
                        kafka_transaction_match_marker(transaction, batch->producer_epoch, is_committed)
@@ -130,7 +132,8 @@ static struct kafka_transaction *match_marker(const struct kafka_transaction_log
     if (transaction->state == KAFKA_TRANSACTION_ONGOING && transaction == history->last &&
         batch->producer_epoch >= transaction->epoch) {
         kafka_transaction_end(transaction,
-                              is_committed ? KAFKA_TRANSACTION_COMPLETE_COMMIT : KAFKA_TRANSACTION_COMPLETE_ABORT, at);
+                              is_committed ? KAFKA_TRANSACTION_COMPLETE_COMMIT : KAFKA_TRANSACTION_COMPLETE_ABORT,
+                              &info->at);
         transaction->marker_epoch = batch->producer_epoch;
         history->aborted = is_committed ? history->aborted : transaction;
     }
@@ -166,8 +169,8 @@ void kafka_transaction_log_track_fetch(const struct kafka_decoded *response, con
         if (entry.kind != KAFKA_ENTRY_BATCH || !read_marker(cursor.data, &entry.batch, &is_committed)) {
             continue;
         }
-        struct kafka_transaction_marker marker = {
-            entry.offset - info->start, match_marker(log, &info->at, item->partition, &entry.batch, is_committed)};
+        struct kafka_transaction_marker marker = {entry.offset - info->start,
+                                                  match_marker(log, info, item->partition, &entry.batch, is_committed)};
         if (marker.transaction != NULL) {
             kafka_list_add(markers, log->scope, &marker, sizeof marker);
         }

@@ -6,6 +6,7 @@
 #include "containers/hash.h"
 #include "model/strings.h"
 #include "containers/list.h"
+#include "model/clusters.h"
 #include "model/identity.h"
 #include "wire/partitions.h"
 
@@ -45,19 +46,26 @@ struct kafka_transactions *kafka_transactions_new(wmem_allocator_t *scope, struc
     return transactions;
 }
 
+/* If another cluster has used the ID first, the key also has the cluster. */
 static struct kafka_transaction_history *ensure_history(struct kafka_transactions *transactions, const char *id,
-                                                        size_t length)
+                                                        size_t length, const char *cluster)
 {
-    char *key = wmem_strndup(NULL, id, length);
+    char *key = g_strndup(id, length);
     struct kafka_transaction_history *history = wmem_map_lookup(transactions->histories, key);
 
+    if (history != NULL && kafka_clusters_differ(history->cluster, cluster)) {
+        g_free(key);
+        key = g_strdup_printf("%s\n%.*s", cluster, (int)length, id);
+        history = wmem_map_lookup(transactions->histories, key);
+    }
     if (history == NULL) {
         history = wmem_new0(transactions->scope, struct kafka_transaction_history);
         const char *text = (const char *)kafka_name_copy(transactions->scope, id, length).bytes;
         history->id = kafka_strings_intern(transactions->strings, text, true)->text;
         wmem_map_insert(transactions->histories, wmem_strdup(transactions->scope, key), history);
     }
-    wmem_free(NULL, key);
+    history->cluster = kafka_clusters_join(history->cluster, cluster);
+    g_free(key);
     return history;
 }
 
@@ -85,9 +93,11 @@ static void add_ref(const struct walk_context *ctx, struct kafka_transaction *tr
 }
 
 struct kafka_transaction_history *kafka_transactions_find(const struct kafka_transactions *transactions,
-                                                          int64_t producer_id)
+                                                          int64_t producer_id, const char *cluster)
 {
-    return wmem_map_lookup(transactions->producers, &producer_id);
+    struct kafka_transaction_history *history = wmem_map_lookup(transactions->producers, &producer_id);
+
+    return history != NULL && !kafka_clusters_differ(history->cluster, cluster) ? history : NULL;
 }
 
 bool kafka_transactions_has_producers(const struct kafka_transactions *transactions)
@@ -127,7 +137,7 @@ static struct kafka_transaction *ensure_ongoing(const struct walk_context *ctx,
 static void map_producer(struct kafka_transactions *transactions, struct kafka_transaction_history *history,
                          int64_t producer_id)
 {
-    if (kafka_transactions_find(transactions, producer_id) != history) {
+    if (kafka_transactions_find(transactions, producer_id, NULL) != history) {
         wmem_map_insert(transactions->producers, wmem_memdup(transactions->scope, &producer_id, sizeof producer_id),
                         history);
     }
@@ -136,7 +146,7 @@ static void map_producer(struct kafka_transactions *transactions, struct kafka_t
 void kafka_transactions_add_producer(struct kafka_transactions *transactions, const char *id, size_t length,
                                      int64_t producer_id)
 {
-    map_producer(transactions, ensure_history(transactions, id, length), producer_id);
+    map_producer(transactions, ensure_history(transactions, id, length, NULL), producer_id);
 }
 
 /* Copies the message's producer ID and epoch, if it has them, to the transaction. */
@@ -253,7 +263,7 @@ static bool is_coordinator_abort(const struct kafka_transaction_history *history
 static void track_marker(const struct walk_context *ctx, bool is_committed)
 {
     struct kafka_transaction_history *history =
-        ctx->has_producer ? kafka_transactions_find(ctx->transactions, ctx->producer_id) : NULL;
+        ctx->has_producer ? kafka_transactions_find(ctx->transactions, ctx->producer_id, ctx->info->cluster) : NULL;
 
     if (history == NULL) {
         return;
@@ -280,7 +290,8 @@ static bool is_fenced(const struct kafka_transaction_history *history, const str
 /* Tracks the transaction identified by the fields collected in `ctx`. */
 static void track_request(const struct walk_context *ctx)
 {
-    struct kafka_transaction_history *history = ensure_history(ctx->transactions, ctx->id, ctx->id_length);
+    struct kafka_transaction_history *history =
+        ensure_history(ctx->transactions, ctx->id, ctx->id_length, ctx->info->cluster);
 
     if (is_fenced(history, ctx)) {
         ctx->refs->fenced_frame = history->last->init_frame;

@@ -18,9 +18,10 @@ struct kafka_transactions;
 /* Allocates empty state that lives as long as `scope`. Borrows `strings`. */
 struct kafka_transactions *kafka_transactions_new(wmem_allocator_t *scope, struct kafka_strings *strings);
 
-/* Returns the state of the transactional ID that owns a producer ID, or NULL. */
+/* Returns the state of the transactional ID that last used a producer ID; NULL if its cluster differs from the label.
+ */
 struct kafka_transaction_history *kafka_transactions_find(const struct kafka_transactions *transactions,
-                                                          int64_t producer_id);
+                                                          int64_t producer_id, const char *cluster);
 
 /* Returns whether any producer ID has been mapped to a transactional ID. */
 bool kafka_transactions_has_producers(const struct kafka_transactions *transactions);

@@ -423,6 +423,11 @@ static void describe_groups(const struct context *context, wmem_strbuf_t *line)
         }
     }
     KAFKA_FOR_EACH (const struct kafka_group_row, row, context->measured->groups) {
+        if (kafka_group_is_shared(row->key.group)) {
+            context->line->is_partial = true;
+            wmem_strbuf_append(line, "unknown, because several clusters share a group");
+            return;
+        }
         members += row->members;
         add(&idle, row->idle, row->key.group->id);
         silent = silent == NULL && kafka_has_silent_members(row) ? row : silent;

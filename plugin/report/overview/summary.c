@@ -9,6 +9,7 @@
 #include "findings/network/links.h"
 #include "findings/timeline/timeline.h"
 #include "model/clusters.h"
+#include "model/usage.h"
 #include "report/inferences.h"
 #include "report/metering.h"
 #include "report/tables/tables.h"
@@ -427,7 +428,7 @@ static void complete_groups(const struct kafka_report *report, const struct kafk
     for (struct subject *each = NULL; (each = kafka_lru_next(summary->subjects[GROUP], each)) != NULL;) {
         const struct kafka_group *group = each->group;
         each->cells[KAFKA_SUMMARY_GROUP] = kafka_cell_string(kafka_lru_key(each)->name);
-        if (group != NULL && group->type != KAFKA_GROUP_UNKNOWN) {
+        if (group != NULL && group->type != KAFKA_GROUP_UNKNOWN && !kafka_group_is_shared(group)) {
             each->cells[KAFKA_SUMMARY_PROTOCOL] = kafka_cell_string(kafka_group_type_name(group->type));
             each->cells[KAFKA_SUMMARY_MEMBERS] = kafka_cell_integer(group->active.length);
             add(each, KAFKA_SUMMARY_REBALANCES, kafka_cell_if(events != NULL, kafka_cell_integer(0)));

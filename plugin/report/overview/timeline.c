@@ -352,7 +352,7 @@ static void add_rows(struct kafka_report *report, bool is_last)
         const struct kafka_findings_request request = {report->hides_names, .is_interim = !is_last};
         const struct kafka_finding_report journal = kafka_findings_timeline(history->findings, scope, request);
         add_events(report, journal.events);
-        timeline->omitted = journal.omitted_events;
+        timeline->omitted = journal.omitted;
         wmem_destroy_allocator(scope);
     }
     for (unsigned i = 0; i < findings->len; i++) {
@@ -395,9 +395,9 @@ static void finish(struct kafka_report *report)
     if (report->rows->len == 0 && report->writer->row_count == 0 && report->writer->format == &kafka_text_format) {
         write_absence(report);
     }
-    KAFKA_WARN(&report->warnings, "several-clusters",
-               "omitted {count} apparent leader or ISR change{|s} of topics that exist in several clusters",
-               "capture one cluster at a time", .count = timeline->omitted, .unit = "events");
+    KAFKA_WARN(&report->warnings, "mixed-events",
+               "omitted {count} apparent event{|s} of topics or groups that several clusters share",
+               "examine one cluster at a time", .count = timeline->omitted, .unit = "events");
     KAFKA_NOTE(&report->warnings, "filtered-events", "the filter hides {count} event{|s}", .count = timeline->hidden,
                .unit = "events");
 }

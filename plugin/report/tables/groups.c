@@ -6,6 +6,7 @@
 #include "containers/hash.h"
 #include "history/group/rebalances.h"
 #include "containers/list.h"
+#include "model/usage.h"
 #include "wire/text/builder.h"
 
 enum {
@@ -178,7 +179,9 @@ static void add_change(const struct source *source, const struct kafka_member_ch
     struct kafka_cell row[COLUMN_COUNT] = {
         [COLUMN_EVENT] = kafka_cell_string(change_name(source->api_key, now->generation)),
         [COLUMN_GENERATION] = kafka_cell_if(now->has_generation, kafka_cell_nonnegative(now->generation)),
-        [COLUMN_DURATION] = kafka_cell_if(change->duration >= 0, kafka_cell_nanoseconds(change->duration)),
+        [COLUMN_DURATION] =
+            kafka_cell_if(change->duration >= 0 && !kafka_group_is_shared(source->message->decoded->sender->group),
+                          kafka_cell_nanoseconds(change->duration)),
         [COLUMN_MEMBER] = kafka_cell_name(source->message, now->member),
     };
     bool is_empty = now->assignment != NULL && kafka_list_count(now->assignment) == 0;

@@ -7,6 +7,7 @@
 
 #include "history/group/members.h"
 #include "history/exchange_state.h"
+#include "model/usage.h"
 #include "view/item/string_fields.h"
 #include "view/packet.h"
 #include "wire/text/builder.h"
@@ -138,7 +139,7 @@ const char *kafka_members_explain(const struct kafka_show *show, int64_t code, u
         .connection = kafka_connection_get(show->pinfo),
         .frame = show->pinfo->num,
     };
-    const struct kafka_member_event *event = find_cause(show, &ref, code);
+    const struct kafka_member_event *event = kafka_group_is_shared(ref.group) ? NULL : find_cause(show, &ref, code);
     if (event == NULL) {
         const struct kafka_session_timeout *session_timeout = show->state != NULL ? show->state->session_timeout : NULL;
         return code == KAFKA_ERROR_UNKNOWN_MEMBER_ID && session_timeout != NULL

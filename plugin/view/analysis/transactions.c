@@ -13,6 +13,7 @@
 #include "view/generated.h"
 #include "view/record/fields.h"
 #include "host/value_names.h"
+#include "view/packet.h"
 #include "view/show.h"
 
 static int hf_kafka_transaction = -1;
@@ -81,8 +82,10 @@ void kafka_transactions_show_id(struct kafka_show *show, proto_tree *tree, int64
     bool is_known = show->state != NULL && show->state->transactions.all != NULL;
 
     if (tree != NULL && !is_known && kafka_is_wanted(show, hf_kafka_transaction_id)) {
+        const char *cluster =
+            show->identity != NULL ? kafka_connection_get(show->pinfo)->broker.known.node.cluster : NULL;
         const struct kafka_transaction_history *history =
-            kafka_transactions_find(kafka_capture->transactions, producer_id);
+            kafka_transactions_find(kafka_capture->transactions, producer_id, cluster);
         if (history != NULL) {
             kafka_generate_string(show, tree, hf_kafka_transaction_id, offset, 8, text_of(history->id));
         }

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from tests.common.pcap_writer import ACK, CLIENT, FIN, RST, SERVER
-from tests.common.tables import pick, table
+from tests.common.tables import pick, table, table_with_warnings
 from tests.common.traffic import Client, Topic, Traffic
 
 NOT_LEADER = 6
@@ -86,5 +86,6 @@ def test_duplicates_of_records_that_go_to_two_clusters(scratch: Path) -> None:
             client.produce(batch, 100 * client.broker, delay=500)
         clients[0].tcp.flags(CLIENT, FIN | ACK)
     connect(traffic, "to-1").produce(batch, 103)
-    rows = table(traffic.write(scratch / "a.pcap"), "findings")
+    rows, warnings = table_with_warnings(traffic.write(scratch / "a.pcap"), "findings")
+    assert ["another cluster shares" in line for line in warnings] == [True, True]
     assert [pick(row, "kind", "count") for row in rows] == [("retry-duplicates", 3)]
