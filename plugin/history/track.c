@@ -41,6 +41,7 @@ struct kafka_history *kafka_history_new(wmem_allocator_t *scope)
 
     history->scope = scope;
     history->model = kafka_model_new(scope);
+    history->model->brokers = kafka_brokers_new(scope);
     struct kafka_identity *unknown = wmem_new0(scope, struct kafka_identity);
     kafka_model_identify(history->model, unknown, &(struct kafka_endpoint){0});
     history->unknown_sender = unknown;

@@ -16,6 +16,7 @@ enum subject {
     MEMBER,     /* a server name or IP address; as for SERVER, or 0 for any port. The fact has only the cluster. */
     NODE_ID,    /* NULL; an ID. The fact has the clusters that use it. */
     LISTENER,   /* a cluster ID, or NULL for any; the node ID and a port */
+    LOCATION,   /* as for LISTENER, but the text is an advertised IP address */
     RACK,       /* a cluster ID, or NULL for any; the node ID */
 };
 
@@ -30,7 +31,8 @@ struct fact {
     struct kafka_broker_id node; /* the ID is negative after a conflict, and the cluster is a label */
     uint32_t frame;              /* of the first evidence */
     uint32_t conflict_frame;     /* 0 if there was no conflict */
-    const char *text;            /* of a LISTENER or RACK; for a SERVER, a TLS server name that led to it */
+    /* The value of a LISTENER, LOCATION or RACK; a SERVER's TLS server name; an ADVERTISED broker's former address. */
+    const char *text;
 };
 
 struct kafka_brokers {
@@ -224,9 +226,14 @@ void kafka_brokers_advertise(const struct kafka_model *model, struct kafka_broke
         set_text(model, node_key(LISTENER, node, (uint16_t)port), node,
                  with_port(model, parsed.name, (uint16_t)port, true));
     }
+    const struct key location = node_key(LOCATION, node, (uint16_t)port);
+    const char *before = find(model, location)->text;
+    const char *now = ip_address(model, parsed.addresses);
+    record(model, location, node, now, frame);
     for (const struct kafka_endpoint *at = parsed.addresses; at < parsed.addresses + parsed.count; at++) {
         kafka_brokers_add_endpoint(model->brokers, at);
-        record(model, (struct key){ADVERTISED, ip_address(model, at), at->port}, node, NULL, frame);
+        record(model, (struct key){ADVERTISED, ip_address(model, at), at->port}, node, before != now ? before : NULL,
+               frame);
         /* A broker that lists its own address is identified even if others have had that address. */
         if (sender != NULL && kafka_endpoints_equal(at, &sender->endpoint)) {
             kafka_peer_add_evidence(model, sender, KAFKA_RULE_ADDRESS, node, frame);
@@ -297,6 +304,9 @@ static void look_up(const struct kafka_model *model, const struct kafka_broker_p
         tcp != NULL && tcp->talker != NULL &&
         (name != NULL || server->text != NULL || (peer->flow->has_preamble && !tcp->has_tls_handshake));
     bool is_reassigned = server->frame < advertised->conflict_frame && advertised->conflict_frame < start;
+    /* If a broker has moved to this address, the connections that had ended by then led to its predecessor. */
+    bool precedes_move =
+        advertised->text != NULL && tcp != NULL && MAX(start, peer->flow->last_payload.frame) < advertised->frame;
     const struct {
         const struct fact *fact;
         enum kafka_broker_rule rule;
@@ -304,9 +314,9 @@ static void look_up(const struct kafka_model *model, const struct kafka_broker_p
     } rules[] = {
         {find(model, (struct key){ADVERTISED, name, port}), KAFKA_RULE_SERVER_NAME, name != NULL},
         {find(model, (struct key){ADVERTISED, name, 0}), KAFKA_RULE_SERVER_NAME, name != NULL},
-        {advertised, KAFKA_RULE_ADDRESS, true},
+        {advertised, KAFKA_RULE_ADDRESS, !precedes_move},
         {find(model, (struct key){ADVERTISED, ip_address(model, translated), translated->port}), KAFKA_RULE_ADDRESS,
-         true},
+         translated != &peer->endpoint},
         {server, KAFKA_RULE_SAME_ADDRESS, !may_be_routed && !is_reassigned},
         {find(model, (struct key){FOLLOWER, ip, port}), KAFKA_RULE_REPLICA_ID, !may_be_routed && server->frame == 0},
         /* An older connection may go to a stale bootstrap address, or to a cluster whose Metadata is missing. */

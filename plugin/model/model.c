@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "model/model.h"
 
-#include "model/brokers.h"
-
 struct kafka_model *kafka_model_new(wmem_allocator_t *scope)
 {
     struct kafka_model *model = wmem_new0(scope, struct kafka_model);
@@ -11,7 +9,6 @@ struct kafka_model *kafka_model_new(wmem_allocator_t *scope)
     model->topic_ids = kafka_topic_ids_new(scope);
     model->strings = kafka_strings_new(scope);
     model->topics = kafka_topics_new(scope, model->topic_ids, model->strings);
-    model->brokers = kafka_brokers_new(scope);
     return model;
 }
 

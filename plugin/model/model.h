@@ -26,7 +26,7 @@ struct kafka_model {
     wmem_array_t *subscribers; /* private to events.c; NULL if there are none */
 };
 
-/* Allocates an empty model that lives as long as `scope`. */
+/* Allocates an empty model that lives as long as `scope`. The caller sets `brokers`. */
 struct kafka_model *kafka_model_new(wmem_allocator_t *scope);
 
 /* Interns a name as kafka_name_to_text() formats it. Returns NULL if it is empty. */

@@ -20,7 +20,9 @@ pytestmark = pytest.mark.usefixtures("installed", "worker_threads")
 def report_rows(path: Path, scratch: Path) -> dict[str, str]:
     """Returns the number of requests in each row of the report's brokers, by label."""
     assert main(["report", str(path), "-o", str(scratch / "report.html")]) == 0
-    section = (scratch / "report.html").read_text(encoding="utf-8").partition('id="brokers"')[2].partition("</table>")[0]
+    section = (
+        (scratch / "report.html").read_text(encoding="utf-8").partition('id="brokers"')[2].partition("</table>")[0]
+    )
     return dict(re.findall(r'<tr[^>]*>\s*<td>([^<]*?) ?(?:<small>.*?)?</td>\s*<td class="n">(.*?)</td>', section))
 
 

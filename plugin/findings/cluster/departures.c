@@ -108,6 +108,11 @@ static void on_message(void *context, const struct kafka_decoded *message)
     broker->tcp = message->connection->tcp;
 }
 
+static bool is_outage(const struct kafka_finding *finding)
+{
+    return finding->kind == KAFKA_FINDING_BROKER_DOWN || finding->kind == KAFKA_FINDING_BROKER_FROZEN;
+}
+
 /* Returns whether a finding began shortly before the departure, and shows that the broker had stopped working. */
 static bool is_onset(const struct kafka_finding *finding, const struct departure *departure)
 {
@@ -119,10 +124,24 @@ static bool is_onset(const struct kafka_finding *finding, const struct departure
         return false;
     }
     /* A client may refresh its metadata only after a request has timed out, long after the outage began. */
-    if (is_same && (finding->kind == KAFKA_FINDING_BROKER_DOWN || finding->kind == KAFKA_FINDING_BROKER_FROZEN)) {
+    if (is_same && is_outage(finding)) {
         return lead <= MAX(MAX_DELAY, finding->delay + MIN_DELAY);
     }
     return is_stall && lead <= MAX_DELAY && (is_same || finding->advice == KAFKA_ADVICE_REQUEST_STALLED_REPLICATION);
+}
+
+/* Returns the outage of an unidentified broker that began at `onset`, or NULL. */
+static struct kafka_finding *find_unidentified(const struct kafka_finding_report *report,
+                                               const struct departure *departure, const nstime_t *onset)
+{
+    KAFKA_FOR_EACH (struct kafka_finding, finding, report->findings) {
+        if (is_outage(finding) && finding->broker < 0 &&
+            !kafka_clusters_differ(finding->cluster, departure->listing->cluster_id) &&
+            ABS(kafka_time_between(onset, &finding->evidence.first.time)) < MIN_DELAY) {
+            return finding;
+        }
+    }
+    return NULL;
 }
 
 static struct kafka_finding *add_finding(struct kafka_finding_report *report, const struct departure *departure,
@@ -164,8 +183,7 @@ static void report_departure(struct kafka_finding_report *report, const struct d
         if (!is_onset(finding, departure)) {
             continue;
         }
-        bool is_outage = finding->kind == KAFKA_FINDING_BROKER_DOWN || finding->kind == KAFKA_FINDING_BROKER_FROZEN;
-        if (is_outage &&
+        if (is_outage(finding) &&
             (outage == NULL || finding->kind < outage->kind ||
              (finding->kind == outage->kind && finding->evidence.first.frame < outage->evidence.first.frame))) {
             outage = finding;
@@ -175,11 +193,14 @@ static void report_departure(struct kafka_finding_report *report, const struct d
     if (onset == NULL) {
         return;
     }
+    outage = outage != NULL ? outage : find_unidentified(report, departure, &onset->time);
     outage = outage != NULL ? outage : add_finding(report, departure, onset);
     kafka_evidence_add(&outage->evidence, onset);
     const nstime_t *start = &outage->evidence.first.time;
-    kafka_finding_observe(report, outage, "After %s, Metadata no longer listed the broker",
-                          kafka_describe_duration(report, kafka_time_between(start, &departure->at.time)));
+    kafka_finding_observe(report, outage, "After %s, Metadata no longer listed %s",
+                          kafka_describe_duration(report, kafka_time_between(start, &departure->at.time)),
+                          outage->broker >= 0 ? "the broker"
+                                              : wmem_strdup_printf(report->scope, "broker %d", departure->listing->id));
     outage->is_ongoing = departure->back.frame == 0 && outage->end_frame < departure->at.frame;
     if (outage->is_ongoing) {
         kafka_finding_observe(report, outage, "It was not seen to return");

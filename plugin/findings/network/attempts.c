@@ -35,6 +35,7 @@ enum failure { IGNORED, REFUSED, REJECTED, FAILURE_KINDS };
 struct server {
     struct kafka_frame_time last_data;
     const struct kafka_link *last_link; /* the connection that carried it */
+    const struct kafka_link *crashed;   /* the latest whose start was not captured and that has_crashed(); or NULL */
 };
 
 /* Consecutive failures of one host to connect to one listener. */
@@ -71,6 +72,13 @@ static int64_t count_attempts(const struct run *run)
     return run->attempts[IGNORED] + run->attempts[REFUSED] + run->attempts[REJECTED];
 }
 
+/* Returns the server's IP address and port, as kafka_broker.address has them without a server name. */
+static const char *bare_address(const struct scan *scan, const struct kafka_link *link)
+{
+    return kafka_broker_of(scan->report->history->model, &(struct kafka_broker_peer){.endpoint = link->server->sender})
+        .address;
+}
+
 static void add_failure(const struct scan *scan, struct run *run, const struct kafka_link *link, enum failure failure)
 {
     const struct kafka_key listener = {.name = link->broker.address};
@@ -79,6 +87,14 @@ static void add_failure(const struct scan *scan, struct run *run, const struct k
 
     if (run->links.count == 0 && server != NULL) {
         run->previous = server->last_link;
+    } else if (run->links.count == 0) {
+        /* A connection that predates the capture has no server name. If it has just ended, this attempt replaces it. */
+        const struct server *bare =
+            kafka_lru_find(scan->servers, &(struct kafka_key){.name = bare_address(scan, link)});
+        if (bare != NULL && bare->crashed != NULL &&
+            ABS(kafka_time_between(&bare->crashed->closed.time, &times[0]->time)) < MIN_DURATION) {
+            run->previous = bare->crashed;
+        }
     }
     kafka_link_tally_add(&run->links, link);
     run->attempts[failure] += failure == REJECTED ? 1 : link->client->syn_count;
@@ -260,8 +276,9 @@ static void add_success(const struct scan *scan, const struct kafka_link *link, 
     for (size_t i = 0; i < G_N_ELEMENTS(keys); i++) {
         struct server *server = kafka_lru_get(scan->servers, &keys[i]);
         if (link->server->last_payload.frame > server->last_data.frame) {
-            *server = (struct server){link->server->last_payload, link};
+            *server = (struct server){link->server->last_payload, link, server->crashed};
         }
+        server->crashed = link->client->syn.frame == 0 && has_crashed(link) ? link : server->crashed;
     }
 }
 
@@ -281,9 +298,7 @@ static void report_findings(const void *state G_GNUC_UNUSED, struct kafka_findin
         } else if (link->server->last_payload.frame != 0) {
             add_success(&scan, link, link->broker.address);
             /* An attempt that fails before TLS has no server name, so a success also counts for the bare address. */
-            const char *bare =
-                kafka_broker_of(report->history->model, &(struct kafka_broker_peer){.endpoint = link->server->sender})
-                    .address;
+            const char *bare = bare_address(&scan, link);
             if (bare != link->broker.address) {
                 add_success(&scan, link, bare);
             }

@@ -211,7 +211,7 @@ static struct drop classify(const struct kafka_lru *listeners, const struct kafk
     }
     /* If the client's own firewall rejects its packets, only the errors are captured. */
     const struct kafka_icmp *icmp = kafka_tcp_pending_icmp(link->client);
-    if (icmp != NULL && icmp->kind != KAFKA_ICMP_TOO_BIG &&
+    if (icmp != NULL && icmp->kind != KAFKA_ICMP_TOO_BIG && (!is_closed || link->closed.frame > icmp->since.frame) &&
         kafka_time_between(&icmp->since.time, &icmp->at.time) >= PROMPT) {
         drop.at = icmp->since;
         drop.cause = UNDELIVERED;

@@ -137,7 +137,7 @@ static void scan_rejection(const struct scan *scan, const struct kafka_link *lin
     struct outage *outage =
         is_harmless && kafka_link_is_rejected(link) ? get_outage(scan, link->server, link->tcp->first.frame) : NULL;
 
-    if (outage != NULL && find_server_close(outage->silence) != 0) {
+    if (outage != NULL && outage->attempts == outage->closed && find_server_close(outage->silence) != 0) {
         outage->attempts++;
         outage->closed++;
         kafka_evidence_add(&outage->evidence, &link->tcp->first);
@@ -245,8 +245,8 @@ static void report_down(const struct scan *scan, const struct outage *outage)
     kafka_finding_observe(report, finding, "The capture has %s to %s", describe_failures(report, outage),
                           outage->broker.address);
     if (outage->closed > 0) {
-        kafka_finding_observe(report, finding, "%s accepted %" PRId64 " of them, and closed each without a response",
-                              kafka_format_endpoint(report->scope, &outage->server->sender), outage->closed);
+        kafka_finding_observe(report, finding, "%s accepted them and closed them without a response",
+                              kafka_format_endpoint(report->scope, &outage->server->sender));
     }
     kafka_observe_other_names(report, finding, outage->server);
     observe_led(report, finding, leader,

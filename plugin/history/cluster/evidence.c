@@ -53,7 +53,7 @@ static const struct kafka_leadership *find_leadership(const struct kafka_decoded
     }
     /* A client that started before the capture may use the same topic name in a cluster whose Metadata is missing. */
     bool may_be_elsewhere = own == NULL && label != NULL && response->connection->lacks_handshake;
-    return label == kafka_cluster_id(label) && !may_be_elsewhere ? latest : NULL;
+    return !kafka_clusters_are_several(label) && !may_be_elsewhere ? latest : NULL;
 }
 
 /* Only the first success after each report of a leader counts, because that is when the report is freshest. */

@@ -63,12 +63,19 @@ def test_true_broker_of_each_connection(name: str) -> None:
     ],
 )
 def test_the_tree_shows_the_evidence(tshark: Tshark, name: str, evidence: str) -> None:
-    assert tshark.fields(case(f"names/{name}"), ["kafka.broker"], ["-2", "-Y", f'kafka.broker.evidence == "{evidence}"'])
+    assert tshark.fields(
+        case(f"names/{name}"), ["kafka.broker"], ["-2", "-Y", f'kafka.broker.evidence == "{evidence}"']
+    )
 
 
 @pytest.mark.parametrize(
     "name, clusters",
-    [("killed-by-name", 1), ("healthy-roll-reuses-address", 1), ("healthy-follower-fetch", 1), ("healthy-two-clusters", 2)],
+    [
+        ("killed-by-name", 1),
+        ("healthy-roll-reuses-address", 1),
+        ("healthy-follower-fetch", 1),
+        ("healthy-two-clusters", 2),
+    ],
 )
 def test_one_row_for_each_broker(name: str, clusters: int) -> None:
     path = case(f"names/{name}")
@@ -106,7 +113,9 @@ def test_server_names_without_keys(name: str, broker: int, scratch: Path) -> Non
 def write(client: Client, offset: int = 0, error: int = 0) -> None:
     """Writes to the partition that the client's broker leads."""
     now = client.traffic.time_ns // 10**6
-    client.produce(client.traffic.batch(base_timestamp=now, max_timestamp=now), offset, client.broker - 1, error, delay=2)
+    client.produce(
+        client.traffic.batch(base_timestamp=now, max_timestamp=now), offset, client.broker - 1, error, delay=2
+    )
     client.tcp.flags(CLIENT, ACK)
 
 

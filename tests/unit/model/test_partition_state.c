@@ -163,11 +163,12 @@ static void test_log_end(void **state)
     assert_int_equal(kafka_partition_log_end(rig->by_name).offset, 21);
 }
 
-static const struct kafka_endpoint brokers[] = {{{10, 0, 0, 1}, 4, 9092}, {{10, 0, 0, 2}, 4, 9092}};
+static const struct kafka_broker_peer brokers[] = {{.known.node.id = 1}, {.known.node.id = 2}};
 
 /* `isr` has a digit for each broker. Frames are a second apart. */
-static void update_from(const struct kafka_endpoint *source, const struct rig *rig, struct kafka_partition *partition,
-                        int32_t leader, int32_t epoch, const char *isr, uint32_t frame)
+static void update_from(const struct kafka_broker_peer *source, const struct rig *rig,
+                        struct kafka_partition *partition, int32_t leader, int32_t epoch, const char *isr,
+                        uint32_t frame)
 {
     struct builder ids = {.size = 0};
 

@@ -157,7 +157,9 @@ class Names:
         """Returns the broker's ID, with its cluster if a capture has several; or else its address."""
         if row["broker"] is None:
             return str(self.brokers.get(row["broker_address"], row["broker_address"]))
-        return f"{row['broker']} in {row['cluster_id']}" if self.has_clusters and row["cluster_id"] else str(row["broker"])
+        return (
+            f"{row['broker']} in {row['cluster_id']}" if self.has_clusters and row["cluster_id"] else str(row["broker"])
+        )
 
 
 def collect(tables: Tables, names: Names) -> dict[Subject, Values]:
@@ -169,7 +171,9 @@ def collect(tables: Tables, names: Names) -> dict[Subject, Values]:
     subjects: dict[Subject, Values] = {
         Subject("cluster"): {
             "ID": _setting(row["cluster_id"] for row in sections["cluster"]),
-            "brokers": _setting(names.broker(row) if names.has_clusters else row["broker"] for row in listed if sections["cluster"]),
+            "brokers": _setting(
+                names.broker(row) if names.has_clusters else row["broker"] for row in listed if sections["cluster"]
+            ),
         },
         **{Subject("error", *key): {"errors/s": Rate(count, duration, is_rare=True)} for key, count in errors.items()},
     }
