@@ -16,6 +16,7 @@ from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import Batch, sample_batch
 from tests.common.tshark import REPO, scratch_dir
 from tests.project.docs.example_capture import ORDERS, produce_request, produce_response
+from tests.report.findings.test_shared_names import STARTS, connect, migration
 
 pytestmark = pytest.mark.usefixtures("worker_threads")
 
@@ -90,6 +91,16 @@ def test_lag_is_the_committed_lag(sql, scratch: Path) -> None:
     client.request(offset_commit(3, ("orders", 0, 209), ("orders", 1, 100), ("orders", 2, 901)))
     assert main(["ingest", str(capture.write(scratch / "made.pcap")), "-o", str(scratch / "out")]) == 0
     assert sql("lag", directory=scratch / "out")[-1].split(",")[1:] == ["g", "orders", "1491", "800", "3", "1"]
+
+
+def test_two_clusters_give_no_false_lag_or_retry(sql, scratch: Path) -> None:
+    traffic = migration()
+    for cluster in STARTS:
+        connect(traffic, cluster).produce(traffic.batch(producer_id=7, producer_epoch=0, base_sequence=0), 10**6)
+    out = scratch / "out"
+    assert main(["ingest", str(traffic.write(scratch / "made.pcap")), "-o", str(out)]) == 0
+    for query in "retries", "findings", "timeline", "FROM partitions WHERE lag <> 5":
+        assert sql(query, directory=out)[1:] == []
 
 
 def test_old_versions_match_the_schema() -> None:
