@@ -54,7 +54,7 @@ struct kafka_finding {
     const char *group;     /* interned */
     const char *client_id; /* interned */
     const char *host;      /* the client's address */
-    const char *address;   /* of the broker or host concerned, without the port */
+    const char *address;   /* kafka_broker.host, or the IP address of another host concerned */
     const char *cluster;   /* a label (model/clusters.h); in a finished report, the ID if there are several clusters */
     int64_t offset;        /* the first offset concerned */
     int64_t count;         /* the main number, such as the records lost */

@@ -296,10 +296,11 @@ static bool mixes_clusters(const struct kafka_finding *finding)
     case KAFKA_FINDING_RECORDS_REREAD:
     case KAFKA_FINDING_RESTART_LOOP:
         return kafka_topic_is_shared(topic, KAFKA_USE_READ);
+    case KAFKA_FINDING_LAG_GROWING:
+        return kafka_topic_is_shared(topic, KAFKA_USE_READ) || is_group_shared;
     case KAFKA_FINDING_ACKED_RECORDS_LOST:
     case KAFKA_FINDING_KEY_SPLIT:
     case KAFKA_FINDING_CONSUMER_STALLED:
-    case KAFKA_FINDING_LAG_GROWING:
         return kafka_topic_is_shared(topic, KAFKA_USE_OFFSETS) || is_group_shared;
     case KAFKA_FINDING_UNASSIGNED_PARTITIONS:
     case KAFKA_FINDING_HOT_PARTITION:

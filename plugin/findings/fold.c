@@ -327,10 +327,10 @@ static int compare_effects(const void *one, const void *other)
     return compare_faults(*(const struct kafka_finding *const *)one, *(const struct kafka_finding *const *)other, true);
 }
 
-/* Waits on encrypted connections weigh by their length, because their count is only that of the connections. */
+/* Returns the count. Encrypted waits count only connections, so they rank last, by their length. */
 static int64_t weight_of(const struct kafka_finding *finding)
 {
-    return finding->advice == KAFKA_ADVICE_REQUEST_STALLED_ENCRYPTED ? finding->delay : finding->count;
+    return finding->advice == KAFKA_ADVICE_REQUEST_STALLED_ENCRYPTED ? INT64_MIN + finding->delay : finding->count;
 }
 
 /* By severity, then by descending weight. */

@@ -181,7 +181,7 @@ const char *kafka_describe_duration(const struct kafka_finding_report *report, i
 const char *kafka_describe_silence(enum kafka_silence_kind silence)
 {
     return silence == KAFKA_SILENT_PROCESS
-               ? "The broker sent nothing on any connection, although TCP acknowledged packets"
+               ? "The broker sent nothing on any connection, although its host or a proxy acknowledged packets"
                : "The broker sent nothing on any captured connection";
 }
 

@@ -537,6 +537,8 @@ static void track_usage(const struct kafka_decoded *response)
     const struct kafka_topic *previous = NULL;
 
     if (response->sender->group != NULL) {
+        bool is_served = response->sender->member != NULL || is_commit || api_key == KAFKA_API_JOIN_GROUP;
+        usage.use = is_served ? KAFKA_USE_READ : KAFKA_USE_LEADERS;
         kafka_usage_add(&response->sender->group->usages, &usage);
     }
     usage.use = api_key == KAFKA_API_METADATA  ? KAFKA_USE_LEADERS

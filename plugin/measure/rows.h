@@ -122,7 +122,7 @@ struct kafka_meter {
     uint64_t messages;
     int64_t unmatched;   /* responses */
     const char *cluster; /* label of the responses with partitions */
-    bool lacks_cluster;  /* that of one of them was unknown */
+    bool lacks_cluster;  /* such a response came from an unknown cluster */
 
     /* Of the current message and record set. */
     struct kafka_frame_time now;

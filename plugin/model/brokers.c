@@ -13,7 +13,8 @@ enum subject {
     ADVERTISED, /* a host name or IP address, or NULL for any name; the port, or 0 for any */
     FOLLOWER,   /* a follower's IP address; the port that it fetches from */
     SERVER,     /* an IP address; the port and the number of restarts. The fact comes from connections to it. */
-    MEMBER,     /* a server name or IP address; as for SERVER, or 0 for any port. The fact has only the cluster. */
+    HOST,       /* a host; 0. The fact comes from connections to any of its ports that are not advertised by address. */
+    MEMBER,     /* a host, or NULL for any; as for SERVER, or 0 for any port. The fact has only the cluster. */
     NODE_ID,    /* NULL; an ID. The fact has the clusters that use it. */
     LISTENER,   /* a cluster ID, or NULL for any; the node ID and a port */
     LOCATION,   /* as for LISTENER, but the text is an advertised IP address */
@@ -161,15 +162,27 @@ const char *kafka_listener_name(const struct kafka_model *model, struct kafka_na
                      parsed.count == 0);
 }
 
-/* Returns the peer's interned TLS server name. NULL if it has none, or if that only spells an address. */
-static const char *server_name(const struct kafka_model *model, const struct kafka_broker_peer *peer)
+static const char *server_name(const struct kafka_broker_peer *peer)
 {
-    const char *name = peer->flow != NULL ? kafka_tcp_server_name(peer->flow) : NULL;
+    return peer->flow != NULL ? kafka_tcp_server_name(peer->flow) : NULL;
+}
+
+/* Interns a TLS server name. Returns NULL for NULL, for an IP address and for "localhost". */
+static const char *intern_name(const struct kafka_model *model, const char *name)
+{
     struct kafka_endpoint unused[2];
 
     return name != NULL && kafka_parse_endpoints(name, 0, unused) == 0
                ? kafka_strings_intern(model->strings, name, false)->text
                : NULL;
+}
+
+/* Returns the peer's interned server name, or else its IP address. */
+static const char *host_of(const struct kafka_model *model, const struct kafka_broker_peer *peer)
+{
+    const char *name = intern_name(model, server_name(peer));
+
+    return name != NULL ? name : ip_address(model, &peer->endpoint);
 }
 
 static struct key server_key(enum subject subject, const char *host, const struct kafka_broker_peer *peer)
@@ -263,7 +276,11 @@ void kafka_peer_add_evidence(const struct kafka_model *model, struct kafka_broke
     if (peer->endpoint.length == 0) {
         return;
     }
-    record(model, server_key(SERVER, ip_address(model, &peer->endpoint), peer), node, server_name(model, peer), frame);
+    record(model, server_key(SERVER, ip_address(model, &peer->endpoint), peer), node,
+           intern_name(model, server_name(peer)), frame);
+    if (node.id >= 0 && rule != KAFKA_RULE_ADDRESS) {
+        record(model, (struct key){HOST, host_of(model, peer), 0}, node, NULL, frame);
+    }
     /* If an advertised port leads to another broker, ports are mapped, and that one identifies nothing. */
     const struct key port = {ADVERTISED, NULL, peer->endpoint.port};
     if (node.id >= 0 && find(model, port)->node.id >= 0) {
@@ -278,10 +295,11 @@ void kafka_peer_set_cluster(const struct kafka_model *model, struct kafka_broker
     }
     peer->cluster = kafka_clusters_join(peer->cluster, cluster);
     peer->generation = 0;
-    const char *host = kafka_broker_of(model, peer).host;
+    const char *host = host_of(model, peer);
     if (host != NULL) {
         record(model, server_key(MEMBER, host, peer), (struct kafka_broker_id){cluster, -1}, NULL, 0);
         record(model, (struct key){MEMBER, host, 0}, (struct kafka_broker_id){cluster, -1}, NULL, 0);
+        record(model, (struct key){MEMBER, NULL, 0}, (struct kafka_broker_id){cluster, -1}, NULL, 0);
     }
 }
 
@@ -307,22 +325,24 @@ static void look_up(const struct kafka_model *model, const struct kafka_broker_p
     /* If a broker has moved to this address, the connections that had ended by then led to its predecessor. */
     bool precedes_move =
         advertised->text != NULL && tcp != NULL && MAX(start, peer->flow->last_payload.frame) < advertised->frame;
+    /* Only Metadata lists all brokers, and so shows that a name or a port is unique. */
+    bool has_metadata = find(model, (struct key){MEMBER, NULL, 0})->node.cluster != NULL;
+    /* Other clusters use the same ports: the host must have sent Metadata, or be one that was tried afterward. */
+    bool is_related = find(model, (struct key){MEMBER, ip, 0})->node.cluster != NULL ||
+                      (tcp != NULL && start > by_port->frame && !peer->flow->source->has_sent && tcp->talker == NULL);
     const struct {
         const struct fact *fact;
         enum kafka_broker_rule rule;
         bool applies;
     } rules[] = {
         {find(model, (struct key){ADVERTISED, name, port}), KAFKA_RULE_SERVER_NAME, name != NULL},
-        {find(model, (struct key){ADVERTISED, name, 0}), KAFKA_RULE_SERVER_NAME, name != NULL},
+        {find(model, (struct key){ADVERTISED, name, 0}), KAFKA_RULE_SERVER_NAME, name != NULL && has_metadata},
         {advertised, KAFKA_RULE_ADDRESS, !precedes_move},
         {find(model, (struct key){ADVERTISED, ip_address(model, translated), translated->port}), KAFKA_RULE_ADDRESS,
          translated != &peer->endpoint},
         {server, KAFKA_RULE_SAME_ADDRESS, !may_be_routed && !is_reassigned},
         {find(model, (struct key){FOLLOWER, ip, port}), KAFKA_RULE_REPLICA_ID, !may_be_routed && server->frame == 0},
-        /* An older connection may go to a stale bootstrap address, or to a cluster whose Metadata is missing. */
-        {by_port, KAFKA_RULE_PORT,
-         !may_be_routed && kafka_clusters_listings(model) != NULL &&
-             (start > by_port->frame || find(model, (struct key){MEMBER, ip, 0})->node.cluster != NULL)},
+        {by_port, KAFKA_RULE_PORT, !may_be_routed && has_metadata && is_related},
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(rules); i++) {
@@ -338,17 +358,41 @@ static void look_up(const struct kafka_model *model, const struct kafka_broker_p
         broker->node.cluster != NULL ? broker->node.cluster : kafka_cluster_id(advertised->node.cluster);
 }
 
+/* Derives the broker's addresses from its host and its ID. */
+static void set_addresses(const struct kafka_model *model, const struct kafka_broker_peer *peer, const char *ip,
+                          struct kafka_broker *broker)
+{
+    uint16_t port = peer->endpoint.port;
+    const char *sent = intern_name(model, peer->flow != NULL ? peer->flow->tcp->server_name : NULL);
+    /* A port alone does not show that the client used the advertised name, which may be the one that fails. */
+    bool is_by_name = broker->rule > KAFKA_RULE_ADDRESS && broker->rule != KAFKA_RULE_PORT;
+    const char *advertised = is_by_name ? kafka_broker_listener(model, broker->node, port) : NULL;
+
+    broker->endpoint = with_port(model, ip, port, false);
+    broker->address = broker->host != ip ? with_port(model, broker->host, port, false) : broker->endpoint;
+    broker->target = sent != NULL ? with_port(model, sent, port, false) : broker->endpoint;
+    broker->listener = advertised != NULL ? advertised : broker->address;
+    if (find(model, (struct key){HOST, broker->host, 0})->conflict_frame != 0) {
+        broker->host = broker->address;
+    }
+}
+
+static bool is_current(const struct kafka_model *model, const struct kafka_broker_peer *peer)
+{
+    return peer->generation == model->brokers->generation && peer->server_name == server_name(peer);
+}
+
 struct kafka_broker kafka_broker_of(const struct kafka_model *model, const struct kafka_broker_peer *peer)
 {
-    if (peer == NULL || peer->generation == model->brokers->generation) {
+    if (peer == NULL || is_current(model, peer)) {
         return peer != NULL ? peer->known : (struct kafka_broker){.node.id = -1};
     }
-    const char *name = server_name(model, peer);
-    const char *host = name != NULL ? name : ip_address(model, &peer->endpoint);
+    const char *name = intern_name(model, server_name(peer));
+    const char *ip = ip_address(model, &peer->endpoint);
+    const char *host = name != NULL ? name : ip;
     const char *cluster = kafka_cluster_id(
         peer->cluster != NULL ? peer->cluster : find(model, server_key(MEMBER, host, peer))->node.cluster);
-    struct kafka_broker broker = {
-        {cluster, -1}, .host = host, .address = with_port(model, host, peer->endpoint.port, false)};
+    struct kafka_broker broker = {.node = {cluster, -1}};
 
     if (peer->endpoint.length > 0) {
         look_up(model, peer, name, &broker);
@@ -360,30 +404,29 @@ struct kafka_broker kafka_broker_of(const struct kafka_model *model, const struc
         broker.rule = peer->rule;
     }
     broker.node = kafka_broker_id_resolve(model, broker.node);
-    broker.listener =
-        broker.rule > KAFKA_RULE_ADDRESS ? kafka_broker_listener(model, broker.node, peer->endpoint.port) : NULL;
-    broker.listener = broker.listener != NULL ? broker.listener : broker.address;
+    broker.host = broker.rule == KAFKA_RULE_ADDRESS ? ip : host;
+    set_addresses(model, peer, ip, &broker);
     return broker;
 }
 
 void kafka_peer_update(const struct kafka_model *model, struct kafka_broker_peer *peer, uint32_t frame)
 {
-    if (peer->generation != model->brokers->generation) {
+    if (!is_current(model, peer)) {
         peer->known = kafka_broker_of(model, peer);
         peer->generation = model->brokers->generation;
+        peer->server_name = server_name(peer);
     }
-    /* Keep a match with an advertised address, which may be reassigned. A bootstrapping client may be in a new cluster.
-     */
+    /* Keep a match by address, in case that is reassigned. A bootstrapping client may be in a new cluster. */
     enum kafka_broker_rule rule = peer->known.rule;
-    if (peer->is_working && rule != peer->rule && (rule == KAFKA_RULE_SERVER_NAME || rule == KAFKA_RULE_ADDRESS)) {
+    if (peer->is_working && rule != peer->rule && rule == KAFKA_RULE_ADDRESS) {
         kafka_peer_add_evidence(model, peer, rule, peer->known.node, frame);
     }
 }
 
 bool kafka_brokers_equal(const struct kafka_broker *one, const struct kafka_broker *other)
 {
-    return one->node.id >= 0 && other->node.id >= 0 ? !nodes_conflict(one->node, other->node)
-                                                    : one->address == other->address;
+    return !kafka_clusters_differ(one->node.cluster, other->node.cluster) &&
+           (one->node.id >= 0 && other->node.id >= 0 ? one->node.id == other->node.id : one->address == other->address);
 }
 
 struct kafka_broker_id kafka_broker_id_resolve(const struct kafka_model *model, struct kafka_broker_id node)

@@ -38,10 +38,12 @@ struct kafka_broker_id {
 struct kafka_broker {
     struct kafka_broker_id node;
     enum kafka_broker_rule rule; /* that gave the ID */
-    const char *host;            /* the TLS server name, or else the IP address */
-    const char *address;         /* the same with the port: "kafka-1:9092", "10.0.0.1:9092" or "[::1]:9092" */
+    const char *address; /* the TLS server name, or else the IP address, and the port: "kafka-1:9092", "[::1]:9092" */
+    const char *host;    /* `address` without the port, unless that host leads to several brokers */
     /* The advertised host name and port if known, or else `address`. It outlasts a change of the IP address. */
     const char *listener;
+    const char *endpoint; /* the IP address and port */
+    const char *target;   /* like `address`, but keeps a server name that turns out to identify nothing */
 };
 
 /* The broker side of a connection. Must be zero-initialized. */
@@ -50,6 +52,7 @@ struct kafka_broker_peer {
     const struct kafka_tcp_flow *flow; /* the server's, before address translation; NULL without TCP */
     struct kafka_broker known;         /* as of the latest kafka_peer_update() */
     uint32_t generation;               /* of the model when `known` was set; reset it to 0 after any change */
+    const char *server_name;           /* kafka_tcp_server_name() when `known` was set */
     bool is_working;                   /* it has received a request that is not part of bootstrapping */
     /* The connection's own evidence: */
     enum kafka_broker_rule rule; /* the strongest so far */

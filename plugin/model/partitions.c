@@ -86,10 +86,27 @@ static bool has_stale_epoch(const struct kafka_leadership *known, const struct k
     return kafka_time_between(&known->confirmed, now) < (is_same_broker ? MAX_REORDERING : MAX_METADATA_LAG);
 }
 
+/* Sets aside the leadership of another cluster, and restores that of this one. Two clusters are kept. */
+static void select_cluster(struct kafka_partition *partition, const char *cluster)
+{
+    struct kafka_leadership *kept = partition->elsewhere;
+
+    if (partition->leadership != NULL && kafka_clusters_differ(partition->leadership->cluster, cluster)) {
+        partition->elsewhere = partition->leadership;
+        partition->leadership = kept;
+        if (kept != NULL && kept->cluster != cluster) {
+            *kept = unknown;
+        }
+    }
+}
+
 struct kafka_leadership *kafka_partition_update(const struct kafka_model *model, struct kafka_partition *partition,
                                                 const struct kafka_leadership_update *update,
                                                 const struct kafka_frame_time *now)
 {
+    const char *cluster = kafka_peer_cluster(model, update->source);
+
+    select_cluster(partition, cluster);
     const struct kafka_leadership previous = *latest_leadership(partition);
     struct kafka_event event = {.at = *now, .partition = partition, .previous = &previous};
     bool has_leader = update->leader != KAFKA_LEADER_UNKNOWN;
@@ -104,7 +121,7 @@ struct kafka_leadership *kafka_partition_update(const struct kafka_model *model,
         partition->leadership = wmem_new0(model->scope, struct kafka_leadership);
     }
     struct kafka_leadership *current = partition->leadership;
-    const char *cluster = kafka_clusters_join(current->cluster, kafka_peer_cluster(model, update->source));
+    cluster = cluster != NULL ? cluster : current->cluster;
     *current = previous;
     current->cluster = cluster;
     current->frame = now->frame;

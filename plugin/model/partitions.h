@@ -22,8 +22,8 @@ struct kafka_leadership {
     const struct kafka_broker_peer *source; /* of the latest update that was applied */
     nstime_t confirmed;                     /* time of that update */
     struct kafka_frame_time logged;         /* latest record in the metadata log; frame 0 if there was none */
-    const char *cluster; /* label (clusters.h) of the brokers that have reported this form of the partition */
-    bool is_disputed;    /* different leaders were named for the same epoch */
+    const char *cluster;                    /* ID of the cluster that reported it, or NULL */
+    bool is_disputed;                       /* different leaders were named for the same epoch */
 };
 
 /* What a message reports about a partition's replicas. */

@@ -34,6 +34,7 @@ struct kafka_partition {
     int32_t index;                   /* negative if the message names none */
     uint32_t derived_forms;          /* partitions created by kafka_partition_resolve() since a message named it */
     struct kafka_leadership *leadership;
+    struct kafka_leadership *elsewhere; /* the leadership in another cluster, or NULL */
     struct kafka_partition_log *log;
     struct kafka_follower *followers; /* NULL if there are none; see history/fetch/followers.c */
 };

@@ -76,5 +76,6 @@ bool kafka_topic_is_shared(const struct kafka_topic *topic, unsigned uses)
 
 bool kafka_group_is_shared(const struct kafka_group *group)
 {
-    return group != NULL && kafka_clusters_are_several(join_usages(group->usages, KAFKA_USE_READ, NULL));
+    return group != NULL && kafka_clusters_are_several(join_usages(
+                                group->usages, KAFKA_USE_READ, join_usages(group->usages, KAFKA_USE_LEADERS, NULL)));
 }

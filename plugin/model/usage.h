@@ -10,9 +10,9 @@
 #include "model/groups.h"
 
 enum kafka_use {
-    KAFKA_USE_READ = 1, /* fetches and committed offsets; for a group, any response */
+    KAFKA_USE_READ = 1, /* fetches and committed offsets; for a group, a response to a member or a commit */
     KAFKA_USE_WRITE = 2,
-    KAFKA_USE_LEADERS = 4, /* a response has named a leader */
+    KAFKA_USE_LEADERS = 4, /* a response has named a leader; for a group, any lookup */
     KAFKA_USE_OFFSETS = KAFKA_USE_READ | KAFKA_USE_WRITE,
 };
 
@@ -29,7 +29,7 @@ struct kafka_usage {
     const char *cluster; /* ID when it was added, or NULL; private */
 };
 
-/* Adds a copy of `usage` to the `usages` of a topic or group, unless it tells nothing new. First pass only. */
+/* Adds a copy of `usage` to the `usages` of a topic or group, unless it is redundant. First pass only. */
 void kafka_usage_add(wmem_array_t **usages, struct kafka_usage *usage);
 
 /* These use what is known so far, and return false for NULL. `uses` is a set of enum kafka_use. */

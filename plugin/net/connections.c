@@ -68,6 +68,7 @@ struct kafka_tcp_connections *kafka_tcp_connections_new(wmem_allocator_t *scope)
     all->scope = scope;
     all->by_endpoints = wmem_map_new(scope, hash_key, is_same_key);
     all->sources = wmem_map_new(scope, hash_endpoint, is_same_endpoint);
+    all->name_uses = wmem_map_new(scope, kafka_direct_hash, g_direct_equal);
     all->sightings = wmem_map_new(scope, kafka_int64_hash, g_int64_equal);
     all->tls_failures = wmem_map_new(scope, kafka_direct_hash, g_direct_equal);
     all->server_names = wmem_map_new(scope, kafka_str_hash, g_str_equal);
@@ -151,7 +152,36 @@ static void find_named_source(struct kafka_tcp_flow *flow)
         flow->named = wmem_new0(tcp->all->scope, struct kafka_tcp_source);
         source->sole_name = wmem_map_size(source->by_name) == 0 ? tcp->server_name : NULL;
         wmem_map_insert(source->by_name, tcp->server_name, flow->named);
+        if (!wmem_map_contains(tcp->all->name_uses, tcp->server_name)) {
+            wmem_map_insert(tcp->all->name_uses, tcp->server_name, wmem_new0(tcp->all->scope, struct kafka_name_use));
+        }
+        source->use = flow->named->use = wmem_map_lookup(tcp->all->name_uses, tcp->server_name);
     }
+}
+
+/* Tracks new data from a server with a name. */
+static void track_named_source(const struct kafka_tcp_flow *flow, const struct kafka_frame_time *now)
+{
+    struct kafka_name_use *use = flow->named->use;
+
+    if (flow->segments > 1 && use->latest != NULL && !kafka_addresses_equal(&use->latest->sender, &flow->sender)) {
+        use->concurrent[0] = use->latest->source;
+        use->concurrent[1] = flow->source;
+    }
+    use->latest = flow;
+    kafka_tcp_track_source(flow->named, now, false);
+}
+
+const char *kafka_tcp_server_name(const struct kafka_tcp_flow *server)
+{
+    const struct kafka_tcp_source *source = server->source;
+    const struct kafka_tcp_source *const *pair = source->sole_name != NULL ? source->use->concurrent : NULL;
+
+    /* A router may also have several addresses, but each of them then serves several names. */
+    if (pair != NULL && pair[0] != NULL && pair[0]->sole_name != NULL && pair[1]->sole_name != NULL) {
+        return NULL;
+    }
+    return server->has_origin || server->tcp->talker != NULL ? server->tcp->server_name : source->sole_name;
 }
 
 /* Returns whether a segment with new endpoints fits a flow that has had no packets, according to the peer's. */
@@ -355,8 +385,8 @@ static void track_waits(struct kafka_tcp_flow *flow, const struct kafka_tcp_segm
         &(struct kafka_tcp_data){segment->at, span.start, peer->sent.end, flow->burst.frame == segment->at.frame});
     kafka_tcp_track_source(flow->source, &segment->at, flow->segments == 1 && peer->syn.frame != 0);
     flow->restarts = flow->segments == 1 ? flow->source->restarts : flow->restarts;
-    if (flow->named != NULL) {
-        kafka_tcp_track_source(flow->named, &segment->at, false);
+    if (flow->named != NULL && flow->original == NULL) {
+        track_named_source(flow, &segment->at);
     }
     /* If the reply to this data was captured first, it is the peer that waits. */
     if (peer->last_payload.frame != 0 && span.end <= flow->answered) {

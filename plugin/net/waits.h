@@ -17,22 +17,28 @@ enum kafka_silence_kind {
     KAFKA_SILENT_PROCESS, /* no data arrived, but the host's TCP responded */
 };
 
+/* The endpoints that serve one TLS server name. */
+struct kafka_name_use {
+    const struct kafka_tcp_flow *latest;          /* that sent data */
+    const struct kafka_tcp_source *concurrent[2]; /* the latest two at different addresses that took turns; or NULL */
+};
+
 /* When an endpoint sent data, on any of its connections. Must be zero-initialized. */
 struct kafka_tcp_source {
     struct kafka_tcp_flow *latest; /* its flow in the connection that started last */
     bool has_sent;
-    bool is_plaintext; /* it has sent a Kafka message without TLS */
-    /* It has served a connection that had, or may have had, a PROXY header or no TLS server name: */
-    bool may_accept_proxy_header;
-    bool may_accept_no_name;
+    bool is_plaintext;            /* it has sent a Kafka message without TLS */
+    bool may_accept_proxy_header; /* it has served a connection with a PROXY header, or whose start is missing */
+    bool may_accept_no_name;      /* it has served a connection without a known TLS server name */
     nstime_t last_data;
     struct kafka_period silence;          /* the latest long one that has ended */
     bool was_alive;                       /* a packet without data arrived in the middle of it */
     struct kafka_frame_time sign_of_life; /* the first such packet in the ongoing silence */
-    bool is_interrupted; /* since its latest data, it has closed a connection or failed to accept one */
-    uint32_t restarts; /* times that it served a new connection after such a silence; it may be another process then */
-    wmem_map_t *by_name;   /* interned TLS server name → struct kafka_tcp_source of its connections; or NULL */
-    const char *sole_name; /* the key if there is exactly one; otherwise NULL */
+    bool is_interrupted;        /* since its latest data, it has closed a connection or failed to accept one */
+    uint32_t restarts;          /* times that it served a new connection after an interruption of at least a second */
+    wmem_map_t *by_name;        /* interned TLS server name → struct kafka_tcp_source of its connections; or NULL */
+    const char *sole_name;      /* the key if there is exactly one; otherwise NULL */
+    struct kafka_name_use *use; /* of the server name, in a source in `by_name` and in one with a `sole_name` */
 };
 
 /* The time from a flow's first data after the peer's to the peer's next data. */

@@ -346,7 +346,7 @@ static void warn_about_cluster(struct kafka_warnings *warnings, wmem_allocator_t
         is_usable = !is_unassigned && wmem_strbuf_get_len(filter) <= MAX_FILTER_LENGTH;
     }
     KAFKA_WARN(warnings, "several-clusters",
-               "results are incomplete for the topics and groups that another cluster shares with this one",
+               "results are incomplete, because this cluster shares topics or groups with another",
                is_usable ? "extract it with " COPY_COMMAND : "capture one cluster at a time", .detail = cluster,
                .filter = is_usable ? wmem_strbuf_get_str(filter) : NULL);
 }

@@ -21,6 +21,7 @@ from tests.common.messages import (
     string,
 )
 from tests.common.pcap_writer import Capture, Connection
+from tests.common.traffic import Client, Traffic
 from tests.common.tshark import Tshark
 
 METADATA = 3
@@ -157,12 +158,13 @@ def test_two_clusters(tshark: Tshark, scratch: Path) -> None:
 
 
 def test_second_cluster_with_host_names(tshark: Tshark, scratch: Path) -> None:
-    pcap = Capture()
-    exchange_metadata(connect(pcap, 50000, FIRST), 1, {1: FIRST})
-    other = connect(pcap, 50001, FIRST)
-    exchange_metadata(other, 1, {1: "kafka-1"})
-    exchange_heartbeat(other, 2)
-    assert broker_ids(tshark, pcap, scratch) == [{50000: "-1", 50001: "----"}, {50000: "11", 50001: "----"}]
+    """An address that one cluster has advertised does not identify a broker of another."""
+    traffic = Traffic()
+    Client(traffic).metadata({1: FIRST}, cluster_id="old")
+    other = Client(traffic)
+    other.metadata({1: "kafka-1", 2: "kafka-2"}, cluster_id="new")
+    other.heartbeat()
+    assert [list(found.values()) for found in broker_ids(tshark, traffic, scratch)] == [["-1", "----"], ["11", "----"]]
 
 
 def test_conflicting_ids(tshark: Tshark, scratch: Path) -> None:

@@ -26,11 +26,14 @@ def report_rows(path: Path, scratch: Path) -> dict[str, str]:
     return dict(re.findall(r'<tr[^>]*>\s*<td>([^<]*?) ?(?:<small>.*?)?</td>\s*<td class="n">(.*?)</td>', section))
 
 
-@pytest.mark.parametrize("name", ["killed-by-server-name", "roll-with-stale-address", "healthy-two-clusters"])
+@pytest.mark.parametrize(
+    "name",
+    ["killed-by-server-name", "roll-with-stale-address", "healthy-roll-by-address-midstream", "healthy-two-clusters"],
+)
 def test_ingest(name: str, scratch: Path) -> None:
     path = case(f"names/{name}")
     assert main(["ingest", str(path), "-o", str(scratch / "out")]) == 0
-    query = f"SELECT broker, cluster_id FROM '{scratch}/out/messages/*.parquet' WHERE broker IS NOT NULL"
+    query = f"SELECT broker, cluster_id FROM '{scratch}/out/tables/messages.parquet' WHERE broker IS NOT NULL"
     rows = table(path, "messages", ["-2"], check_stderr=False)
     assert Counter(duckdb.sql(query).fetchall()) == Counter((r["broker"], r["cluster_id"]) for r in rows if r["broker"])
 

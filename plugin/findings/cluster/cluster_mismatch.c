@@ -14,6 +14,7 @@ struct claim {
     const char *cluster_id;
     const struct kafka_connection *connection;
     struct kafka_frame_time at;
+    bool is_advertised; /* the listener was advertised at any time, so it is not only for bootstrapping */
 };
 
 struct mismatch {
@@ -21,6 +22,7 @@ struct mismatch {
     struct kafka_advertised listener;
     const struct kafka_client *client;
     struct kafka_evidence evidence;
+    bool is_switch; /* a bootstrap address changed its cluster once, as in a migration */
 };
 
 struct clusters {
@@ -49,19 +51,24 @@ static bool is_current(const struct claim *claim, const struct kafka_frame_time 
 static void add_claim(const struct clusters *clusters, const struct kafka_decoded *message, const char *cluster_id,
                       const struct kafka_advertised *listener)
 {
-    const struct claim claim = {cluster_id, message->connection, message->info.at};
     const struct kafka_key key = {.address = message->sender->client->address, .name = listener->address};
     struct claim *known = kafka_lru_get(clusters->claims, &key);
+    const struct claim claim = {cluster_id, message->connection, message->info.at,
+                                known->is_advertised || listener->id >= 0};
 
     if (known->cluster_id != NULL && known->cluster_id != cluster_id && is_current(known, &claim.at)) {
         bool is_first = g_strcmp0(cluster_id, known->cluster_id) < 0;
         const struct kafka_key pair = {.name = is_first ? cluster_id : known->cluster_id,
                                        .object = is_first ? known->cluster_id : cluster_id};
         struct mismatch *mismatch = kafka_lru_get(clusters->mismatches, &pair);
+        bool is_switch =
+            !claim.is_advertised && kafka_tcp_close_info(known->connection).frame != 0 &&
+            (mismatch->client == NULL || (mismatch->is_switch && mismatch->claims[1].cluster_id == cluster_id));
         if (mismatch->client == NULL) {
             *mismatch =
                 (struct mismatch){.claims = {*known, claim}, .listener = *listener, .client = message->sender->client};
         }
+        mismatch->is_switch = is_switch;
         kafka_evidence_add(&mismatch->evidence, &known->at);
         kafka_evidence_add(&mismatch->evidence, &claim.at);
     }
@@ -98,6 +105,12 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
         struct kafka_finding *finding =
             kafka_finding_add(report, KAFKA_FINDING_CLUSTER_MISMATCH, &(struct kafka_key){.client = mismatch->client},
                               &mismatch->evidence, "Two clusters claim %s", listener->address);
+        if (mismatch->is_switch) {
+            kafka_finding_observe(report, finding, "It led to cluster %s, and later to cluster %s",
+                                  claims[0].cluster_id, claims[1].cluster_id);
+            finding->severity = KAFKA_FINDING_NOTE;
+            continue;
+        }
         kafka_finding_observe(report, finding,
                               "It belongs to cluster %s according to %s, but to cluster %s according to %s",
                               claims[0].cluster_id, claims[0].connection->broker.known.address, claims[1].cluster_id,

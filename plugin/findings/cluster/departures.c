@@ -81,6 +81,9 @@ static void on_event(void *context, const struct kafka_event *event)
         (void)end_departure(state, get_broker(state, event->listing->cluster_id, event->listing->id), &event->at);
     } else if (event->kind == KAFKA_EVENT_BROKER_UNLISTED) {
         struct broker *broker = get_broker(state, event->listing->cluster_id, event->listing->id);
+        if (broker->departure_frame != 0) {
+            return; /* the Metadata of another listener has shown it */
+        }
         broker->departure_frame = event->at.frame;
         const struct kafka_key key = departure_key(broker);
         *(struct departure *)kafka_lru_get(state->departures, &key) =

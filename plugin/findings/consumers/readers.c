@@ -65,7 +65,7 @@ static struct kafka_log_growth *track_log(const struct kafka_readers *state, con
         kafka_lru_get(state->logs, &(struct kafka_key){.partition = input->message.partition});
     const struct kafka_mark *last = &log->marks[(log->count - 1) % KAFKA_LOG_MARKS];
 
-    log->leader = input->kind == WRITE ? &input->message.connection->broker.endpoint : log->leader;
+    log->leader = input->kind == WRITE ? &input->message.connection->broker : log->leader;
     if (input->kind == WRITE && input->offset == 0 && log->created.frame == 0) {
         log->created = input->message.at;
     }

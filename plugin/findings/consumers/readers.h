@@ -103,9 +103,9 @@ struct kafka_fetch_trend {
 struct kafka_log_growth {
     struct kafka_mark marks[KAFKA_LOG_MARKS]; /* a ring of log ends, some seconds apart */
     uint32_t count;
-    struct kafka_frame_time created;     /* the write that was given offset 0 */
-    const struct kafka_endpoint *leader; /* that acknowledged the latest write, or NULL */
-    uint32_t joined_frame;               /* when the latest consumer began to read it */
+    struct kafka_frame_time created;        /* the write that was given offset 0 */
+    const struct kafka_broker_peer *leader; /* that acknowledged the latest write, or NULL */
+    uint32_t joined_frame;                  /* when the latest consumer began to read it */
 };
 
 struct kafka_readers {

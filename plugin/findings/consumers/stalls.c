@@ -201,7 +201,8 @@ static struct period find_hidden(const struct context *context)
     const struct kafka_log_growth *log = find_log(context);
     /* A topic with the same name may be in another cluster. */
     bool is_hidden = since.frame != 0 && log->leader != NULL &&
-                     kafka_addresses_equal(log->leader, &connection->broker.endpoint) &&
+                     (kafka_peers_equal(log->leader, &connection->broker) ||
+                      log->leader->known.host == connection->broker.known.host) &&
                      reader->position == reader->end &&
                      kafka_partition_watermark(reader->partition, UINT32_MAX).offset == reader->end;
 

@@ -76,11 +76,6 @@ static struct kafka_key loss_key(const struct log *log)
     return key;
 }
 
-static bool is_same_broker(const struct kafka_connection *one, const struct kafka_connection *other)
-{
-    return kafka_peers_equal(&one->broker, &other->broker);
-}
-
 static void add_lost(struct loss *loss, const struct run *run, int64_t first)
 {
     if (loss->count == 0) {
@@ -113,7 +108,7 @@ static void truncate_log(struct state *state, const struct kafka_occurrence *res
     log->end = 0;
     for (uint32_t i = 0; i < log->count; i++) {
         struct run run = log->runs[i];
-        if (run.end > offset && is_same_broker(run.connection, leader)) {
+        if (run.end > offset && kafka_peers_equal(&run.connection->broker, &leader->broker)) {
             add_lost(loss, &run, MAX(run.first, offset));
             run.end = offset;
         }
@@ -157,7 +152,7 @@ static bool continues_loss(struct state *state, const struct kafka_occurrence *r
     struct loss *loss = log->loss_frame != 0 ? kafka_lru_find(state->losses, &key) : NULL;
 
     if (loss == NULL || run->first != loss->lost.end || run->first == log->end ||
-        !is_same_broker(run->connection, loss->lost.connection)) {
+        !kafka_peers_equal(&run->connection->broker, &loss->lost.connection->broker)) {
         return false;
     }
     /* A client does not return to a deposed leader, but other clients may have stale metadata. */
@@ -321,9 +316,10 @@ static void report_losses(const void *context, struct kafka_finding_report *repo
                               loss->is_divergence ? "became the leader, and the old one had to truncate to"
                                                   : "continued as the leader at",
                               loss->truncation);
-        finding->advice = lost->awaits_followers || is_same_broker(loss->successor, lost->connection)
-                              ? KAFKA_ADVICE_ACKED_RECORDS_LOST_REPLICATED
-                              : finding->advice;
+        finding->advice =
+            lost->awaits_followers || kafka_peers_equal(&loss->successor->broker, &lost->connection->broker)
+                ? KAFKA_ADVICE_ACKED_RECORDS_LOST_REPLICATED
+                : finding->advice;
         finding->offset = lost->first;
         finding->count = loss->count;
         finding->client_id = loss->has_several_clients ? NULL : lost->client->id;

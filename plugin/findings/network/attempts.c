@@ -23,7 +23,7 @@ enum diagnosis {
     BLOCKED,       /* the listener kept serving older connections */
     CRASHED,       /* it had stopped without closing its TLS connections */
     NO_CONTROLLER, /* the client is a broker, and reaches nothing else on that port */
-    CUT_OFF,       /* the listener closes each connection, and the host has no other that works */
+    CUT_OFF,       /* the listener closes each connection, and is advertised or the host has no other that works */
     MAYBE_STALE,   /* nothing shows that the address is needed */
     STILL_DOWN,    /* it has failed for long, and up to the end */
     MAYBE_RESTART, /* not reported */
@@ -72,13 +72,6 @@ static int64_t count_attempts(const struct run *run)
     return run->attempts[IGNORED] + run->attempts[REFUSED] + run->attempts[REJECTED];
 }
 
-/* Returns the server's IP address and port, as kafka_broker.address has them without a server name. */
-static const char *bare_address(const struct scan *scan, const struct kafka_link *link)
-{
-    return kafka_broker_of(scan->report->history->model, &(struct kafka_broker_peer){.endpoint = link->server->sender})
-        .address;
-}
-
 static void add_failure(const struct scan *scan, struct run *run, const struct kafka_link *link, enum failure failure)
 {
     const struct kafka_key listener = {.name = link->broker.address};
@@ -89,8 +82,7 @@ static void add_failure(const struct scan *scan, struct run *run, const struct k
         run->previous = server->last_link;
     } else if (run->links.count == 0) {
         /* A connection that predates the capture has no server name. If it has just ended, this attempt replaces it. */
-        const struct server *bare =
-            kafka_lru_find(scan->servers, &(struct kafka_key){.name = bare_address(scan, link)});
+        const struct server *bare = kafka_lru_find(scan->servers, &(struct kafka_key){.name = link->broker.endpoint});
         if (bare != NULL && bare->crashed != NULL &&
             ABS(kafka_time_between(&bare->crashed->closed.time, &times[0]->time)) < MIN_DURATION) {
             run->previous = bare->crashed;
@@ -137,6 +129,12 @@ static bool is_filtered(const struct run *run)
     return run->links.icmp != NULL && run->links.icmp->kind == KAFKA_ICMP_REJECTED;
 }
 
+/* Returns whether the link began with a PROXY header, which its listener was never seen to accept. */
+static bool has_unwanted_header(const struct kafka_link *link)
+{
+    return link->tcp->has_proxy_header && !link->server->source->may_accept_proxy_header;
+}
+
 static enum diagnosis find_diagnosis(const struct scan *scan, const struct run *run, bool has_recovered)
 {
     const struct kafka_link *link = run->links.first;
@@ -148,6 +146,9 @@ static enum diagnosis find_diagnosis(const struct scan *scan, const struct run *
     if (kafka_evidence_duration(&run->while_serving) >= MIN_DURATION) {
         return BLOCKED;
     }
+    if (has_unwanted_header(link)) {
+        return CUT_OFF;
+    }
     if (has_crashed(run->previous)) {
         return CRASHED;
     }
@@ -158,7 +159,8 @@ static enum diagnosis find_diagnosis(const struct scan *scan, const struct run *
         return NO_CONTROLLER;
     }
     if (run->attempts[REJECTED] == count_attempts(run) && run->previous == NULL &&
-        !sent_data_after(scan, &any_server, &run->links.evidence.first)) {
+        (link->broker.rule == KAFKA_RULE_SERVER_NAME ||
+         !sent_data_after(scan, &any_server, &run->links.evidence.first))) {
         return CUT_OFF;
     }
     if (kafka_lru_find(scan->servers, &(struct kafka_key){.name = link->broker.address}) == NULL &&
@@ -254,8 +256,9 @@ static void report_total(struct kafka_finding_report *report, const struct route
 
 static struct route *get_route(const struct scan *scan, const struct kafka_link *link, const char *address)
 {
-    const struct kafka_key key = kafka_route_key(scan->report, link, address);
+    struct kafka_key key = kafka_route_key(scan->report, link, address);
 
+    key.category = has_unwanted_header(link);
     return kafka_lru_get(scan->routes, &key);
 }
 
@@ -298,9 +301,8 @@ static void report_findings(const void *state G_GNUC_UNUSED, struct kafka_findin
         } else if (link->server->last_payload.frame != 0) {
             add_success(&scan, link, link->broker.address);
             /* An attempt that fails before TLS has no server name, so a success also counts for the bare address. */
-            const char *bare = bare_address(&scan, link);
-            if (bare != link->broker.address) {
-                add_success(&scan, link, bare);
+            if (link->broker.endpoint != link->broker.address) {
+                add_success(&scan, link, link->broker.endpoint);
             }
         }
     }

@@ -166,7 +166,12 @@ void kafka_listeners_on_message(void *state, const struct kafka_decoded *message
     if (message->info.is_request || message->connection->broker.endpoint.length == 0) {
         return;
     }
-    track_response(get_listener(state, message->connection->broker.known.listener), message);
+    const struct kafka_broker *broker = &message->connection->broker.known;
+    track_response(get_listener(state, broker->listener), message);
+    /* An attempt that a router refuses has no server name, and may be for any of its brokers. */
+    if (broker->endpoint != broker->listener) {
+        track_response(get_listener(state, broker->endpoint), message);
+    }
     if (kafka_advertised_count(message) > 0) {
         track_metadata(state, message);
     }

@@ -245,8 +245,8 @@ static void report_down(const struct scan *scan, const struct outage *outage)
     kafka_finding_observe(report, finding, "The capture has %s to %s", describe_failures(report, outage),
                           outage->broker.address);
     if (outage->closed > 0) {
-        kafka_finding_observe(report, finding, "%s accepted them and closed them without a response",
-                              kafka_format_endpoint(report->scope, &outage->server->sender));
+        kafka_finding_observe(report, finding, "They were accepted, and then closed without a response");
+        finding->advice = KAFKA_ADVICE_BROKER_DOWN_CLOSED;
     }
     kafka_observe_other_names(report, finding, outage->server);
     observe_led(report, finding, leader,

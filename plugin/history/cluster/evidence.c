@@ -18,8 +18,8 @@ static void add_evidence(const struct kafka_decoded *response, enum kafka_broker
 {
     struct kafka_broker_peer *peer = &response->connection->broker;
     int64_t age = kafka_time_between(named, &response->exchange->request_time);
-    bool contradicts =
-        peer->known.node.id >= 0 && peer->known.node.id != node.id && peer->known.rule != KAFKA_RULE_PORT;
+    bool contradicts = peer->known.node.id >= 0 && peer->known.node.id != node.id &&
+                       peer->known.rule != KAFKA_RULE_PORT && peer->known.rule != KAFKA_RULE_SERVER_NAME;
 
     if (node.id >= 0 && age >= -FRESH_AGE && age <= MAX_AGE) {
         node.id = contradicts && age > FRESH_AGE ? -1 : node.id;
@@ -44,8 +44,8 @@ static const struct kafka_leadership *find_leadership(const struct kafka_decoded
     const char *own = find_cluster(response);
     const char *label = NULL;
 
-    for (unsigned i = 0; i < forms.count; i++) {
-        const struct kafka_leadership *each = forms.all[i]->leadership;
+    for (unsigned i = 0; i < 2 * forms.count; i++) {
+        const struct kafka_leadership *each = i % 2 == 0 ? forms.all[i / 2]->leadership : forms.all[i / 2]->elsewhere;
         if (each != NULL && !kafka_clusters_differ(each->cluster, own)) {
             label = kafka_clusters_join(label, each->cluster);
             latest = latest == NULL || each->frame > latest->frame ? each : latest;
@@ -70,8 +70,8 @@ static void track_leader(const struct kafka_decoded *response, enum kafka_broker
         if (!item->has_error || item->error != 0 || partition->topic == NULL) {
             continue;
         }
-        if (partition->topic->ref.is_id && partition->leadership != NULL) {
-            kafka_peer_set_cluster(response->history->model, peer, kafka_cluster_id(partition->leadership->cluster));
+        if (partition->topic->ref.is_id && partition->leadership != NULL && partition->elsewhere == NULL) {
+            kafka_peer_set_cluster(response->history->model, peer, partition->leadership->cluster);
         }
         const struct kafka_leadership *known = find_leadership(response, partition);
         /* Right after a change of leader, the former one may still answer. */

@@ -33,7 +33,7 @@ struct kafka_cell kafka_cell_split(const struct kafka_cell *cell, struct kafka_c
     }
     if (cell->type == KAFKA_CELL_BROKER) {
         const struct kafka_broker broker = kafka_report_broker(cell->broker);
-        *companion = kafka_cell_string(broker.address);
+        *companion = kafka_cell_string(broker.target);
         return kafka_cell_nonnegative(broker.node.id);
     }
     *companion = (struct kafka_cell){0};

@@ -535,7 +535,7 @@ static void finish(struct kafka_report *report)
         const struct kafka_finding_report detected = evaluate(report, history, true);
         count_unread(&report->scan, examined);
         KAFKA_WARN(&report->warnings, "mixed-findings",
-                   "omitted {count} apparent finding{|s} about topics or groups that several clusters share",
+                   "omitted {count} possible finding{|s} about topics or groups that several clusters share",
                    "examine one cluster at a time", .count = detected.omitted, .unit = "findings");
         if (!state->is_log) {
             measure(report, &detected);

@@ -396,7 +396,7 @@ static void finish(struct kafka_report *report)
         write_absence(report);
     }
     KAFKA_WARN(&report->warnings, "mixed-events",
-               "omitted {count} apparent event{|s} of topics or groups that several clusters share",
+               "omitted {count} possible event{|s} of topics or groups that several clusters share",
                "examine one cluster at a time", .count = timeline->omitted, .unit = "events");
     KAFKA_NOTE(&report->warnings, "filtered-events", "the filter hides {count} event{|s}", .count = timeline->hidden,
                .unit = "events");

@@ -16,7 +16,7 @@ from tests.common.cases import CASES, case
 from tests.common.pcap_writer import ACK, CLIENT, FIN, RST, SERVER
 from tests.common.routed import BOOTSTRAP, NAMES, ROUTER, RoutedTraffic
 from tests.common.tables import pick, table, text_of
-from tests.common.traffic import Client
+from tests.common.traffic import Client, Traffic
 from tests.common.tshark import Tshark
 
 TRUTH = list(csv.DictReader((CASES / "names/brokers.tsv").read_text(encoding="utf-8").splitlines(), delimiter="\t"))
@@ -221,3 +221,136 @@ def test_one_outage_across_a_change_of_address(scratch: Path) -> None:
     assert pick(finding, "kind", "broker") == ("broker-down", 1) and "It responded later" in finding["observed"]
     events = [pick(row, "event", "broker") for row in rows(path, "timeline") if row["event"].startswith("broker")]
     assert events == [("broker-lost", 1), ("broker-back", 1)]
+
+
+def refuse(traffic: RoutedTraffic, broker: int) -> None:
+    """Adds an attempt to connect to the broker's own address, which is refused."""
+    attempt = traffic.connection(broker)
+    attempt.send_syn()
+    attempt.flags(SERVER, RST | ACK)
+
+
+@pytest.mark.parametrize("advertised", [NAMES, list(NAMES)], ids=["names", "addresses"])
+@pytest.mark.parametrize("fixed", [None, NAMES[1], BOOTSTRAP])
+def test_direct_tls_with_any_server_names(scratch: Path, advertised: dict | list, fixed: str | None) -> None:
+    traffic = RoutedTraffic(scratch / "keys")
+    clients = [traffic.client("app", node, None, fixed or name) for node, name in NAMES.items()]
+    for second in range(20):
+        clients[0].metadata(advertised, LEADERS)
+        if second == 5:
+            clients.pop().tcp.flags(SERVER, RST | ACK)
+        if second >= 5:
+            refuse(traffic, 3)
+        for client in clients:
+            write(client, second)
+        traffic.wait(1000)
+    path, keys = traffic.write(scratch / "a.pcap"), f"-otls.keylog_file:{scratch / 'keys'}"
+    assert by_stream(path, "kafka.broker", keys) == {0: "1", 1: "2", 2: "3"}
+    assert [pick(row, "kind", "broker") for row in rows(path, "findings", keys)] == [("broker-down", 3)]
+    (encrypted,) = rows(path, "findings")
+    assert encrypted["title"].endswith(f"{'10.0.1.3' if fixed else NAMES[3]}:9092") and len(brokers(path)) == 3
+
+
+def test_a_router_that_is_down_is_not_a_wrong_address(scratch: Path) -> None:
+    traffic = RoutedTraffic(scratch / "keys")
+    clients = [traffic.client("app", node, "10.0.1.9", name) for node, name in NAMES.items()]
+    clients[0].metadata(NAMES, LEADERS)
+    for client in clients * 5:
+        client.fetch(0, partition=client.broker - 1, watermark=0)
+        traffic.wait(200)
+    for _ in range(10):
+        refuse(traffic, 9)
+        traffic.wait(1000)
+    (finding,) = rows(traffic.write(scratch / "a.pcap"), "findings", f"-otls.keylog_file:{scratch / 'keys'}")
+    assert pick(finding, "kind", "broker") == ("broker-down", None)
+
+
+def test_a_router_without_a_route_to_one_broker(scratch: Path) -> None:
+    traffic = RoutedTraffic(scratch / "keys")
+    client = traffic.client("app", 1, ROUTER, NAMES[1])
+    client.metadata(NAMES, LEADERS)
+    for second in range(10):
+        write(client, second)
+        traffic.reject(ROUTER, NAMES[2])
+        traffic.wait(1000)
+    (finding,) = rows(traffic.write(scratch / "a.pcap"), "findings", f"-otls.keylog_file:{scratch / 'keys'}")
+    assert pick(finding, "severity", "kind", "broker") == ("error", "connection-failing", 2)
+
+
+def test_the_only_broker_is_advertised_with_a_wrong_name(scratch: Path) -> None:
+    """Stream 1 goes to an unrelated server with the same port."""
+    traffic = RoutedTraffic()
+    bootstrap = traffic.client()
+    bootstrap.metadata({1: NAMES[1]}, [[1]])
+    traffic.client("other", 5).heartbeat()
+    for _ in range(10):
+        refuse(traffic, 7)
+        traffic.wait(1000)
+        bootstrap.metadata({1: NAMES[1]}, [[1]])
+    path = traffic.write(scratch / "a.pcap")
+    assert [pick(row, "kind", "broker") for row in rows(path, "findings")] == [("advertised-unreachable", 1)]
+    assert by_stream(path) == {0: "1", 1: None}
+
+
+def test_two_clusters_without_topic_ids(scratch: Path) -> None:
+    traffic = RoutedTraffic()
+    for number, leaders in enumerate((LEADERS, LEADERS[::-1])):
+        hosts = {node: f"{number}.{name}" for node, name in NAMES.items()}
+        traffic.client(f"app-{number}", at=f"10.{number}.1.1").metadata(hosts, leaders, f"cluster-{number}")
+    for number in 0, 1:
+        for node in NAMES:
+            write(traffic.client(f"app-{number}", node, f"10.{number}.1.{node}"))
+    path = traffic.write(scratch / "a.pcap")
+    assert "".join(by_stream(path).values()) == "13" + "123" + "321" and len(brokers(path)) == 6
+
+
+def test_a_mirror_keeps_its_growing_lag(scratch: Path) -> None:
+    traffic = Traffic()
+    source, target = Client(traffic, "source", 1), Client(traffic, "target", 2)
+    source.metadata({1: "10.0.1.1"}, [[1]], "old")
+    target.metadata({1: "10.0.1.2"}, [[1]], "new")
+    for second in range(120):
+        source.fetch(10 * second, traffic.batch(10, 10 * second), 1000 * (second + 1))
+        write(target, second)
+        source.commit(10 * second + 10)
+        traffic.wait(1000)
+    assert "lag-growing" in [row["kind"] for row in rows(traffic.write(scratch / "a.pcap"), "findings")]
+
+
+def test_faults_at_two_ports_of_a_proxy_are_separate(scratch: Path) -> None:
+    """Broker 2 is down. Another host is rejected at a port whose broker is unknown."""
+    traffic = named()
+    for node in 1, 2:
+        traffic.port = 9092 + node
+        client = traffic.client("app", node, ROUTER)
+        for _ in range(5):
+            client.fetch(0, partition=node - 1, watermark=0)
+            traffic.wait(700)
+    client.tcp.flags(SERVER, RST | ACK)
+    for _ in range(10):
+        for traffic.port, host in (9094, "10.0.0.1"), (9099, "10.0.0.2"):
+            traffic.client(at=ROUTER, address=host).tcp.flags(SERVER, FIN | ACK)
+        traffic.wait(1000)
+    found = [pick(row, "kind", "broker") for row in rows(traffic.write(scratch / "a.pcap"), "findings")]
+    assert found == [("broker-down", 2), ("connection-failing", None)]
+
+
+def test_a_connection_without_a_proxy_header_does_not_hide_those_with_one(scratch: Path) -> None:
+    traffic = Traffic()
+    for _ in range(10):
+        (tcp := Client(traffic).tcp).request(b"PROXY TCP4 10.7.0.1 10.0.0.1 40000 9092\r\n")
+        tcp.flags(SERVER, RST | ACK)
+        traffic.wait(1000)
+    Client(traffic).metadata([1])
+    (finding,) = rows(traffic.write(scratch / "a.pcap"), "findings")
+    assert finding["severity"] == "error" and "PROXY protocol header" in finding["observed"]
+
+
+@pytest.mark.parametrize("clusters, severity", [("aabb", "note"), ("abab", "error")])
+def test_a_bootstrap_address_that_changes_its_cluster(scratch: Path, clusters: str, severity: str) -> None:
+    traffic = Traffic()
+    for cluster in clusters:
+        (client := Client(traffic)).metadata({1: f"{cluster}.example"}, cluster_id=cluster)
+        client.tcp.close()
+    (finding,) = rows(traffic.write(scratch / "a.pcap"), "findings")
+    assert pick(finding, "kind", "severity") == ("cluster-mismatch", severity)

@@ -83,7 +83,7 @@ def test_an_unanswered_long_poll(
 
 @expect(
     "broker-frozen",
-    found().having("although its host acknowledged packets"),
+    found().having("although its host or a proxy acknowledged packets"),
     absent(delay=4999),
     absent(serves=1).beside("request-stalled"),
     found(serves=2),

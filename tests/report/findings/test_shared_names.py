@@ -110,7 +110,7 @@ def test_real_faults(tshark: Tshark, scratch: Path) -> None:
     kept = {("persistent-error", "orders"), ("offset-reset", "payments")}
     assert set(rows(path, name, "kind", "topic")) == kept
     result = tshark.read(path, ["-qz", "kafka,findings"], check_stderr=False)
-    assert any("apparent finding" in line for line in result.warnings)
+    assert any("possible finding" in line for line in result.warnings)
     assert set(rows(extract(tshark, path)["new"], name, "kind", "topic")) == kept | {("offset-reset", "orders")}
 
 

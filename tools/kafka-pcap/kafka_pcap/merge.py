@@ -61,15 +61,22 @@ QUALIFY rank() OVER (PARTITION BY topic_id ORDER BY inferred) = 1
     AND row_number() OVER (PARTITION BY topic_id, topic ORDER BY inferred, file, frame) = 1;
 CREATE TABLE names AS FROM topics QUALIFY count(*) OVER (PARTITION BY topic_id) = 1;
 
--- Rows that precede the evidence for their broker lack its ID. They get that of their connection, or else the only one
--- of their address. The latter does not apply if the plugin had seen that ID and still left the connection unknown.
+-- The broker at each address. There is none if it had several, or if the broker also had another with the same port.
 CREATE MACRO sole(value) AS if(min(value) = max(value), min(value), NULL);
-CREATE TABLE brokers AS SELECT broker_address, sole(broker) AS id, sole(cluster_id) AS cluster
-FROM chunk_messages GROUP BY broker_address;
-CREATE TABLE identified AS WITH firsts AS (
-    SELECT chunk, broker_address, min(chunk_row) AS first_row FROM chunk_messages WHERE broker IS NOT NULL GROUP BY ALL
+CREATE TABLE brokers AS WITH seen AS (
+    SELECT broker_address, sole(broker) AS id, sole(cluster_id) AS cluster FROM chunk_messages GROUP BY broker_address
 )
-SELECT {CONNECTION}, coalesce(sole(broker), if(bool_or(chunk_row > first_row), NULL, min(id))) AS id
+SELECT * REPLACE (if(count(*) OVER (PARTITION BY cluster, id, split_part(broker_address, ':', -1)) = 1, id, NULL) AS id)
+FROM seen;
+
+-- Rows that precede the evidence for their broker lack its ID. They get that of their connection, or the one that their
+-- address had right afterward, or else that in `brokers`. What the plugin left unknown despite an ID stays unknown.
+CREATE TABLE identified AS WITH firsts AS (
+    SELECT chunk, broker_address, min(time) AS first_time, arg_min(broker, time) AS first_id
+    FROM chunk_messages WHERE broker IS NOT NULL GROUP BY ALL
+)
+SELECT {CONNECTION}, coalesce(sole(broker), if(bool_or(time > first_time), NULL,
+    coalesce(sole(if(epoch(first_time) - epoch(time) < 5, first_id, NULL)), min(id)))) AS id
 FROM chunk_messages LEFT JOIN firsts USING (chunk, broker_address) JOIN brokers USING (broker_address)
 GROUP BY {CONNECTION};
 

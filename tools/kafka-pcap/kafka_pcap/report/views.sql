@@ -50,7 +50,7 @@ CREATE TABLE broker_ids AS SELECT broker_address, if(min(broker) = max(broker), 
 FROM (SELECT broker_address, broker, cluster_id FROM messages UNION SELECT broker_address, broker, NULL FROM timeline
     UNION SELECT address, broker, cluster_id FROM summary WHERE section = 'broker')
 GROUP BY broker_address;
-SET VARIABLE has_clusters = (SELECT count(DISTINCT cluster) > 1 FROM broker_ids);
+SET VARIABLE has_clusters = (SELECT count(DISTINCT cluster_id) > 1 FROM summary);
 CREATE MACRO name_broker(id, cluster, address) AS
     coalesce('broker ' || id || if(getvariable('has_clusters'), ' in ' || cluster, ''), address);
 
