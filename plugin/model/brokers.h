@@ -58,6 +58,7 @@ struct kafka_broker_peer {
     enum kafka_broker_rule rule; /* the strongest so far */
     struct kafka_broker_id node; /* according to that rule; the ID is negative after a conflict */
     const char *cluster;         /* label (clusters.h) from its Metadata responses and topic IDs */
+    bool has_epochs;             /* its latest Fetch request with partitions had a leader epoch */
     uint32_t checked_frame;      /* private to history/cluster/evidence.c */
 };
 
@@ -69,7 +70,7 @@ const char *kafka_listener_name(const struct kafka_model *model, struct kafka_na
 
 /* The functions that record evidence are for the first pass only. `frame` is the current one. */
 
-/* Records that a broker is advertised at a host and port, in a response from `sender`, which may be NULL. */
+/* Records that a broker is advertised at a host and port. `sender` has listed all brokers, or is NULL. */
 void kafka_brokers_advertise(const struct kafka_model *model, struct kafka_broker_id node, struct kafka_name host,
                              int32_t port, struct kafka_broker_peer *sender, uint32_t frame);
 

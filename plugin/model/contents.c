@@ -274,6 +274,7 @@ static void read_partition_field(struct reader *reader, const struct kafka_leaf 
     case KAFKA_PATH_FetchResponse_Responses_Partitions_CurrentLeader_LeaderEpoch:
     case KAFKA_PATH_ProduceResponse_Responses_PartitionResponses_CurrentLeader_LeaderEpoch:
     case KAFKA_PATH_ShareFetchResponse_Responses_Partitions_CurrentLeader_LeaderEpoch:
+    case KAFKA_PATH_FetchRequest_Topics_Partitions_CurrentLeaderEpoch:
     case KAFKA_PATH_OffsetForLeaderEpochRequest_Topics_Partitions_LeaderEpoch:
     case KAFKA_PATH_OffsetForLeaderEpochResponse_Topics_Partitions_LeaderEpoch:
         item->leader_epoch = (int32_t)leaf->integer;

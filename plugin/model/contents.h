@@ -35,7 +35,7 @@ struct kafka_item {
     int16_t error;
     int16_t acknowledge_error; /* of a ShareFetch response */
     int32_t leader;            /* KAFKA_LEADER_UNKNOWN if absent */
-    int32_t leader_epoch;      /* that of `leader`, or the one in OffsetForLeaderEpoch; -1 if absent */
+    int32_t leader_epoch; /* that of `leader`, or the one in OffsetForLeaderEpoch or a Fetch request; -1 if absent */
     uint32_t isr_count;
     const uint8_t *isr;        /* big-endian 32-bit broker IDs; NULL if absent */
     struct kafka_group *group; /* of an OffsetFetch response that names it */

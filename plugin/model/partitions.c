@@ -137,6 +137,7 @@ struct kafka_leadership *kafka_partition_update(const struct kafka_model *model,
         current->logged = update->source == NULL ? *now : (struct kafka_frame_time){0};
     }
     if (has_leader) {
+        current->named = update->leader != previous.leader ? *now : previous.named;
         current->leader = update->leader;
         if (update->epoch >= 0 || is_new_leader) {
             current->epoch = update->epoch;

@@ -16,6 +16,7 @@ struct kafka_leadership {
     uint32_t isr_count;
     const struct kafka_topic *epoch_topic; /* the form of the topic that `epoch` came with */
     uint32_t leader_frame;                 /* of the latest change of leader; 0 if none was seen */
+    struct kafka_frame_time named;         /* when this leader was first named */
     uint32_t isr_frame;                    /* latest frame that listed the ISR; 0 if it is unknown */
     uint32_t frame;                        /* of the latest update; 0 if nothing is known */
     /* For recognizing stale updates: */

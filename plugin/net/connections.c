@@ -549,7 +549,11 @@ static void stop_timer(struct kafka_tcp_flow *flow, const struct kafka_tcp_segme
 {
     struct kafka_tcp_timer *timer = &flow->timer;
     int64_t elapsed = kafka_time_between(&timer->start.time, &ack->at.time);
-    bool is_exact = ack->length == 0 && (ack->flags & KAFKA_TCP_FIN) == 0 && acknowledged == timer->end;
+    const struct kafka_tcp_flow *peer = kafka_tcp_peer(flow);
+    /* A keep-alive starts one byte early (RFC 9293, section 3.8.4). It and its reply repeat an earlier ACK. */
+    bool is_keep_alive = flow->segment_end == flow->sent.end - 1 || peer->segment_end == peer->sent.end - 1;
+    bool is_exact =
+        !is_keep_alive && ack->length == 0 && (ack->flags & KAFKA_TCP_FIN) == 0 && acknowledged == timer->end;
 
     if (flow->last_retransmission.frame < timer->start.frame) {
         timer->minimum = timer->minimum > 0 ? MIN(timer->minimum, MAX(elapsed, 1)) : MAX(elapsed, 1);

@@ -153,11 +153,11 @@ static void report_tls(struct kafka_finding_report *report)
 {
     wmem_map_t *all = wmem_map_new(report->scope, kafka_str_hash, g_str_equal);
     const struct kafka_links links = kafka_links_collect(report);
-    wmem_map_t *tls_servers = wmem_map_new(report->scope, kafka_direct_hash, g_direct_equal);
+    wmem_map_t *tls_ports = wmem_map_new(report->scope, kafka_direct_hash, g_direct_equal);
 
     for (const struct kafka_link *link = links.begin; link < links.end; link++) {
         if (link->server->tls.has_hello || link->server->tls.data_frame != 0) {
-            wmem_map_insert(tls_servers, link->server->source, NULL);
+            wmem_map_insert(tls_ports, GUINT_TO_POINTER(link->server->sender.port), NULL);
         }
     }
     for (const struct kafka_link *link = links.begin; link < links.end; link++) {
@@ -165,7 +165,7 @@ static void report_tls(struct kafka_finding_report *report)
         /* Where TLS works, a close without a reply is a failure to connect, as when a router has no broker. */
         if (!is_tls_rejected(failure) ||
             (failure->kind == KAFKA_TLS_FAILED_NO_SERVER_HELLO && !link->server->source->is_plaintext &&
-             wmem_map_contains(tls_servers, link->server->source))) {
+             wmem_map_contains(tls_ports, GUINT_TO_POINTER(link->server->sender.port)))) {
             continue;
         }
         const char *key = wmem_strdup_printf(report->scope, "%s %u %s %d",

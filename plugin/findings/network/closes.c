@@ -194,6 +194,20 @@ static bool interrupts_tls(const struct kafka_link *link)
                         kafka_time_between(&client->data_time, &link->closed.time) <= PROMPT);
 }
 
+/*
+ * Returns whether the server's address became unreachable while the link was idle or closed, as when a restarted broker
+ * gets a new address. If the capture lacks the server's last bytes, it may also lack its close.
+ */
+static bool is_stale(const struct kafka_link *link)
+{
+    const struct kafka_tcp_flow *client = link->client;
+    const struct kafka_icmp *icmp = kafka_tcp_pending_icmp(client);
+
+    return icmp != NULL && icmp->kind == KAFKA_ICMP_UNREACHABLE &&
+           (link->server->fin.frame != 0 || kafka_drops_frame(&link->tcp->drops) > link->server->last_payload.frame ||
+            (client->acknowledged >= client->sent.end && !kafka_addresses_equal(&icmp->sender, &client->sender)));
+}
+
 static struct drop classify(const struct kafka_lru *listeners, const struct kafka_link *link)
 {
     const struct kafka_connection *connection = link->connection;
@@ -201,7 +215,7 @@ static struct drop classify(const struct kafka_lru *listeners, const struct kafk
                         kafka_link_end(link), idle_before_burst(link)};
     bool is_closed = link->closed.frame != 0 && !link->closed.by_client;
 
-    if (link->is_foreign || link->tcp->tls_failure != NULL || link->tcp->talker == NULL) {
+    if (link->is_foreign || link->tcp->tls_failure != NULL || link->tcp->talker == NULL || is_stale(link)) {
         return drop;
     }
     if (kafka_flow_stuck_time(link->client) > 0 && (!is_closed || link->closed.frame > link->client->progress.frame)) {
@@ -211,7 +225,7 @@ static struct drop classify(const struct kafka_lru *listeners, const struct kafk
     }
     /* If the client's own firewall rejects its packets, only the errors are captured. */
     const struct kafka_icmp *icmp = kafka_tcp_pending_icmp(link->client);
-    if (icmp != NULL && icmp->kind != KAFKA_ICMP_TOO_BIG && (!is_closed || link->closed.frame > icmp->since.frame) &&
+    if (icmp != NULL && icmp->kind != KAFKA_ICMP_TOO_BIG &&
         kafka_time_between(&icmp->since.time, &icmp->at.time) >= PROMPT) {
         drop.at = icmp->since;
         drop.cause = UNDELIVERED;

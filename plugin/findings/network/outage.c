@@ -148,9 +148,10 @@ static void scan_rejection(const struct scan *scan, const struct kafka_link *lin
 static void scan_retransmissions(const struct scan *scan, const struct kafka_tcp_flow *client)
 {
     const struct kafka_period *loss = kafka_periods_get(&client->losses, 0);
-    struct outage *outage = loss != NULL && kafka_period_length(*loss) >= KAFKA_MIN_SILENCE
-                                ? get_outage(scan, kafka_tcp_peer(client), client->loss_frame)
-                                : NULL;
+    struct outage *outage =
+        loss != NULL && kafka_tcp_peer(client)->fin.frame == 0 && kafka_period_length(*loss) >= KAFKA_MIN_SILENCE
+            ? get_outage(scan, kafka_tcp_peer(client), client->loss_frame)
+            : NULL;
 
     /* After a long pause, a firewall may merely have forgotten the connection. */
     if (outage != NULL && ABS(kafka_time_between(&outage->silence->start.time, &loss->start)) < MIN_UNCONFIRMED) {

@@ -56,6 +56,21 @@ static const struct kafka_leadership *find_leadership(const struct kafka_decoded
     return !kafka_clusters_are_several(label) && !may_be_elsewhere ? latest : NULL;
 }
 
+/* Returns whether a former leader may have answered, because it had not yet learned of a change. */
+static bool may_be_former_leader(const struct kafka_decoded *response, const struct kafka_leadership *known)
+{
+    const struct kafka_exchange *request = response->exchange;
+    bool is_change = known->leader_frame != 0 || known->logged.frame != 0;
+    bool is_older = response->connection->first_frame < known->named.frame;
+    /* From version 11, it keeps serving Fetch as a follower (KIP-392), unless the request has an old epoch (KIP-320).
+     */
+    bool is_unfenced =
+        request->api_key == KAFKA_API_FETCH && request->api_version >= 11 && !response->connection->broker.has_epochs;
+
+    return request->request_frame < known->named.frame || (is_older && is_unfenced) ||
+           (is_older && is_change && kafka_time_between(&known->named.time, &request->request_time) < FRESH_AGE);
+}
+
 /* Only the first success after each report of a leader counts, because that is when the report is freshest. */
 static void track_leader(const struct kafka_decoded *response, enum kafka_broker_rule rule)
 {
@@ -74,9 +89,8 @@ static void track_leader(const struct kafka_decoded *response, enum kafka_broker
             kafka_peer_set_cluster(response->history->model, peer, partition->leadership->cluster);
         }
         const struct kafka_leadership *known = find_leadership(response, partition);
-        /* Right after a change of leader, the former one may still answer. */
         if (known != NULL && !known->is_disputed && known->frame > checked &&
-            known->leader_frame < MIN(checked != 0 ? checked : UINT32_MAX, response->exchange->request_frame)) {
+            (checked == 0 || known->leader_frame < checked) && !may_be_former_leader(response, known)) {
             add_evidence(response, rule, (struct kafka_broker_id){known->cluster, known->leader}, &known->confirmed);
         }
     }
@@ -102,13 +116,16 @@ static void track_advertised(const struct kafka_decoded *response)
     const struct kafka_model *model = response->history->model;
     const struct kafka_contents *contents = kafka_contents(response);
     struct kafka_broker_peer *peer = &response->connection->broker;
+    bool lists_all =
+        response->info.api_key == KAFKA_API_METADATA || response->info.api_key == KAFKA_API_DESCRIBE_CLUSTER;
 
     kafka_peer_set_cluster(model, peer, kafka_model_intern(model, contents->cluster_id));
     for (uint32_t i = 0; i < kafka_list_count(contents->brokers); i++) {
         const struct kafka_advertised_broker *broker = wmem_array_index(contents->brokers, i);
         const struct kafka_broker_id node = {
             kafka_cluster_id(peer->cluster != NULL ? peer->cluster : peer->known.node.cluster), broker->id};
-        kafka_brokers_advertise(model, node, broker->host, broker->port, peer, response->info.at.frame);
+        kafka_brokers_advertise(model, node, broker->host, broker->port, lists_all ? peer : NULL,
+                                response->info.at.frame);
         if (broker->rack.length > 0) {
             kafka_broker_set_rack(model, node, kafka_model_intern(model, broker->rack));
         }
@@ -160,8 +177,11 @@ static void track_response(const struct kafka_decoded *response)
 static void track_request(const struct kafka_decoded *request)
 {
     const struct kafka_contents *contents = kafka_contents(request);
-    const struct kafka_connection *connection = request->connection;
+    struct kafka_connection *connection = request->connection;
 
+    if (request->info.api_key == KAFKA_API_FETCH && contents->item_count > 0) {
+        connection->broker.has_epochs = contents->items[0].leader_epoch >= 0;
+    }
     /* A consumer with a rack may read from a follower (KIP-392). A truncated request may have had a rack. */
     request->exchange->needs_leader = contents->rack.length == 0 && contents->result == KAFKA_WALK_COMPLETE;
     /* A broker also fetches from the controllers, on a port that it does not listen on itself. */

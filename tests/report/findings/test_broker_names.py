@@ -354,3 +354,17 @@ def test_a_bootstrap_address_that_changes_its_cluster(scratch: Path, clusters: s
         client.tcp.close()
     (finding,) = rows(traffic.write(scratch / "a.pcap"), "findings")
     assert pick(finding, "kind", "severity") == ("cluster-mismatch", severity)
+
+
+@pytest.mark.parametrize(
+    "name, address, broker",
+    [
+        ("*/healthy-maintenance-at-broker", "10.77.0.21", "1"),  # The metadata log names the next leader early.
+        ("*/healthy-controlled-shutdown", "10.30.0.3", "3"),  # A consumer without leader epochs stays at a follower.
+    ],
+)
+def test_a_former_leader_still_answers(tshark: Tshark, name: str, address: str, broker: str) -> None:
+    found = tshark.fields(
+        case(name), ["kafka.broker"], ["-Y", f"kafka.broker && kafka.request_frame && ip.src == {address}"]
+    )
+    assert {row["kafka.broker"][0] for row in found} == {broker}

@@ -87,5 +87,5 @@ def test_duplicates_of_records_that_go_to_two_clusters(scratch: Path) -> None:
         clients[0].tcp.flags(CLIENT, FIN | ACK)
     connect(traffic, "to-1").produce(batch, 103)
     rows, warnings = table_with_warnings(traffic.write(scratch / "a.pcap"), "findings")
-    assert ["another cluster shares" in line for line in warnings] == [True, True]
+    assert ["shares topics or groups" in line for line in warnings] == [True, True]
     assert [pick(row, "kind", "count") for row in rows] == [("retry-duplicates", 3)]

@@ -110,6 +110,9 @@ EXAMPLES = {
     "message-boundary": ("staged/healthy-rolling-restart", "loss-0.2-1"),
     "writes-and-close": ("drills/healthy-idle-connections-closed", "bursts-1-2"),
     "close-by-client": ("partial/writes-without-acks", "loss-0.2-1"),
+    "ack-before-keep-alive": ("names/healthy-two-clusters", "loss-0.5-2"),
+    "close-by-broker": ("names/healthy-roll-late-closes", "bursts-1-1"),
+    "server-names": ("names/healthy-roll-by-server-name", "loss-0.05-1"),
     "client": ("drills/healthy-tls-checks", "only-responses"),
 }
 

@@ -169,7 +169,7 @@ def test_equal_topic_names_in_two_clusters_are_no_change(scratch: Path, has_id: 
     for client in (east, west) * 3:
         client.metadata([client.broker], [[client.broker]], client.name, has_id)
     rows, warnings = table_with_warnings(traffic.write(scratch / "clusters.pcap"), "timeline")
-    assert rows == [] and any("several clusters" in line for line in warnings) != has_id
+    assert rows == [] and warnings == []
 
 
 def test_orderly_restart() -> None:

@@ -62,8 +62,11 @@ def failures(tshark: Tshark, names: tuple[str, ...]) -> dict[str, str]:
     found: dict[str, list[str]] = defaultdict(list)
     # Findings concern the whole capture, so they differ between the copies of a conversation.
     for passes, args in (("one pass", ()), ("two passes", ("-2", "-o", "kafka.detect_findings:off"))):
-        shown = replay.read(tshark, args)
+        read = replay.read(tshark, args)
         for name, scenario in scenarios.items():
+            # The evidence depends on the other connections. A proxy's address identifies no broker.
+            labels = "Broker Identified By|Cluster" + "|Broker" * name.startswith(("SOCKS", "HTTP CONNECT"))
+            shown = {each: without_items(read[each], labels) for each in (name, *REFERENCES)}
             if scenario.limitation:
                 differences = compare_subset([shown[original] for original in REFERENCES], shown[name])
             elif "late by" in name:
@@ -74,6 +77,14 @@ def failures(tshark: Tshark, names: tuple[str, ...]) -> dict[str, str]:
                 found[name].append(f"{passes}: {failure}")
     replay.path.unlink()
     return {name: "\n".join(found[name]) for name in scenarios}
+
+
+def without_items(shown: Messages, labels: str) -> Messages:
+    """Removes the generated items whose labels match a regular expression."""
+    item = re.compile(rf" +\[({labels}):")
+    return {
+        flow: [[line for line in lines if not item.match(line)] for lines in found] for flow, found in shown.items()
+    }
 
 
 def in_any_order(shown: Messages) -> Messages:

@@ -75,8 +75,8 @@ CREATE TABLE identified AS WITH firsts AS (
     SELECT chunk, broker_address, min(time) AS first_time, arg_min(broker, time) AS first_id
     FROM chunk_messages WHERE broker IS NOT NULL GROUP BY ALL
 )
-SELECT {CONNECTION}, coalesce(sole(broker), if(bool_or(time > first_time), NULL,
-    coalesce(sole(if(epoch(first_time) - epoch(time) < 5, first_id, NULL)), min(id)))) AS id
+SELECT {CONNECTION}, if(arg_max(broker IS NULL AND time > first_time, time), NULL,
+    coalesce(sole(broker), sole(if(epoch(first_time) - epoch(time) < 5, first_id, NULL)), min(id))) AS id
 FROM chunk_messages LEFT JOIN firsts USING (chunk, broker_address) JOIN brokers USING (broker_address)
 GROUP BY {CONNECTION};
 
