@@ -322,6 +322,9 @@ static void look_up(const struct kafka_model *model, const struct kafka_broker_p
         tcp != NULL && tcp->talker != NULL &&
         (name != NULL || server->text != NULL || (peer->flow->has_preamble && !tcp->has_tls_handshake));
     bool is_reassigned = server->frame < advertised->conflict_frame && advertised->conflict_frame < start;
+    /* A connection from before the capture that gets no packet back may have led to a previous owner of the address. */
+    bool is_dead = tcp != NULL && peer->flow->last.frame == 0 && kafka_tcp_peer(peer->flow)->syn.frame == 0 &&
+                   start < server->frame;
     /* If a broker has moved to this address, the connections that had ended by then led to its predecessor. */
     bool precedes_move =
         advertised->text != NULL && tcp != NULL && MAX(start, peer->flow->last_payload.frame) < advertised->frame;
@@ -340,7 +343,7 @@ static void look_up(const struct kafka_model *model, const struct kafka_broker_p
         {advertised, KAFKA_RULE_ADDRESS, !precedes_move},
         {find(model, (struct key){ADVERTISED, ip_address(model, translated), translated->port}), KAFKA_RULE_ADDRESS,
          translated != &peer->endpoint},
-        {server, KAFKA_RULE_SAME_ADDRESS, !may_be_routed && !is_reassigned},
+        {server, KAFKA_RULE_SAME_ADDRESS, !may_be_routed && !is_reassigned && !is_dead},
         {find(model, (struct key){FOLLOWER, ip, port}), KAFKA_RULE_REPLICA_ID, !may_be_routed && server->frame == 0},
         {by_port, KAFKA_RULE_PORT, !may_be_routed && has_metadata && is_related},
     };

@@ -204,7 +204,8 @@ static bool is_stale(const struct kafka_link *link)
     const struct kafka_icmp *icmp = kafka_tcp_pending_icmp(client);
 
     return icmp != NULL && icmp->kind == KAFKA_ICMP_UNREACHABLE &&
-           (link->server->fin.frame != 0 || kafka_drops_frame(&link->tcp->drops) > link->server->last_payload.frame ||
+           (link->server->fin.frame != 0 || link->server->last.frame == 0 ||
+            kafka_drops_frame(&link->tcp->drops) > link->server->last_payload.frame ||
             (client->acknowledged >= client->sent.end && !kafka_addresses_equal(&icmp->sender, &client->sender)));
 }
 

@@ -368,3 +368,9 @@ def test_a_former_leader_still_answers(tshark: Tshark, name: str, address: str, 
         case(name), ["kafka.broker"], ["-Y", f"kafka.broker && kafka.request_frame && ip.src == {address}"]
     )
     assert {row["kafka.broker"][0] for row in found} == {broker}
+
+
+def test_a_dead_connection_does_not_inherit_the_next_owner_of_its_address(tshark: Tshark, scratch: Path) -> None:
+    """Broker 2 had closed stream 5 before this period. Stream 15 reaches broker 3 at the same address."""
+    tshark.read(case("names/healthy-roll-late-closes"), ["-Y", "frame.time_relative >= 25", "-w", scratch / "a.pcapng"])
+    assert pick(by_stream(scratch / "a.pcapng"), 5, 15) == (None, "3")
