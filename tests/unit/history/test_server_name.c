@@ -150,7 +150,7 @@ static void test_incomplete_hellos_are_bounded(void **state)
     for (int i = 0; i < 5000; i++) {
         send_part(open_tcp(all), &stream, 0, 2000, 0);
     }
-    assert_in_range(all->tls_held_size, 1, 8 << 20);
+    assert_true(all->tls_held_size > 0 && all->tls_held_size <= 8 << 20);
     send_part(open_tcp(all), &stream, 0, stream.size, 0);
     assert_string_equal(all->newest->server_name, "one");
 }

@@ -72,11 +72,12 @@ FROM seen;
 -- Rows that precede the evidence for their broker lack its ID. They get that of their connection, or the one that their
 -- address had right afterward, or else that in `brokers`. What the plugin left unknown despite an ID stays unknown.
 CREATE TABLE identified AS WITH firsts AS (
-    SELECT chunk, broker_address, min(time) AS first_time, arg_min(broker, time) AS first_id
+    SELECT chunk, broker_address, min(chunk_row) AS first_row, arg_min(time, chunk_row) AS first_time,
+        arg_min(broker, chunk_row) AS first_id
     FROM chunk_messages WHERE broker IS NOT NULL GROUP BY ALL
 )
-SELECT {CONNECTION}, if(arg_max(broker IS NULL AND time > first_time, time), NULL,
-    coalesce(sole(broker), sole(if(epoch(first_time) - epoch(time) < 5, first_id, NULL)), min(id))) AS id
+SELECT {CONNECTION}, if(arg_max(broker IS NULL AND chunk_row > first_row, time), NULL,
+    coalesce(sole(broker), sole(if(abs(epoch(first_time) - epoch(time)) < 5, first_id, NULL)), min(id))) AS id
 FROM chunk_messages LEFT JOIN firsts USING (chunk, broker_address) JOIN brokers USING (broker_address)
 GROUP BY {CONNECTION};
 
