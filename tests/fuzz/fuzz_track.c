@@ -156,7 +156,8 @@ static void on_leaf(void *context, const struct kafka_partition_ref *partition_r
     if (leaf->field->path == KAFKA_PATH_FetchResponse_Responses_Partitions_HighWatermark) {
         query->high_watermark = leaf->integer;
     } else if (leaf->field->meaning == KAFKA_MEANING_PRODUCER_ID) {
-        const struct kafka_transaction_history *known = kafka_transactions_find(history->transactions, leaf->integer);
+        const struct kafka_transaction_history *known =
+            kafka_transactions_find(history->transactions, leaf->integer, NULL);
         touch_text(known != NULL ? known->id : NULL);
         fuzz_sink = (unsigned)kafka_producers_find_broker(history->producers, leaf->integer);
     } else if (leaf->field->meaning == KAFKA_MEANING_PARTITION && partition_ref->topic.bytes != NULL) {
