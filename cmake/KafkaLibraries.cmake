@@ -8,6 +8,7 @@ pkg_check_modules(LZ4 REQUIRED IMPORTED_TARGET liblz4)
 pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
 pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET zlib)
 pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
+pkg_check_modules(CARES REQUIRED IMPORTED_TARGET libcares)
 
 # Not every release of snappy comes with a pkg-config file.
 find_path(SNAPPY_INCLUDE_DIR snappy-c.h)
@@ -20,5 +21,5 @@ add_library(kafka_libraries INTERFACE)
 target_include_directories(kafka_libraries SYSTEM INTERFACE "${SNAPPY_INCLUDE_DIR}")
 target_link_libraries(
     kafka_libraries INTERFACE
-    PkgConfig::ZSTD PkgConfig::LZ4 PkgConfig::ISAL PkgConfig::ZLIB PkgConfig::JANSSON PkgConfig::GLIB
+    PkgConfig::ZSTD PkgConfig::LZ4 PkgConfig::ISAL PkgConfig::ZLIB PkgConfig::JANSSON PkgConfig::CARES PkgConfig::GLIB
     "${SNAPPY_LIBRARY}")

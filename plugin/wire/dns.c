@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* ares.h needs fd_set, which strict C17 hides. */
+#define _DEFAULT_SOURCE /* NOLINT(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+/* The replacements for the functions below need c-ares 1.22, which Debian 12 lacks. */
+#define CARES_NO_DEPRECATED
+
+#include "wire/dns.h"
+
+#include <string.h>
+
+#include <ares.h>
+#include <glib.h>
+
+#include "wire/cursor.h"
+
+#define HEADER_SIZE 12
+
+enum { FLAG_RESPONSE = 0x8000, OPCODE_MASK = 0x7800, FLAG_TRUNCATED = 0x200, FLAG_RECURSE = 0x100, RCODE_MASK = 0xf };
+enum { TYPE_A = 1, TYPE_AAAA = 28, CLASS_INTERNET = 1 };
+
+bool kafka_dns_read_question(const uint8_t *bytes, size_t size, struct kafka_dns_question *question)
+{
+    char *name = NULL;
+    long name_size = 0;
+
+    size = MIN(size, KAFKA_DNS_MAX_SIZE);
+    if (size <= HEADER_SIZE || (kafka_load16(bytes + 2) & (OPCODE_MASK | FLAG_RECURSE)) != FLAG_RECURSE ||
+        kafka_load16(bytes + 4) != 1 ||
+        ares_expand_name(bytes + HEADER_SIZE, bytes, (int)size, &name, &name_size) != ARES_SUCCESS) {
+        return false;
+    }
+    size_t length = g_strlcpy(question->name, name, sizeof question->name);
+    size_t end = HEADER_SIZE + (size_t)name_size;
+    ares_free_string(name);
+    if (length >= sizeof question->name || end + 4 > size) {
+        return false;
+    }
+    for (size_t i = 0; i < length; i++) {
+        question->name[i] = g_ascii_tolower(question->name[i]);
+    }
+    uint16_t type = kafka_load16(bytes + end);
+    question->id = kafka_load16(bytes);
+    question->is_response = (kafka_load16(bytes + 2) & FLAG_RESPONSE) != 0;
+    question->is_ipv6 = type == TYPE_AAAA;
+    return (type == TYPE_A || type == TYPE_AAAA) && kafka_load16(bytes + end + 2) == CLASS_INTERNET;
+}
+
+struct kafka_dns_answer kafka_dns_read_answer(const uint8_t *bytes, size_t size, bool is_ipv6)
+{
+    static const enum kafka_dns_result by_rcode[RCODE_MASK + 1] = {
+        [0] = KAFKA_DNS_NODATA, [2] = KAFKA_DNS_SERVFAIL, [3] = KAFKA_DNS_NXDOMAIN, [5] = KAFKA_DNS_REFUSED};
+    struct ares_addrttl ipv4[KAFKA_DNS_MAX_ADDRESSES];
+    struct ares_addr6ttl ipv6[KAFKA_DNS_MAX_ADDRESSES];
+    struct kafka_dns_answer answer = {0};
+    uint16_t flags = kafka_load16(bytes + 2);
+    int length = (int)MIN(size, KAFKA_DNS_MAX_SIZE);
+    int count = KAFKA_DNS_MAX_ADDRESSES;
+    int status = is_ipv6 ? ares_parse_aaaa_reply(bytes, length, NULL, ipv6, &count)
+                         : ares_parse_a_reply(bytes, length, NULL, ipv4, &count);
+
+    /* Some versions of c-ares also reject a missing SOA record, which a response without answers does not need. */
+    bool is_readable = status == ARES_SUCCESS || status == ARES_ENODATA || kafka_load16(bytes + 6) == 0;
+    if (!is_readable || (flags & FLAG_TRUNCATED) != 0) {
+        return answer;
+    }
+    answer.count = status == ARES_SUCCESS && (flags & RCODE_MASK) == 0 ? (unsigned)count : 0;
+    answer.result = answer.count > 0 ? KAFKA_DNS_ADDRESS : by_rcode[flags & RCODE_MASK];
+    for (unsigned i = 0; i < answer.count; i++) {
+        memcpy(answer.addresses[i], is_ipv6 ? (const void *)&ipv6[i].ip6addr : &ipv4[i].ipaddr, is_ipv6 ? 16 : 4);
+    }
+    return answer;
+}
