@@ -54,9 +54,10 @@ int64_t kafka_evidence_duration(const struct kafka_evidence *evidence)
 struct kafka_advice kafka_finding_advice(const struct kafka_finding *finding)
 {
     static const char *const none[] = {NULL};
-    const struct kafka_advice *advice = &kafka_advice[finding->advice];
+    struct kafka_advice advice = kafka_advice[finding->advice];
 
-    return finding->cause != NULL ? (struct kafka_advice){finding->cause, none, advice->remedy} : *advice;
+    advice.remedy = finding->remedy != NULL ? finding->remedy : advice.remedy;
+    return finding->cause != NULL ? (struct kafka_advice){finding->cause, none, advice.remedy} : advice;
 }
 
 const char *kafka_finding_topic(const struct kafka_finding *finding)

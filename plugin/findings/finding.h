@@ -48,6 +48,7 @@ struct kafka_finding {
     const char *title;      /* the subject and the harm, without a final period */
     const char *observed;   /* sentences */
     const char *cause;      /* sentences that replace the causes of the advice */
+    const char *remedy;     /* sentences that replace the remedy of the advice */
     const char *topic;      /* from kafka_describe_topic() */
     int32_t partition;
     int32_t broker;
@@ -70,7 +71,7 @@ struct kafka_finding {
 /* Returns the interned name or ID of the finding's topic, or NULL. */
 const char *kafka_finding_topic(const struct kafka_finding *finding);
 
-/* Returns the advice with the finding's own cause. It has possible causes only if it has no cause. */
+/* Returns the advice with the finding's own cause and remedy. It has possible causes only if it has no cause. */
 struct kafka_advice kafka_finding_advice(const struct kafka_finding *finding);
 
 /*

@@ -31,9 +31,10 @@ enum {
     HOST = 128,    /* of the client */
     MISSING = 256, /* one of them is UNKNOWN_TOPIC_OR_PARTITION */
     EARLIER = 512, /* the cause began well before the effect */
+    STALE = 1024,  /* the cause is the use of an old address, and the effect began with it */
     /* These require nothing: */
-    REVERSED = 1024, /* the cause follows the effect in kinds.h */
-    DELAYED = 2048,  /* the cause shows only after a timeout, so the effect may be its first sign */
+    REVERSED = 2048, /* the cause follows the effect in kinds.h */
+    DELAYED = 4096,  /* the cause shows only after a timeout, so the effect may be its first sign */
 };
 
 _Static_assert(KAFKA_FINDING_KINDS <= 64, "sets of kinds have 64 bits");
@@ -77,6 +78,11 @@ static const struct rule {
     uint64_t effects;
     unsigned shared;
 } rules[] = {
+    {KIND(NAME_RESOLUTION), KIND(BROKER_DOWN) | KIND(CONNECTION_FAILING), BROKER | STALE},
+    {KIND(NAME_RESOLUTION), KIND(PERSISTENT_ERROR), HOST | OUTAGE | DELAYED},
+    {KIND(NAME_RESOLUTION), KIND(ADVERTISED_UNREACHABLE) | KIND(HOT_PARTITION) | KIND(RECONNECT_STORM) | CLIENT_EFFECTS,
+     HOST | DELAYED},
+
     {KIND(BROKER_DOWN), KIND(BROKER_DOWN), BROKER | DELAYED}, /* at another listener */
     {KIND(BROKER_DOWN),
      KIND(ADVERTISED_UNREACHABLE) | KIND(CONNECTION_FAILING) | KIND(CONNECTION_DROPPED) | KIND(BROKER_FROZEN) |
@@ -191,7 +197,8 @@ static bool explains(const struct kafka_finding *cause, const struct kafka_findi
         (is_same_broker ? BROKER : 0U) | (is_same(cause->host, effect->host) ? HOST : 0U) |
         (is_blocked(cause, effect) ? BLOCK : 0U) | (is_outage_error(effect->error) ? OUTAGE : 0U) |
         (MAX(cause->error, effect->error) == KAFKA_ERROR_UNKNOWN_TOPIC_OR_PARTITION ? MISSING : 0U) |
-        (effect->error == KAFKA_ERROR_REQUEST_TIMED_OUT ? TIMEOUT : 0U) | (lead < -LEAD ? EARLIER : 0U);
+        (effect->error == KAFKA_ERROR_REQUEST_TIMED_OUT ? TIMEOUT : 0U) | (lead < -LEAD ? EARLIER : 0U) |
+        (cause->advice == KAFKA_ADVICE_NAME_RESOLUTION_STALE && lead >= -LEAD ? STALE : 0U);
 
     /* Timing alone does not override a cause that the packets show, and writes with acks=0 may be lost. */
     if ((required == 0 && effect->cause != NULL) || effect->advice == KAFKA_ADVICE_CONNECTION_DROPPED_ACKS_ZERO) {

@@ -21,6 +21,7 @@
     KIND(KEY_SPLIT, "key-split", WARNING) DETECTOR(split_keys)                                                         \
     KIND(IMPLAUSIBLE_TIMESTAMP, "implausible-timestamp", WARNING) DETECTOR(timestamps)                                 \
     KIND(PROTOCOL_VIOLATION, "protocol-violation", WARNING) DETECTOR(violations)                                       \
+    KIND(NAME_RESOLUTION, "name-resolution", ERROR) DETECTOR(resolution)                                               \
     KIND(BROKER_DOWN, "broker-down", ERROR) DETECTOR(outage) DETECTOR(departures) DETECTOR(journal)                    \
     KIND(BROKER_FROZEN, "broker-frozen", ERROR) DETECTOR(stalls) DETECTOR(encrypted_stalls)                            \
     KIND(ADVERTISED_UNREACHABLE, "advertised-unreachable", ERROR) /* found by the outage detector */                   \

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "findings/report.h"
+#include "model/dns.h"
 #include "wire/text/builder.h"
 
 struct kafka_finding *kafka_finding_add(struct kafka_finding_report *report, enum kafka_finding_kind kind,
@@ -81,6 +82,16 @@ void kafka_finding_add_icmp(const struct kafka_finding_report *report, struct ka
         kafka_evidence_add_frame(&evidence, error->at.frame);
         kafka_evidence_merge(&evidence, &finding->evidence);
         finding->evidence = evidence;
+    }
+}
+
+void kafka_finding_suggest_dns(const struct kafka_finding_report *report, struct kafka_finding *finding)
+{
+    if (report->history->model->dns->lookups == NULL) {
+        finding->remedy = wmem_strdup_printf(
+            report->scope,
+            "%s To see the client's lookups, also capture `udp port 53`, or use `kafka-pcap record --dns`.",
+            kafka_advice[finding->advice].remedy);
     }
 }
 

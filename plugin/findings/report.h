@@ -47,6 +47,9 @@ void kafka_finding_quote(const struct kafka_finding_report *report, struct kafka
 void kafka_finding_add_icmp(const struct kafka_finding_report *report, struct kafka_finding *finding,
                             const struct kafka_icmp *error);
 
+/* Adds capturing DNS to the remedy, unless the capture has lookups of brokers. Set the finding's advice first. */
+void kafka_finding_suggest_dns(const struct kafka_finding_report *report, struct kafka_finding *finding);
+
 /* Returns whether a finding of this kind has been added. Linear in their number. */
 bool kafka_report_has_kind(const struct kafka_finding_report *report, enum kafka_finding_kind kind);
 

@@ -30,6 +30,7 @@
 #include "containers/hash.h"
 #include "containers/list.h"
 #include "model/clusters.h"
+#include "model/dns.h"
 #include "model/usage.h"
 #include "net/copies.h"
 #include "wire/key_fields.h"
@@ -42,6 +43,7 @@ struct kafka_history *kafka_history_new(wmem_allocator_t *scope)
     history->scope = scope;
     history->model = kafka_model_new(scope);
     history->model->brokers = kafka_brokers_new(scope);
+    history->model->dns = kafka_dns_new(scope, &history->findings_dropped);
     struct kafka_identity *unknown = wmem_new0(scope, struct kafka_identity);
     kafka_model_identify(history->model, unknown, &(struct kafka_endpoint){0});
     history->unknown_sender = unknown;
@@ -658,6 +660,11 @@ void kafka_track_segment(const struct kafka_history *history, const struct kafka
     const struct kafka_tcp *tcp = flow->tcp;
     const struct kafka_coverage_settings settings = {.is_kafka_port = history->tcp->is_kafka_port};
 
+    if (flow == tcp->client && flow->syn.frame == now->frame) {
+        flow->tcp->dns_answer =
+            kafka_dns_find_answer(history->model->dns, &flow->sender, &kafka_tcp_peer(flow)->sender);
+    }
+    kafka_track_server_name(history, flow->tcp);
     if (!kafka_events_are_wanted(history->model) || tcp->client == NULL || kafka_tcp_is_copy(tcp)) {
         return;
     }

@@ -2,7 +2,7 @@
 /*
  * Passes every TCP segment to net/ in the first pass, by wrapping the TCP dissector in the "ip.proto" table.
  * Subdissectors do not see empty or retransmitted segments, postdissectors need a tree to see the header, and taps do
- * not run in the first of two passes. ICMP and UDP are wrapped too, for the segments that they quote or tunnel.
+ * not run in the first of two passes. ICMP and UDP are wrapped too, for DNS and for quoted or tunneled segments.
  */
 #ifndef KAFKA_HOST_TCP_HOOK_H
 #define KAFKA_HOST_TCP_HOOK_H

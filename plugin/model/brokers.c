@@ -3,10 +3,8 @@
 
 #include "containers/hash.h"
 #include "model/clusters.h"
+#include "model/dns.h"
 #include "net/connections.h"
-
-/* Holds any host name (RFC 1035, section 2.3.4). */
-#define HOST_SIZE 256
 
 /* What a fact is about. Each comment gives the text and the number of its key. */
 enum subject {
@@ -137,7 +135,7 @@ struct host {
 static struct host parse_host(const struct kafka_model *model, struct kafka_name name, int32_t port)
 {
     struct host host = {0};
-    char text[HOST_SIZE] = {0};
+    char text[KAFKA_HOST_SIZE] = {0};
 
     if (port <= 0 || port > UINT16_MAX || name.length == 0 || name.length >= sizeof text) {
         return host;
@@ -224,11 +222,12 @@ bool kafka_brokers_is_known(const struct kafka_brokers *brokers, const struct ka
     return wmem_map_contains(brokers->endpoints, at);
 }
 
-void kafka_brokers_advertise(const struct kafka_model *model, struct kafka_broker_id node, struct kafka_name host,
-                             int32_t port, struct kafka_broker_peer *sender, uint32_t frame)
+struct kafka_hostname *kafka_brokers_advertise(const struct kafka_model *model, struct kafka_broker_id node,
+                                               struct kafka_name host, int32_t port, struct kafka_broker_peer *sender,
+                                               uint32_t frame)
 {
     if (node.id < 0) {
-        return;
+        return NULL;
     }
     const struct host parsed = parse_host(model, host, port);
     record(model, (struct key){NODE_ID, NULL, (uint64_t)node.id}, node, NULL, frame);
@@ -252,6 +251,7 @@ void kafka_brokers_advertise(const struct kafka_model *model, struct kafka_broke
             kafka_peer_add_evidence(model, sender, KAFKA_RULE_ADDRESS, node, frame);
         }
     }
+    return parsed.name != NULL ? kafka_hostname_get(model->dns, parsed.name) : NULL;
 }
 
 void kafka_brokers_add_follower(const struct kafka_model *model, int32_t id, const struct kafka_endpoint *client,
@@ -303,6 +303,22 @@ void kafka_peer_set_cluster(const struct kafka_model *model, struct kafka_broker
     }
 }
 
+/* Returns the broker name that the client had resolved to the server's address, or NULL. */
+static const char *resolved_name(const struct kafka_tcp_flow *server)
+{
+    const struct kafka_dns_query *answer = server != NULL ? server->tcp->dns_answer : NULL;
+
+    if (answer == NULL) {
+        return NULL;
+    }
+    /* If the broker has left Metadata between the lookup and the connection, another may have taken its address. */
+    const struct kafka_hostname *name = answer->lookups->name;
+    uint32_t left = kafka_hostname_listed_since(name) != 0 ? name->left_frame : name->listed.frame;
+    bool is_stale = left != 0 && left < server->tcp->first.frame &&
+                    (answer->listed_since == 0 || answer->listed_since != kafka_hostname_listed_since(name));
+    return is_stale && server->has_origin ? NULL : name->text;
+}
+
 /* Applies the rules that need no message on the connection itself, and sets the ID from the first that matches. */
 static void look_up(const struct kafka_model *model, const struct kafka_broker_peer *peer, const char *name,
                     struct kafka_broker *broker)
@@ -333,6 +349,7 @@ static void look_up(const struct kafka_model *model, const struct kafka_broker_p
     /* Other clusters use the same ports: the host must have sent Metadata, or be one that was tried afterward. */
     bool is_related = find(model, (struct key){MEMBER, ip, 0})->node.cluster != NULL ||
                       (tcp != NULL && start > by_port->frame && !peer->flow->source->has_sent && tcp->talker == NULL);
+    const char *resolved = resolved_name(peer->flow);
     const struct {
         const struct fact *fact;
         enum kafka_broker_rule rule;
@@ -346,6 +363,8 @@ static void look_up(const struct kafka_model *model, const struct kafka_broker_p
         {server, KAFKA_RULE_SAME_ADDRESS, !may_be_routed && !is_reassigned && !is_dead},
         {find(model, (struct key){FOLLOWER, ip, port}), KAFKA_RULE_REPLICA_ID, !may_be_routed && server->frame == 0},
         {by_port, KAFKA_RULE_PORT, !may_be_routed && has_metadata && is_related},
+        {find(model, (struct key){ADVERTISED, resolved, port}), KAFKA_RULE_DNS,
+         resolved != NULL && !may_be_routed && server->conflict_frame == 0},
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(rules); i++) {
@@ -438,6 +457,11 @@ struct kafka_broker_id kafka_broker_id_resolve(const struct kafka_model *model, 
         node.cluster = kafka_cluster_id(find(model, (struct key){NODE_ID, NULL, (uint64_t)node.id})->node.cluster);
     }
     return node;
+}
+
+struct kafka_broker_id kafka_broker_by_name(const struct kafka_model *model, const char *name)
+{
+    return find(model, (struct key){ADVERTISED, name, 0})->node;
 }
 
 const char *kafka_broker_listener(const struct kafka_model *model, struct kafka_broker_id node, uint16_t port)

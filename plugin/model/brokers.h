@@ -26,6 +26,7 @@ enum kafka_broker_rule {
     KAFKA_RULE_SAME_ADDRESS, /* another connection to the address was identified, with no restart in between */
     KAFKA_RULE_REPLICA_ID,   /* the host fetches as a follower, from the same port of another host */
     KAFKA_RULE_PORT,         /* one broker is advertised with this port and a host name */
+    KAFKA_RULE_DNS, /* the client had resolved the name of one broker to this address, so it meant that broker */
 };
 
 /* A broker's identity. */
@@ -70,9 +71,13 @@ const char *kafka_listener_name(const struct kafka_model *model, struct kafka_na
 
 /* The functions that record evidence are for the first pass only. `frame` is the current one. */
 
-/* Records that a broker is advertised at a host and port. `sender` has listed all brokers, or is NULL. */
-void kafka_brokers_advertise(const struct kafka_model *model, struct kafka_broker_id node, struct kafka_name host,
-                             int32_t port, struct kafka_broker_peer *sender, uint32_t frame);
+/*
+ * Records that a broker is advertised at a host and port. `sender` has listed all brokers, or is NULL. Returns the
+ * host's entry (dns.h), or NULL if it is not a name.
+ */
+struct kafka_hostname *kafka_brokers_advertise(const struct kafka_model *model, struct kafka_broker_id node,
+                                               struct kafka_name host, int32_t port, struct kafka_broker_peer *sender,
+                                               uint32_t frame);
 
 /* Records that a follower at the IP address of `client` has sent a Fetch request to `leader`. */
 void kafka_brokers_add_follower(const struct kafka_model *model, int32_t id, const struct kafka_endpoint *client,
@@ -112,6 +117,9 @@ static inline bool kafka_peers_equal(const struct kafka_broker_peer *one, const 
 
 /* Fills in an unknown cluster if only one cluster has advertised the ID. */
 struct kafka_broker_id kafka_broker_id_resolve(const struct kafka_model *model, struct kafka_broker_id node);
+
+/* Returns the broker that is advertised with an interned host name. The ID is negative unless there is exactly one. */
+struct kafka_broker_id kafka_broker_by_name(const struct kafka_model *model, const char *name);
 
 /* Returns the interned host name and port with which a broker was last advertised on that port, or NULL. */
 const char *kafka_broker_listener(const struct kafka_model *model, struct kafka_broker_id node, uint16_t port);

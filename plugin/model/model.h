@@ -17,6 +17,7 @@ struct kafka_model {
     struct kafka_topic_ids *topic_ids;
     struct kafka_topics *topics;
     struct kafka_brokers *brokers;
+    struct kafka_dns *dns;
     struct kafka_clusters *clusters; /* private to clusters.c; NULL until needed */
 
     struct kafka_strings *strings;
@@ -26,7 +27,7 @@ struct kafka_model {
     wmem_array_t *subscribers; /* private to events.c; NULL if there are none */
 };
 
-/* Allocates an empty model that lives as long as `scope`. The caller sets `brokers`. */
+/* Allocates an empty model that lives as long as `scope`. The caller sets `brokers` and `dns`. */
 struct kafka_model *kafka_model_new(wmem_allocator_t *scope);
 
 /* Interns a name as kafka_name_to_text() formats it. Returns NULL if it is empty. */

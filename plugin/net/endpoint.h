@@ -22,6 +22,13 @@ gboolean kafka_endpoints_equal(const void *one, const void *other);
 /* Compares the addresses, ignoring the ports. Two unknown addresses are equal. */
 bool kafka_addresses_equal(const struct kafka_endpoint *one, const struct kafka_endpoint *other);
 
+/* Returns the endpoint with port 0, which stands for its host. */
+static inline struct kafka_endpoint kafka_without_port(struct kafka_endpoint endpoint)
+{
+    endpoint.port = 0;
+    return endpoint;
+}
+
 /* Returns whether the address is in 127.0.0.0/8, or is ::1. */
 bool kafka_endpoint_is_loopback(const struct kafka_endpoint *endpoint);
 

@@ -27,6 +27,7 @@ struct kafka_dns_question {
     char name[KAFKA_HOST_SIZE]; /* lower case, without a trailing dot */
 };
 
+/* The results from KAFKA_DNS_NODATA on are failures. The last two say nothing about the name itself. */
 enum kafka_dns_result {
     KAFKA_DNS_UNKNOWN, /* truncated, malformed, or another response code */
     KAFKA_DNS_ADDRESS,

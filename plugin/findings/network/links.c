@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "findings/network/links.h"
 
-#include "history/coverage.h"
+#include "history/cluster/evidence.h"
 
 /* Four retransmissions in a row on Linux. */
 #define MIN_STUCK (3000 * KAFKA_MILLISECOND)
@@ -14,27 +14,6 @@
 
 /* Brokers accept 512 KiB even before authentication. */
 #define MIN_LARGE_REQUEST (512 * 1024)
-
-/* Further listeners and controllers conventionally use 9093 to 9099, 19092, 29093 and so on. */
-static bool is_conventional_port(uint16_t port)
-{
-    return port < 30000 && port % 10000 >= 9092 && port % 10000 <= 9099;
-}
-
-static bool is_server(const struct kafka_history *history, const struct kafka_tcp_flow *flow)
-{
-    const struct kafka_tcp *tcp = flow->tcp;
-    const struct kafka_coverage_settings settings = {.is_kafka_port = history->tcp->is_kafka_port};
-
-    if (tcp->client == flow) {
-        return false;
-    }
-    return (tcp->client != NULL && (tcp->messages > 0 || tcp->has_request)) ||
-           kafka_brokers_is_known(history->model->brokers, &flow->sender) ||
-           kafka_is_related_port(history->tcp, &settings, flow->sender.port) ||
-           (is_conventional_port(flow->sender.port) &&
-            (tcp->talker == NULL || tcp->has_tls_handshake || tcp->has_tls_data));
-}
 
 static struct kafka_link make_link(const struct kafka_model *model, const struct kafka_tcp_flow *server)
 {
@@ -70,9 +49,9 @@ struct kafka_links kafka_links_collect(const struct kafka_finding_report *report
     struct kafka_link *all = wmem_alloc_array(report->scope, struct kafka_link, count + 1);
     struct kafka_link *begin = all + count;
     for (const struct kafka_tcp *tcp = report->history->tcp->newest; tcp != NULL; tcp = tcp->previous) {
-        if (is_server(report->history, &tcp->flows[1])) {
+        if (kafka_is_presumed_broker(report->history, &tcp->flows[1])) {
             *--begin = make_link(report->history->model, &tcp->flows[1]);
-        } else if (is_server(report->history, &tcp->flows[0])) {
+        } else if (kafka_is_presumed_broker(report->history, &tcp->flows[0])) {
             *--begin = make_link(report->history->model, &tcp->flows[0]);
         }
     }
@@ -81,10 +60,7 @@ struct kafka_links kafka_links_collect(const struct kafka_finding_report *report
 
 struct kafka_key kafka_host_key(const struct kafka_tcp_flow *flow)
 {
-    struct kafka_key key = {.endpoint = flow->sender};
-
-    key.endpoint.port = 0;
-    return key;
+    return (struct kafka_key){.endpoint = kafka_without_port(flow->sender)};
 }
 
 struct kafka_key kafka_route_key(const struct kafka_finding_report *report, const struct kafka_link *link,

@@ -9,6 +9,9 @@
 /* A request below this many bytes is not suspected of exceeding a limit. */
 #define KAFKA_MIN_SIZE_LIMIT 4096
 
+/* By default, a cluster stops advertising a dead broker after 9 s (KRaft) or 18 s (ZooKeeper). */
+#define KAFKA_MAX_FENCING_DELAY (20000 * KAFKA_MILLISECOND)
+
 struct kafka_link {
     const struct kafka_tcp *tcp;
     const struct kafka_tcp_flow *client;

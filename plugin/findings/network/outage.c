@@ -18,9 +18,6 @@
 /* Applies if no Metadata response shows that the broker was still needed. */
 #define MIN_UNCONFIRMED (5000 * KAFKA_MILLISECOND)
 
-/* By default, a cluster stops advertising a dead broker after 9 s (KRaft) or 18 s (ZooKeeper). */
-#define MAX_FENCING_DELAY (20000 * KAFKA_MILLISECOND)
-
 /* Stands for any endpoint with a Kafka port, in a capture in which no broker could be reached at all. */
 static const struct kafka_listener unknown_listener = {.advertised.id = -1};
 
@@ -270,7 +267,7 @@ static void report_unreachable(struct kafka_finding_report *report, const struct
     bool is_current = is_after_failure(outage, &outage->silence->listed);
     bool is_alive = is_current && (listener->is_only_broker ||
                                    kafka_time_between(&outage->evidence.first.time, &outage->silence->listed.time) >=
-                                       MAX_FENCING_DELAY);
+                                       KAFKA_MAX_FENCING_DELAY);
 
     /* With host names, failures that precede the Metadata response may be those of a stale bootstrap address. */
     if (broker->host == NULL || outage->has_data ||

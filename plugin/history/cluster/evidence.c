@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/cluster/evidence.h"
 
+#include "containers/hash.h"
 #include "containers/list.h"
+#include "history/coverage.h"
 #include "model/clusters.h"
+#include "model/dns.h"
 #include "model/partitions.h"
 #include "net/copies.h"
 
@@ -19,7 +22,7 @@ static void add_evidence(const struct kafka_decoded *response, enum kafka_broker
     struct kafka_broker_peer *peer = &response->connection->broker;
     int64_t age = kafka_time_between(named, &response->exchange->request_time);
     bool contradicts = peer->known.node.id >= 0 && peer->known.node.id != node.id &&
-                       peer->known.rule != KAFKA_RULE_PORT && peer->known.rule != KAFKA_RULE_SERVER_NAME;
+                       peer->known.rule < KAFKA_RULE_PORT && peer->known.rule != KAFKA_RULE_SERVER_NAME;
 
     if (node.id >= 0 && age >= -FRESH_AGE && age <= MAX_AGE) {
         node.id = contradicts && age > FRESH_AGE ? -1 : node.id;
@@ -118,20 +121,37 @@ static void track_advertised(const struct kafka_decoded *response)
     struct kafka_broker_peer *peer = &response->connection->broker;
     bool lists_all =
         response->info.api_key == KAFKA_API_METADATA || response->info.api_key == KAFKA_API_DESCRIBE_CLUSTER;
+    bool is_metadata = response->info.api_key == KAFKA_API_METADATA && contents->result == KAFKA_WALK_COMPLETE;
+    wmem_map_t *by_id = is_metadata ? wmem_map_new(response->pool, kafka_direct_hash, g_direct_equal) : NULL;
+    wmem_array_t *names = NULL;
 
     kafka_peer_set_cluster(model, peer, kafka_model_intern(model, contents->cluster_id));
     for (uint32_t i = 0; i < kafka_list_count(contents->brokers); i++) {
         const struct kafka_advertised_broker *broker = wmem_array_index(contents->brokers, i);
         const struct kafka_broker_id node = {
             kafka_cluster_id(peer->cluster != NULL ? peer->cluster : peer->known.node.cluster), broker->id};
-        kafka_brokers_advertise(model, node, broker->host, broker->port, lists_all ? peer : NULL,
-                                response->info.at.frame);
+        struct kafka_hostname *name = kafka_brokers_advertise(model, node, broker->host, broker->port,
+                                                              lists_all ? peer : NULL, response->info.at.frame);
+        if (name != NULL && is_metadata) {
+            kafka_list_add(&names, response->pool, (const void *)&name, sizeof(void *));
+            wmem_map_insert(by_id, GINT_TO_POINTER(broker->id), name);
+        }
         if (broker->rack.length > 0) {
             kafka_broker_set_rack(model, node, kafka_model_intern(model, broker->rack));
         }
         if (response->info.api_key == KAFKA_API_FIND_COORDINATOR && response->sender->group != NULL) {
             response->sender->client->coordinator =
                 (struct kafka_coordinator){response->sender->group, node, response->info.at};
+        }
+    }
+    if (names == NULL) {
+        return;
+    }
+    kafka_hostnames_list(model->dns, names, &response->info.at);
+    KAFKA_FOR_EACH_ITEM (item, response) {
+        struct kafka_hostname *leader = wmem_map_lookup(by_id, GINT_TO_POINTER(item->leader));
+        if (leader != NULL) {
+            leader->led_frame = response->info.at.frame;
         }
     }
 }
@@ -218,4 +238,35 @@ void kafka_track_broker(const struct kafka_decoded *message)
     }
     track_response(message);
     kafka_peer_update(model, peer, message->info.at.frame);
+}
+
+/* Further listeners and controllers conventionally use 9093 to 9099, 19092, 29093 and so on. */
+static bool is_conventional_port(uint16_t port)
+{
+    return port < 30000 && port % 10000 >= 9092 && port % 10000 <= 9099;
+}
+
+bool kafka_is_presumed_broker(const struct kafka_history *history, const struct kafka_tcp_flow *flow)
+{
+    const struct kafka_tcp *tcp = flow->tcp;
+    const struct kafka_coverage_settings settings = {.is_kafka_port = history->tcp->is_kafka_port};
+
+    if (tcp->client == flow) {
+        return false;
+    }
+    return (tcp->client != NULL && (tcp->messages > 0 || tcp->has_request)) ||
+           kafka_brokers_is_known(history->model->brokers, &flow->sender) ||
+           kafka_is_related_port(history->tcp, &settings, flow->sender.port) ||
+           (is_conventional_port(flow->sender.port) &&
+            (tcp->talker == NULL || tcp->has_tls_handshake || tcp->has_tls_data));
+}
+
+void kafka_track_server_name(const struct kafka_history *history, struct kafka_tcp *tcp)
+{
+    if (tcp->server_name != NULL && tcp->client != NULL && !tcp->is_name_tracked &&
+        kafka_is_presumed_broker(history, kafka_tcp_peer(tcp->client))) {
+        tcp->is_name_tracked = true;
+        (void)kafka_hostname_get(history->model->dns,
+                                 kafka_strings_intern(history->model->strings, tcp->server_name, false)->text);
+    }
 }

@@ -11,4 +11,10 @@
 /* Tracks a request or a matched response, before the other trackers. First pass only. */
 void kafka_track_broker(const struct kafka_decoded *message);
 
+/* Returns whether the flow's sender is a broker or controller, according to Kafka messages or its port. */
+bool kafka_is_presumed_broker(const struct kafka_history *history, const struct kafka_tcp_flow *flow);
+
+/* Makes the TLS server name of a connection to a broker known to model/dns.h. Call after each segment. */
+void kafka_track_server_name(const struct kafka_history *history, struct kafka_tcp *tcp);
+
 #endif

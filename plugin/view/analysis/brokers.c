@@ -24,6 +24,7 @@ static const value_string rule_names[] = {
     {KAFKA_RULE_SAME_ADDRESS, "Another connection to this address"},
     {KAFKA_RULE_REPLICA_ID, "Replica ID of this host"},
     {KAFKA_RULE_PORT, "Advertised port"},
+    {KAFKA_RULE_DNS, "DNS lookup"},
     {0, NULL},
 };
 
