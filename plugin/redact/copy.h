@@ -8,6 +8,8 @@
 
 #include <string.h>
 
+#include <glib.h>
+
 #include "wire/cursor.h"
 #include "wire/text/kind.h"
 
@@ -18,7 +20,8 @@
 struct kafka_copy {
     const uint8_t *data;
     uint8_t *out;
-    size_t kept; /* bytes copied */
+    size_t kept;    /* bytes copied */
+    GString *hosts; /* receives the brokers' hosts that were copied, each followed by a NUL; may be NULL */
 };
 
 /* Copies the captured bytes from offset `start` to `end`, if there are any. */

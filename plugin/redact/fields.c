@@ -239,6 +239,29 @@ static void track_leaf(struct walk *walk, const struct kafka_leaf *leaf)
     }
 }
 
+/* Lists the hosts that the trackers pass to kafka_brokers_advertise(). Other fields name controllers or clients. */
+static void list_broker_host(const struct kafka_copy *copy, const struct kafka_leaf *leaf)
+{
+    switch (leaf->field->path) {
+    case KAFKA_PATH_MetadataResponse_Brokers_Host:
+    case KAFKA_PATH_DescribeClusterResponse_Brokers_Host:
+    case KAFKA_PATH_FindCoordinatorResponse_Host:
+    case KAFKA_PATH_FindCoordinatorResponse_Coordinators_Host:
+    case KAFKA_PATH_ProduceResponse_NodeEndpoints_Host:
+    case KAFKA_PATH_FetchResponse_NodeEndpoints_Host:
+    case KAFKA_PATH_ShareFetchResponse_NodeEndpoints_Host:
+    case KAFKA_PATH_ShareAcknowledgeResponse_NodeEndpoints_Host:
+    case KAFKA_PATH_RegisterBrokerRecord_EndPoints_Host:
+        if (copy->hosts != NULL) {
+            g_string_append_len(copy->hosts, (const char *)copy->out + leaf->value.offset, (gssize)leaf->value.length);
+            g_string_append_c(copy->hosts, '\0');
+        }
+        break;
+    default:
+        break;
+    }
+}
+
 static void on_leaf(void *context, const struct kafka_leaf *leaf)
 {
     struct walk *walk = context;
@@ -255,6 +278,7 @@ static void on_leaf(void *context, const struct kafka_leaf *leaf)
     skip_to(walk, end);
     if (kafka_privacy[leaf->field->path] == KAFKA_SAFE && is_captured) {
         kafka_keep_text(walk->copy, &leaf->value);
+        list_broker_host(walk->copy, leaf);
     } else if (kafka_privacy[leaf->field->path] == KAFKA_STRUCTURED && leaf->value.length > 0) {
         redact_structured(walk, leaf, is_captured);
     }

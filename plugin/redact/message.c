@@ -127,6 +127,7 @@ static void redact_ambiguous_response(struct job *job, const struct kafka_assump
     size_t kept = bytes->captured;
 
     trial.copy.out = g_malloc(bytes->captured);
+    trial.copy.hosts = NULL;
     trial.context.context = &trial;
     for (size_t i = 0; i < assumption->count; i++) {
         const struct kafka_guess *guess = &assumption->guesses[i];
@@ -142,14 +143,15 @@ static void redact_ambiguous_response(struct job *job, const struct kafka_assump
     g_free(trial.copy.out);
 }
 
-size_t kafka_redact_message(struct kafka_redactor *redactor, const struct kafka_unredacted *message, uint8_t *out)
+size_t kafka_redact_message(struct kafka_redactor *redactor, const struct kafka_unredacted *message, uint8_t *out,
+                            GString *hosts)
 {
     const struct kafka_cursor *bytes = &message->bytes;
     const struct kafka_pdu *pdu = message->pdu;
     const struct kafka_exchange *exchange = pdu->exchange;
     const struct kafka_assumption *assumption = message->assumption;
     struct job job = {redactor, message, exchange != NULL ? exchange->state : NULL,
-                      .copy = {bytes->data, memset(out, KAFKA_FILLER, bytes->captured), 0}};
+                      .copy = {bytes->data, memset(out, KAFKA_FILLER, bytes->captured), 0, hosts}};
     int16_t api_key = -1;
     int16_t version = 0;
 

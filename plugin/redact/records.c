@@ -177,7 +177,8 @@ static void redact_set(struct job job, struct kafka_cursor cursor, bool is_align
 static void redact_decompressed(struct job job, const struct kafka_record_set_entry *entry,
                                 const struct kafka_buffer *plain, uint8_t *out)
 {
-    struct kafka_copy copy = {plain->data, memset(out, job.level < ZEROS ? KAFKA_FILLER : 0, plain->size), 0};
+    struct kafka_copy copy = {plain->data, memset(out, job.level < ZEROS ? KAFKA_FILLER : 0, plain->size), 0,
+                              job.copy->hosts};
     struct kafka_record_iterator records;
 
     job.copy = &copy;

@@ -279,7 +279,7 @@ static void warn_about_relay(struct kafka_warnings *warnings, wmem_allocator_t *
         add_to_set(ports, wmem_strdup_printf(scope, "%u", route->broker.port), scope);
     }
     const char *filter = shares_endpoints
-                             ? "!(sll.hatype == 772 || frame.interface_name == \"lo\")"
+                             ? "dns || !(sll.hatype == 772 || frame.interface_name == \"lo\")"
                              : wmem_strdup_printf(scope, "!(%s == %s && %s in {%s} && tcp.port in {%s})", field, source,
                                                   field, wmem_strbuf_get_str(addresses), wmem_strbuf_get_str(ports));
     KAFKA_WARN(warnings, "relay",

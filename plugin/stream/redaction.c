@@ -16,9 +16,10 @@
 #include "view/secrets.h"
 
 /* Increment this and the one in kafka-pcap if the format changes. */
-#define FORMAT_VERSION 1
+#define FORMAT_VERSION 2
 
 static struct kafka_redactor redactor;
+static GString *hosts; /* of the current message */
 static bool is_active;
 
 struct item {
@@ -33,11 +34,14 @@ static void write_item(const struct item *item, const void *data, size_t size)
 {
     const uint32_t header[] = {g_htonl(item->frame),          g_htonl(item->sequence),
                                g_htonl(item->size),           g_htonl(item->request_sequence),
-                               g_htonl((uint32_t)item->kept), g_htonl((uint32_t)size)};
+                               g_htonl((uint32_t)item->kept), g_htonl((uint32_t)size),
+                               g_htonl((uint32_t)hosts->len)};
 
-    if (fwrite(header, sizeof header, 1, stdout) != 1 || fwrite(data, 1, size, stdout) != size) {
+    if (fwrite(header, sizeof header, 1, stdout) != 1 || fwrite(data, 1, size, stdout) != size ||
+        fwrite(hosts->str, 1, hosts->len, stdout) != hosts->len) {
         exit(EXIT_FAILURE); /* the reader is gone */
     }
+    g_string_truncate(hosts, 0);
 }
 
 void kafka_redaction_write(const struct kafka_call *call, size_t offset, tvbuff_t *tvb, const struct kafka_pdu *pdu,
@@ -61,7 +65,7 @@ void kafka_redaction_write(const struct kafka_call *call, size_t offset, tvbuff_
     bool is_paired = pdu->kind == KAFKA_PDU_RESPONSE && pdu->exchange != NULL;
     const struct item item = {call->pinfo->num, sequence, tvb_reported_length(tvb),
                               is_paired ? pdu->exchange->request_sequence : sequence,
-                              kafka_redact_message(&redactor, &message, out)};
+                              kafka_redact_message(&redactor, &message, out, hosts)};
     write_item(&item, out, captured);
 }
 
@@ -106,6 +110,7 @@ static void on_remove(void *data _U_)
 {
     is_active = false;
     kafka_redactor_clear(&redactor);
+    g_string_free(hosts, TRUE);
 }
 
 static void start(const char *argument _U_, void *data _U_)
@@ -120,6 +125,7 @@ static void start(const char *argument _U_, void *data _U_)
         register_tap_listener("kafka", &redactor, NULL, TL_REQUIRES_NOTHING, NULL, NULL, on_draw, on_remove);
     g_assert(error == NULL);
     kafka_redactor_init(&redactor, &options);
+    hosts = g_string_new(NULL);
     kafka_set_binary_mode(stdout);
     is_active = true;
 }

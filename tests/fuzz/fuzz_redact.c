@@ -31,7 +31,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     g_random_set_seed(1); /* The redactor has a random key, but an input must always take the same path. */
     kafka_redactor_init(&redactor, &options);
     for (size_t i = 0; i <= kafka_record_topic_count; i++) {
-        struct kafka_copy copy = {records.data, memset(g_malloc(records.captured), KAFKA_FILLER, records.captured), 0};
+        struct kafka_copy copy = {records.data, memset(g_malloc(records.captured), KAFKA_FILLER, records.captured), 0,
+                                  NULL};
         kafka_redact_records(&redactor, &copy, &records, i > 0 ? &kafka_record_topics[i - 1] : NULL, true);
         compare_entries(records, copy.out);
         g_free(copy.out);

@@ -224,6 +224,31 @@ def test_only_icmp_errors_about_the_ports_are_kept(recorder, tshark) -> None:
     assert "2 connections: 2 unreachable (ICMP error)" in recorder.messages
 
 
+@pytest.mark.parametrize("options", [[], ["--dns"], ["--dns", "-o", "-", "-i", "lo"]], ids=["default", "file", "pipe"])
+def test_dns_is_captured_only_on_request(recorder, tshark, options: list[str]) -> None:
+    require("create a private network")
+    script = """
+        import dns.message
+        for family, address in (socket.AF_INET, "127.0.0.53"), (socket.AF_INET6, "::1"):
+            server, client = (socket.socket(family, socket.SOCK_DGRAM) for _ in range(2))
+            server.bind((address, 53))
+            query = dns.message.make_query("lookup.example", "A")
+            client.sendto(query.to_wire(), (address, 53))
+            server.sendto(dns.message.make_response(query).to_wire(), server.recvfrom(512)[1])
+            server.close()
+            for port in 53, 54:  # Both cause an ICMP error.
+                client.sendto(query.to_wire(), (address, port))
+    """
+    with (recorder.folder / "stdout").open("wb") as stdout:
+        recorder.run(script, "--no-preload", *options, prefix=OWN_NETWORK, stdout=stdout)
+    capture = Path(stdout.name) if "-" in options else recorder.capture
+    capture.chmod(0o644)
+    names = [row["dns.qry.name"] for row in tshark.fields(capture, ["dns.qry.name"])]
+    assert names == [["lookup.example"]] * (8 if options else 0)
+    for text in "this host's other lookups", "8 DNS packets":
+        assert (text in recorder.messages) == bool(options)
+
+
 @pytest.mark.slow
 def test_missing_keys_are_reported_at_once_and_may_come_later(recorder) -> None:
     other = socket.create_connection(("127.0.0.1", recorder.port))

@@ -40,7 +40,7 @@ icmp.send_errors(9092)
 def test_every_recipe_captures_icmp_and_keeps_its_file_private() -> None:
     assert len(LOCAL_FILES) >= 4
     for umask, command in RECIPES:
-        assert re.search(r"'tcp port \d+ or icmp or icmp6'", command)
+        assert re.search(r"'tcp port \d+( or udp port 53)? or icmp or icmp6'", command)
         assert umask.startswith("umask 077") or "kafka.pcap" not in command
 
 

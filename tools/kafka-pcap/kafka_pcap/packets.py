@@ -17,7 +17,9 @@ TCP_CHECKSUM = 16
 # The valid sizes of MSS, window scale, SACK permitted, SACK and timestamps (RFC 9293, 7323 and 2018).
 TCP_OPTIONS = {2: (4,), 3: (3,), 4: (2,), 5: (10, 18, 26, 34), 8: (10,)}
 TIMESTAMPS_ONLY = b"\x01\x01\x08\x0a"
-ICMPV6 = 58
+UDP, ICMPV6 = 17, 58
+UDP_HEADER_SIZE = 8
+DNS_PORT = 53
 ICMP_ERRORS = {4: (3, 11), 16: (1, 2, 3)}  # By address size: unreachable, packet too big and time exceeded.
 
 Endpoint = bytes  # An address, followed by a port.
@@ -31,6 +33,12 @@ class Segment(NamedTuple):
     header: int  # The offset of the TCP header in the frame.
     payload: bytes  # As far as it was captured.
     size: int  # Of the payload on the wire.
+
+
+class DnsMessage(NamedTuple):
+    payload: bytes  # As far as it was captured or quoted.
+    size: int  # On the wire.
+    is_from_server: bool
 
 
 def port_of(endpoint: Endpoint) -> int:
@@ -61,14 +69,15 @@ def _clean_tcp_options(options: bytes) -> bytes:
 class Headers:
     """Parses one frame. Each layer's method copies its header, and returns the next layer's method or None.
 
-    With `is_filtered`, a capture filter has selected the frame as TCP or ICMP. Then a first fragment or a suspicious
-    header does not end the parsing, but a tunnel does, and `clean` must not be shared.
+    With `is_filtered`, a capture filter has selected the frame as TCP, DNS or ICMP. Then a first fragment or a
+    suspicious header does not end the parsing, but a tunnel does, and `clean` must not be shared.
     """
 
     def __init__(self, link_type: int, frame: bytes, wire_size: int, is_filtered: bool = False) -> None:
         self.clean = b""  # The start of the frame that may be shared.
         self.segment: Segment | None = None
         self.quoted: Segment | None = None  # In an ICMP error. It has no payload, and its flags may be missing.
+        self.dns: DnsMessage | None = None  # Over UDP. It may be in an ICMP error.
         self._frame = frame
         self._is_filtered = is_filtered
         self._end = wire_size if wire_size > len(frame) else len(frame)  # Of the innermost IP packet.
@@ -84,11 +93,20 @@ class Headers:
         if self._icmp and self._end <= len(frame):
             self._set_icmp_checksum(*self._icmp)
 
+    def replace_dns(self, message: bytes) -> None:
+        """Appends a substitute for `dns.payload`, of the same size, to `clean`. IPv6 requires a UDP checksum."""
+        header = self.clean[-UDP_HEADER_SIZE:]
+        total = checksum(self._source + self._destination + header + message, UDP + int.from_bytes(header[4:6]))
+        self.clean = self.clean[:-2] + (total or 0xFFFF).to_bytes(2) + message
+        if self._icmp and self._end <= len(self._frame):
+            self._set_icmp_checksum(*self._icmp)
+
     def _set_icmp_checksum(self, start: int, addresses: bytes) -> None:
         """Covers the filler that will follow the headers. Only ICMPv6 has a pseudo-header."""
         message = self.clean.ljust(self._end, FILLER)[start:]
         total = int.from_bytes(addresses) % 0xFFFF + ICMPV6 + len(message) if len(addresses) == 32 else 0
-        self.clean = self.clean[: start + 2] + checksum(message, total).to_bytes(2) + self.clean[start + 4 :]
+        value = checksum(message[:2] + message[4:], total)
+        self.clean = self.clean[: start + 2] + value.to_bytes(2) + self.clean[start + 4 :]
 
     def _peek(self, size: int) -> bytes:
         start = len(self.clean)
@@ -188,9 +206,13 @@ class Headers:
         return ETHER_TYPES.get(header[2:])
 
     def udp(self) -> "Layer":
-        port = self._keep(6)[2:4]
+        source, destination, size = struct.unpack("!HHH", self._keep(6))
         self._clear(2)
-        return UDP_PORTS.get(int.from_bytes(port))
+        if DNS_PORT not in (source, destination):
+            return None if self._is_filtered else UDP_PORTS.get(destination)
+        start, size = len(self.clean), max(size - UDP_HEADER_SIZE, 0)
+        self.dns = DnsMessage(self._frame[start : min(start + size, self._end)], size, source == DNS_PORT)
+        return None
 
     def vxlan(self) -> "Layer":
         if self._peek(1)[0] & 0x7F != 0x08:
@@ -251,11 +273,10 @@ ETHER_TYPES = {
     b"\x88\x64": Headers.pppoe,
     b"\x65\x58": Headers.ethernet,
 }
-FILTERED_PROTOCOLS = {1: Headers.icmp, 6: Headers.tcp, ICMPV6: Headers.icmp}
+FILTERED_PROTOCOLS = {1: Headers.icmp, 6: Headers.tcp, UDP: Headers.udp, ICMPV6: Headers.icmp}
 PROTOCOLS = FILTERED_PROTOCOLS | {
     0: Headers.ipv6_options,
     4: Headers.ip,
-    17: Headers.udp,
     41: Headers.ip,
     47: Headers.gre,
     60: Headers.ipv6_options,

@@ -60,6 +60,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         help=f"the brokers' TCP ports ({DEFAULT_PORTS.replace(',', ', ')})",
     )
     add("-i", "--interface", action="append", metavar="NAME", help="where to capture (all interfaces)")
+    add("--dns", action="store_true", help="also capture DNS over UDP, including this host's other lookups")
     add("--keylog", action="append", type=Path, default=[], metavar="FILE", help="also use the keys in this file")
     add("--tshark", default="tshark", metavar="PATH", help="the tshark program")
     add("--no-preload", action="store_true", help="do not load the library that logs the keys of OpenSSL")
@@ -122,7 +123,7 @@ def _capture(dumpcap: Dumpcap, connections: Connections, application: Applicatio
             connections.add(block)
         if (now := time.monotonic()) >= next_update:
             connections.update()
-            monitor.check_ports(application, connections.packet_count)
+            monitor.check_ports(application, connections.packet_count - connections.dns_count)
             # If connections keep arriving, tshark gets at most half of a CPU.
             next_update = time.monotonic() + max(UPDATE_INTERVAL, time.monotonic() - now)
     if not is_stopping:
@@ -142,7 +143,7 @@ def _record(args: argparse.Namespace, stack: ExitStack) -> tuple[int, Connection
     """Returns the exit status. `stack` removes the key log."""
     variables = psutil.Process().environ()  # Unlike os.environ, without the locale that Python may have added.
     with leaving_sudo(variables):
-        dumpcap = Dumpcap(args.interface or default_interfaces(), args.ports)
+        dumpcap = Dumpcap(args.interface or default_interfaces(), args.ports, args.dns)
         stack.callback(dumpcap.kill)
     plugin.check_version(args.tshark)
     plugin.columns(args.tshark, "findings")  # Checks that the plugin is installed.
@@ -165,8 +166,11 @@ def _record(args: argparse.Namespace, stack: ExitStack) -> tuple[int, Connection
         args.tshark,
         OTHER_KEYS_DELAY if args.keylog else OWN_KEYS_DELAY,
         monitor.report_unreadable,
+        args.dns,
     )
     log(f"capturing ports {format_ports(args.ports)}, which may include the traffic of other processes")
+    if args.dns:
+        log("capturing DNS, so the capture will hold this host's other lookups too; kafka-pcap redact removes them")
     log(f"the capture will contain credentials and records; the key log {key_log} is removed at exit")
     with Application(READER_TIME if is_live else 0) as application:
         try:

@@ -91,6 +91,7 @@ class Connections:
 
     Keys are expected within `key_timeout` seconds of their use. Otherwise `on_unreadable` is called, although a file
     still gets keys that come later. It is also called for a connection that is refused or unreachable.
+    DNS messages, and the ICMP errors that quote them, pass only if `with_dns` is set.
     """
 
     def __init__(
@@ -101,8 +102,11 @@ class Connections:
         tshark: str,
         key_timeout: float,
         on_unreadable: Callable[[Connection], None],
+        with_dns: bool,
     ) -> None:
         self.packet_count = 0
+        self.dns_count = 0  # Those of the packets that have a DNS message.
+        self.with_dns = with_dns
         self.latest_time = 0.0  # The Unix time of the latest packet.
         self.outcomes: Counter[Outcome] = Counter()
         self.server_ports: set[int] = set()
@@ -130,6 +134,8 @@ class Connections:
                     self._track(connection, connection.sample, segment, block)
             elif (quoted := headers.quoted) and (self._is_wanted(quoted.source) or self._is_wanted(quoted.destination)):
                 connection = self._track_error(quoted)
+            elif headers.dns and self.with_dns:
+                self.dns_count += 1
             else:
                 return
         elif kind in (INTERFACE_TYPE, PCAPNG):

@@ -17,6 +17,7 @@ from pathlib import Path
 import psutil
 
 from kafka_pcap.console import Error
+from kafka_pcap.packets import DNS_PORT
 from kafka_pcap.plugin import INSTALL_FOLDER
 from kafka_pcap.record.blocks import split_blocks
 
@@ -63,10 +64,12 @@ def _find_dumpcap() -> str:
 
 
 class Dumpcap:
-    """A capture of TCP ports and of all ICMP. The constructor returns once it is running, or raises Error."""
+    """A capture of TCP ports, all ICMP and optionally DNS. The constructor returns once it runs, or raises Error."""
 
-    def __init__(self, interfaces: list[str], ports: list[range]) -> None:
+    def __init__(self, interfaces: list[str], ports: list[range], with_dns: bool = False) -> None:
         capture_filter = " or ".join([*(f"tcp portrange {span[0]}-{span[-1]}" for span in ports), "icmp", "icmp6"])
+        if with_dns:
+            capture_filter += f" or udp port {DNS_PORT}"
         command = [_find_dumpcap(), "-q", "-p", "-B", str(KERNEL_BUFFER), "-f", capture_filter, "-w", "-"]
         command += [word for name in interfaces for word in ("-i", name)]
         self.has_ended = False

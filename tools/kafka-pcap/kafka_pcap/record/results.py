@@ -94,6 +94,10 @@ def print_counts(output: str, connections: Connections, dropped: int | None) -> 
     if dropped:
         cause = "the reader of the pipe" if output == "-" else "the disk or CPU"
         log(f"warning: {cause} did not keep up; a TLS connection is unreadable after a dropped packet")
+    if connections.dns_count:
+        log(f"the capture has {plural(connections.dns_count, 'DNS packet', 'DNS packets')}, from any process")
+    elif connections.with_dns:
+        log("no DNS was captured; see docs/capture.md#include-dns for the reasons")
     counts = connections.outcomes
     if counts.total() > 0:
         parts = [f"{counts[outcome]:,} {outcome.value}" for outcome in Outcome if counts[outcome]]

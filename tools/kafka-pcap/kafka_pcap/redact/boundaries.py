@@ -20,6 +20,7 @@ class Message(NamedTuple):
     sequence: int
     kept: int
     data: bytes
+    hosts: bytes  # The brokers that it advertises, each followed by a NUL.
 
 
 def _ends_write(stream: Stream, offset: int, full_size: int) -> bool:
@@ -36,7 +37,7 @@ def confirmed(stream: Stream, messages: list[Message], paired: set[int]) -> Iter
     """
     full_size = max([MIN_FULL_SEGMENT, *(end - start for start, end, _, _ in stream.pieces)])
     good_ends = set()  # From these offsets, a series of messages leads to the end of a write or to a paired one.
-    for offset, end, sequence, _, _ in reversed(messages):
+    for offset, end, sequence, _, _, _ in reversed(messages):
         if end - offset > LENGTH_SIZE and _ends_write(stream, end, full_size):
             good_ends.add(end)
         if end in good_ends or sequence in paired:

@@ -22,6 +22,7 @@ from kafka_pcap.captures import (
 )
 from kafka_pcap.console import Error
 from kafka_pcap.packets import FILLER, LINK_TYPES, TCP_CHECKSUM, Headers, checksum
+from kafka_pcap.redact.lookups import Lookups
 from kafka_pcap.redact.streams import Connections, Stream
 
 COMMENT, DESCRIPTION, FCS_LENGTH, TIME_OFFSET = 1, 3, 13, 14  # Option codes.
@@ -39,18 +40,19 @@ Payload = tuple[Stream, int, int, int, int | None]
 
 
 class Capture:
-    """The packets of a file. The original payloads are only in the streams of `connections`."""
+    """The packets of a file. The original payloads are only in the streams of `connections`, and in `_dns`."""
 
     def __init__(self) -> None:
         self.connections = Connections()
         self.key_log = bytearray()  # The embedded TLS keys.
         self.is_truncated = False
-        self.other_packets = 0  # Those without a TCP segment.
+        self.other_packets = 0  # Those without a TCP segment or a DNS message.
         self.other_bytes = 0  # What was overwritten in those.
         self.removed_blocks = 0
         self._link_types: list[int] = []
         self._interfaces: list[bytes] = []  # Their blocks for the output.
         self._packets: list[tuple[Stamp, bytes, int, Payload | None]] = []  # With the clean headers and captured size.
+        self._dns: list[tuple[int, bytes]] = []  # The index and the original frame of each DNS message.
 
     def __len__(self) -> int:
         return len(self._packets)
@@ -107,7 +109,9 @@ class Capture:
             raise ValueError("invalid packet header")
         headers = Headers(self._link_types[stamp[0]], frame, stamp[3])
         segment, payload = headers.segment, None
-        if segment is None:
+        if headers.dns:
+            self._dns.append((len(self._packets), frame))
+        elif segment is None:
             self.other_bytes += len(frame) - len(headers.clean)
             self.other_packets += 1
         else:
@@ -146,6 +150,16 @@ class Capture:
                 raise Error(f"{path} is corrupt after frame {len(self)} ({error})") from error
         if self._link_types and not LINK_TYPES.keys() & self._link_types:
             raise Error(f"the link type of {path} ({self._link_types[0]}) is not supported")
+
+    def redact_dns(self, lookups: Lookups) -> None:
+        """Adds the redacted DNS messages to the clean headers of their packets."""
+        for index, frame in self._dns:
+            stamp = self._packets[index][0]
+            headers = Headers(self._link_types[stamp[0]], frame, stamp[3])
+            assert headers.dns
+            headers.replace_dns(lookups.redact(headers.dns))
+            self._packets[index] = stamp, headers.clean, len(frame), None
+        self._dns.clear()
 
     def write(self, file: BinaryIO, key_log: bytes, on_progress: Callable[[int], object]) -> None:
         """Writes the packets with the redacted copies of their streams. Reports the number of further packets."""

@@ -13,8 +13,10 @@ from tqdm import tqdm
 from kafka_pcap import files, ingest, plugin, workers
 from kafka_pcap.captures import PACKET_COST
 from kafka_pcap.console import Error, log, plural
+from kafka_pcap.ports import configured_ports
 from kafka_pcap.redact import findings, messages, proxies, summary, tls
 from kafka_pcap.redact.capture import Capture
+from kafka_pcap.redact.lookups import Lookups, broker_server_names
 
 # The memory for this process and for two runs of tshark, in bytes.
 BASE_MEMORY = 600 << 20
@@ -60,8 +62,8 @@ def _read(path: Path, available: int) -> Capture:
     return capture
 
 
-def _redact(capture: Capture, sessions: tls.Sessions, tshark: list[str]) -> dict[str, int]:
-    """Fills the redacted copies of all streams that are not encrypted. Returns the plugin's counters."""
+def _redact(capture: Capture, sessions: tls.Sessions, tshark: list[str]) -> tuple[dict[str, int], set[bytes]]:
+    """Fills the redacted copies of all streams that are not encrypted. Returns the result of messages.redact()."""
     candidates, ports = [], set()
     for connection in _progress(capture.connections.all, desc="Reassembling", unit=" connections"):
         proxies.redact(connection)
@@ -105,13 +107,15 @@ def run(args: argparse.Namespace) -> int:
     with files.interruptible(), findings.examine(tshark, source) as original_findings:
         capture = _read(source, available)
         sessions = tls.Sessions(keys + capture.key_log)
-        counters = _redact(capture, sessions, tshark)
+        counters, hosts = _redact(capture, sessions, tshark)
         _keep_tls_framing(capture, sessions)
+        lookups = Lookups(hosts | broker_server_names(sessions.all, configured_ports(tshark)))
+        capture.redact_dns(lookups)
         new_keys = sessions.encrypt()
         with files.replacing(output) as file, _progress(desc="Writing", total=len(capture), unit=" packets") as bar:
             capture.write(file, new_keys, bar.update)
         log(f"wrote {plural(len(capture), 'packet', 'packets')} to {args.output}")
-        summary.print_all(capture, sessions.all, counters, tshark)
+        summary.print_all(capture, sessions.all, lookups, counters, tshark)
         try:
             # The original keys would take precedence over the new ones.
             with findings.examine([*tshark, "-o", "tls.keylog_file:"], output) as redacted_findings:

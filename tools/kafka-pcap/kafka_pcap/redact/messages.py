@@ -22,8 +22,8 @@ from kafka_pcap.packets import ACK, SYN
 from kafka_pcap.redact.boundaries import Message, confirmed
 from kafka_pcap.redact.streams import Connection, Flow, Stream, distance
 
-FORMAT_VERSION = 1  # Of the plugin's output, which plugin/stream/redaction.h describes.
-ITEM_HEADER = struct.Struct("!IIIIII")
+FORMAT_VERSION = 2  # Of the plugin's output, which plugin/stream/redaction.h describes.
+ITEM_HEADER = struct.Struct("!IIIIIII")
 RAW_IP_PCAP = struct.pack("<IHHiIII", 0xA1B2C3D4, 2, 4, 0, 0, 65535, 101)
 MAX_SEGMENT = 65000
 MAX_PORTS = 200
@@ -111,7 +111,7 @@ def _receive(pipe: IO[bytes], packets: list[Packet], on_progress: Callable[[int]
     """Adds the messages to their senders. Returns the plugin's counters, or None if its output is incomplete."""
     reported = 0
     while len(header := pipe.read(ITEM_HEADER.size)) == ITEM_HEADER.size:
-        frame, sequence, size, request, kept, captured = ITEM_HEADER.unpack(header)
+        frame, sequence, size, request, kept, captured, hosts_size = ITEM_HEADER.unpack(header)
         if frame > len(packets) or len(data := pipe.read(captured)) < captured:
             break
         if frame == 0:
@@ -119,7 +119,8 @@ def _receive(pipe: IO[bytes], packets: list[Packet], on_progress: Callable[[int]
             return counters
         _, sender, offset, _, _ = packets[frame - 1]
         offset += distance(sequence, sender.sequence(offset))
-        sender.messages[offset] = Message(offset, offset + size, sequence, kept, data)  # It replaces its own start.
+        message = Message(offset, offset + size, sequence, kept, data, pipe.read(hosts_size))
+        sender.messages[offset] = message  # It replaces its own start.
         if request != sequence and kept > MAX_RESPONSE_HEADER:  # The body fits the API of the request.
             sender.paired.add(sequence)
             sender.peer.paired.add(request)
@@ -131,11 +132,11 @@ def _receive(pipe: IO[bytes], packets: list[Packet], on_progress: Callable[[int]
 
 def redact(
     command: list[str], packets: list[Packet], ports: set[int], on_progress: Callable[[int], object]
-) -> dict[str, int]:
-    """Writes the redacted messages to the streams, and returns the plugin's counters. Raises Error if tshark fails.
+) -> tuple[dict[str, int], set[bytes]]:
+    """Writes the redacted messages to the streams. Returns the plugin's counters, and the hosts that they advertise.
 
     `command` is tshark with the user's preferences. `ports` are decoded as Kafka, whatever Wireshark expects there.
-    `on_progress` receives the number of further packets.
+    `on_progress` receives the number of further packets. Raises Error if tshark fails.
     """
     command = [command[0], "-o", BATCH_LIMIT, *command[1:], "-n", "-q", "-r", "-", "-z", "kafka,redaction"]
     command += [word for preference in PREFERENCES for word in ("-o", preference)]
@@ -159,11 +160,14 @@ def redact(
     if counters is None or counters["version"] != FORMAT_VERSION:
         raise Error(plugin.MISSING.format(tshark=command[0]))
     counters["messages"] = counters["unconfirmed"] = 0
+    hosts: set[bytes] = set()
     for sender in {packet[1] for packet in packets}:
         real = list(confirmed(sender.stream, sorted(sender.messages.values()), sender.paired))
         for message in real:
             sender.stream.write(message.offset, message.data, message.kept)
+            sender.flow.is_kafka |= message.kept > MAX_RESPONSE_HEADER
+            hosts.update(message.hosts.split(b"\0")[:-1])
         counters["messages"] += len(real)
         counters["unconfirmed"] += len(sender.messages) - len(real)
         sender.messages.clear()
-    return counters
+    return counters, hosts

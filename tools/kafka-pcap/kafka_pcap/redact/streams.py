@@ -111,6 +111,7 @@ class Flow:
     is_client: bool = False  # It has sent a SYN without an ACK.
     proxy_size: int = 0  # Of a proxy's handshake at the start of the stream.
     has_messages: bool = False  # Of plaintext Kafka.
+    is_kafka: bool = False  # More than the framing of a message was understood, with or without TLS.
     is_tls: bool = False
 
 

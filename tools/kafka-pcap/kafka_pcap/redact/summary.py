@@ -1,17 +1,17 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Tells the user what was kept, what was destroyed, and what could not be handled."""
 
-import re
 from collections import Counter, defaultdict
 from enum import Enum
 
 from kafka_pcap.console import log, plural
+from kafka_pcap.ports import configured_ports
 from kafka_pcap.redact.capture import Capture
+from kafka_pcap.redact.lookups import Lookups
 from kafka_pcap.redact.streams import Connection
 from kafka_pcap.redact.tls import Session
 
 MAX_PORTS = 5
-DEFAULT_PORT = "9092"  # The plugin's.
 REMAINS = (
     "the copy still shows addresses, host names and certificates; the names of topics, groups, clients, users, configs "
     "and headers; offsets, sizes and timing; and which keys and values are equal"
@@ -21,6 +21,7 @@ REMAINS = (
 class Destroyed(Enum):
     KAFKA = "in Kafka messages: records, credentials and free text"
     TLS = "of TLS ciphertext and authentication tags"
+    DNS = "in DNS messages: all but the names and addresses of brokers"
     OTHER = "that were not understood: other protocols, and incomplete messages"
 
 
@@ -47,8 +48,9 @@ def _classify(connection: Connection, session: Session | None) -> Outcome | None
     return None if session and all(side.is_complete for side in session.sides) else Outcome.NO_KEYS
 
 
-def _print_bytes(capture: Capture, sessions: dict[Connection, Session]) -> None:
-    kept, destroyed = 0, Counter({Destroyed.OTHER: capture.other_bytes + capture.connections.reset_bytes})
+def _print_bytes(capture: Capture, sessions: dict[Connection, Session], lookups: Lookups) -> None:
+    destroyed = Counter({Destroyed.OTHER: capture.other_bytes + capture.connections.reset_bytes})
+    kept, destroyed[Destroyed.DNS] = lookups.kept_bytes, lookups.total_bytes - lookups.kept_bytes
     for connection in capture.connections.all:
         session = sessions.get(connection)
         for index, flow in enumerate(connection.flows):
@@ -68,9 +70,7 @@ def _print_bytes(capture: Capture, sessions: dict[Connection, Session]) -> None:
 
 def _print_connections(capture: Capture, sessions: dict[Connection, Session], tshark: list[str]) -> None:
     ports: dict[Outcome | None, Counter[int]] = defaultdict(Counter)
-    setting = [DEFAULT_PORT, *(word for word in tshark if word.startswith("kafka.tcp.ports:"))][-1]
-    spans = re.findall(r"(\d+)(?:-(\d+))?", setting)
-    known = {port for low, high in spans for port in range(int(low), int(high or low) + 1)}
+    known = configured_ports(tshark)
     known |= {each.server_ports[0] for each in capture.connections.all if any(flow.has_messages for flow in each.flows)}
     for connection in capture.connections.all:
         outcome = _classify(connection, sessions.get(connection))
@@ -84,11 +84,16 @@ def _print_connections(capture: Capture, sessions: dict[Connection, Session], ts
 
 
 def print_all(
-    capture: Capture, sessions: dict[Connection, Session], counters: dict[str, int], tshark: list[str]
+    capture: Capture, sessions: dict[Connection, Session], lookups: Lookups, counters: dict[str, int], tshark: list[str]
 ) -> None:
     """`counters` are the plugin's. `tshark` is the command with the user's preferences."""
-    _print_bytes(capture, sessions)
+    _print_bytes(capture, sessions, lookups)
     _print_connections(capture, sessions, tshark)
+    if lookups.total:
+        total = plural(lookups.total, "DNS message", "DNS messages")
+        log(f"{lookups.kept:,} of {total} kept for brokers' names: the question, the response code and the addresses")
+    if lookups.masked:
+        log(f"  in {lookups.masked:,} of those, a search domain or another suffix after the name is masked")
     if count := capture.other_packets:
         log(f"{plural(count, 'packet', 'packets')} overwritten after the headers: not TCP, or fragmented")
     if count := capture.removed_blocks:

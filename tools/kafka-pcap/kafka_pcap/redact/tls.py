@@ -11,7 +11,8 @@ from collections import defaultdict, deque
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace
 from functools import partial
-from itertools import chain
+from io import BytesIO
+from itertools import chain, takewhile
 from typing import NamedTuple
 
 from cryptography.exceptions import InvalidTag
@@ -27,6 +28,7 @@ CHANGE_CIPHER, ALERT, HANDSHAKE, DATA = 20, 21, 22, 23  # Record types.
 CLIENT_HELLO, SERVER_HELLO, NEW_TICKET = 1, 2, 4  # Handshake types.
 # End of early data, encrypted extensions, certificate, its request, its proof, key update and compressed certificate.
 PUBLIC_MESSAGES = {5, 8, 11, 13, 15, 24, 25}
+SERVER_NAME = b"\0\0"  # An extension type.
 HEADER_SIZE = 5
 MAX_RECORD = (1 << 14) + 2048
 MIN_ENCRYPTED = 16  # Wireshark parses a shorter handshake record as plaintext.
@@ -290,6 +292,26 @@ def _hello(stream: Stream) -> bytes:
     offset = stream.pieces[0][0] if stream.pieces and stream.start is None else stream.start or 0
     record = stream.original(offset, HEADER_SIZE + 39 + 32)
     return record[HEADER_SIZE:] if record.startswith(b"\x16\x03") and _is_hello(record[HEADER_SIZE:]) else b""
+
+
+def server_name(stream: Stream) -> bytes:
+    """Returns the server name (RFC 6066, section 3) if a stream begins with a ClientHello that has one; or nothing."""
+    if not _hello(stream).startswith(bytes([CLIENT_HELLO])):
+        return b""
+    records = takewhile(lambda record: record.is_clear and record.header[0] == HANDSHAKE, _records(stream))
+    hello = BytesIO(b"".join(record.body for record in records)[38:])
+
+    def vector(source: BytesIO, length_size: int) -> bytes:
+        return source.read(int.from_bytes(source.read(length_size)))
+
+    for length_size in 1, 2, 1:  # The session ID, the cipher suites and the compression methods.
+        vector(hello, length_size)
+    extensions = BytesIO(vector(hello, 2))
+    while kind := extensions.read(2):
+        data = vector(extensions, 2)
+        if kind == SERVER_NAME:
+            return data[5:] if int.from_bytes(data[2:5]) == len(data) - 5 else b""  # Type 0, and the name's length.
+    return b""
 
 
 class Sessions:
