@@ -239,7 +239,7 @@ static void track_leaf(struct walk *walk, const struct kafka_leaf *leaf)
     }
 }
 
-/* Lists the hosts that the trackers pass to kafka_brokers_advertise(). Other fields name controllers or clients. */
+/* Lists the hosts that the trackers pass to kafka_brokers_advertise(). Other hosts may be clients'. */
 static void list_broker_host(const struct kafka_copy *copy, const struct kafka_leaf *leaf)
 {
     switch (leaf->field->path) {
@@ -252,6 +252,8 @@ static void list_broker_host(const struct kafka_copy *copy, const struct kafka_l
     case KAFKA_PATH_ShareFetchResponse_NodeEndpoints_Host:
     case KAFKA_PATH_ShareAcknowledgeResponse_NodeEndpoints_Host:
     case KAFKA_PATH_RegisterBrokerRecord_EndPoints_Host:
+    case KAFKA_PATH_RegisterControllerRecord_EndPoints_Host:
+    case KAFKA_PATH_VotersRecord_Voters_Endpoints_Host:
         if (copy->hosts != NULL) {
             g_string_append_len(copy->hosts, (const char *)copy->out + leaf->value.offset, (gssize)leaf->value.length);
             g_string_append_c(copy->hosts, '\0');
