@@ -115,13 +115,15 @@ static struct kafka_dns_query *add_query(struct kafka_dns *dns, struct key key,
         .listed_since = kafka_hostname_listed_since(key.name),
         .first = continues ? previous->first : query,
         .steps = continues ? previous->steps + 1 : 1,
+        .has_retries = continues && previous->has_retries,
         .id = question->id,
         .is_ipv6 = question->is_ipv6,
         .is_exact = strcmp(question->name, key.name->text) == 0,
         .is_for_leader = key.name->led_frame > key.name->left_frame,
     };
     if (previous != NULL && previous->answered.frame == 0 && is_recent(&previous->sent, &datagram->at, MAX_PAUSE)) {
-        previous->is_abandoned = query->is_abandoned = true;
+        previous->successor = query;
+        query->is_successor = true;
     }
     entry->lookups->latest[question->is_ipv6] = query;
     kafka_list_add(&entry->lookups->queries, dns->scope, (const void *)&query, sizeof(void *));
@@ -184,6 +186,21 @@ static const struct kafka_hostname *match_name(const struct kafka_dns *dns, stru
     return longest;
 }
 
+/* Returns whether a message with the same question may be a retry of `query`, or its response. */
+static bool is_waiting(const struct kafka_dns_query *query, const struct kafka_dns_question *question,
+                       const struct kafka_frame_time *now)
+{
+    if (query->answered.frame != 0 || !is_recent(&query->last_sent, now, MAX_TIMEOUT)) {
+        return false;
+    }
+    if (query->id == question->id) {
+        return true;
+    }
+    /* Otherwise, it may belong to a later lookup, and the response to this one was not captured. */
+    return question->is_response ? query->retries > 0 || is_recent(&query->sent, now, MIN_TIMEOUT)
+                                 : query->successor == NULL || query->successor->answered.frame == 0;
+}
+
 /* Returns false if the message is not about a broker name that is known so far. */
 static bool track_message(struct kafka_dns *dns, const struct kafka_dns_datagram *datagram,
                           const struct kafka_dns_question *question)
@@ -200,7 +217,7 @@ static bool track_message(struct kafka_dns *dns, const struct kafka_dns_datagram
     uint64_t fingerprint = kafka_fingerprint(0, (const uint8_t *)question->name, strlen(question->name));
     struct entry *entry = get_entry(dns, (struct key){host, .question = fingerprint << 1 | question->is_ipv6});
     struct kafka_dns_query *same = entry->query;
-    bool is_pending = same != NULL && same->answered.frame == 0 && is_recent(&same->last_sent, now, MAX_TIMEOUT);
+    bool is_pending = same != NULL && is_waiting(same, question, now);
     /* A query may also be captured after its response. */
     bool is_copy = same != NULL && same->id == question->id && is_recent(&same->answered, now, MAX_PAUSE);
 
@@ -209,6 +226,7 @@ static bool track_message(struct kafka_dns *dns, const struct kafka_dns_datagram
     } else if (is_pending && !question->is_response && !datagram->is_quoted &&
                !is_recent(&same->last_sent, now, same->id == question->id ? MAX_PAUSE : MIN_TIMEOUT)) {
         same->retries++;
+        same->has_retries = true;
         same->last_sent = *now;
         same->id = question->id;
     }
@@ -279,7 +297,7 @@ void kafka_hostnames_list(const struct kafka_dns *dns, wmem_array_t *names, cons
     uint32_t previous = latest != NULL ? *latest : 0;
     KAFKA_FOR_EACH (struct kafka_hostname, name, names) {
         if (name->listed.frame == 0 || name->listed.frame < previous) {
-            name->listed_since = *at;
+            name->listed_since = at->frame;
             name->has_returned = previous != 0;
             name->left_frame = name->listed.frame;
             name->left_led_frame = name->led_frame;

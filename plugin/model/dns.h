@@ -17,14 +17,15 @@
 
 /* A broker's host name, and what Metadata responses have said about it. */
 struct kafka_hostname {
-    const char *text;                     /* interned */
-    struct kafka_frame_time listed;       /* the latest response that has it */
-    struct kafka_frame_time listed_since; /* the first of those since one lacked it */
-    uint32_t led_frame;                   /* the latest in which it leads a partition */
-    bool has_returned;                    /* a response before `listed_since` lacked it */
-    uint32_t left_frame;                  /* `listed` before that absence */
-    uint32_t left_led_frame;              /* `led_frame` before that absence */
-    uint32_t *latest_frame;               /* of any response with the same set of brokers; NULL if never listed */
+    const char *text;               /* interned */
+    struct kafka_frame_time listed; /* the latest response that has it */
+    uint32_t listed_since;          /* the first of those since one lacked it */
+    uint32_t led_frame;             /* the latest in which it leads a partition */
+    uint32_t elected_frame;         /* the latest in which it has taken over a partition */
+    bool has_returned;              /* a response before `listed_since` lacked it */
+    uint32_t left_frame;            /* `listed` before that absence */
+    uint32_t left_led_frame;        /* `led_frame` before that absence */
+    uint32_t *latest_frame;         /* of any response with the same set of brokers; NULL if never listed */
 };
 
 /* One question, with its retries and its response. */
@@ -36,15 +37,17 @@ struct kafka_dns_query {
     struct kafka_frame_time answered;
     enum kafka_dns_result result;
     uint32_t retries;
-    uint32_t listed_since;               /* kafka_hostname_listed_since() when it was sent */
-    const struct kafka_dns_query *first; /* with which the host began to try its search list; may be this one */
-    uint32_t steps;                      /* questions from `first` to this one, inclusive */
+    uint32_t listed_since;                   /* kafka_hostname_listed_since() when it was sent */
+    const struct kafka_dns_query *first;     /* with which the host began to try its search list; may be this one */
+    uint32_t steps;                          /* questions from `first` to this one, inclusive */
+    const struct kafka_dns_query *successor; /* sent at once, although this one had no response; or NULL */
     uint16_t id;
     bool is_ipv6;
-    bool is_exact;        /* the name has no search domain */
-    bool is_for_leader;   /* the broker has led a partition since it was last absent */
-    bool is_rejected;     /* by an ICMP error */
-    bool is_abandoned;    /* the host did not wait for a response, or has received one that was not captured */
+    bool is_exact;      /* the name has no search domain */
+    bool is_for_leader; /* the broker has led a partition since it was last absent */
+    bool is_rejected;   /* by an ICMP error */
+    bool is_successor;
+    bool has_retries;     /* this one, or an earlier one from `first` on */
     bool has_failed_over; /* after a retry, another resolver responded */
 };
 
@@ -97,7 +100,7 @@ void kafka_hostnames_list(const struct kafka_dns *dns, wmem_array_t *names, cons
 /* Returns the frame since which all Metadata responses have had the name, or 0 if the latest lacks it. */
 static inline uint32_t kafka_hostname_listed_since(const struct kafka_hostname *name)
 {
-    return name->latest_frame != NULL && *name->latest_frame == name->listed.frame ? name->listed_since.frame : 0;
+    return name->latest_frame != NULL && *name->latest_frame == name->listed.frame ? name->listed_since : 0;
 }
 
 /* Returns the latest query that gave `host` the address of `server`. NULL unless exactly one name still has it. */

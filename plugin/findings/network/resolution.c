@@ -302,16 +302,16 @@ static void scan_delay(const struct scan *scan, const struct kafka_dns_query *qu
 {
     const struct kafka_lookups *lookups = query->lookups;
     uint32_t resolved = MAX(answered_frame(lookups->resolved[0]), answered_frame(lookups->resolved[1]));
-    uint32_t connected = next_connection(scan, lookups, query->sent.frame);
+    uint32_t connected = next_connection(scan, lookups, query->first->sent.frame);
     bool is_silent = query->retries > 0 && (query->answered.frame == 0 || query->has_failed_over);
     bool is_slow = query->result == KAFKA_DNS_ADDRESS && lookup_time(query) >= SLOW_LOOKUP;
     /* A host that goes on as if it had a response has received one that was not captured. */
     bool has_gone_on = (connected < query->last_sent.frame && !query->is_ipv6) ||
                        (connected != UINT32_MAX && resolved < query->sent.frame) ||
-                       (query->is_abandoned && !query->is_rejected && resolved == 0);
+                       ((query->successor != NULL || query->is_successor) && !query->is_rejected && resolved == 0);
 
     if ((!is_silent && !is_slow) ||
-        (query->retries > 0 && (has_gone_on || may_lack_packets(scan, &lookups->host, query->sent.frame)))) {
+        (query->has_retries && (has_gone_on || may_lack_packets(scan, &lookups->host, query->first->sent.frame)))) {
         return;
     }
     struct resolver *resolver =
@@ -390,7 +390,10 @@ static uint32_t find_return(const struct scan *scan, const struct kafka_hostname
     const struct kafka_link *moved = find_move(scan, name, link);
     const struct kafka_evidence *served = get_served(scan, name, link);
     const struct kafka_dns_query *answer = link->tcp->dns_answer;
-    uint32_t listed = name->has_returned ? kafka_hostname_listed_since(name) : 0;
+    /* A client that rarely asks for Metadata misses the broker's absence, but sees it become a leader again. */
+    uint32_t listed = kafka_hostname_listed_since(name) == 0 ? 0
+                      : name->has_returned                   ? name->listed_since
+                                                             : name->elected_frame;
     bool is_old =
         served->count > 0 ? served->last.frame < listed : answer != NULL && answer->sent.frame < name->left_frame;
 
@@ -404,21 +407,24 @@ static void report_attempts(const struct scan *scan, const struct route *route, 
     const struct attempts *run = &route->attempts;
     int64_t duration = kafka_evidence_duration(&run->since_return);
 
-    if (run->count < MIN_ATTEMPTS || duration < MIN_DURATION ||
-        time_running(scan, name, &run->since_return.first) < MIN_DURATION) {
+    if (run->count < MIN_ATTEMPTS || duration < MIN_DURATION) {
         return;
     }
     const struct kafka_link *moved = find_move(scan, name, run->last);
+    bool is_back = moved != NULL || name->has_returned;
+    if (time_running(scan, name, &run->since_return.first) < (is_back ? MIN_DURATION : KAFKA_MAX_FENCING_DELAY)) {
+        return;
+    }
     const struct kafka_dns_query *answer = run->last->tcp->dns_answer;
     /* If the broker failed while it was a leader, the time before its return is an outage of its own. */
-    bool was_down = name->left_led_frame > run->evidence.first.frame;
+    bool was_down = !is_back || name->left_led_frame > run->evidence.first.frame;
     struct kafka_finding *finding =
         add_finding(scan, &run->last->client->sender, was_down ? &run->since_return : &run->evidence);
     set_title(scan, finding, "kept trying the previous address of", name);
     if (moved != NULL) {
         kafka_finding_observe(report, finding, "The broker responded at %s", moved->broker.endpoint);
     } else {
-        kafka_finding_observe(report, finding, "The broker was back in Metadata as %s", name->text);
+        kafka_finding_observe(report, finding, "Metadata listed the broker as %s", name->text);
     }
     kafka_finding_observe(report, finding, "%s made %" PRId64 " failed attempts to connect to %s in %s",
                           describe_host(scan, finding), run->count, run->last->broker.endpoint,

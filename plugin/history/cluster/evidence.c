@@ -151,7 +151,10 @@ static void track_advertised(const struct kafka_decoded *response)
     KAFKA_FOR_EACH_ITEM (item, response) {
         struct kafka_hostname *leader = wmem_map_lookup(by_id, GINT_TO_POINTER(item->leader));
         if (leader != NULL) {
+            const struct kafka_leadership *known = find_leadership(response, item->partition);
             leader->led_frame = response->info.at.frame;
+            leader->elected_frame =
+                MAX(leader->elected_frame, known != NULL && known->leader == item->leader ? known->leader_frame : 0);
         }
     }
 }
