@@ -71,6 +71,8 @@ static struct outage *get_outage(const struct scan *scan, const struct kafka_tcp
     const struct kafka_broker_peer peer = kafka_peer_of(server);
     const struct kafka_broker broker = kafka_broker_of(scan->report->history->model, &peer);
     const struct kafka_listener *listener = find_listener(scan, &broker);
+    /* DNS may identify only some of the attempts at a listener. */
+    const char *name = listener != NULL ? kafka_lru_key(listener)->name : broker.listener;
 
     listener = listener != NULL ? listener : find_named(scan, server->sender.port);
     if (listener == NULL && !scan->has_traffic && has_kafka_port(scan, &server->sender)) {
@@ -81,10 +83,11 @@ static struct outage *get_outage(const struct scan *scan, const struct kafka_tcp
         if (frame <= silence->start.frame || (i > 0 && frame >= silence->end.frame)) {
             continue;
         }
-        struct outage *outage = kafka_lru_get(scan->outages, &(struct kafka_key){.name = broker.listener, .number = i});
+        struct outage *outage = kafka_lru_get(scan->outages, &(struct kafka_key){.name = name, .number = i});
         if (outage->evidence.count == 0) {
             *outage = (struct outage){listener, silence, server, broker, .has_data = outage->has_data};
         }
+        outage->broker = outage->broker.node.id < 0 && broker.node.id >= 0 ? broker : outage->broker;
         return outage;
     }
     return NULL;

@@ -13,8 +13,10 @@ import pytest
 
 from kafka_pcap.packets import DnsMessage
 from kafka_pcap.redact.lookups import Lookups
+from tests.common.cases import case
 from tests.common.messages import int16, int32, metadata_request, metadata_response, request, response, string
 from tests.common.pcap_writer import SERVER, Capture, Connection
+from tests.common.tables import table
 from tests.common.tls import Tls
 from tests.common.tshark import Tshark, scratch_dir
 from tests.kafka_pcap.redact.markers import Markers
@@ -192,3 +194,21 @@ def test_only_tls_to_brokers_names_them(tshark: Tshark) -> None:
     assert kept_names(tshark, capture) == ["usual"]
     assert kept_names(tshark, capture, "--ports", "7443") == ["usual", "custom"]
     assert kept_names(tshark, capture, "--keylog", key_log) == ["usual", "routed", "custom"]
+
+
+@pytest.mark.parametrize(
+    "name",
+    [
+        "drills/advertised-localhost",
+        "names/dns-silent",
+        "names/dns-slow",
+        "names/dns-stopped",
+        "names/roll-with-stale-address",
+        "names/unresolved-java",
+        "names/unresolved-kcat-consumer",
+        "names/unresolved-kcat-producer",
+    ],
+)
+def test_findings_are_unchanged(name: str) -> None:
+    before, after = (table(path, "findings", check_stderr=False) for path in (case(name), redact(case(name))[0]))
+    assert before and after == before
