@@ -7,6 +7,9 @@
 #include "wire/dns.h"
 
 #include <string.h>
+#ifndef _WIN32
+#include <netdb.h>
+#endif
 
 #include <ares.h>
 #include <glib.h>
@@ -32,7 +35,8 @@ bool kafka_dns_read_question(const uint8_t *bytes, size_t size, struct kafka_dns
     size_t length = g_strlcpy(question->name, name, sizeof question->name);
     size_t end = HEADER_SIZE + (size_t)name_size;
     ares_free_string(name);
-    if (length >= sizeof question->name || end + 4 > size) {
+    /* The first name has nothing to point back to, but c-ares 1.18 also follows a pointer forward. */
+    if (length >= sizeof question->name || end + 4 > size || bytes[end - 1] != 0) {
         return false;
     }
     for (size_t i = 0; i < length; i++) {
@@ -55,11 +59,19 @@ struct kafka_dns_answer kafka_dns_read_answer(const uint8_t *bytes, size_t size,
     uint16_t flags = kafka_load16(bytes + 2);
     int length = (int)MIN(size, KAFKA_DNS_MAX_SIZE);
     int count = KAFKA_DNS_MAX_ADDRESSES;
-    int status = is_ipv6 ? ares_parse_aaaa_reply(bytes, length, NULL, ipv6, &count)
-                         : ares_parse_a_reply(bytes, length, NULL, ipv4, &count);
+    uint8_t copy[KAFKA_DNS_MAX_SIZE];
+    struct hostent *host = NULL;
 
-    /* Some versions of c-ares also reject a missing SOA record, which a response without answers does not need. */
-    bool is_readable = status == ARES_SUCCESS || status == ARES_ENODATA || kafka_load16(bytes + 6) == 0;
+    /* Clears the counts of the sections after the answers. They may be truncated, which c-ares 1.34 rejects. */
+    memcpy(copy, bytes, (size_t)length);
+    memset(copy + 8, 0, 4);
+    int status = is_ipv6 ? ares_parse_aaaa_reply(copy, length, &host, ipv6, &count)
+                         : ares_parse_a_reply(copy, length, &host, ipv4, &count);
+    unsigned aliases = host != NULL ? g_strv_length(host->h_aliases) : 0;
+    ares_free_hostent(host);
+
+    /* A negative answer has only CNAME records. c-ares 1.18 skips an address with an unexpected name or length. */
+    bool is_readable = (status == ARES_SUCCESS && count > 0) || kafka_load16(bytes + 6) == aliases;
     if (!is_readable || (flags & FLAG_TRUNCATED) != 0) {
         return answer;
     }

@@ -36,6 +36,7 @@ add_licenses() (
     zig=$KAFKA_RELEASE_DIR/zig-$ZIG_VERSION/ziglang
     mkdir "$contents/licenses"
     cd "$contents/licenses"
+    cp "$sources/c-ares/LICENSE.md" c-ares.txt
     cp "$sources/jansson/LICENSE" jansson.txt
     cp "$sources/libzstd/LICENSE" zstd.txt
     cp "$sources/lz4/lib/LICENSE" lz4.txt

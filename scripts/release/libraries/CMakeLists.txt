@@ -50,6 +50,30 @@ add_library(jansson OBJECT ${files})
 target_compile_definitions(jansson PRIVATE HAVE_STDINT_H HAVE_UNISTD_H USE_URANDOM USE_WINDOWS_CRYPTOAPI)
 file(COPY "${dir}/jansson.h" DESTINATION include)
 
+# The plugin uses c-ares only to parse messages.
+set(dir "${SOURCES}/c-ares/src/lib")
+set(files
+    ares_addrinfo2hostent.c ares_free_hostent.c ares_free_string.c ares_freeaddrinfo.c ares_library_init.c
+    ares_parse_into_addrinfo.c dsa/ares_array.c dsa/ares_llist.c legacy/ares_expand_name.c legacy/ares_parse_a_reply.c
+    legacy/ares_parse_aaaa_reply.c record/*.c str/ares_buf.c str/ares_str.c util/ares_math.c)
+list(TRANSFORM files PREPEND "${dir}/")
+file(GLOB files ${files})
+add_library(cares OBJECT cares_standalone.c ${files})
+target_include_directories(cares PRIVATE "${dir}" "${dir}/include")
+# c-ares has a ready-made configuration only for Windows.
+if(NOT WIN32)
+    foreach(feature AF_INET6 PF_INET6 ARPA_INET_H ERRNO_H LIMITS_H NETDB_H NETINET_IN_H STDINT_H STRINGS_H SYS_TIME_H
+                    STRUCT_ADDRINFO STRUCT_IN6_ADDR STRUCT_SOCKADDR_IN6 STRUCT_TIMEVAL)
+        target_compile_definitions(cares PRIVATE HAVE_${feature})
+    endforeach()
+endif()
+file(GLOB files "${SOURCES}/c-ares/include/ares_*.h")
+file(COPY ${files} DESTINATION include)
+# The header would export the functions even from a static library.
+file(READ "${SOURCES}/c-ares/include/ares.h" header)
+string(REGEX REPLACE "define CARES_EXTERN [^\n]*" "define CARES_EXTERN" header "${header}")
+file(CONFIGURE OUTPUT include/ares.h CONTENT "@header@" @ONLY)
+
 # ISA-L selects assembly routines at run time. Its dispatchers refer to all routines of a module, so the modules are
 # built whole, from the file lists in their makefiles.
 set(dir "${SOURCES}/libisal")
@@ -80,7 +104,7 @@ endif()
 file(COPY "${dir}/include/crc.h" "${dir}/include/igzip_lib.h" DESTINATION include/isa-l)
 
 add_library(third_party STATIC)
-target_link_libraries(third_party PRIVATE zstd lz4 zlib snappy jansson isal)
+target_link_libraries(third_party PRIVATE zstd lz4 zlib snappy jansson cares isal)
 if(WIN32)
     target_sources(third_party PRIVATE stack_guard.c)
 endif()
