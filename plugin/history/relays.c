@@ -23,7 +23,7 @@ struct kafka_relay_candidate {
     const char *client_id; /* interned, or NULL */
 };
 
-static bool is_on_broker_host(const struct kafka_connection *connection)
+bool kafka_is_on_broker_host(const struct kafka_connection *connection)
 {
     return kafka_endpoint_is_loopback(&connection->client_endpoint) ||
            kafka_addresses_equal(&connection->client_endpoint, &connection->broker.endpoint);
@@ -34,7 +34,7 @@ static bool has_different_route(const struct kafka_connection *outer, const stru
 {
     return !kafka_endpoints_equal(&outer->broker.endpoint, &inner->broker.endpoint) ||
            outer->tcp->is_redirected != inner->tcp->is_redirected ||
-           (is_on_broker_host(inner) && !is_on_broker_host(outer));
+           (kafka_is_on_broker_host(inner) && !kafka_is_on_broker_host(outer));
 }
 
 /* `outer` is the leg from the client. Its request comes first, and its response last. */

@@ -17,4 +17,7 @@ void kafka_relays_track(const struct kafka_decoded *message);
 /* Tracks a Produce response. Withdraws the match of two connections if they get different offsets. First pass only. */
 void kafka_relays_track_offsets(const struct kafka_decoded *response);
 
+/* Returns whether the client has a loopback address, or the broker's. */
+bool kafka_is_on_broker_host(const struct kafka_connection *connection);
+
 #endif

@@ -206,6 +206,7 @@ class Client:
         cluster_id: str = "cluster",
         has_id: bool = False,
         epoch: int | None = None,
+        names_topic: bool = False,
     ) -> None:
         """`brokers` may map IDs to host names. `replicas` has the ISR of each partition, leader first."""
         hosts = brokers if isinstance(brokers, Mapping) else {node: f"10.0.1.{node}" for node in brokers}
@@ -217,10 +218,11 @@ class Client:
             partitions.append(int16(0) + int32(index) + leader + 2 * compact_array(list(map(int32, isr))) + structs())
         topic = int16(0) + compact(self.topic.name) + self.topic.id * has_id + b"\0" + structs(*partitions) + int32(0)
         answer = int32(0) + structs(*nodes) + compact(cluster_id) + int32(-1) + structs(topic)
+        wanted = structs(bytes(16) * has_id + compact(self.topic.name)) if names_topic else b"\0"
         if has_id:
-            self.exchange(METADATA, 12, bytes(3), answer)
+            self.exchange(METADATA, 12, wanted + bytes(2), answer)
         else:
-            self.exchange(METADATA, 9, bytes(4), answer + int32(0))
+            self.exchange(METADATA, 9, wanted + bytes(3), answer + int32(0))
 
     def join(self, rebalance_timeout: int = 10000) -> None:
         """Joins a classic group under a new member ID, with a session timeout of 45 s."""

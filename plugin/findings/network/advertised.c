@@ -5,6 +5,7 @@
  */
 #include "findings/network/listeners.h"
 #include "findings/network/links.h"
+#include "history/relays.h"
 
 /* A client that has work connects to a leader or coordinator well within this time. */
 #define MIN_WAIT (10000 * KAFKA_MILLISECOND)
@@ -22,6 +23,7 @@ struct client {
     struct kafka_advertised leader;            /* the first one named */
     bool has_all_leaders;                      /* each advertised broker leads one of its partitions */
     bool has_work;                             /* it asked for a producer ID or a coordinator */
+    bool names_topics;                         /* in a Metadata request, whereas a monitor asks for all */
     bool is_working;                           /* it sent a request that is not part of bootstrapping */
     bool is_midstream;                         /* it started before the capture, and may have done its work then */
     struct kafka_advertised shared;            /* the address with the most brokers, if it has several; else no host */
@@ -62,10 +64,12 @@ static void track_request(struct client *client, const struct kafka_decoded *mes
     case KAFKA_API_FIND_COORDINATOR:
         client->has_work = true;
         break;
+    case KAFKA_API_METADATA:
+        client->names_topics |= !client->is_working && kafka_list_count(kafka_contents(message)->topics) > 0;
+        break;
     case KAFKA_API_API_VERSIONS:
     case KAFKA_API_SASL_HANDSHAKE:
     case KAFKA_API_SASL_AUTHENTICATE:
-    case KAFKA_API_METADATA:
     case KAFKA_API_GET_TELEMETRY_SUBSCRIPTIONS:
         break;
     default:
@@ -109,7 +113,8 @@ static void track_metadata(struct client *client, const struct kafka_decoded *me
 
 static void on_message(void *state, const struct kafka_decoded *message)
 {
-    if (message->info.is_request && message->exchange->is_first_of_version) {
+    if (message->info.is_request &&
+        (message->exchange->is_first_of_version || message->info.api_key == KAFKA_API_METADATA)) {
         track_request(get_client(state, message), message);
     } else if (!message->info.is_request && kafka_advertised_count(message) > 0) {
         track_metadata(get_client(state, message), message);
@@ -129,12 +134,24 @@ static void report_shared(struct kafka_finding_report *report, const struct clie
     finding->address = kafka_format_address(report->scope, &client->shared.endpoint);
 }
 
-/* What the capture shows of a client's host. */
+/* What the capture shows of a client's host, a listener, a route with work, or a client ID on a broker's host. */
 struct host {
     const struct kafka_link *first;
     bool has_several_servers; /* so it was not captured at one broker */
     uint32_t failed_frame;    /* latest connection attempt that was not accepted */
+    uint32_t opened_frame;    /* start of the latest connection */
 };
+
+/* Returns whether a remote client seems to reach a loopback listener, through a published port or a tunnel. */
+static bool is_forwarded(const struct client *client, const struct host *host, struct kafka_lru *hosts)
+{
+    const struct kafka_client *sender = kafka_lru_key(client)->client;
+    const struct kafka_key route = {.address = sender->address, .endpoint = client->connection->broker.endpoint};
+    const struct host *tunnel = kafka_lru_get(hosts, &(struct kafka_key){.name = sender->id});
+
+    return kafka_lru_find(hosts, &route) != NULL || tunnel->opened_frame > client->lookups.first.frame ||
+           (!client->names_topics && host->has_several_servers);
+}
 
 static void report_unused(struct kafka_finding_report *report, const struct client *client, struct kafka_lru *hosts)
 {
@@ -146,12 +163,18 @@ static void report_unused(struct kafka_finding_report *report, const struct clie
     bool has_work = client->has_work && !client->is_midstream;
     int64_t wait =
         kafka_time_between(&client->lookups.first.time, closed.frame != 0 ? &closed.time : &tcp->all->last_time);
+    const struct host *listener =
+        leader->endpoint.length != 0 ? kafka_lru_find(hosts, &(struct kafka_key){.endpoint = leader->endpoint}) : NULL;
+    bool is_stranded = leader->is_remote_loopback && client->names_topics && client->lookup_count >= MIN_LOOKUPS;
+    /* Unless the lookups are too frequent to be routine, the work may go to a broker that was not captured. */
+    bool is_covered =
+        host->has_several_servers || client->has_all_leaders || (is_stranded && client->lookup_count > wait / MIN_WAIT);
 
-    /* An advertised address that any client uses is valid, and failed attempts are the outage detector's. */
-    if (wait < MIN_WAIT || (!has_work && client->lookup_count < MIN_LOOKUPS) ||
-        (!host->has_several_servers && !client->has_all_leaders) || host->failed_frame > client->lookups.first.frame ||
-        (leader->endpoint.length != 0 &&
-         kafka_lru_find(hosts, &(struct kafka_key){.endpoint = leader->endpoint}) != NULL)) {
+    /* An address that any client uses is valid, except on loopback. Failed attempts are the outage detector's. */
+    if (wait < MIN_WAIT || (!has_work && client->lookup_count < MIN_LOOKUPS) || !is_covered ||
+        host->failed_frame > client->lookups.first.frame ||
+        (listener != NULL && (!is_stranded || listener->failed_frame > client->lookups.first.frame)) ||
+        (leader->is_remote_loopback && is_forwarded(client, host, hosts))) {
         return;
     }
     const struct kafka_key subject = {.client = kafka_lru_key(client)->client, .topic = leader->first_led[0]->topic};
@@ -159,20 +182,22 @@ static void report_unused(struct kafka_finding_report *report, const struct clie
         kafka_finding_add(report, KAFKA_FINDING_ADVERTISED_UNREACHABLE, &subject, &client->lookups,
                           "%s looked up %s but never contacted its leader", kafka_name_client(subject.client),
                           kafka_describe_topic(report, subject.topic));
-    kafka_finding_observe(report, finding,
-                          "Broker %d is advertised as %s:%u. %s sent no work to any broker in the next %s", leader->id,
-                          leader->host, leader->endpoint.port, kafka_describe_client(report, subject.client),
-                          kafka_describe_duration(report, wait));
+    kafka_finding_observe(
+        report, finding, "Broker %d is advertised as %s:%u%s. %s sent no work to any broker in the next %s", leader->id,
+        leader->host, leader->endpoint.port, leader->is_remote_loopback ? ", a loopback address, to another host" : "",
+        kafka_describe_client(report, subject.client), kafka_describe_duration(report, wait));
     /* A client does try an IP address, so a capture filter may have removed that traffic. */
-    finding->severity = has_work && leader->endpoint.length == 0 ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
-    finding->advice = KAFKA_ADVICE_ADVERTISED_UNREACHABLE_UNUSED;
+    finding->severity =
+        is_stranded || (has_work && leader->endpoint.length == 0) ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
+    finding->advice = leader->is_remote_loopback ? KAFKA_ADVICE_ADVERTISED_UNREACHABLE_LOOPBACK
+                                                 : KAFKA_ADVICE_ADVERTISED_UNREACHABLE_UNUSED;
     finding->broker = leader->id;
 }
 
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
     const struct kafka_links links = kafka_links_collect(report);
-    struct kafka_lru *hosts = kafka_lru_new_totals(report->scope, sizeof(struct host)); /* also by listener, as a set */
+    struct kafka_lru *hosts = kafka_lru_new_totals(report->scope, sizeof(struct host));
 
     for (const struct kafka_link *link = links.begin; link < links.end; link++) {
         const struct kafka_key key = kafka_host_key(link->client);
@@ -180,8 +205,17 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
         host->first = host->first != NULL ? host->first : link;
         host->has_several_servers |= !kafka_addresses_equal(&host->first->server->sender, &link->server->sender);
         host->failed_frame = link->server->has_origin ? host->failed_frame : link->client->syn.frame;
-        (void)kafka_lru_get(hosts, &(struct kafka_key){.endpoint = link->server->sender});
+        struct host *listener = kafka_lru_get(hosts, &(struct kafka_key){.endpoint = link->server->sender});
+        listener->failed_frame = link->server->has_origin ? listener->failed_frame : link->client->syn.frame;
         (void)kafka_lru_get(hosts, &(struct kafka_key){.endpoint = link->tcp->translated});
+        const struct client *client = kafka_lru_find(state, &(struct kafka_key){.client = link->sender});
+        if (link->sender != NULL && kafka_is_on_broker_host(link->connection)) {
+            struct host *local = kafka_lru_get(hosts, &(struct kafka_key){.name = link->sender->id});
+            local->opened_frame = link->tcp->first.frame;
+        } else if (link->sender != NULL && client != NULL && client->is_working) {
+            (void)kafka_lru_get(hosts, &(struct kafka_key){.address = link->sender->address,
+                                                           .endpoint = link->connection->broker.endpoint});
+        }
     }
     for (const struct client *client = NULL; (client = kafka_lru_next(state, client)) != NULL;) {
         if (client->misrouted_count >= MIN_MISROUTED) {

@@ -2,6 +2,7 @@
 #include "findings/network/listeners.h"
 
 #include "containers/hash.h"
+#include "history/relays.h"
 
 #define MAX_LISTENERS 4096
 
@@ -128,6 +129,7 @@ struct kafka_advertised kafka_advertised_at(const struct kafka_decoded *message,
 
     if (host != NULL && kafka_parse_endpoints(host, broker.endpoint.port, at) > 0) {
         broker.endpoint = at[0];
+        broker.is_remote_loopback = kafka_endpoint_is_loopback(at) && !kafka_is_on_broker_host(message->connection);
     }
     return broker;
 }

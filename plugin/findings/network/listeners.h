@@ -16,6 +16,7 @@ struct kafka_advertised {
     struct kafka_endpoint endpoint; /* only the port, if `host` is a name */
     uint32_t led;                   /* number of partitions in the response that the broker leads */
     const struct kafka_partition *first_led[3];
+    bool is_remote_loopback; /* a loopback address that was advertised to another host */
 };
 
 /* Returns the number of brokers in a complete Metadata response, and 0 for any other message. */

@@ -291,13 +291,16 @@ static void report_unreachable(struct kafka_finding_report *report, const struct
                           kafka_name_client(listener->recipient), name, endpoint);
     kafka_finding_observe(report, finding, "The broker is advertised to %s %s",
                           kafka_describe_client(report, listener->recipient),
-                          is_named ? "by a host name with that port" : "at that address");
+                          is_named                     ? "by a host name with that port"
+                          : broker->is_remote_loopback ? "at that loopback address, by another host"
+                                                       : "at that address");
     observe_led(report, finding, leader, "Its partitions");
     kafka_finding_observe(report, finding, "The address never responded: %s in %s", describe_failures(report, outage),
                           kafka_describe_duration(report, kafka_evidence_duration(&evidence)));
     finding->count = outage->attempts;
     kafka_finding_add_icmp(report, finding, outage->icmp);
     finding->advice = is_alive && !is_named ? KAFKA_ADVICE_ADVERTISED_UNREACHABLE_RUNNING : finding->advice;
+    finding->advice = broker->is_remote_loopback ? KAFKA_ADVICE_ADVERTISED_UNREACHABLE_LOOPBACK : finding->advice;
     kafka_finding_set_broker(finding, &outage->broker);
 }
 

@@ -7,6 +7,7 @@
 #include "findings/lru.h"
 #include "findings/network/links.h"
 #include "findings/timeline/timeline.h"
+#include "model/partitions.h"
 #include "report/coverage.h"
 #include "report/names.h"
 #include "wire/text/escape.h"
@@ -22,6 +23,12 @@
 
 /* Healthy clients look up a topic once or twice before they use it. */
 #define MIN_LOOKUPS 3
+
+/* A producer with records for a leader connects to it, or asks for Metadata again, well within this time. */
+#define CONTACT_TIME (10000 * KAFKA_MILLISECOND)
+
+/* Limits the partitions whose leaders are checked, over all producers. */
+#define MAX_LEADER_CHECKS 1000000
 
 /* A sum, and the subject with the largest term. */
 struct standout {
@@ -172,13 +179,16 @@ static void append_gap(const struct context *context, wmem_strbuf_t *line, const
     }
 }
 
+static const char *address_of(const struct context *context, const struct kafka_tcp_flow *flow)
+{
+    const char *text = kafka_format_address(context->report->scope, &flow->sender);
+
+    return kafka_strings_intern(context->report->history->model->strings, text, false)->text;
+}
+
 static const char *host_of(const struct context *context, const struct kafka_link *link)
 {
-    return link->sender != NULL
-               ? name_of(context, link->sender)
-               : kafka_strings_intern(context->report->history->model->strings,
-                                      kafka_format_address(context->report->scope, &link->client->sender), false)
-                     ->text;
+    return link->sender != NULL ? name_of(context, link->sender) : address_of(context, link->client);
 }
 
 static void describe_connections(const struct context *context, wmem_strbuf_t *line)
@@ -285,6 +295,90 @@ static void describe_requests(const struct context *context, wmem_strbuf_t *line
     append_gap(context, line, "none seen");
 }
 
+static void add_contact(const struct context *context, struct kafka_lru *all, const struct kafka_tcp_flow *client,
+                        int32_t broker, uint32_t frame)
+{
+    uint32_t *last = kafka_lru_get(all, &(struct kafka_key){.address = address_of(context, client), .number = broker});
+
+    *last = MAX(*last, frame);
+}
+
+/* Maps a host and a broker ID, or -1, to the frame of the last request. That is UINT32_MAX if it is unknown. */
+static struct kafka_lru *collect_contacts(const struct context *context)
+{
+    struct kafka_lru *all = kafka_lru_new_totals(context->report->scope, sizeof(uint32_t));
+
+    for (const struct kafka_link *link = context->links.begin; link < context->links.end; link++) {
+        add_contact(context, all, link->client, MAX(link->broker.node.id, -1),
+                    link->connection != NULL ? link->connection->last_request->request_frame : UINT32_MAX);
+    }
+    /* A failed attempt may be for any broker. With an unusual port, it is not among the links. */
+    for (const struct kafka_tcp *tcp = context->report->history->tcp->newest; tcp != NULL; tcp = tcp->previous) {
+        if (tcp->client != NULL && tcp->talker == NULL && !kafka_tcp_peer(tcp->client)->has_origin) {
+            add_contact(context, all, tcp->client, -1, UINT32_MAX);
+        }
+    }
+    return all;
+}
+
+/* Counts the partitions whose leaders a producer did not contact, and sets `first` unless the result is 0. */
+static int64_t count_uncontacted(const struct context *context, const struct kafka_lru *contacts,
+                                 const struct kafka_topic_row *row, const struct kafka_partition **first)
+{
+    const struct kafka_occurrences *writes = &row->activity.requests;
+    struct kafka_key key = {.address = row->key.client->address, .number = -1};
+    const uint32_t *unidentified = kafka_lru_find(contacts, &key); /* before the writes, it is bootstrapping */
+    int64_t length = kafka_time_between(&writes->first.time, &writes->last.time);
+    int32_t contacted = -1;
+    bool has_several = false; /* contacted leaders, so the capture was not taken at one broker */
+    int64_t count = 0;
+
+    /* Only the repeated lookups distinguish a missing leader from a capture filter. */
+    if (length < CONTACT_TIME || row->activity.lookups.count < MIN_LOOKUPS + length / CONTACT_TIME ||
+        kafka_time_between(&writes->first.time, &row->activity.lookups.last.time) < CONTACT_TIME / 2 ||
+        (unidentified != NULL && *unidentified >= writes->first.frame)) {
+        return 0;
+    }
+    for (int32_t i = 0; i < row->partitions; i++) {
+        const struct kafka_partition *partition =
+            kafka_partition_get(context->report->history->model->topics, row->key.topic, i);
+        const struct kafka_leadership *led = kafka_partition_leadership(partition);
+        key.number = led->leader;
+        if (led->leader >= 0 && kafka_lru_find(contacts, &key) != NULL) {
+            has_several |= contacted >= 0 && contacted != led->leader;
+            contacted = led->leader;
+        } else if (led->leader >= 0 && !led->is_disputed &&
+                   kafka_time_between(&led->named.time, &writes->last.time) >= CONTACT_TIME && count++ == 0) {
+            *first = partition;
+        }
+    }
+    return has_several ? count : 0;
+}
+
+/* Appends the busiest producer that writes to some leaders of a topic, but never contacts another. */
+static void append_uncontacted(const struct context *context, wmem_strbuf_t *line)
+{
+    const struct kafka_lru *contacts = collect_contacts(context);
+    const struct kafka_partition *first = NULL;
+    const char *name = NULL;
+    int64_t checks = 0;
+    int64_t count = 0;
+
+    KAFKA_FOR_EACH (const struct kafka_topic_row, row, context->measured->producers) {
+        if (count == 0 && row->used > 0 && row->partitions > 0 && checks < MAX_LEADER_CHECKS) {
+            checks += row->partitions;
+            count = count_uncontacted(context, contacts, row, &first);
+            name = count > 0 ? name_of(context, row->key.client) : NULL;
+        }
+    }
+    put_own(context, "uncontacted_partitions", kafka_cell_integer(count), name);
+    if (count > 0) {
+        wmem_strbuf_append_printf(line, "; no connection seen to broker %d, leader of %s (%s)",
+                                  kafka_partition_leadership(first)->leader,
+                                  kafka_describe_partition(context->report, first), name);
+    }
+}
+
 static void describe_writes(const struct context *context, wmem_strbuf_t *line)
 {
     struct kafka_lru *sums = new_sums(context);
@@ -337,6 +431,7 @@ static void describe_writes(const struct context *context, wmem_strbuf_t *line)
                                       name_of(context, failing->key.client));
         }
     }
+    append_uncontacted(context, line);
     append_records(context, line, context->measured->producers);
     append_gap(context, line, "no records seen");
 }

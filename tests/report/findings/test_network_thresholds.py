@@ -133,6 +133,62 @@ def test_never_contacted(
     client.tcp.flags(CLIENT, ACK)
 
 
+LOOPBACK = "a loopback address, to another host"
+
+
+@expect(
+    "advertised-unreachable",
+    *(found(host=host).having(LOOPBACK, severity="warning") for host in ("localhost", "127.0.1.1", "::1")),
+    found().advising("check the tunnel"),
+    absent(lookups=4),
+    found(lookups=4, is_producer=True).having(LOOPBACK, severity="note"),
+    found(is_producer=True).having(LOOPBACK, severity="warning"),
+    found(is_monitor=True).having(LOOPBACK, severity="note"),
+    found(address="10.0.1.1").having("localhost:9092. app", severity="note"),
+    found(worker=("local", "127.0.0.1")).having(LOOPBACK, severity="warning"),
+    # A tunnel, and a published port
+    absent(worker=("app", "127.0.0.1")),
+    absent(worker=("app", "10.0.0.1")),
+    absent(worker=("neighbor", "10.0.0.1")),
+    # A second broker is not captured.
+    found(brokers=2).having(LOOPBACK, severity="warning"),
+    absent(brokers=2, pause=10000),
+    found(is_refused=True).having("that loopback address, by another host", severity="error").advising("tunnel"),
+)
+def test_loopback(
+    t: Traffic,
+    host="localhost",
+    address="10.0.0.1",
+    lookups=5,
+    pause=3000,
+    brokers=1,
+    is_producer=False,
+    is_monitor=False,
+    worker=None,
+    is_refused=False,
+):
+    def on_loopback() -> Connection:
+        return Connection(t, 20000 + len(t.frames), 9092, "127.0.0.1", "127.0.0.1")
+
+    client = Client(t, address=address)
+    if is_producer:
+        body = compact(None) + int32(60000) + int64(-1) + int16(-1)
+        client.exchange(INIT_PRODUCER_ID, 4, body, bytes(6) + int64(1) + int16(0))
+    for _ in range(lookups):
+        client.metadata(dict([(1, host), (2, "127.0.0.2")][:brokers]), [[brokers]], names_topic=not is_monitor)
+        if is_refused:
+            attempt = on_loopback()
+            attempt.flags(CLIENT, SYN)
+            attempt.flags(SERVER, RST | ACK)
+        t.wait(pause)
+    if worker:
+        other = Client(t, worker[0])
+        if worker[1] == "127.0.0.1":
+            other.tcp = on_loopback().open()
+        other.produce(t.batch(), 0)
+    client.tcp.flags(CLIENT, ACK)
+
+
 @expect("advertised-shared", found().having(count=10), absent(errors=9), absent(second="10.0.1.2"))
 def test_one_address_for_several_brokers(t: Traffic, errors=10, second="10.0.1.1"):
     client = Client(t)
