@@ -89,8 +89,7 @@ void kafka_finding_suggest_dns(const struct kafka_finding_report *report, struct
 {
     if (report->history->model->dns->lookups == NULL) {
         finding->remedy = wmem_strdup_printf(
-            report->scope,
-            "%s To see the client's lookups, also capture `udp port 53`, or use `kafka-pcap record --dns`.",
+            report->scope, "%s To see the client's lookups, also capture UDP port 53, or use kafka-pcap record --dns.",
             kafka_advice[finding->advice].remedy);
     }
 }

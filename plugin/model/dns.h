@@ -13,7 +13,7 @@
 
 #include "net/endpoint.h"
 #include "net/time.h"
-#include "wire/dns.h"
+#include "net/dns_message.h"
 
 /* A broker's host name, and what Metadata responses have said about it. */
 struct kafka_hostname {

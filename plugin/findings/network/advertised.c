@@ -192,6 +192,9 @@ static void report_unused(struct kafka_finding_report *report, const struct clie
     finding->advice = leader->is_remote_loopback ? KAFKA_ADVICE_ADVERTISED_UNREACHABLE_LOOPBACK
                                                  : KAFKA_ADVICE_ADVERTISED_UNREACHABLE_UNUSED;
     finding->broker = leader->id;
+    if (leader->endpoint.length == 0) {
+        kafka_finding_suggest_dns(report, finding);
+    }
 }
 
 static void report_findings(const void *state, struct kafka_finding_report *report)

@@ -302,6 +302,9 @@ static void report_unreachable(struct kafka_finding_report *report, const struct
     finding->advice = is_alive && !is_named ? KAFKA_ADVICE_ADVERTISED_UNREACHABLE_RUNNING : finding->advice;
     finding->advice = broker->is_remote_loopback ? KAFKA_ADVICE_ADVERTISED_UNREACHABLE_LOOPBACK : finding->advice;
     kafka_finding_set_broker(finding, &outage->broker);
+    if (is_named) {
+        kafka_finding_suggest_dns(report, finding);
+    }
 }
 
 /* Returns whether later Metadata responses omit the listener, which shows that the cluster has lost the broker too. */

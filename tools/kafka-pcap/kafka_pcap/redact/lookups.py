@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Rebuilds DNS messages (RFC 1035, section 4) from what plugin/wire/dns.c reads, if they are about a broker's name."""
+"""Rebuilds DNS messages (RFC 1035, section 4) from what plugin/net/dns_message.c reads, if they are about a broker's name."""
 
 import struct
 from collections import Counter

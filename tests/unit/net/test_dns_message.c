@@ -9,7 +9,7 @@
 #include <glib.h>
 #include <string.h>
 
-#include "wire/dns.h"
+#include "net/dns_message.h"
 
 enum { A = 1, CNAME = 5, TXT = 16, AAAA = 28 };
 enum { QUERY = 0x100, RESPONSE = 0x8180, TRUNCATED = 0x200 };

@@ -4,7 +4,7 @@
 /* The replacements for the functions below need c-ares 1.22, which Debian 12 lacks. */
 #define CARES_NO_DEPRECATED
 
-#include "wire/dns.h"
+#include "net/dns_message.h"
 
 #include <string.h>
 #ifndef _WIN32

@@ -3,8 +3,8 @@
  * Reads DNS messages about addresses (RFC 1035, section 4; RFC 3596) with c-ares. Wireshark's dissector provides names
  * and addresses only in a tree.
  */
-#ifndef KAFKA_WIRE_DNS_H
-#define KAFKA_WIRE_DNS_H
+#ifndef KAFKA_NET_DNS_MESSAGE_H
+#define KAFKA_NET_DNS_MESSAGE_H
 
 #include <stdbool.h>
 #include <stddef.h>
