@@ -313,7 +313,7 @@ static const char *resolved_name(const struct kafka_tcp_flow *server)
     }
     /* If the broker has left Metadata between the lookup and the connection, another may have taken its address. */
     const struct kafka_hostname *name = answer->lookups->name;
-    uint32_t left = kafka_hostname_listed_since(name) != 0 ? name->left_frame : name->listed.frame;
+    uint32_t left = kafka_hostname_listed_since(name) != 0 ? name->left.frame : name->listed.frame;
     bool is_stale = left != 0 && left < server->tcp->first.frame &&
                     (answer->listed_since == 0 || answer->listed_since != kafka_hostname_listed_since(name));
     return is_stale && server->has_origin ? NULL : name->text;

@@ -119,7 +119,7 @@ static struct kafka_dns_query *add_query(struct kafka_dns *dns, struct key key,
         .id = question->id,
         .is_ipv6 = question->is_ipv6,
         .is_exact = strcmp(question->name, key.name->text) == 0,
-        .is_for_leader = key.name->led_frame > key.name->left_frame,
+        .is_for_leader = key.name->led_frame > key.name->left.frame,
     };
     if (previous != NULL && previous->answered.frame == 0 && is_recent(&previous->sent, &datagram->at, MAX_PAUSE)) {
         previous->successor = query;
@@ -178,7 +178,11 @@ static const struct kafka_hostname *match_name(const struct kafka_dns *dns, stru
         end += 1 + strcspn(end + 1, ".");
         const struct key key = {host, .name = kafka_hostname_find(dns, question->name, (size_t)(end - question->name))};
         const struct entry *entry = key.name != NULL ? wmem_map_lookup(dns->index, &key) : NULL;
-        longest = key.name != NULL ? key.name : longest;
+        const struct kafka_dns_query *resolved = entry != NULL ? entry->lookups->resolved[0] : NULL;
+        /* If the host resolves "kafka" without a search, then "kafka.apache.org" is another name. */
+        bool is_other = *end != '\0' && resolved != NULL && resolved->is_exact && resolved->steps == 1 &&
+                        strchr(key.name->text, '.') == NULL;
+        longest = key.name != NULL && !is_other ? key.name : longest;
         if (entry != NULL && has_just_failed(entry->lookups->latest[question->is_ipv6], now)) {
             break;
         }
@@ -299,7 +303,7 @@ void kafka_hostnames_list(const struct kafka_dns *dns, wmem_array_t *names, cons
         if (name->listed.frame == 0 || name->listed.frame < previous) {
             name->listed_since = at->frame;
             name->has_returned = previous != 0;
-            name->left_frame = name->listed.frame;
+            name->left = name->listed;
             name->left_led_frame = name->led_frame;
         }
         latest = latest != NULL ? latest : wmem_new(dns->scope, uint32_t);

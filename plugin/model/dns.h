@@ -23,7 +23,7 @@ struct kafka_hostname {
     uint32_t led_frame;             /* the latest in which it leads a partition */
     uint32_t elected_frame;         /* the latest in which it has taken over a partition */
     bool has_returned;              /* a response before `listed_since` lacked it */
-    uint32_t left_frame;            /* `listed` before that absence */
+    struct kafka_frame_time left;   /* `listed` before that absence */
     uint32_t left_led_frame;        /* `led_frame` before that absence */
     uint32_t *latest_frame;         /* of any response with the same set of brokers; NULL if never listed */
 };

@@ -292,7 +292,7 @@ static void report_unreachable(struct kafka_finding_report *report, const struct
     kafka_finding_observe(report, finding, "The broker is advertised to %s %s",
                           kafka_describe_client(report, listener->recipient),
                           is_named                     ? "by a host name with that port"
-                          : broker->is_remote_loopback ? "at that loopback address, by another host"
+                          : broker->is_remote_loopback ? "at that loopback address"
                                                        : "at that address");
     observe_led(report, finding, leader, "Its partitions");
     kafka_finding_observe(report, finding, "The address never responded: %s in %s", describe_failures(report, outage),

@@ -16,6 +16,9 @@
 /* DNS and Metadata may disagree for this long while a broker starts or stops. */
 #define MIN_DURATION (5000 * KAFKA_MILLISECOND)
 
+/* A client that needs a broker looks it up again within this time. */
+#define MAX_BACKOFF (120000 * KAFKA_MILLISECOND)
+
 #define MIN_ATTEMPTS 3
 
 /* A slow lookup is a note. It is a warning if several were slow, and one took HARMFUL_LOOKUP. */
@@ -175,11 +178,17 @@ static void set_title(const struct scan *scan, struct kafka_finding *finding, co
                            predicate, kafka_name_broker(scan->report, &broker));
 }
 
+static uint32_t answered_frame(const struct kafka_dns_query *query)
+{
+    return query != NULL ? query->answered.frame : 0;
+}
+
 /* Consecutive negative answers for an exact name. */
 struct failures {
     struct kafka_evidence evidence;
     int64_t count;
     const struct kafka_dns_query *last;
+    bool follows_address; /* the name had resolved before */
 };
 
 /* Returns whether the host's lookups are over, rather than cut short by the end of the capture or by a gap. */
@@ -195,27 +204,32 @@ static bool has_given_up(const struct scan *scan, const struct failures *run)
              kafka_time_between(&end->time, &scan->report->history->tcp->last_time) >= MAX_REACTION));
 }
 
-/* `resolved_frame` has the address that ended the run, or is UINT32_MAX. */
-static void report_failures(const struct scan *scan, const struct failures *run, uint32_t resolved_frame)
+/* `is_resolved` is true if an address ended the run. */
+static void report_failures(const struct scan *scan, const struct failures *run, bool is_resolved)
 {
     static const char *const results[] = {[KAFKA_DNS_NODATA] = "no address",
                                           [KAFKA_DNS_NXDOMAIN] = "NXDOMAIN",
                                           [KAFKA_DNS_SERVFAIL] = "SERVFAIL",
                                           [KAFKA_DNS_REFUSED] = "REFUSED"};
     const struct kafka_dns_query *last = run->last;
+    uint32_t connected = last != NULL ? next_connection(scan, last->lookups, run->evidence.first.frame) : 0;
 
-    if (last == NULL || next_connection(scan, last->lookups, run->evidence.first.frame) < resolved_frame) {
+    if (last == NULL || connected < last->answered.frame) {
         return;
     }
     const struct kafka_hostname *name = last->lookups->name;
     int64_t duration = kafka_evidence_duration(&run->evidence);
-    bool has_recovered = resolved_frame != UINT32_MAX;
+    bool has_recovered = is_resolved || connected != UINT32_MAX;
     bool is_listed = last->listed_since != 0 && last->listed_since == kafka_hostname_listed_since(name);
-    bool never_worked = is_listed && !name->has_returned && !has_recovered &&
+    bool never_worked = is_listed && !name->has_returned && !has_recovered && !run->follows_address &&
                         route_of(scan, &last->lookups->host, name)->served == NULL && has_given_up(scan, run);
+    /* A broker that left Metadata soon after the failures began may have been dead already. */
+    const struct kafka_frame_time *left = kafka_hostname_listed_since(name) != 0 ? &name->left : &name->listed;
+    bool has_stayed = is_listed || MAX(duration, kafka_time_between(&run->evidence.first.time, &left->time)) >=
+                                       KAFKA_MAX_FENCING_DELAY;
     /* Without Metadata, a name that resolves again may be that of a broker that has restarted. */
     bool is_running = time_running(scan, name, &run->evidence.first) >= MIN_DURATION &&
-                      (last->listed_since != 0 ? is_listed || duration >= KAFKA_MAX_FENCING_DELAY : !has_recovered);
+                      (last->listed_since != 0 ? has_stayed : !has_recovered);
     if (!never_worked && (is_running ? duration < MIN_DURATION : has_recovered || duration < KAFKA_MAX_FENCING_DELAY)) {
         return;
     }
@@ -228,10 +242,14 @@ static void report_failures(const struct scan *scan, const struct failures *run,
                           results[last->result], kafka_format_address(scan->report->scope, &last->resolver),
                           kafka_describe_count(scan->report, run->count, "failure"));
     if (has_recovered) {
-        kafka_finding_observe(scan->report, finding, "The name resolved later");
+        kafka_finding_observe(scan->report, finding, "%s",
+                              is_resolved ? "The name resolved later" : "The broker was reached later");
     }
     kafka_evidence_add_frame(&finding->evidence, last->listed_since);
-    bool is_needed = never_worked || (is_running && (last->is_for_leader || (!name->has_returned && !has_recovered)));
+    bool is_client = kafka_endpoint_is_loopback(&last->lookups->host) ||
+                     get_route(scan, &last->lookups->host, NULL)->links.count > 0;
+    bool is_needed =
+        never_worked || (is_running && is_client && (last->is_for_leader || (!name->has_returned && !has_recovered)));
     finding->severity = !is_needed ? KAFKA_FINDING_NOTE : has_recovered ? KAFKA_FINDING_WARNING : KAFKA_FINDING_ERROR;
     finding->advice = last->result >= KAFKA_DNS_SERVFAIL ? KAFKA_ADVICE_NAME_RESOLUTION_FAILED
                       : never_worked                     ? KAFKA_ADVICE_NAME_RESOLUTION
@@ -258,22 +276,26 @@ static void scan_answers(const struct scan *scan, const struct kafka_lookups *lo
         /* A name that has only an IPv6 address may get its empty A answer last. */
         bool is_resolved =
             resolved != NULL && kafka_time_between(&resolved->answered.time, &query->sent.time) < MAX_REACTION;
-        if (query->result == KAFKA_DNS_ADDRESS) {
-            report_failures(scan, &run, query->answered.frame);
+        int64_t pause = kafka_time_between(&run.evidence.last.time, &query->first->sent.time);
+        /* A longer name that is not part of the same search may be unrelated. A truncated answer continues over TCP. */
+        bool is_related = query->is_exact || run.count == 0 || pause < MAX_REACTION;
+        if (is_related && query->answered.frame != 0 && query->result < KAFKA_DNS_NODATA) {
+            report_failures(scan, &run, true);
             run = (struct failures){0};
             resolved = query;
         } else if (is_failure(query) && !is_resolved) {
-            /* The failures before a broker's absence do not add to those after it. */
-            if (run.last != NULL && run.last->listed_since != query->listed_since &&
+            /* Brief failures do not add to those after a broker's absence or a long pause. */
+            if (run.last != NULL && (run.last->listed_since != query->listed_since || pause > MAX_BACKOFF) &&
                 kafka_evidence_duration(&run.evidence) < KAFKA_MAX_FENCING_DELAY) {
                 run = (struct failures){0};
             }
             kafka_evidence_add(&run.evidence, &query->answered);
             run.count++;
             run.last = query;
+            run.follows_address = resolved != NULL;
         }
     }
-    report_failures(scan, &run, UINT32_MAX);
+    report_failures(scan, &run, false);
 }
 
 /* How one resolver has served one host. */
@@ -293,18 +315,19 @@ static int64_t lookup_time(const struct kafka_dns_query *query)
     return query != NULL ? kafka_time_between(&query->first->sent.time, &query->answered.time) : 0;
 }
 
-static uint32_t answered_frame(const struct kafka_dns_query *query)
-{
-    return query != NULL ? query->answered.frame : 0;
-}
-
-static void scan_delay(const struct scan *scan, const struct kafka_dns_query *query)
+/* `is_ipv4_slow` is true if one of the host's A lookups for the name was slow. */
+static void scan_delay(const struct scan *scan, const struct kafka_dns_query *query, bool is_ipv4_slow)
 {
     const struct kafka_lookups *lookups = query->lookups;
     uint32_t resolved = MAX(answered_frame(lookups->resolved[0]), answered_frame(lookups->resolved[1]));
     uint32_t connected = next_connection(scan, lookups, query->first->sent.frame);
     bool is_silent = query->retries > 0 && (query->answered.frame == 0 || query->has_failed_over);
-    bool is_slow = query->result == KAFKA_DNS_ADDRESS && lookup_time(query) >= SLOW_LOOKUP;
+    /* Beside an A query, an AAAA query counts only if it alone delayed the connection, even with an empty answer. */
+    bool ends_lookup = query->is_ipv6 && lookups->resolved[0] != NULL
+                           ? (query->result == KAFKA_DNS_ADDRESS || query->result == KAFKA_DNS_NODATA) &&
+                                 !is_ipv4_slow && connected > query->answered.frame
+                           : query->result == KAFKA_DNS_ADDRESS;
+    bool is_slow = ends_lookup && lookup_time(query) >= SLOW_LOOKUP;
     /* A host that goes on as if it had a response has received one that was not captured. */
     bool has_gone_on = (connected < query->last_sent.frame && !query->is_ipv6) ||
                        (connected != UINT32_MAX && resolved < query->sent.frame) ||
@@ -324,8 +347,7 @@ static void scan_delay(const struct scan *scan, const struct kafka_dns_query *qu
         kafka_evidence_add(&resolver->silence, &query->sent);
         kafka_evidence_add(&resolver->silence, &query->last_sent);
     }
-    /* The A and AAAA queries of one lookup count once. */
-    if (is_slow && (!query->is_ipv6 || lookups->resolved[0] == NULL)) {
+    if (is_slow) {
         resolver->slow_count++;
         resolver->slowest = lookup_time(query) > lookup_time(resolver->slowest) ? query : resolver->slowest;
         kafka_evidence_add(&resolver->slow, &query->first->sent);
@@ -370,7 +392,7 @@ static void report_resolver(const struct scan *scan, const struct resolver *reso
                               kafka_describe_duration(report, lookup_time(slowest)));
     }
     if (slowest != NULL && slowest->steps > 1) {
-        kafka_finding_observe(report, finding, "The search list made it %u queries in a row", slowest->steps);
+        kafka_finding_observe(report, finding, "The search list required %u queries", slowest->steps);
     }
 }
 
@@ -395,9 +417,10 @@ static uint32_t find_return(const struct scan *scan, const struct kafka_hostname
                       : name->has_returned                   ? name->listed_since
                                                              : name->elected_frame;
     bool is_old =
-        served->count > 0 ? served->last.frame < listed : answer != NULL && answer->sent.frame < name->left_frame;
+        served->count > 0 ? served->last.frame < listed : answer != NULL && answer->sent.frame < name->left.frame;
+    uint32_t arrived = moved != NULL ? moved->tcp->first.frame : 0;
 
-    return is_old && listed != 0 ? listed : moved != NULL ? moved->tcp->first.frame : 0;
+    return is_old && listed != 0 && (arrived == 0 || listed < arrived) ? listed : arrived;
 }
 
 static void report_attempts(const struct scan *scan, const struct route *route, bool has_recovered)
@@ -418,23 +441,27 @@ static void report_attempts(const struct scan *scan, const struct route *route, 
     const struct kafka_dns_query *answer = run->last->tcp->dns_answer;
     /* If the broker failed while it was a leader, the time before its return is an outage of its own. */
     bool was_down = !is_back || name->left_led_frame > run->evidence.first.frame;
-    struct kafka_finding *finding =
-        add_finding(scan, &run->last->client->sender, was_down ? &run->since_return : &run->evidence);
-    set_title(scan, finding, "kept trying the previous address of", name);
+    struct kafka_evidence evidence = {0};
+    kafka_evidence_add_frame(&evidence, answered_frame(answer));
+    kafka_evidence_merge(&evidence, was_down ? &run->since_return : &run->evidence);
+    struct kafka_finding *finding = add_finding(scan, &run->last->client->sender, &evidence);
+    /* The address may be the current one, unless the broker was seen elsewhere or the host relied on an old answer. */
+    bool is_cached = answer != NULL && answer->sent.frame < find_return(scan, name, run->last);
+    set_title(scan, finding,
+              moved != NULL || is_cached ? "kept trying the previous address of" : "could not reconnect to", name);
     if (moved != NULL) {
         kafka_finding_observe(report, finding, "The broker responded at %s", moved->broker.endpoint);
     } else {
-        kafka_finding_observe(report, finding, "Metadata listed the broker as %s", name->text);
+        kafka_finding_observe(report, finding, "The broker was %s in Metadata, as %s", is_back ? "back" : "still",
+                              name->text);
     }
     kafka_finding_observe(report, finding, "%s made %" PRId64 " failed attempts to connect to %s in %s",
                           describe_host(scan, finding), run->count, run->last->broker.endpoint,
                           kafka_describe_duration(report, duration));
-    uint32_t return_frame = find_return(scan, name, run->last);
     if (answer != NULL) {
         kafka_finding_observe(report, finding, "%s",
-                              answer->sent.frame > return_frame ? "DNS still returned that address"
-                                                                : "Its DNS answer was from before the broker's return");
-        kafka_evidence_add_frame(&finding->evidence, answer->answered.frame);
+                              is_cached ? "Its DNS answer was from before the broker's return"
+                                        : "DNS still returned that address");
     }
     bool is_needed = name->listed.frame == 0 || name->led_frame > run->since_return.first.frame;
     finding->severity = !is_needed ? KAFKA_FINDING_NOTE : has_recovered ? KAFKA_FINDING_WARNING : KAFKA_FINDING_ERROR;
@@ -486,9 +513,13 @@ static void report_findings(const void *state G_GNUC_UNUSED, struct kafka_findin
         report_attempts(&scan, route, false);
     }
     KAFKA_FOR_EACH (const struct kafka_lookups, lookups, report->history->model->dns->lookups) {
+        bool is_ipv4_slow = false;
         scan_answers(&scan, lookups);
         KAFKA_FOR_EACH (const struct kafka_dns_query, query, lookups->queries) {
-            scan_delay(&scan, query);
+            is_ipv4_slow |= !query->is_ipv6 && lookup_time(query) >= SLOW_LOOKUP;
+        }
+        KAFKA_FOR_EACH (const struct kafka_dns_query, query, lookups->queries) {
+            scan_delay(&scan, query, is_ipv4_slow);
         }
     }
     for (const struct resolver *resolver = NULL; (resolver = kafka_lru_next(scan.resolvers, resolver)) != NULL;) {

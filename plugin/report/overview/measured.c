@@ -312,10 +312,13 @@ static struct kafka_lru *collect_contacts(const struct context *context)
         add_contact(context, all, link->client, MAX(link->broker.node.id, -1),
                     link->connection != NULL ? link->connection->last_request->request_frame : UINT32_MAX);
     }
-    /* A failed attempt may be for any broker. With an unusual port, it is not among the links. */
+    /* A failed attempt at an unusual port is not among the links. */
     for (const struct kafka_tcp *tcp = context->report->history->tcp->newest; tcp != NULL; tcp = tcp->previous) {
         if (tcp->client != NULL && tcp->talker == NULL && !kafka_tcp_peer(tcp->client)->has_origin) {
-            add_contact(context, all, tcp->client, -1, UINT32_MAX);
+            const struct kafka_broker_peer peer = kafka_peer_of(kafka_tcp_peer(tcp->client));
+            if (kafka_finding_broker_id(context->report, &peer) >= 0) {
+                add_contact(context, all, tcp->client, -1, UINT32_MAX);
+            }
         }
     }
     return all;

@@ -120,6 +120,13 @@ def test_markers(tshark: Tshark, ip) -> None:
     assert tshark.read(output, [*CHECKSUMS, "-Y", faults]).text == ""
 
 
+def test_a_masked_name_keeps_only_addresses_that_were_contacted(tshark: Tshark) -> None:
+    capture, name = Capture(), f"{BROKER}.secret.example"
+    capture.add(ethernet(packet(reply(query(name), f"{name} A 10.0.0.2", f"{name} A 192.0.2.77"))))
+    output, _ = redact(with_metadata(capture))
+    assert sorted(tshark.fields(output, ["dns.a"])[0]["dns.a"]) == ["0.0.0.0", "10.0.0.2"]
+
+
 def test_a_snapshot_length_does_not_make_an_answer_negative(tshark: Tshark) -> None:
     capture = Capture(snaplen=150)
     capture.add(ethernet(packet(reply(query(BROKER), *(f"{BROKER} A 10.0.0.{i}" for i in range(9))))))

@@ -153,7 +153,7 @@ LOOPBACK = "a loopback address, to another host"
     # A second broker is not captured.
     found(brokers=2).having(LOOPBACK, severity="warning"),
     absent(brokers=2, pause=10000),
-    found(is_refused=True).having("that loopback address, by another host", severity="error").advising("tunnel"),
+    found(is_refused=True).having("that loopback address", severity="error").advising("tunnel"),
 )
 def test_loopback(
     t: Traffic,

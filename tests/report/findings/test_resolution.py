@@ -19,11 +19,11 @@ NAME, ADDRESS = NAMES[2], "10.0.1.2"
 class Scene(RoutedTraffic):
     """A client that writes to broker 1, and has been told about broker 2."""
 
-    def __init__(self) -> None:
+    def __init__(self, names: dict[int, str] = NAMES) -> None:
         super().__init__()
         self.dns = Resolver(self)
         self.app = self.client()
-        self.listed = dict(NAMES)
+        self.listed = names
         self.tick(0)
 
     def tick(self, milliseconds: int = 1000) -> None:
@@ -68,7 +68,12 @@ def scene() -> Scene:
 
 @pytest.mark.parametrize(
     "code, text, has_cause",
-    [(NXDOMAIN, "NXDOMAIN", True), (NOERROR, "no address", True), (SERVFAIL, "SERVFAIL", False), (REFUSED, "REFUSED", False)],
+    [
+        (NXDOMAIN, "NXDOMAIN", True),
+        (NOERROR, "no address", True),
+        (SERVFAIL, "SERVFAIL", False),
+        (REFUSED, "REFUSED", False),
+    ],
 )
 def test_negative_answer(scene: Scene, code: int, text: str, has_cause: bool) -> None:
     scene.repeat(1, code, NAME.upper())
@@ -105,6 +110,38 @@ def test_address_from_another_source(scene: Scene) -> None:
         scene.repeat(1, NXDOMAIN)
         scene.reach()
     assert scene.severities() == []
+
+
+def test_later_events_do_not_erase_failures(scene: Scene) -> None:
+    scene.repeat(15, NXDOMAIN)
+    scene.reach()
+    scene.tick(60000)
+    scene.set_listed(False)
+    scene.set_listed(True)
+    assert scene.severities() == ["warning"]
+
+
+def test_isolated_failures(scene: Scene) -> None:
+    for answer in ADDRESS, SERVFAIL, SERVFAIL:
+        scene.repeat(1, answer)
+        scene.tick(600000)
+    assert scene.severities() == []
+
+
+@pytest.mark.parametrize("own, other, expected", [(NXDOMAIN, "192.0.2.1", ["error"]), (ADDRESS, None, [])])
+def test_other_name_starts_with_a_short_one(own: int | str, other: str | None, expected: list[str]) -> None:
+    scene = Scene(NAMES | {2: "kafka"})
+    scene.repeat(3, own, "kafka")
+    scene.repeat(4, other, "kafka.apache.org")
+    assert scene.severities() == expected
+
+
+def test_only_the_empty_aaaa_answer_is_slow(scene: Scene) -> None:
+    for _ in range(2):
+        scene.dns.ask(NAME, ADDRESS)
+        scene.dns.ask(NAME, NOERROR, AAAA, 4000)
+        scene.reach()
+    assert scene.severities() == ["warning"]
 
 
 def test_local_resolver_whose_queries_are_not_captured(scene: Scene) -> None:
@@ -190,7 +227,8 @@ def test_previous_address(scene: Scene, has_dns: bool) -> None:
     restart(scene, has_dns)
     scene.refuse(7)
     (row,) = findings(scene.path())
-    assert (row["severity"], row["title"]) == ("error", "app kept trying the previous address of broker 2")
+    claim = "kept trying the previous address of" if has_dns else "could not reconnect to"
+    assert (row["severity"], row["title"]) == ("error", f"app {claim} broker 2")
     assert ("record --dns" in row["remedy"]) != has_dns
 
 

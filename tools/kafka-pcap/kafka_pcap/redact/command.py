@@ -109,7 +109,7 @@ def run(args: argparse.Namespace) -> int:
         sessions = tls.Sessions(keys + capture.key_log)
         counters, hosts = _redact(capture, sessions, tshark)
         _keep_tls_framing(capture, sessions)
-        lookups = Lookups(hosts | broker_server_names(sessions.all, configured_ports(tshark)))
+        lookups = Lookups(hosts | broker_server_names(sessions.all, configured_ports(tshark)), capture.connections.all)
         capture.redact_dns(lookups)
         new_keys = sessions.encrypt()
         with files.replacing(output) as file, _progress(desc="Writing", total=len(capture), unit=" packets") as bar:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Rebuilds DNS messages (RFC 1035, section 4) from what plugin/net/dns_message.c reads, if they are about a broker's name."""
+"""Rebuilds DNS messages (RFC 1035, section 4) from what the plugin reads, if they are about a broker's name."""
 
 import struct
 from collections import Counter
@@ -73,7 +73,8 @@ def _build(original: DnsMessage, identifier: int, flags: int, question: bytes, a
 class Lookups:
     """Redacts the DNS messages of one capture. `hosts` are the brokers' names."""
 
-    def __init__(self, hosts: Iterable[bytes]) -> None:
+    def __init__(self, hosts: Iterable[bytes], connections: Iterable[Connection] = ()) -> None:
+        self._contacted = {flow.destination[:-2] for connection in connections for flow in connection.flows}
         self.total = self.kept = self.masked = 0  # Messages. Each count includes the next.
         self.total_bytes = self.kept_bytes = 0
         self._names = {tuple(host.lower().removesuffix(b".").split(b".")) for host in hosts}
@@ -131,6 +132,9 @@ class Lookups:
         identifier, flags, *_ = HEADER.unpack_from(data)
         flags &= RESPONSE | TRUNCATED | RECURSE | RESPONSE_CODE
         addresses = _read_addresses(data) if flags & RESPONSE else []
+        if addresses and not data[HEADER.size :].lower().startswith(question):
+            # The name was masked. It may be unrelated, and its address would reveal it.
+            addresses = [each if each in self._contacted else bytes(len(each)) for each in addresses]
         answers = [QUESTION_POINTER + question[-4:] + struct.pack("!4xH", len(each)) + each for each in addresses or ()]
         if addresses is None or HEADER.size + len(question) + sum(map(len, answers)) > len(data):
             return _build(message, identifier, flags | TRUNCATED, question, [])
