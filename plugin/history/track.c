@@ -662,7 +662,7 @@ void kafka_track_segment(const struct kafka_history *history, const struct kafka
 
     if (flow == tcp->client && flow->syn.frame == now->frame) {
         flow->tcp->dns_answer =
-            kafka_dns_find_answer(history->model->dns, &flow->sender, &kafka_tcp_peer(flow)->sender);
+            kafka_dns_find_answer(history->model->dns, &flow->sender, &kafka_tcp_peer(flow)->sender, NULL);
     }
     kafka_track_server_name(history, flow->tcp);
     if (!kafka_events_are_wanted(history->model) || tcp->client == NULL || kafka_tcp_is_copy(tcp)) {

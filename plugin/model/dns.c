@@ -3,6 +3,7 @@
 
 #include "containers/hash.h"
 #include "containers/list.h"
+#include "model/strings.h"
 
 /* Bounds the queries, and the entries of the index. */
 #define MAX_ITEMS 262144
@@ -17,6 +18,9 @@
 /* Stub resolvers retry after 1 to 10 s. Some keep the ID, and others, such as Go's, do not. */
 #define MIN_TIMEOUT (900 * KAFKA_MILLISECOND)
 #define MAX_TIMEOUT (11000 * KAFKA_MILLISECOND)
+
+/* The source of queries to a local resolver, and of connections to a loopback address. */
+static const struct kafka_endpoint local_host = {{127, 0, 0, 1}, 4, 0};
 
 struct kafka_dns_bucket {
     unsigned oldest;
@@ -152,6 +156,7 @@ static void set_answer(const struct kafka_dns *dns, struct kafka_dns_query *quer
     for (unsigned i = 0; i < answer.count; i++) {
         struct key key = {query->lookups->host, .address.length = query->is_ipv6 ? 16 : 4};
         memcpy(key.address.address, answer.addresses[i], key.address.length);
+        key.host = kafka_endpoint_is_loopback(&key.address) ? local_host : key.host;
         struct entry *entry = get_entry(dns, key);
         query->lookups->resolved[query->is_ipv6] = query;
         entry->rival = entry->query != query && is_current(entry->query) ? entry->query : entry->rival;
@@ -159,12 +164,20 @@ static void set_answer(const struct kafka_dns *dns, struct kafka_dns_query *quer
     }
 }
 
-const struct kafka_hostname *kafka_hostname_find(const struct kafka_dns *dns, const char *text, size_t length)
+static const struct kafka_hostname *find_name(const struct kafka_dns *dns, const char *text, size_t length)
 {
     char key[KAFKA_HOST_SIZE];
 
     (void)g_strlcpy(key, text, MIN(length + 1, sizeof key));
     return wmem_map_lookup(dns->names, key);
+}
+
+const struct kafka_hostname *kafka_hostname_of(const struct kafka_dns *dns, const char *listener)
+{
+    const char *text = kafka_name_key(listener);
+    const char *port = text != NULL ? strrchr(text, ':') : NULL;
+
+    return port != NULL ? find_name(dns, text, (size_t)(port - text)) : NULL;
 }
 
 /* Returns the longest broker name with which the question starts, unless the host is searching for a shorter one. */
@@ -176,7 +189,7 @@ static const struct kafka_hostname *match_name(const struct kafka_dns *dns, stru
 
     for (const char *end = question->name; *end != '\0';) {
         end += 1 + strcspn(end + 1, ".");
-        const struct key key = {host, .name = kafka_hostname_find(dns, question->name, (size_t)(end - question->name))};
+        const struct key key = {host, .name = find_name(dns, question->name, (size_t)(end - question->name))};
         const struct entry *entry = key.name != NULL ? wmem_map_lookup(dns->index, &key) : NULL;
         const struct kafka_dns_query *resolved = entry != NULL ? entry->lookups->resolved[0] : NULL;
         /* If the host resolves "kafka" without a search, then "kafka.apache.org" is another name. */
@@ -313,12 +326,28 @@ void kafka_hostnames_list(const struct kafka_dns *dns, wmem_array_t *names, cons
     }
 }
 
-const struct kafka_dns_query *kafka_dns_find_answer(const struct kafka_dns *dns, const struct kafka_endpoint *host,
-                                                    const struct kafka_endpoint *server)
+static const struct kafka_dns_query *find_answer(const struct kafka_dns *dns, struct key key,
+                                                 const struct kafka_hostname *name)
 {
-    const struct key key = {kafka_without_port(*host), .address = kafka_without_port(*server)};
-    const struct entry *entry = wmem_map_lookup(dns->index, &key);
+    const struct entry *entry = is_full(dns) ? NULL : wmem_map_lookup(dns->index, &key);
 
-    return entry != NULL && !is_full(dns) && is_current(entry->query) && !is_current(entry->rival) ? entry->query
-                                                                                                   : NULL;
+    if (entry == NULL) {
+        return NULL;
+    }
+    const struct kafka_dns_query *query =
+        name == NULL || entry->query->lookups->name == name ? entry->query : entry->rival;
+    return is_current(query) && (name != NULL ? query->lookups->name == name : !is_current(entry->rival)) ? query
+                                                                                                          : NULL;
+}
+
+const struct kafka_dns_query *kafka_dns_find_answer(const struct kafka_dns *dns, const struct kafka_endpoint *host,
+                                                    const struct kafka_endpoint *server,
+                                                    const struct kafka_hostname *name)
+{
+    const struct kafka_endpoint address = kafka_without_port(*server);
+    const struct kafka_dns_query *own =
+        find_answer(dns, (struct key){kafka_without_port(*host), .address = address}, name);
+    const struct kafka_dns_query *local = find_answer(dns, (struct key){local_host, .address = address}, name);
+
+    return own == NULL || (local != NULL && local->answered.frame > own->answered.frame) ? local : own;
 }

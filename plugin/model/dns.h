@@ -91,8 +91,8 @@ void kafka_dns_track(struct kafka_dns *dns, const struct kafka_dns_datagram *dat
 /* Returns the entry for an interned name in lower case. If it is new, tracks the buffered messages about it. */
 struct kafka_hostname *kafka_hostname_get(struct kafka_dns *dns, const char *text);
 
-/* Returns the entry for the first `length` bytes of any text, or NULL. */
-const struct kafka_hostname *kafka_hostname_find(const struct kafka_dns *dns, const char *text, size_t length);
+/* Returns the entry for the host of an interned listener such as "kafka-1:9092", or NULL. Accepts NULL. */
+const struct kafka_hostname *kafka_hostname_of(const struct kafka_dns *dns, const char *listener);
 
 /* Records a Metadata response. `names` holds a struct kafka_hostname * for each of its named brokers, or is NULL. */
 void kafka_hostnames_list(const struct kafka_dns *dns, wmem_array_t *names, const struct kafka_frame_time *at);
@@ -103,8 +103,12 @@ static inline uint32_t kafka_hostname_listed_since(const struct kafka_hostname *
     return name->latest_frame != NULL && *name->latest_frame == name->listed.frame ? name->listed_since : 0;
 }
 
-/* Returns the latest query that gave `host` the address of `server`. NULL unless exactly one name still has it. */
+/*
+ * Returns the latest answer that `host` has for `name`, if it has the address of `server`; or NULL. If `name` is NULL,
+ * exactly one name must have that address. Answers from a resolver on loopback count for any host.
+ */
 const struct kafka_dns_query *kafka_dns_find_answer(const struct kafka_dns *dns, const struct kafka_endpoint *host,
-                                                    const struct kafka_endpoint *server);
+                                                    const struct kafka_endpoint *server,
+                                                    const struct kafka_hostname *name);
 
 #endif

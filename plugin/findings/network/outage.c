@@ -9,6 +9,7 @@
 #include "findings/timeline/timeline.h"
 #include "history/close.h"
 #include "history/coverage.h"
+#include "model/dns.h"
 
 #define MIN_ATTEMPTS 3
 
@@ -266,6 +267,7 @@ static void report_unreachable(struct kafka_finding_report *report, const struct
 {
     const struct kafka_listener *listener = outage->listener;
     const struct kafka_advertised *broker = &listener->advertised;
+    const struct kafka_dns_query *answer = outage->server->tcp->dns_answer;
     bool is_named = broker->endpoint.length == 0;
     bool is_current = is_after_failure(outage, &outage->silence->listed);
     bool is_alive = is_current && (listener->is_only_broker ||
@@ -274,7 +276,7 @@ static void report_unreachable(struct kafka_finding_report *report, const struct
 
     /* With host names, failures that precede the Metadata response may be those of a stale bootstrap address. */
     if (broker->host == NULL || outage->has_data ||
-        (is_named && outage->evidence.first.frame < listener->advertised_frame) ||
+        (is_named && answer == NULL && outage->evidence.first.frame < listener->advertised_frame) ||
         (!is_current && kafka_evidence_duration(&outage->evidence) < MIN_UNCONFIRMED)) {
         return;
     }
@@ -294,6 +296,11 @@ static void report_unreachable(struct kafka_finding_report *report, const struct
                           is_named                     ? "by a host name with that port"
                           : broker->is_remote_loopback ? "at that loopback address"
                                                        : "at that address");
+    if (is_named && answer != NULL) {
+        kafka_finding_observe(report, finding, "DNS server %s resolved %s to that %saddress",
+                              kafka_format_address(report->scope, &answer->resolver), answer->lookups->name->text,
+                              kafka_endpoint_is_loopback(&outage->server->sender) ? "loopback " : "");
+    }
     observe_led(report, finding, leader, "Its partitions");
     kafka_finding_observe(report, finding, "The address never responded: %s in %s", describe_failures(report, outage),
                           kafka_describe_duration(report, kafka_evidence_duration(&evidence)));

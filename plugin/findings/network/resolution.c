@@ -70,14 +70,10 @@ static struct kafka_evidence *get_served(const struct scan *scan, const struct k
 /* Returns the name of the broker that a link reached, or that a failed attempt was meant for; or NULL. */
 static const struct kafka_hostname *name_of(const struct scan *scan, const struct kafka_link *link)
 {
-    const char *listener = kafka_name_key(link->broker.listener);
-    const char *port = listener != NULL ? strrchr(listener, ':') : NULL;
-
     if (link->tcp->dns_answer != NULL && !link->server->has_origin) {
         return link->tcp->dns_answer->lookups->name;
     }
-    return port != NULL ? kafka_hostname_find(scan->report->history->model->dns, listener, (size_t)(port - listener))
-                        : NULL;
+    return kafka_hostname_of(scan->report->history->model->dns, link->broker.listener);
 }
 
 static void add_link(const struct scan *scan, const struct kafka_link *link)
@@ -378,10 +374,10 @@ static void report_resolver(const struct scan *scan, const struct resolver *reso
         finding->count = resolver->unanswered;
         finding->is_ongoing = resolver->is_blocking;
     } else {
-        finding->title = wmem_strdup_printf(report->scope, "DNS lookups of brokers took up to %s",
-                                            kafka_describe_duration(report, lookup_time(slowest)));
-        kafka_finding_observe(report, finding, "%s had %s at DNS server %s", describe_host(scan, finding),
-                              kafka_describe_count(report, resolver->slow_count, "slow lookup"), finding->address);
+        finding->title = wmem_strdup_printf(report->scope, "Lookups of brokers at DNS server %s took up to %s",
+                                            finding->address, kafka_describe_duration(report, lookup_time(slowest)));
+        kafka_finding_observe(report, finding, "%s had %s", describe_host(scan, finding),
+                              kafka_describe_count(report, resolver->slow_count, "slow lookup"));
         bool is_harmful = (resolver->slow_count > 1 || slowest->retries > 1) && lookup_time(slowest) >= HARMFUL_LOOKUP;
         finding->severity = is_harmful ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
         finding->advice = KAFKA_ADVICE_NAME_RESOLUTION_SLOW;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "findings/requests/error_causes.h"
 
+#include "model/dns.h"
 #include "model/partitions.h"
 #include "wire/schema/errors.h"
 
@@ -68,6 +69,17 @@ static struct kafka_explanation explain_wrong_leader(const struct kafka_decoded 
     if (leadership->leader < 0 || asked < 0 || asked == leadership->leader ||
         leadership->leader_frame > response->exchange->request_frame) {
         return (struct kafka_explanation){0};
+    }
+    const struct kafka_dns *dns = response->history->model->dns;
+    /* With TLS, a router may serve all names at one address. */
+    const struct kafka_hostname *leader = name == NULL ? kafka_hostname_of(dns, listener) : NULL;
+    const struct kafka_dns_query *answer =
+        leader != NULL ? kafka_dns_find_answer(dns, &response->connection->client_endpoint, &peer->endpoint, leader)
+                       : NULL;
+    if (answer != NULL) {
+        return (struct kafka_explanation){KAFKA_EXPLAINED_WRONG_ADDRESS, answer->answered.frame,
+                                          .broker = leadership->leader, .server_name = leader->text,
+                                          .listener = peer->known.endpoint};
     }
     return (struct kafka_explanation){KAFKA_EXPLAINED_STALE_LEADER, leadership->frame, .broker = leadership->leader};
 }
@@ -148,6 +160,11 @@ void kafka_explanation_describe(const struct kafka_finding_report *report, const
                               "The TLS server name is %s, but the leader, broker %d, is advertised as %s",
                               explanation->server_name, explanation->broker, explanation->listener);
         finding->advice = KAFKA_ADVICE_PERSISTENT_ERROR_SERVER_NAME;
+        break;
+    case KAFKA_EXPLAINED_WRONG_ADDRESS:
+        kafka_finding_observe(report, finding, "The leader, broker %d, is advertised as %s. DNS led the client to %s",
+                              explanation->broker, explanation->server_name, explanation->listener);
+        finding->advice = KAFKA_ADVICE_PERSISTENT_ERROR_WRONG_ADDRESS;
         break;
     case KAFKA_EXPLAINED_STALE_LEADER:
         kafka_finding_explain(report, finding,

@@ -10,6 +10,7 @@ enum kafka_explanation_kind {
     KAFKA_EXPLAINED_OFFLINE_BROKER,      /* `broker` has a replica, and is not in the cluster */
     KAFKA_EXPLAINED_OFFLINE_DISK,        /* `broker` has an offline replica, but is in the cluster */
     KAFKA_EXPLAINED_STALE_LEADER,        /* the leader is `broker` */
+    KAFKA_EXPLAINED_WRONG_ADDRESS,       /* the leader is `broker`, whose name `server_name` resolved to `listener` */
     KAFKA_EXPLAINED_SERVER_NAME,         /* the leader is `broker` at `listener`, and `server_name` is not advertised */
     KAFKA_EXPLAINED_FEW_BROKERS,         /* the cluster has `broker_count` brokers */
     KAFKA_EXPLAINED_TRANSACTION_TIMEOUT, /* the transaction's `age` exceeded its `timeout` */

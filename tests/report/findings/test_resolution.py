@@ -232,6 +232,13 @@ def test_previous_address(scene: Scene, has_dns: bool) -> None:
     assert ("record --dns" in row["remedy"]) != has_dns
 
 
+def test_local_cache_still_returns_the_address(scene: Scene) -> None:
+    restart(scene)
+    Resolver(scene, bytes((127, 0, 0, 1)), bytes((127, 0, 0, 53))).ask(NAME, ADDRESS)
+    scene.refuse(7)
+    assert "DNS still returned that address" in findings(scene.path())[0]["observed"]
+
+
 def test_another_host_shows_the_new_address(scene: Scene) -> None:
     restart(scene)
     scene.reach("10.0.1.22", address="10.0.0.2")
