@@ -18,7 +18,7 @@ struct kafka_unredacted {
 
 /*
  * Writes the redacted message, with its length prefix, to the message->bytes.captured bytes at `out`. Returns how many
- * of them were copied from the original. Appends the advertised hosts to `hosts`, each followed by a NUL.
+ * of them were copied from the original. Appends the advertised hosts to `hosts` (may be NULL), each followed by a NUL.
  */
 size_t kafka_redact_message(struct kafka_redactor *redactor, const struct kafka_unredacted *message, uint8_t *out,
                             GString *hosts);

@@ -522,7 +522,7 @@ static void redact(const struct capture *capture, const struct kafka_received_pd
     g_random_set_seed(1); /* The redactor has a random key, but an input must always take the same path. */
     kafka_redactor_init(&redactor,
                         &(struct kafka_options){.max_decompressed_batch = 1 << 16, .max_decompressed_packet = 1 << 18});
-    fuzz_sink = (unsigned)kafka_redact_message(&redactor, &message, out);
+    fuzz_sink = (unsigned)kafka_redact_message(&redactor, &message, out, NULL);
     kafka_redactor_clear(&redactor);
     g_free(out);
 }
