@@ -11,6 +11,7 @@ enum subject {
     ADVERTISED, /* a host name or IP address, or NULL for any name; the port, or 0 for any */
     FOLLOWER,   /* a follower's IP address; the port that it fetches from */
     SERVER,     /* an IP address; the port and the number of restarts. The fact comes from connections to it. */
+    RESOLVED,   /* as for SERVER, but from connections that only DNS identifies */
     HOST,       /* a host; 0. The fact comes from connections to any of its ports that are not advertised by address. */
     MEMBER,     /* a host, or NULL for any; as for SERVER, or 0 for any port. The fact has only the cluster. */
     NODE_ID,    /* NULL; an ID. The fact has the clusters that use it. */
@@ -365,6 +366,8 @@ static void look_up(const struct kafka_model *model, const struct kafka_broker_p
         {by_port, KAFKA_RULE_PORT, !may_be_routed && has_metadata && is_related},
         {find(model, (struct key){ADVERTISED, resolved, port}), KAFKA_RULE_DNS,
          resolved != NULL && !may_be_routed && server->conflict_frame == 0},
+        {find(model, server_key(RESOLVED, ip, peer)), KAFKA_RULE_DNS,
+         !may_be_routed && server->frame == 0 && tcp != NULL && peer->flow->last_payload.frame != 0},
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(rules); i++) {
@@ -437,6 +440,10 @@ void kafka_peer_update(const struct kafka_model *model, struct kafka_broker_peer
         peer->known = kafka_broker_of(model, peer);
         peer->generation = model->brokers->generation;
         peer->server_name = server_name(peer);
+        if (peer->known.rule == KAFKA_RULE_DNS) {
+            record(model, server_key(RESOLVED, ip_address(model, &peer->endpoint), peer), peer->known.node, NULL,
+                   frame);
+        }
     }
     /* Keep a match by address, in case that is reassigned. A bootstrapping client may be in a new cluster. */
     enum kafka_broker_rule rule = peer->known.rule;
