@@ -207,10 +207,14 @@ class Client:
         has_id: bool = False,
         epoch: int | None = None,
         names_topic: bool = False,
+        ports: Mapping[int, int] | None = None,
     ) -> None:
         """`brokers` may map IDs to host names. `replicas` has the ISR of each partition, leader first."""
         hosts = brokers if isinstance(brokers, Mapping) else {node: f"10.0.1.{node}" for node in brokers}
-        nodes = [int32(node) + compact(host) + int32(9092) + compact(f"r{node}") for node, host in hosts.items()]
+        nodes = [
+            int32(node) + compact(host) + int32((ports or {}).get(node, 9092)) + compact(f"r{node}")
+            for node, host in hosts.items()
+        ]
         partitions = []
         for index, isr in enumerate(replicas):
             elections = self.traffic.leader_epoch((cluster_id, self.topic, index), isr[0])

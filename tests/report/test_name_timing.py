@@ -46,7 +46,7 @@ KINDS_WITHOUT_TOPIC = {
     # These concern connections or hosts.
     *("advertised-shared", "connection-failing", "connection-dropped", "unsupported-version", "mtu-black-hole"),
     *("packet-loss", "network-delay", "zero-window", "slow-transfer"),
-    *("connection-leak", "reconnect-storm", "other-protocol"),
+    *("connection-leak", "reconnect-storm", "other-protocol", "name-resolution"),
     # These concern groups or their members.
     *("coordinator-moving", "member-evicted", "rebalance-storm", "rebalance-stalled", "idle-members", "busy-polling"),
     "records-reread",  # its messages all use one form of the topic

@@ -17,12 +17,13 @@ NAMES = {node: f"kafka-{node}.example" for node in (1, 2, 3)}
 
 def play(t: Traffic, length=10000, lookups=range(11), elected=0, captured=(1, 3), leader=2, other="") -> None:
     """Writes in 11 steps. `other` is a further connection, in the middle."""
-    Client(t, broker=9).metadata(NAMES)
+    ports = {2: 31002} if other == "unusual port" else None
+    Client(t, broker=9).metadata(NAMES, ports=ports)
     clients = [Client(t, broker=node) for node in captured]
     for step in range(11):
         current = leader if step >= elected else 1
         if step in lookups:
-            clients[0].metadata(NAMES, [[1], [current], [3], [current]], names_topic=True)
+            clients[0].metadata(NAMES, [[1], [current], [3], [current]], names_topic=True, ports=ports)
         for client in clients:
             client.produce(t.batch(), step, client.broker - 1)
         if step == 5 and other:
@@ -39,7 +40,7 @@ def connect(t: Traffic, how: str) -> None:
         Client(t, "other", 2, "10.0.0.2").produce(t.batch(), 0, 1)
     else:
         attempt = t.connection(2)
-        attempt.server_port = 31002 if how == "unusual port" else 9092
+        attempt.server_port = 9092 if how == "attempt" else 31002
         attempt.flags(CLIENT, SYN)
 
 
@@ -58,6 +59,7 @@ def connect(t: Traffic, how: str) -> None:
         ({"length": 3000000}, None),
         ({"lookups": (0, 1, 2, 5)}, 2),
         ({"other": "another host"}, 2),
+        ({"other": "unrelated port"}, 2),
         *(({"other": how}, None) for how in ("unidentified", "encrypted", "attempt", "unusual port")),
     ],
     ids=str,
