@@ -37,7 +37,7 @@ target_link_libraries(kafka_wire PUBLIC kafka_libraries PRIVATE kafka_compiler)
 file(
     GLOB_RECURSE KAFKA_HISTORY_SOURCES CONFIGURE_DEPENDS
     plugin/net/*.c plugin/model/*.c plugin/history/*.c plugin/measure/*.c plugin/payload/*.c plugin/redact/*.c
-    plugin/findings/*.c)
+    plugin/findings/*.c plugin/containers/*.c)
 list(APPEND KAFKA_HISTORY_SOURCES "${KAFKA_GENERATED_ADVICE}")
 add_library(kafka_history STATIC EXCLUDE_FROM_ALL ${KAFKA_HISTORY_SOURCES})
 set_target_properties(kafka_history PROPERTIES POSITION_INDEPENDENT_CODE ON)

@@ -62,6 +62,8 @@ struct kafka_exchange {
     int64_t queued;
     uint32_t queued_frame;
     int16_t queued_api;
+    bool has_round_trip;
+    int64_t round_trip;
 };
 
 /* Compares the stream positions of two requests on one connection, which must be less than 2 GiB apart. */

@@ -11,6 +11,7 @@ enum part {
     PART_PROCESSING,
     PART_FOLLOWERS,
     PART_NETWORK,
+    PART_ROUND_TRIP,
     PART_TRANSFER,
     PART_COUNT
 };
@@ -30,7 +31,7 @@ static int64_t unknown_part(const struct kafka_times *times)
 int64_t kafka_times_busy(const struct kafka_times *times, const nstime_t *elapsed)
 {
     return times->queued + times->throttled + unknown_part(times) + kafka_times_processing(times, elapsed) +
-           followers_part(times) + times->network + times->transfer;
+           followers_part(times) + times->network + times->round_trip + times->transfer;
 }
 
 /* Returns "TEXT (frame 10)", or only the text. */
@@ -92,6 +93,7 @@ const char *kafka_times_reason(wmem_allocator_t *scope, const struct kafka_times
         [PART_PROCESSING] = kafka_times_processing(times, elapsed),
         [PART_FOLLOWERS] = followers_part(times),
         [PART_NETWORK] = times->network,
+        [PART_ROUND_TRIP] = times->round_trip,
         [PART_TRANSFER] = times->transfer,
     };
     const struct kafka_cause network = kafka_times_network_cause(times);
@@ -118,6 +120,9 @@ const char *kafka_times_reason(wmem_allocator_t *scope, const struct kafka_times
         break;
     case PART_FOLLOWERS:
         wmem_strbuf_append(text, kafka_cause_text(scope, &times->replication, frame != 0));
+        break;
+    case PART_ROUND_TRIP:
+        wmem_strbuf_append(text, "network (round trip)");
         break;
     case PART_NETWORK:
         wmem_strbuf_append(text, kafka_cause_text(scope, &network, frame != 0));

@@ -43,14 +43,16 @@ struct kafka_times kafka_times_get(const struct kafka_exchange *exchange)
         .queued = exchange->queued, .queued_frame = exchange->queued_frame, .queued_api = exchange->queued_api};
     struct kafka_times times = exchange->times != NULL ? *exchange->times : queued;
 
+    times.round_trip = exchange->round_trip;
+    times.has_round_trip = exchange->has_round_trip;
     times.includes_replication = !times.is_replication_known && awaits_replication(exchange);
     return times;
 }
 
 int64_t kafka_times_processing(const struct kafka_times *times, const nstime_t *elapsed)
 {
-    return kafka_time_between(&(nstime_t){0}, elapsed) - times->queued - times->throttled - times->waiting -
-           times->network - times->unknown - times->transfer;
+    return kafka_time_between(&(nstime_t){0}, elapsed) - times->round_trip - times->queued - times->throttled -
+           times->waiting - times->network - times->unknown - times->transfer;
 }
 
 struct kafka_cause kafka_times_network_cause(const struct kafka_times *times)
@@ -226,7 +228,7 @@ static struct kafka_times compute_times(const struct kafka_exchange *exchange,
 {
     int64_t total = kafka_time_between(&exchange->request_time, &response->arrival.last.time);
     int64_t first = kafka_time_between(&exchange->request_time, &response->arrival.first);
-    struct interval remaining = {.end = first < total ? first : total};
+    struct interval remaining = {exchange->round_trip, MIN(first, total)};
     struct kafka_times times = {0};
 
     if (total <= 0) {
@@ -249,7 +251,7 @@ static struct kafka_times compute_times(const struct kafka_exchange *exchange,
     bool is_lossy = has_losses(exchange, response->tcp);
     if (is_lossy) {
         const struct kafka_tcp_flow *client = response->tcp->client;
-        times.network = consume_until(&remaining, loss_after(client, &exchange->request_time));
+        times.network = consume_until(&remaining, exchange->round_trip + loss_after(client, &exchange->request_time));
         /* A large request may need several rounds of retransmissions. */
         if (client->delivered_frame == exchange->request_frame && client->loss_frame > exchange->request_frame) {
             times.network +=
@@ -276,7 +278,7 @@ static struct kafka_times compute_times(const struct kafka_exchange *exchange,
     return times;
 }
 
-/* Detects the common case in which the entire response time is processing time. */
+/* Detects the common case in which the entire response time is the round trip and processing. */
 static bool is_processing_only(const struct kafka_exchange *exchange, const struct kafka_last_response *previous,
                                const struct kafka_response_timing *response)
 {
@@ -337,11 +339,25 @@ static void track_delay(wmem_allocator_t *scope, struct kafka_last_response *pre
     kafka_periods_add(&previous->delays, scope, handling);
 }
 
+/* Attributes the start of the response time to the round trip, because no response can arrive sooner. */
+static void set_round_trip(struct kafka_exchange *exchange, const struct kafka_response_timing *response)
+{
+    const struct kafka_round_trip path = response->tcp->client->round_trip.result;
+    int64_t elapsed = MIN(kafka_time_between(&exchange->request_time, &response->arrival.first),
+                          kafka_time_between(&exchange->request_time, &response->arrival.last.time));
+
+    exchange->has_round_trip = path.quality == KAFKA_ROUND_TRIP_MEASURED;
+    exchange->round_trip = CLAMP(elapsed, 0, kafka_round_trip_measured(path));
+}
+
 void kafka_times_track_response(wmem_allocator_t *scope, struct kafka_exchange *exchange,
                                 struct kafka_last_response *previous, const struct kafka_response_timing *response)
 {
     struct kafka_times computed = {0};
 
+    if (exchange != NULL && response->tcp != NULL) {
+        set_round_trip(exchange, response);
+    }
     if (exchange != NULL && !is_processing_only(exchange, previous, response)) {
         computed = compute_times(exchange, previous, response);
         store_times(scope, exchange, &computed);

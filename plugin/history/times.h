@@ -3,8 +3,8 @@
  * Breaks down the response time, measured from the last byte of the request to the last byte of the response.
  *
  * A broker handles one request per connection at a time. A request may be queued behind earlier ones, go unread while
- * the client is throttled, and then wait for data, followers or group members. The remainder is processing and transfer
- * time.
+ * the client is throttled, and then wait for data, followers or group members. The remainder is the round trip,
+ * processing and transfer time.
  */
 #ifndef KAFKA_HISTORY_TIMES_H
 #define KAFKA_HISTORY_TIMES_H
@@ -50,15 +50,16 @@ enum kafka_throttling {
 
 /* The components of a response time other than broker processing. Durations are in nanoseconds. */
 struct kafka_times {
-    int64_t queued;                   /* waiting for the previous response to be sent */
-    int64_t throttled;                /* delayed by a quota */
-    int64_t waiting;                  /* waiting for data, followers or other group members */
-    int64_t network;                  /* waiting for TCP retransmissions or late acknowledgments */
-    int64_t unknown;                  /* not attributable from the capture */
-    int64_t maybe_waiting;            /* part of `unknown` that may have been a wait for data */
-    int64_t transfer;                 /* first to last byte of the response, except for `network` */
-    int64_t zero_window;              /* part of `transfer` in which the client's TCP window was zero */
-    int64_t request_transfer;         /* first to last byte of the request; not part of the response time */
+    int64_t round_trip;       /* between the capture point and the broker or its proxy; 0 unless `has_round_trip` */
+    int64_t queued;           /* waiting for the previous response to be sent */
+    int64_t throttled;        /* delayed by a quota */
+    int64_t waiting;          /* waiting for data, followers or other group members */
+    int64_t network;          /* waiting for TCP retransmissions or late acknowledgments */
+    int64_t unknown;          /* not attributable from the capture */
+    int64_t maybe_waiting;    /* part of `unknown` that may have been a wait for data */
+    int64_t transfer;         /* first to last byte of the response, except for `network` */
+    int64_t zero_window;      /* part of `transfer` in which the client's TCP window was zero */
+    int64_t request_transfer; /* first to last byte of the request; not part of the response time */
     enum kafka_throttling throttling; /* how this response's throttle time, if any, was applied */
     uint32_t queued_frame;            /* frame of the preceding request or, if missing, of its response */
     uint32_t throttled_frame;         /* frame of the response that reported the throttling */
@@ -66,6 +67,7 @@ struct kafka_times {
     uint32_t late_ack_frame;          /* frame of the last late ACK, if such ACKs account for most of `network` */
     struct kafka_cause replication;   /* the follower that `waiting` is due to, if any */
     struct kafka_cause queued_cause;  /* what held up the earlier requests for most of `queued`, if known */
+    bool has_round_trip;              /* otherwise the other components include it */
     bool is_replication_known;        /* `waiting` is all the time spent waiting for followers */
     bool includes_replication;        /* the processing time may include waiting for followers */
     int16_t queued_api;               /* API key of the preceding request, or -1 */

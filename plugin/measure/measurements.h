@@ -4,7 +4,7 @@
 #define KAFKA_MEASURE_MEASUREMENTS_H
 
 #include "containers/list.h"
-#include "measure/histogram.h"
+#include "containers/histogram.h"
 #include "measure/totals.h"
 #include "model/groups.h"
 
@@ -135,9 +135,10 @@ struct kafka_client_row {
     int64_t requests;
     int64_t without_acks; /* among them, Produce requests with acks=0 */
     int64_t responses;
-    int64_t errors;      /* codes, except those that healthy clients receive */
-    int64_t slowest;     /* processing time in nanoseconds; see kafka_times_processing() */
-    int16_t slowest_api; /* valid if `slowest` is positive */
+    int64_t errors;             /* codes, except those that healthy clients receive */
+    int64_t slowest;            /* processing time in nanoseconds; see kafka_times_processing() */
+    int16_t slowest_api;        /* valid if `slowest` is positive */
+    int64_t slowest_round_trip; /* likewise; in nanoseconds, or -1 if it is unknown and part of `slowest` */
 };
 
 /* A group, and those of its members that are active at the end. */

@@ -346,6 +346,7 @@ static void count_for_client(struct kafka_meter *meter, const struct kafka_decod
     client->row.errors += kafka_count_errors(message);
     if (processing > client->row.slowest) {
         client->row.slowest = processing;
+        client->row.slowest_round_trip = times.has_round_trip ? times.round_trip : -1;
         client->row.slowest_api = message->exchange->api_key;
     }
 }

@@ -31,6 +31,9 @@
 /* Segments that follow within this time are timed together, because they may share an ACK. */
 #define MAX_TIMED_BURST (10 * KAFKA_MILLISECOND)
 
+/* Without TCP timestamps, a segment that fills a gap sooner than this counts as reordered. */
+#define MAX_REORDERING (3 * KAFKA_MILLISECOND)
+
 /* Older drops become final. */
 #define MAX_RECENT_DROPS 256
 
@@ -73,6 +76,19 @@ struct kafka_tcp_connections *kafka_tcp_connections_new(wmem_allocator_t *scope)
     all->tls_failures = wmem_map_new(scope, kafka_direct_hash, g_direct_equal);
     all->server_names = wmem_map_new(scope, kafka_str_hash, g_str_equal);
     return all;
+}
+
+uint32_t kafka_tcp_timestamp(const struct kafka_tcp_segment *segment)
+{
+    const uint8_t *options = segment->options;
+
+    for (uint32_t i = 0; i + 6 <= segment->options_length && options[i] != 0;
+         i += options[i] == 1 ? 1U : MAX(options[i + 1], 2U)) {
+        if (options[i] == 8) {
+            return kafka_load32(options + i + 2);
+        }
+    }
+    return 0;
 }
 
 /* The first sequence number becomes offset 0. */
@@ -345,6 +361,25 @@ static void track_loss(struct kafka_tcp_flow *flow, const struct kafka_tcp_segme
     }
 }
 
+/*
+ * Counts a segment that repeats captured bytes. One that fills a gap counts if it was sent after the data behind the
+ * gap, because the original was then lost before the capture point, and not merely overtaken.
+ */
+static void count_repeat(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment,
+                         struct kafka_tcp_span span)
+{
+    struct kafka_tcp_repeats *repeats = &flow->repeats;
+
+    if (!kafka_tcp_lacks(flow, span)) {
+        repeats->count++;
+        repeats->immediate += kafka_time_between(&flow->last_payload.time, &segment->at.time) < MIN_LOSS_TIME;
+    } else if (repeats->gap_timestamp != 0) {
+        repeats->count += (int32_t)(kafka_tcp_timestamp(segment) - repeats->gap_timestamp) > 0;
+    } else {
+        repeats->count += kafka_time_between(&repeats->gap_time, &segment->at.time) >= MAX_REORDERING;
+    }
+}
+
 static void time_payload(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
 {
     struct kafka_tcp_timer *timer = &flow->timer;
@@ -408,6 +443,7 @@ static void track_payload(struct kafka_tcp_flow *flow, const struct kafka_tcp_se
     if (span.start < flow->reached || (may_be_keep_alive && span.end <= flow->sent.start)) {
         if (!may_be_keep_alive) {
             flow->last_retransmission = segment->at;
+            count_repeat(flow, segment, span);
             track_loss(flow, segment, span);
         }
         if (kafka_ranges_next_gap(&flow->captured, MAX(span.start, flow->sent.start)) >= span.end) {
@@ -476,6 +512,13 @@ static void track_sequence(struct kafka_tcp_flow *flow, const struct kafka_tcp_s
         flow->progress = segment->at;
     }
     flow->segment_end = start + segment->length;
+    if (start > flow->reached && !kafka_tcp_lacks(flow, (struct kafka_tcp_span){flow->acknowledged, flow->reached})) {
+        flow->repeats.gap_time = segment->at.time;
+        flow->repeats.gap_timestamp = kafka_tcp_timestamp(segment);
+    }
+    if (is_syn ? flow->last.frame == 0 : segment->length > 1 && start >= MAX(flow->reached, flow->sent.start)) {
+        kafka_round_trip_start(flow, segment, start - is_syn);
+    }
     if (segment->length > 0) {
         track_payload(flow, segment, (struct kafka_tcp_span){start, flow->segment_end});
     } else {
@@ -555,9 +598,6 @@ static void stop_timer(struct kafka_tcp_flow *flow, const struct kafka_tcp_segme
     bool is_exact =
         !is_keep_alive && ack->length == 0 && (ack->flags & KAFKA_TCP_FIN) == 0 && acknowledged == timer->end;
 
-    if (flow->last_retransmission.frame < timer->start.frame) {
-        timer->minimum = timer->minimum > 0 ? MIN(timer->minimum, MAX(elapsed, 1)) : MAX(elapsed, 1);
-    }
     if (flow->loss_frame < timer->start.frame && kafka_tcp_peer(flow)->zero_window_since.frame == 0) {
         timer->is_late =
             elapsed >= KAFKA_TCP_LATE_ACK && (is_exact || timer->is_late) && acknowledged <= flow->sent.end;
@@ -677,6 +717,7 @@ static void track_acknowledgment(struct kafka_tcp_flow *flow, const struct kafka
     int64_t acknowledged = offset_of(peer, segment->acknowledgment);
 
     track_delivery(peer, segment, acknowledged);
+    kafka_round_trip_stop(peer, segment, acknowledged);
     if (acknowledged > peer->acknowledged && peer->acknowledged < peer->reached &&
         kafka_time_between(&peer->progress.time, &segment->at.time) >= MIN_LOSS_TIME) {
         peer->hole_ack = segment->at.time;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "net/close.h"
+#include "net/turns.h"
 #include "wire/proxy.h"
 
 enum { CLIENT_HELLO = 1, SERVER_HELLO = 2 };
@@ -172,6 +173,18 @@ static bool starts_with_hello(const struct kafka_tcp_segment *segment)
            (bytes[KAFKA_TLS_HEADER_SIZE] == CLIENT_HELLO || bytes[KAFKA_TLS_HEADER_SIZE] == SERVER_HELLO);
 }
 
+/* Sets the TLS version if the hello at the start of the segment is the server's. */
+static void read_version(struct kafka_tcp *tcp, const struct kafka_tcp_segment *segment)
+{
+    const uint8_t *hello = segment->payload + KAFKA_TLS_HEADER_SIZE;
+    size_t size = MIN(segment->captured - KAFKA_TLS_HEADER_SIZE, kafka_tls_record_length(segment->payload));
+
+    if (size > 4 && hello[0] == SERVER_HELLO) {
+        size_t length = kafka_load32(hello) & 0xffffff;
+        tcp->tls_version = kafka_tls_read_version((struct kafka_cursor){hello + 4, 0, length, MIN(size - 4, length)});
+    }
+}
+
 /* Reads the record headers in a segment at stream offset `start`. */
 static void read_segment(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment, int64_t start)
 {
@@ -279,11 +292,15 @@ static void track_payload(struct kafka_tcp_flow *flow, const struct kafka_tcp_se
     tls->order.start = start;
     if (tls->order.hello_end == 0 && starts_with_hello(segment)) {
         tls->order.hello_end = start + KAFKA_TLS_HEADER_SIZE + kafka_tls_record_length(segment->payload);
+        read_version(flow->tcp, segment);
     }
     if (tls->held == NULL && !must_wait(flow, start, &segment->at.time)) {
         read_segment(flow, segment, start);
     } else if (flow->last_payload.frame == segment->at.frame) {
         hold(flow, segment, start);
+    }
+    if (flow->last_payload.frame == segment->at.frame) {
+        kafka_turns_track(flow, start);
     }
 }
 

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-enum { VERSION_AND_RANDOM_SIZE = 34, SERVER_NAME_EXTENSION = 0, HOST_NAME_TYPE = 0 };
+enum { VERSION_AND_RANDOM_SIZE = 34, SERVER_NAME_EXTENSION = 0, VERSIONS_EXTENSION = 43, HOST_NAME_TYPE = 0 };
 
 /*
  * Skips `skip` bytes and a vector with a length of `width` bytes. Returns a cursor over the contents, which may be
@@ -47,21 +47,53 @@ static enum kafka_status read_host_name(struct kafka_cursor extension, char *nam
     return is_valid ? KAFKA_OK : KAFKA_BAD_LENGTH;
 }
 
+/* Skips `skip` bytes, and searches the list of extensions, which is optional before TLS 1.3. */
+static bool find_extension(struct kafka_cursor *hello, size_t skip, uint16_t type, struct kafka_cursor *extension,
+                           enum kafka_status *status)
+{
+    if (kafka_remaining(hello) == skip) {
+        return false;
+    }
+    struct kafka_cursor list = read_vector(hello, skip, 2, status);
+    while (*status == KAFKA_OK && kafka_remaining(&list) > 0) {
+        size_t type_offset = list.offset;
+        *extension = read_vector(&list, 2, 2, status);
+        if (*status == KAFKA_OK && kafka_load16(list.data + type_offset) == type) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *kafka_tls_read_version(struct kafka_cursor hello)
+{
+    static const char *const names[] = {NULL, "1.0", "1.1", "1.2", "1.3"};
+    struct kafka_cursor version = hello;
+    struct kafka_cursor extension;
+    enum kafka_status status = KAFKA_OK;
+
+    (void)read_vector(&hello, VERSION_AND_RANDOM_SIZE, 1, &status); /* session ID */
+    /* The cipher suite and the compression method take 3 bytes. TLS 1.3 overrides the version in an extension. */
+    if (find_extension(&hello, 3, VERSIONS_EXTENSION, &extension, &status)) {
+        version = extension;
+    }
+    if (status != KAFKA_OK || kafka_need(&version, 2) != KAFKA_OK) {
+        return NULL;
+    }
+    const uint8_t *bytes = version.data + version.offset;
+    return bytes[0] == 3 && bytes[1] <= 4 ? names[bytes[1]] : NULL;
+}
+
 enum kafka_status kafka_tls_read_server_name(struct kafka_cursor hello, char name[KAFKA_TLS_NAME_SIZE])
 {
+    struct kafka_cursor extension;
     enum kafka_status status = KAFKA_OK;
 
     (void)read_vector(&hello, VERSION_AND_RANDOM_SIZE, 1, &status); /* session ID */
     (void)read_vector(&hello, 0, 2, &status);                       /* cipher suites */
     (void)read_vector(&hello, 0, 1, &status);                       /* compression methods */
-    /* The list of extensions is optional before TLS 1.3. */
-    struct kafka_cursor list = kafka_remaining(&hello) > 0 ? read_vector(&hello, 0, 2, &status) : hello;
-    while (status == KAFKA_OK && kafka_remaining(&list) > 0) {
-        size_t type_offset = list.offset;
-        const struct kafka_cursor extension = read_vector(&list, 2, 2, &status);
-        if (status == KAFKA_OK && kafka_load16(list.data + type_offset) == SERVER_NAME_EXTENSION) {
-            return read_host_name(extension, name);
-        }
+    if (find_extension(&hello, 0, SERVER_NAME_EXTENSION, &extension, &status)) {
+        return read_host_name(extension, name);
     }
     name[0] = '\0';
     if (status != KAFKA_OK) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Recognizes TLS record headers (RFC 8446, section 5.1), and reads the server name of a Client Hello. */
+/* Recognizes TLS record headers (RFC 8446, section 5.1), and reads the server name and version in the hellos. */
 #ifndef KAFKA_WIRE_TLS_H
 #define KAFKA_WIRE_TLS_H
 
@@ -42,5 +42,8 @@ const char *kafka_tls_alert_name(uint8_t code);
  * needed, and another error if the hello is malformed or the name is not a host name.
  */
 enum kafka_status kafka_tls_read_server_name(struct kafka_cursor hello, char name[KAFKA_TLS_NAME_SIZE]);
+
+/* Returns "1.0" to "1.3" for the body of a Server Hello (RFC 8446, section 4.1.3), or NULL if it does not show that. */
+const char *kafka_tls_read_version(struct kafka_cursor hello);
 
 #endif

@@ -46,6 +46,33 @@ static inline struct kafka_frame_time kafka_link_end(const struct kafka_link *li
     return (struct kafka_frame_time){link->closed.frame, link->closed.time};
 }
 
+/* Returns whether the link starts with an RST. That shows no connection, and cannot be matched with a translated copy.
+ */
+static inline bool kafka_link_is_stray(const struct kafka_link *link)
+{
+    return link->tcp->first.frame == MAX(link->client->rst.frame, link->server->rst.frame);
+}
+
+/* Returns whether the client sent a SYN that was not seen to be accepted. */
+static inline bool kafka_link_is_attempt(const struct kafka_link *link)
+{
+    return link->client->syn.frame != 0 && !link->server->has_origin && link->tcp->talker == NULL;
+}
+
+/* Returns whether the TCP or TLS handshake has failed. */
+static inline bool kafka_link_has_failed(const struct kafka_link *link)
+{
+    return kafka_link_is_attempt(link)
+               ? link->server->rst.frame != 0 || link->client->syn_count > 1 || link->client->icmp != NULL
+               : link->tcp->tls_failure != NULL;
+}
+
+/* Returns whether the link has data, but packets in only one direction. */
+static inline bool kafka_link_is_one_way(const struct kafka_link *link)
+{
+    return link->tcp->talker != NULL && (link->client->last.frame == 0 || link->server->last.frame == 0);
+}
+
 /* Returns the latest request if it has no response, and either is very large or was not sent completely; else NULL. */
 const struct kafka_exchange *kafka_link_large_request(const struct kafka_link *link);
 

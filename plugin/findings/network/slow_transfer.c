@@ -108,7 +108,7 @@ static struct kafka_finding *report_responses(struct kafka_finding_report *repor
         return NULL;
     }
     /* The point of capture divides the round trip between the two flows. */
-    int64_t round_trip = flows[0].timer.minimum + flows[1].timer.minimum;
+    int64_t round_trip = kafka_round_trip_sum(flows[0].round_trip.result, flows[1].round_trip.result).time;
     double rate = transfers->bytes / transfers->seconds;
     double in_flight = rate * (double)round_trip / 1e9;
     const struct kafka_key subject = {

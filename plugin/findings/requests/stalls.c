@@ -204,7 +204,7 @@ static struct kafka_key classify(const struct request_wait *wait)
     if (times.replication.kind != KAFKA_CAUSE_NONE && times.waiting > (wait->delay - times.queued) / 2) {
         return (struct kafka_key){.category = FOLLOWER, .number = times.replication.follower};
     }
-    if (times.network > wait->delay / 2) {
+    if (times.network + times.round_trip > wait->delay / 2) {
         return make_key(wait, NETWORK);
     }
     /* No response reports the throttling of a write with acks=0. A partial response has waited for nothing. */

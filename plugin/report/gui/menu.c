@@ -17,7 +17,7 @@ static const struct {
     {&kafka_consumers_table, kafka_dialog_register},    {&kafka_topics_table, kafka_dialog_register},
     {&kafka_groups_table, kafka_dialog_register},       {&kafka_errors_table, kafka_dialog_register},
     {&kafka_latency_table, kafka_dialog_register},      {&kafka_slow_table, kafka_dialog_register},
-    {&kafka_records_table, kafka_dialog_register},
+    {&kafka_records_table, kafka_dialog_register},      {&kafka_connections_table, kafka_dialog_register},
 };
 
 void kafka_menu_register(void)

@@ -5,11 +5,12 @@
 
 #include "findings/findings.h"
 #include "findings/lru.h"
-#include "findings/network/links.h"
 #include "findings/timeline/timeline.h"
 #include "model/partitions.h"
 #include "report/coverage.h"
 #include "report/names.h"
+#include "report/output/cell.h"
+#include "report/overview/paths.h"
 #include "wire/text/escape.h"
 
 #define LINE_WIDTH  100
@@ -30,6 +31,9 @@
 /* Limits the partitions whose leaders are checked, over all producers. */
 #define MAX_LEADER_CHECKS 1000000
 
+/* An upper bound is mentioned if it exceeds the longest measured round trip by this much. */
+#define MIN_EXCESS_BOUND (10 * KAFKA_MILLISECOND)
+
 /* A sum, and the subject with the largest term. */
 struct standout {
     int64_t total;
@@ -41,6 +45,9 @@ struct context {
     const struct kafka_finding_report *report;
     const struct kafka_measurements *measured;
     struct kafka_links links;
+    wmem_array_t *paths;              /* struct kafka_tcp_path * */
+    int64_t encrypted;                /* connections with TLS data that was not decrypted */
+    int64_t length;                   /* of the capture, in nanoseconds */
     struct kafka_lru *hosts;          /* client ID → the number of its addresses */
     struct kafka_lru *names;          /* client → its name in the lines */
     const char *gap;                  /* what keeps messages from being measured, or NULL */
@@ -171,6 +178,7 @@ static void append_records(const struct context *context, wmem_strbuf_t *line, w
 static void append_gap(const struct context *context, wmem_strbuf_t *line, const char *absence)
 {
     if (wmem_strbuf_get_len(line) == 0) {
+        context->line->is_unknown = context->gap != NULL;
         wmem_strbuf_append(line, context->gap != NULL ? "unknown" : absence);
     }
     if (context->gap != NULL) {
@@ -201,19 +209,14 @@ static void describe_connections(const struct context *context, wmem_strbuf_t *l
     int64_t one_way = 0;
 
     for (const struct kafka_link *link = context->links.begin; link < context->links.end; link++) {
-        bool is_attempt = link->client->syn.frame != 0 && !link->server->has_origin && link->tcp->talker == NULL;
-        bool has_failed =
-            is_attempt ? link->server->rst.frame != 0 || link->client->syn_count > 1 || link->client->icmp != NULL
-                       : link->tcp->tls_failure != NULL;
+        bool has_failed = kafka_link_has_failed(link);
         add_to(&failed, sums, has_failed, host_of(context, link));
         add_to(&closed, sums,
-               !is_attempt && !has_failed && link->closed.frame != 0 && !link->closed.by_client &&
-                   link->client->last.frame != 0,
+               !has_failed && link->closed.frame != 0 && !link->closed.by_client && link->client->last.frame != 0,
                host_of(context, link));
-        /* A stray RST shows no connection, and cannot be matched with its translated copy. */
-        seen += link->tcp->first.frame != MAX(link->client->rst.frame, link->server->rst.frame);
+        seen += !kafka_link_is_stray(link);
         opened += link->client->syn.frame != 0 || link->server->syn.frame != 0;
-        one_way += link->tcp->talker != NULL && (link->client->last.frame == 0 || link->server->last.frame == 0);
+        one_way += kafka_link_is_one_way(link);
     }
     put_count(context, "seen", seen);
     put_count(context, "new", opened);
@@ -280,6 +283,9 @@ static void describe_requests(const struct context *context, wmem_strbuf_t *line
     put_sum(context, "errors", &errors);
     put_own(context, "max_processing_time", kafka_cell_nanoseconds(slowest != NULL ? slowest->slowest : 0),
             slowest != NULL ? name_of(context, slowest->key.client) : NULL);
+    int64_t round_trip = slowest != NULL ? slowest->slowest_round_trip : -1;
+    put_own(context, "excluded_round_trip", kafka_cell_nanoseconds(round_trip),
+            round_trip >= 0 ? name_of(context, slowest->key.client) : NULL);
     if (requests > 0) {
         wmem_strbuf_append_printf(line, "%" PRId64 " sent, %" PRId64 " answered", requests, responses);
         if (without_acks > 0) {
@@ -288,8 +294,10 @@ static void describe_requests(const struct context *context, wmem_strbuf_t *line
         append_count(line, &errors, errors.total == 1 ? "error" : "errors");
     }
     if (slowest != NULL) {
-        wmem_strbuf_append_printf(line, "; processing time up to %s (%s from %s)", duration(context, slowest->slowest),
-                                  kafka_api_text(slowest->slowest_api), name_of(context, slowest->key.client));
+        wmem_strbuf_append_printf(line, "; %s time up to %s (%s from %s)",
+                                  round_trip >= 0 ? "processing" : "broker and network",
+                                  duration(context, slowest->slowest), kafka_api_text(slowest->slowest_api),
+                                  name_of(context, slowest->key.client));
     }
     append_lookups(context, line);
     append_gap(context, line, "none seen");
@@ -548,6 +556,151 @@ static void describe_groups(const struct context *context, wmem_strbuf_t *line)
     append_gap(context, line, "no members seen");
 }
 
+static const char *size(const struct context *context, int64_t bytes)
+{
+    const struct kafka_cell cell = kafka_cell_integer(bytes);
+    GString *text = g_string_new(NULL);
+
+    (void)kafka_cell_append_with_unit(text, &cell, KAFKA_UNIT_BYTES, false);
+    const char *result = wmem_strdup(context->report->scope, text->str);
+    g_string_free(text, TRUE);
+    return result;
+}
+
+/* Returns "10.0.0.5 to broker 2", or the same with the broker's address. */
+static const char *path_name(const struct context *context, const struct kafka_tcp_path *path)
+{
+    const struct kafka_broker *broker = &path->broker;
+
+    return wmem_strdup_printf(context->report->scope, "%s to %s", address_of(context, path->first->client),
+                              broker->node.id >= 0 ? kafka_name_broker(context->report, broker) : broker->target);
+}
+
+/* Shows the encrypted paths with the most turns, the most bytes and the longest round trip. Empty if there are none. */
+static void describe_encrypted(const struct context *context, wmem_strbuf_t *line)
+{
+    enum { TURNS, BYTES, ROUND_TRIP, RANKINGS };
+    struct kafka_lru *shown = kafka_lru_new_totals(context->report->scope, 0);
+    struct standout turns = {0};
+    int64_t others = 0;
+
+    KAFKA_FOR_EACH (const struct kafka_tcp_path, path, context->paths) {
+        others += path->first->is_encrypted;
+        add(&turns, path->first->is_encrypted ? path->turns.waits.count : 0, path_name(context, path));
+    }
+    put_count(context, "connections", context->encrypted);
+    put_sum(context, "turns", &turns);
+    for (int ranking = TURNS; ranking < RANKINGS; ranking++) {
+        const struct kafka_tcp_path *top = NULL;
+        int64_t highest = -1;
+        KAFKA_FOR_EACH (const struct kafka_tcp_path, path, context->paths) {
+            const int64_t values[RANKINGS] = {path->turns.waits.count,
+                                              kafka_add64(path->bytes_sent, path->bytes_received),
+                                              kafka_round_trip_sum(path->to_client, path->to_broker).time};
+            if (path->first->is_encrypted && values[TURNS] > 0 && values[ranking] > highest &&
+                kafka_lru_find(shown, &(struct kafka_key){.object = path}) == NULL) {
+                top = path;
+                highest = values[ranking];
+            }
+        }
+        if (top == NULL) {
+            break;
+        }
+        others -= kafka_lru_add(shown, &(struct kafka_key){.object = top});
+        wmem_strbuf_append_printf(line, "%s%s: %s, median %s sent, %s wait, %s back", ranking == TURNS ? "" : "; ",
+                                  path_name(context, top),
+                                  kafka_describe_count(context->report, top->turns.waits.count, "turn"),
+                                  size(context, kafka_histogram_median(&top->turns.sent)),
+                                  duration(context, kafka_histogram_median(&top->turns.waits)),
+                                  size(context, kafka_histogram_median(&top->turns.received)));
+    }
+    if (turns.total > 0 && others > 0) {
+        wmem_strbuf_append_printf(line, "; %" PRId64 " more in kafka,connections", others);
+    }
+}
+
+/* Appends "round trip up to 70 ms (10.0.0.5 to broker 1); ". No path stands out below a millisecond. */
+static void append_time(const struct context *context, wmem_strbuf_t *line, const char *label,
+                        const struct standout *time)
+{
+    wmem_strbuf_append_printf(line, "%s up to %s", label, duration(context, time->largest));
+    if (time->largest >= KAFKA_MILLISECOND) {
+        wmem_strbuf_append_printf(line, " (%s)", time->name);
+    }
+    wmem_strbuf_append(line, "; ");
+}
+
+/* Appends the longest round trip, and the highest upper bound if that path may be much longer. */
+static void append_round_trip(const struct context *context, wmem_strbuf_t *line)
+{
+    struct standout longest = {.largest = -1};
+    struct standout bound = {0};
+
+    KAFKA_FOR_EACH (const struct kafka_tcp_path, path, context->paths) {
+        const struct kafka_round_trip each = kafka_round_trip_sum(path->to_client, path->to_broker);
+        add(each.quality == KAFKA_ROUND_TRIP_MEASURED ? &longest : &bound, each.time, path_name(context, path));
+    }
+    put_own(context, "max_rtt", kafka_cell_nanoseconds(longest.largest), longest.name);
+    put_own(context, "max_rtt_at_most", kafka_cell_nanoseconds(bound.largest), bound.name);
+    if (longest.name != NULL) {
+        append_time(context, line, "round trip", &longest);
+    }
+    if (bound.name != NULL && (longest.name == NULL || bound.largest > longest.largest + MIN_EXCESS_BOUND)) {
+        append_time(context, line, "round trip and ACK delay", &bound);
+    }
+}
+
+/* Appends "12 kB/s sent (10.0.0.5: 80 %)". Names a host if it is one of several, and has most of the bytes. */
+static void append_throughput(const struct context *context, wmem_strbuf_t *line, const struct standout *bytes,
+                              const char *direction)
+{
+    double seconds = (double)context->length / 1e9;
+
+    wmem_strbuf_append_printf(
+        line, "%s%s %s",
+        size(context, seconds >= 1 ? (int64_t)MIN((double)bytes->total / seconds + 0.5, 1e18) : bytes->total),
+        seconds >= 1 ? "/s" : "", direction);
+    if (bytes->largest < bytes->total && bytes->largest > bytes->total / 2) {
+        wmem_strbuf_append_printf(line, " (%s: %d %%)", bytes->name,
+                                  (int)(100.0 * (double)bytes->largest / (double)bytes->total));
+    }
+}
+
+static void append_traffic(const struct context *context, wmem_strbuf_t *line, int64_t segments)
+{
+    struct kafka_lru *sums = new_sums(context);
+    struct standout sent = {0};
+    struct standout received = {0};
+    struct standout repeated = {0};
+    bool has_duplicates = false;
+
+    KAFKA_FOR_EACH (const struct kafka_tcp_path, path, context->paths) {
+        const char *host = address_of(context, path->first->client);
+        add_to(&sent, sums, path->bytes_sent, host);
+        add_to(&received, sums, path->bytes_received, host);
+        add(&repeated, path->retransmissions, path_name(context, path));
+        has_duplicates |= path->retransmissions < 0;
+    }
+    put_count(context, "segments", segments);
+    put_sum(context, "bytes_sent", &sent);
+    put_sum(context, "bytes_received", &received);
+    put(context, (struct kafka_measured_value){"retransmissions",
+                                               kafka_cell_if(!has_duplicates, kafka_cell_integer(repeated.total)),
+                                               repeated.name, kafka_cell_integer(repeated.largest)});
+    if (segments == 0) {
+        wmem_strbuf_append(line, "no data seen");
+        return;
+    }
+    append_throughput(context, line, &sent, "sent");
+    wmem_strbuf_append(line, ", ");
+    append_throughput(context, line, &received, "received");
+    if (repeated.total > 0) {
+        wmem_strbuf_append_printf(line, "; %s", kafka_describe_count(context->report, segments, "segment"));
+        append_count(line, &repeated, repeated.total == 1 ? "retransmission" : "retransmissions");
+    }
+    wmem_strbuf_append(line, has_duplicates ? "; duplicate packets" : repeated.total == 0 ? "; 0 retransmissions" : "");
+}
+
 static void describe_path(const struct context *context, wmem_strbuf_t *line)
 {
     static const struct {
@@ -572,12 +725,14 @@ static void describe_path(const struct context *context, wmem_strbuf_t *line)
             for (enum kafka_tcp_delay_kind kind = 0; has_acks && kind < KAFKA_TCP_DELAY_KINDS; kind++) {
                 const struct kafka_tcp_delays delays = kafka_flow_delays(flow, kind);
                 counts[kind] += delays.count;
-                add(&longest[kind], delays.longest, host_of(context, link));
+                bool is_brokers = kind == KAFKA_TCP_DELAY_ZERO_WINDOW && flow == link->client && delays.count > 0;
+                add(&longest[kind], delays.longest,
+                    is_brokers ? kafka_name_broker(context->report, &link->broker) : host_of(context, link));
             }
         }
     }
-    wmem_strbuf_append_printf(line, "%" PRId64 " TCP segment%s with data", segments, kafka_plural(segments));
-    put_count(context, "segments", segments);
+    append_round_trip(context, line);
+    append_traffic(context, line, segments);
     context->line->is_partial = !has_acks;
     if (segments > 0 && !has_acks) {
         wmem_strbuf_append(line, "; delays unknown without the ACKs");
@@ -604,19 +759,16 @@ static const char *describe_gap(const struct context *context)
     uint64_t unread =
         kafka_coverage_total(&coverage, KAFKA_GAP_UNREAD_MESSAGES) + coverage.omitted[KAFKA_OMITTED_EARLY].count;
     wmem_strbuf_t *text = wmem_strbuf_new(context->report->scope, "");
-    int64_t encrypted = 0;
     int64_t expected = 0;
     int64_t responses = 0;
 
-    for (const struct kafka_link *link = context->links.begin; link < context->links.end; link++) {
-        encrypted += link->is_encrypted && link->tcp->has_tls_data;
-    }
     KAFKA_FOR_EACH (const struct kafka_client_row, row, context->measured->clients) {
         expected += row->requests - row->without_acks;
         responses += row->responses;
     }
-    if (encrypted > 0) {
-        wmem_strbuf_append_printf(text, ", %" PRId64 " connection%s encrypted", encrypted, kafka_plural(encrypted));
+    if (context->encrypted > 0) {
+        wmem_strbuf_append_printf(text, ", %" PRId64 " connection%s encrypted", context->encrypted,
+                                  kafka_plural(context->encrypted));
     }
     if (coverage.truncated > 0) {
         wmem_strbuf_append_printf(text, ", %" PRIu64 " message%s truncated", coverage.truncated,
@@ -654,13 +806,31 @@ static void describe_contents(const struct context *context, wmem_strbuf_t *line
 
 static void set_title(const struct context *context, bool is_filtered)
 {
-    const struct kafka_tcp_connections *tcp = context->report->history->tcp;
-    int64_t length = MAX(kafka_time_between(&tcp->first_time, &tcp->last_time), 0);
-
     context->line->section = "capture";
-    context->line->text = wmem_strdup_printf(context->report->scope, "Measured in %s%s", duration(context, length),
-                                             is_filtered ? ", without the filter" : "");
-    put(context, (struct kafka_measured_value){"duration", .value = kafka_cell_nanoseconds(length)});
+    context->line->text =
+        wmem_strdup_printf(context->report->scope, "Measured in %s%s", duration(context, context->length),
+                           is_filtered ? ", without the filter" : "");
+    put(context, (struct kafka_measured_value){"duration", .value = kafka_cell_nanoseconds(context->length)});
+}
+
+/* Says "unknown" only in the first line that has no other content, and names the others there. */
+static void merge_unknown(const struct context *context, wmem_array_t *lines)
+{
+    struct kafka_measured_line *first = NULL;
+    wmem_strbuf_t *others = wmem_strbuf_new(context->report->scope, "");
+
+    KAFKA_FOR_EACH (struct kafka_measured_line, line, lines) {
+        if (line->is_unknown && first == NULL) {
+            first = line;
+        } else if (line->is_unknown) {
+            bool has_others = wmem_strbuf_get_len(others) > 0;
+            first->text =
+                wmem_strdup_printf(context->report->scope, "unknown, as are %s%s%s; %s", wmem_strbuf_get_str(others),
+                                   has_others ? " and " : "", line->section, context->gap);
+            wmem_strbuf_append_printf(others, "%s%s", has_others ? ", " : "", line->section);
+            line->text = NULL;
+        }
+    }
 }
 
 const struct kafka_measured *kafka_measure(const struct kafka_finding_report *report, bool is_filtered)
@@ -668,9 +838,13 @@ const struct kafka_measured *kafka_measure(const struct kafka_finding_report *re
     static const struct {
         const char *label;
         void (*describe)(const struct context *context, wmem_strbuf_t *line);
-    } subjects[] = {{"connections", describe_connections}, {"requests", describe_requests},
-                    {"writes", describe_writes},           {"reads", describe_reads},
-                    {"groups", describe_groups},           {"path", describe_path},
+    } subjects[] = {{"connections", describe_connections},
+                    {"requests", describe_requests},
+                    {"writes", describe_writes},
+                    {"reads", describe_reads},
+                    {"groups", describe_groups},
+                    {"encrypted", describe_encrypted},
+                    {"path", describe_path},
                     {"contents", describe_contents}};
     struct kafka_measured *result = wmem_new0(report->scope, struct kafka_measured);
     struct context context = {report,
@@ -683,6 +857,11 @@ const struct kafka_measured *kafka_measure(const struct kafka_finding_report *re
     KAFKA_FOR_EACH (const struct kafka_client_row, row, context.measured->clients) {
         ++*(int64_t *)kafka_lru_get(context.hosts, &(struct kafka_key){.name = row->key.client->id});
     }
+    for (const struct kafka_link *link = context.links.begin; link < context.links.end; link++) {
+        context.encrypted += link->is_encrypted && link->tcp->has_tls_data;
+    }
+    context.paths = kafka_tcp_paths_collect(report, context.links);
+    context.length = MAX(kafka_time_between(&report->history->tcp->first_time, &report->history->tcp->last_time), 0);
     context.gap = describe_gap(&context);
     set_title(&context, is_filtered);
     /* Any section may lack values if a whole connection or direction is missing. */
@@ -698,8 +877,16 @@ const struct kafka_measured *kafka_measure(const struct kafka_finding_report *re
         context.line->section = subjects[i].label;
         context.line->text = wmem_strbuf_get_str(text);
         if (wmem_strbuf_get_len(text) > 0) {
-            kafka_list_add(&result->lines, report->scope, (const void *)&context.line,
+            kafka_list_add(&result->sections, report->scope, (const void *)&context.line,
                            sizeof(struct kafka_measured_line *));
+        }
+    }
+    if (context.encrypted > 0) {
+        merge_unknown(&context, result->sections);
+    }
+    KAFKA_FOR_EACH (struct kafka_measured_line, line, result->sections) {
+        if (line->text != NULL) {
+            kafka_list_add(&result->lines, report->scope, (const void *)&line, sizeof(struct kafka_measured_line *));
         }
     }
     return result;
@@ -716,16 +903,17 @@ static size_t phrase_length(const char *text)
     return length;
 }
 
-/* A long line continues after a comma or semicolon. */
+/* A long line continues after a comma or semicolon. Each encrypted path starts a line. */
 static void write_line(struct kafka_writer *writer, const struct kafka_measured_line *line)
 {
     GString *out = writer->line;
     size_t start = out->len;
+    bool is_list = strcmp(line->section, "encrypted") == 0;
 
     g_string_append_printf(out, "  %-*s", LABEL_WIDTH, line->section);
     for (const char *text = line->text; *text != '\0';) {
         size_t length = phrase_length(text);
-        if (text > line->text && out->len - start + length > LINE_WIDTH) {
+        if (text > line->text && (out->len - start + length > LINE_WIDTH || (is_list && text[-1] == ';'))) {
             start = out->len + 1;
             g_string_append_printf(out, "\n %*s", LABEL_WIDTH, "");
         }

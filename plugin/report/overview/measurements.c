@@ -11,15 +11,16 @@ enum { COLUMN_SECTION, COLUMN_TEXT, COLUMN_PARTIAL, COLUMN_VALUES, COLUMN_STANDO
 
 static const struct kafka_column columns[COLUMNS] = {
     [COLUMN_SECTION] = {"section", KAFKA_CELL_STRING,
-                        "capture, connections, requests, writes, reads, groups, path or contents",
+                        "capture, connections, requests, writes, reads, groups, encrypted, path or contents",
                         .text = KAFKA_SHOW_ALWAYS},
-    [COLUMN_TEXT] = {"text", KAFKA_CELL_STRING, "Human-readable text", .text = KAFKA_SHOW_ALWAYS},
+    [COLUMN_TEXT] = {"text", KAFKA_CELL_STRING, "Human-readable text; null if an earlier row covers the section",
+                     .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_PARTIAL] = {"partial", KAFKA_CELL_BOOLEAN, "Some traffic could not be measured, so a count of 0 is null",
                         .text = KAFKA_SHOW_NEVER},
     [COLUMN_VALUES] = {"values", KAFKA_CELL_JSON, "The numbers by name; durations are in seconds",
                        .text = KAFKA_SHOW_NEVER},
     [COLUMN_STANDOUTS] = {"standouts", KAFKA_CELL_JSON,
-                          "For some of those names, the client or group that stands out: its `name` and `value`",
+                          "For some of those names, the client, group or path that stands out: its `name` and `value`",
                           .text = KAFKA_SHOW_NEVER},
 };
 
@@ -75,7 +76,7 @@ static void finish(struct kafka_report *report)
         }
     } else if (measured != NULL) {
         add_row(report, &measured->title);
-        KAFKA_FOR_EACH (const struct kafka_measured_line, line, measured->lines) {
+        KAFKA_FOR_EACH (const struct kafka_measured_line, line, measured->sections) {
             add_row(report, line);
         }
     }

@@ -6,7 +6,6 @@
 
 #include "findings/findings.h"
 #include "findings/lru.h"
-#include "findings/network/links.h"
 #include "findings/timeline/timeline.h"
 #include "model/clusters.h"
 #include "model/usage.h"
@@ -19,7 +18,7 @@
 static const struct kafka_column columns[KAFKA_SUMMARY_COLUMNS] = {
     [KAFKA_SUMMARY_SECTION] =
         {"section", KAFKA_CELL_STRING,
-         "capture, cluster, broker, producer, consumer, client (any other), topic, group or finding",
+         "capture, cluster, broker, producer, consumer, client (any other), topic, group, path or finding",
          .text = KAFKA_SHOW_NEVER},
     [KAFKA_SUMMARY_CLUSTER_ID] = {"cluster_id", KAFKA_CELL_STRING, "Cluster ID", .text_width = NAME_WIDTH},
     [KAFKA_SUMMARY_BROKER] = {"broker", KAFKA_CELL_INTEGER, "Broker ID", .text = KAFKA_SHOW_ALWAYS},
@@ -83,6 +82,11 @@ static const struct kafka_column columns[KAFKA_SUMMARY_COLUMNS] = {
                                .text = KAFKA_SHOW_ALWAYS, .unit = KAFKA_UNIT_OFFSETS},
     [KAFKA_SUMMARY_LAG_UNKNOWN] = {"lag_unknown", KAFKA_CELL_INTEGER, "Partitions that are missing from that sum",
                                    .text = KAFKA_SHOW_IF_NOTABLE, .unit = KAFKA_UNIT_PARTITIONS},
+    [KAFKA_SUMMARY_BROKER_ADDRESS] = {"broker_address", KAFKA_CELL_STRING,
+                                      "Where a path leads from the client at `address`", .text_width = 2 * NAME_WIDTH},
+    [KAFKA_SUMMARY_CONNECTIONS] = {"connections", KAFKA_CELL_INTEGER, "Connections with data on a path",
+                                   .text = KAFKA_SHOW_NEVER},
+    [KAFKA_SUMMARY_TRAFFIC] = KAFKA_TCP_PATH_COLUMNS,
     [KAFKA_SUMMARY_FIRST_TIME] = {"first_time", KAFKA_CELL_TIME, "Start of the capture or finding",
                                   .text = KAFKA_SHOW_ALWAYS},
     [KAFKA_SUMMARY_LAST_TIME] = {"last_time", KAFKA_CELL_TIME, "End of the capture or finding",
@@ -107,10 +111,10 @@ enum { PART_FINDINGS, PART_TOPICS };
 static const struct kafka_table *const parts[] = {
     [PART_FINDINGS] = &kafka_findings_table, [PART_TOPICS] = &kafka_topics_table, NULL};
 
-enum section { CAPTURE, CLUSTER, BROKER, PRODUCER, CONSUMER, CLIENT, TOPIC, GROUP, FINDING, SECTIONS };
+enum section { CAPTURE, CLUSTER, BROKER, PRODUCER, CONSUMER, CLIENT, TOPIC, GROUP, PATH, FINDING, SECTIONS };
 
 static const char *const section_names[SECTIONS] = {"capture", "cluster", "broker", "producer", "consumer",
-                                                    "client",  "topic",   "group",  "finding"};
+                                                    "client",  "topic",   "group",  "path",     "finding"};
 
 /* A row under construction. Its cells are null until something is added to them. */
 struct subject {
@@ -216,12 +220,24 @@ static struct subject *get_broker(const struct kafka_report *report, const struc
     return subject;
 }
 
-/* Their endpoints are all that is known of these clients and brokers. */
-static void collect_encrypted(const struct kafka_report *report, const struct kafka_history *history)
+/* Adds the paths, and the clients and brokers of encrypted connections. */
+static void collect_connections(const struct kafka_report *report, const struct kafka_history *history)
 {
-    const struct kafka_links links =
-        kafka_links_collect(&(struct kafka_finding_report){.scope = report->scope, .history = history});
+    const struct kafka_finding_report context = {.scope = report->scope, .history = history};
+    const struct kafka_links links = kafka_links_collect(&context);
+    wmem_array_t *paths = kafka_tcp_paths_collect(&context, links);
 
+    KAFKA_FOR_EACH (const struct kafka_tcp_path, path, paths) {
+        const struct kafka_link *link = path->first;
+        struct kafka_cell *cells = get_subject(report, PATH, (struct kafka_key){.object = path})->cells;
+        cells[KAFKA_SUMMARY_ADDRESS] = kafka_cell_string(kafka_format_address(report->scope, &link->client->sender));
+        cells[KAFKA_SUMMARY_BROKER] = kafka_cell_nonnegative(path->broker.node.id);
+        cells[KAFKA_SUMMARY_CLUSTER_ID] = kafka_cell_string(path->broker.node.cluster);
+        cells[KAFKA_SUMMARY_BROKER_ADDRESS] = kafka_cell_string(path->broker.target);
+        cells[KAFKA_SUMMARY_CONNECTIONS] = kafka_cell_integer(path->connections);
+        cells[KAFKA_SUMMARY_ENCRYPTED] = kafka_cell_if(link->is_encrypted, cells[KAFKA_SUMMARY_CONNECTIONS]);
+        kafka_tcp_path_set_cells(path, &cells[KAFKA_SUMMARY_TRAFFIC]);
+    }
     for (const struct kafka_link *link = links.begin; link < links.end; link++) {
         if (!link->is_encrypted) {
             continue;
@@ -519,7 +535,7 @@ static void add_section(struct kafka_report *report, enum section section, int64
     for (void *each = NULL; (each = kafka_lru_next(summary->subjects[section], each)) != NULL;) {
         g_ptr_array_add(subjects, each);
     }
-    if (section != PRODUCER && section != CONSUMER && section != FINDING) {
+    if (section != PRODUCER && section != CONSUMER && section != PATH && section != FINDING) {
         g_ptr_array_sort(subjects, compare_subjects);
     }
     for (unsigned i = 0; i < subjects->len; i++) {
@@ -544,7 +560,7 @@ static void finish(struct kafka_report *report)
 
     add_traffic(capture, &(struct traffic){0});
     if (history != NULL && report->arguments.filter == NULL) {
-        collect_encrypted(report, history);
+        collect_connections(report, history);
     }
     if (history != NULL) {
         collect_brokers(report, history->model, capture);

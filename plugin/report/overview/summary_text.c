@@ -48,9 +48,13 @@ static const int consumer_columns[] = {KAFKA_SUMMARY_CLIENT_ID,
                                        KAFKA_SUMMARY_SOFTWARE,
                                        KAFKA_SUMMARY_VERSION,
                                        END};
-static const int client_columns[] = {
-    KAFKA_SUMMARY_CLIENT_ID, KAFKA_SUMMARY_ADDRESS,  KAFKA_SUMMARY_REQUEST_RATE, KAFKA_SUMMARY_ERRORS,
-    KAFKA_SUMMARY_ENCRYPTED, KAFKA_SUMMARY_SOFTWARE, KAFKA_SUMMARY_VERSION,      END};
+static const int client_columns[] = {KAFKA_SUMMARY_CLIENT_ID,
+                                     KAFKA_SUMMARY_ADDRESS,
+                                     KAFKA_SUMMARY_REQUEST_RATE,
+                                     KAFKA_SUMMARY_ERRORS,
+                                     KAFKA_SUMMARY_SOFTWARE,
+                                     KAFKA_SUMMARY_VERSION,
+                                     END};
 static const int topic_columns[] = {
     KAFKA_SUMMARY_TOPIC,        KAFKA_SUMMARY_PARTITIONS,   KAFKA_SUMMARY_PRODUCED,
     KAFKA_SUMMARY_PRODUCE_RATE, KAFKA_SUMMARY_FAILED,       KAFKA_SUMMARY_UNACKNOWLEDGED,
@@ -58,6 +62,17 @@ static const int topic_columns[] = {
 static const int group_columns[] = {KAFKA_SUMMARY_GROUP,      KAFKA_SUMMARY_PROTOCOL,    KAFKA_SUMMARY_MEMBERS,
                                     KAFKA_SUMMARY_REBALANCES, KAFKA_SUMMARY_PARTITIONS,  KAFKA_SUMMARY_CONSUME_RATE,
                                     KAFKA_SUMMARY_END_LAG,    KAFKA_SUMMARY_LAG_UNKNOWN, END};
+static const int path_columns[] = {KAFKA_SUMMARY_ADDRESS,
+                                   KAFKA_SUMMARY_BROKER_ADDRESS,
+                                   KAFKA_SUMMARY_TRAFFIC + KAFKA_TCP_PATH_BYTES_SENT,
+                                   KAFKA_SUMMARY_TRAFFIC + KAFKA_TCP_PATH_BYTES_RECEIVED,
+                                   KAFKA_SUMMARY_TRAFFIC + KAFKA_TCP_PATH_RTT,
+                                   KAFKA_SUMMARY_TRAFFIC + KAFKA_TCP_PATH_RTT_AT_MOST,
+                                   KAFKA_SUMMARY_TRAFFIC + KAFKA_TCP_PATH_TURNS,
+                                   KAFKA_SUMMARY_TRAFFIC + KAFKA_TCP_PATH_TURN_WAIT,
+                                   KAFKA_SUMMARY_TRAFFIC + KAFKA_TCP_PATH_TURN_SENT,
+                                   KAFKA_SUMMARY_TRAFFIC + KAFKA_TCP_PATH_TURN_RECEIVED,
+                                   END};
 
 /* Consecutive rows of the report. */
 struct section {
@@ -137,11 +152,10 @@ static void write_capture(struct kafka_writer *writer, const struct kafka_cell *
     write_omitted(writer, clusters, MAX_CLUSTERS, FULL_OUTPUT);
 }
 
-static void write_table(struct kafka_report *report, const char *name, const char *heading, const int *columns,
+static void write_table(struct kafka_report *report, struct section section, const char *heading, const int *columns,
                         unsigned limit, const char *remedy)
 {
     struct kafka_writer *writer = report->writer;
-    const struct section section = find_section(report, name);
 
     if (section.count == 0) {
         return;
@@ -161,21 +175,39 @@ static void write_table(struct kafka_report *report, const char *name, const cha
     write_omitted(writer, section, limit, remedy);
 }
 
+/* Returns the rows at the start of a section that have a value in the column. */
+static struct section leading_rows(struct section section, int column)
+{
+    unsigned count = 0;
+
+    while (count < section.count && section.rows[count][column].type != KAFKA_CELL_NULL) {
+        count++;
+    }
+    return (struct section){section.rows, count};
+}
+
 void kafka_summary_write_text(struct kafka_report *report, const struct kafka_findings_result *result)
 {
     struct kafka_writer *writer = report->writer;
     const struct kafka_cell *capture = report->rows->pdata[0];
     bool has_roles = find_section(report, "producer").count + find_section(report, "consumer").count > 0;
     const struct section findings = find_section(report, "finding");
+    const struct section encrypted = leading_rows(find_section(report, "path"), KAFKA_SUMMARY_ENCRYPTED);
 
     writer->enforces_width = true;
     write_capture(writer, capture, find_section(report, "cluster"));
-    write_table(report, "broker", "Brokers", broker_columns, MAX_BROKERS, FULL_OUTPUT);
-    write_table(report, "producer", "Producers (in records)", producer_columns, MAX_ROWS, "kafka,producers");
-    write_table(report, "consumer", "Consumers (in records)", consumer_columns, MAX_ROWS, "kafka,consumers");
-    write_table(report, "client", has_roles ? "Other clients" : "Clients", client_columns, MAX_ROWS, "kafka,clients");
-    write_table(report, "topic", "Topics", topic_columns, MAX_ROWS, FULL_OUTPUT);
-    write_table(report, "group", "Groups", group_columns, MAX_ROWS, FULL_OUTPUT);
+    write_table(report, encrypted, "Encrypted traffic", path_columns, MAX_BROKERS, "kafka,connections");
+    if (encrypted.count == 0 || capture[KAFKA_SUMMARY_REQUESTS].integer > 0) {
+        write_table(report, find_section(report, "broker"), "Brokers", broker_columns, MAX_BROKERS, FULL_OUTPUT);
+    }
+    write_table(report, find_section(report, "producer"), "Producers (in records)", producer_columns, MAX_ROWS,
+                "kafka,producers");
+    write_table(report, find_section(report, "consumer"), "Consumers (in records)", consumer_columns, MAX_ROWS,
+                "kafka,consumers");
+    write_table(report, leading_rows(find_section(report, "client"), KAFKA_SUMMARY_REQUESTS),
+                has_roles ? "Other clients" : "Clients", client_columns, MAX_ROWS, "kafka,clients");
+    write_table(report, find_section(report, "topic"), "Topics", topic_columns, MAX_ROWS, FULL_OUTPUT);
+    write_table(report, find_section(report, "group"), "Groups", group_columns, MAX_ROWS, FULL_OUTPUT);
     kafka_writer_end_line(writer, findings.count > 0 ? "\nFindings\n" : "\n");
     for (unsigned i = 0; i < MIN(findings.count, MAX_FINDINGS); i++) {
         kafka_finding_append_title(writer->line, g_array_index(result->findings, struct kafka_watched, i).finding,

@@ -24,6 +24,8 @@ enum {
     COLUMN_NETWORK,
     COLUMN_TRANSFER,
     COLUMN_UNKNOWN,
+    COLUMN_ROUND_TRIP,
+    COLUMN_ROUND_TRIP_UNKNOWN,
     COLUMN_CLUSTER_ID,
     COLUMN_COUNT
 };
@@ -52,6 +54,11 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
                          .text = KAFKA_SHOW_IF_NOTABLE},
     [COLUMN_UNKNOWN] = {"unknown", KAFKA_CELL_SECONDS, "Total time that cannot be attributed",
                         .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_ROUND_TRIP] = {"round_trip", KAFKA_CELL_SECONDS, "Total time on the way to the broker and back",
+                           .text = KAFKA_SHOW_IF_NOTABLE},
+    [COLUMN_ROUND_TRIP_UNKNOWN] = {"round_trip_unknown", KAFKA_CELL_INTEGER,
+                                   "Requests whose other times include the round trip, because it is unknown",
+                                   .text = KAFKA_SHOW_NEVER},
     [COLUMN_CLUSTER_ID] = {"cluster_id", KAFKA_CELL_STRING, "Cluster ID of the broker", .text = KAFKA_SHOW_NEVER,
                            .only_with = "by=broker"},
 };
@@ -64,7 +71,19 @@ static const struct kafka_option options[] = {
                    .choices = "broker|client|topic"},
 };
 
-enum { PROCESSING, QUEUED, THROTTLED, WAITING, NETWORK, TRANSFER, UNKNOWN, COMPONENT_COUNT };
+/* The totals of a row. WITHOUT_ROUND_TRIP counts requests. */
+enum {
+    PROCESSING,
+    QUEUED,
+    THROTTLED,
+    WAITING,
+    NETWORK,
+    TRANSFER,
+    UNKNOWN,
+    ROUND_TRIP,
+    WITHOUT_ROUND_TRIP,
+    COMPONENT_COUNT
+};
 
 /* All members are interned. At most one of the last three is set. */
 struct key {
@@ -129,8 +148,9 @@ static void add_response(struct latency *latency, struct key key)
 
     nstime_delta(&elapsed, &latency->message->pinfo->abs_ts, &exchange->request_time);
     int64_t processing = MAX(kafka_times_processing(&times, &elapsed), 0);
-    const int64_t components[COMPONENT_COUNT] = {processing,    times.queued,   times.throttled, times.waiting,
-                                                 times.network, times.transfer, times.unknown};
+    const int64_t components[COMPONENT_COUNT] = {processing,    times.queued,     times.throttled,
+                                                 times.waiting, times.network,    times.transfer,
+                                                 times.unknown, times.round_trip, !times.has_round_trip};
     key.api = kafka_api_text(exchange->api_key);
     add_samples(latency->series, &key, &processing, 1, components);
 }
@@ -213,6 +233,9 @@ static void add_row(void *data, void *report)
         [COLUMN_NETWORK] = kafka_cell_nanoseconds(series->totals[NETWORK]),
         [COLUMN_TRANSFER] = kafka_cell_nanoseconds(series->totals[TRANSFER]),
         [COLUMN_UNKNOWN] = kafka_cell_nanoseconds(series->totals[UNKNOWN]),
+        [COLUMN_ROUND_TRIP] = kafka_cell_if(series->totals[WITHOUT_ROUND_TRIP] < series->processing->len,
+                                            kafka_cell_nanoseconds(series->totals[ROUND_TRIP])),
+        [COLUMN_ROUND_TRIP_UNKNOWN] = kafka_cell_integer(series->totals[WITHOUT_ROUND_TRIP]),
         [COLUMN_CLUSTER_ID] = kafka_cell_string(kafka_report_broker(series->key.broker).node.cluster),
     };
     kafka_report_add_row(report, row);

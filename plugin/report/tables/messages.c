@@ -42,6 +42,7 @@ enum {
     COLUMN_THROTTLED,
     COLUMN_WAITING,
     COLUMN_PROCESSING,
+    COLUMN_ROUND_TRIP,
     COLUMN_NETWORK,
     COLUMN_TRANSFER,
     COLUMN_ASSUMED,
@@ -109,6 +110,10 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
     [COLUMN_PROCESSING] = {"processing", KAFKA_CELL_SECONDS,
                            "Part of the latency spent on processing, including any wait for followers",
                            .text = KAFKA_SHOW_NEVER},
+    [COLUMN_ROUND_TRIP] =
+        {"round_trip", KAFKA_CELL_SECONDS,
+         "Part of the latency spent on the way to the broker and back; if null, the other parts include it",
+         .text = KAFKA_SHOW_NEVER},
     [COLUMN_NETWORK] = {"network", KAFKA_CELL_SECONDS,
                         "Part of the latency spent waiting for TCP retransmissions or late ACKs",
                         .text = KAFKA_SHOW_NEVER},
@@ -163,6 +168,7 @@ static void set_latency(struct kafka_cell *row, const struct kafka_tapped *messa
     if (!exchange->is_consecutive || exchange->follows_unseen) {
         return;
     }
+    row[COLUMN_ROUND_TRIP] = kafka_cell_if(times.has_round_trip, kafka_cell_nanoseconds(times.round_trip));
     row[COLUMN_NETWORK] = kafka_cell_nanoseconds(times.network);
     row[COLUMN_TRANSFER] = kafka_cell_nanoseconds(times.transfer);
     row[COLUMN_QUEUED] = kafka_cell_nanoseconds(times.queued);

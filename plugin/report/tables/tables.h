@@ -9,6 +9,7 @@
 extern const struct kafka_table kafka_batches_table;
 extern const struct kafka_table kafka_changes_table;
 extern const struct kafka_table kafka_clients_table;
+extern const struct kafka_table kafka_connections_table;
 extern const struct kafka_table kafka_consumers_table;
 extern const struct kafka_table kafka_errors_table;
 extern const struct kafka_table kafka_findings_table;

@@ -16,6 +16,7 @@
 #include "view/show.h"
 
 static int hf_in_flight = -1;
+static int hf_round_trip = -1;
 static int hf_queued = -1;
 static int hf_queued_frame = -1;
 static int hf_throttled = -1;
@@ -74,6 +75,7 @@ void kafka_times_show(struct kafka_show *show, proto_item *time_item, const stru
     if (show->tree == NULL) {
         return;
     }
+    show_part(show, tree, hf_round_trip, times.round_trip, 0, 0);
     show_part(show, tree, hf_queued, times.queued, hf_queued_frame, times.queued_frame);
     if (times.queued_cause.kind != KAFKA_CAUSE_NONE && kafka_is_wanted(show, hf_queued_cause)) {
         const char *cause = kafka_cause_text(show->pinfo->pool, &times.queued_cause, true);
@@ -141,6 +143,9 @@ void kafka_times_register(int proto)
         {&hf_in_flight,
          {"Requests in Flight", "kafka.in_flight", FT_UINT32, BASE_DEC, NULL, 0,
           "Number of requests on the connection that await a response after this message", HFILL}},
+        {&hf_round_trip,
+         {"Round Trip", "kafka.time.round_trip", FT_RELATIVE_TIME, BASE_NONE, NULL, 0,
+          "Network round trip between the capture point and the broker or its proxy; absent if unknown", HFILL}},
         {&hf_queued,
          {"Queued", "kafka.time.queued", FT_RELATIVE_TIME, BASE_NONE, NULL, 0,
           "Time the request was queued behind earlier requests on the connection", HFILL}},

@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "measure/histogram.h"
+#include "containers/histogram.h"
 
 #include <stdlib.h>
 

@@ -10,6 +10,8 @@ from kafka_pcap.chunks import Chunk
 from kafka_pcap.convert import Job
 from kafka_pcap.parquet import create_table, read_parquet
 
+# The conversion adds these beside the frame numbers.
+FILE_COLUMNS = {"slow": {"file": "VARCHAR"}, "connections": {"first_file": "VARCHAR"}}
 QUERIES = {
     table: f"""
     SELECT w.file, w.start_time, w.end_time, t.* EXCLUDE (source, position) REPLACE (
@@ -19,14 +21,15 @@ QUERIES = {
     """
     for table in ("summary", "producers", "consumers")
 }
-QUERIES["measurements"] = """
+for _table in "measurements", "connections":
+    QUERIES[_table] = f"""
     SELECT w.file, w.start_time, w.end_time, t.* EXCLUDE (source, position)
-    FROM window_measurements t JOIN examined_windows w USING (source) ORDER BY w.start_time, w.file, source, position
+    FROM window_{_table} t JOIN examined_windows w USING (source) ORDER BY w.start_time, w.file, source, position
     """
 QUERIES["windows"] = """
     SELECT file, start_time, end_time, whole, measured, unreadable, absence FROM examined_windows LEFT JOIN (
         SELECT source, list(section || ': ' || text ORDER BY position) AS measured FROM window_measurements
-        WHERE section <> 'capture' GROUP BY source
+        WHERE section <> 'capture' AND text IS NOT NULL GROUP BY source
     ) USING (source) ORDER BY file, start_time
     """
 # Its rows are responses, which overlapping windows share.
@@ -39,7 +42,7 @@ QUERIES["slow"] = """
 def create_tables(db: duckdb.DuckDBPyConnection, job: Job, windows: list[Chunk], scratch: Path) -> None:
     """Creates what QUERIES read. Call findings.create_tables() first, with the same windows."""
     for table in plugin.MEASUREMENTS:
-        added = {"source": "BIGINT", "position": "BIGINT"} | ({"file": "VARCHAR"} if table == "slow" else {})
+        added = {"source": "BIGINT", "position": "BIGINT"} | FILE_COLUMNS.get(table, {})
         create_table(db, f"window_{table}", job.sql_types(table) | added, [], scratch)
         for source, window in enumerate(windows):
             if (path := job.folder(window) / f"{table}.parquet").exists():

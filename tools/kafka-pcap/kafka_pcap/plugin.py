@@ -19,7 +19,7 @@ from kafka_pcap.rings import describe
 # Each table with the options that make it complete.
 TABLES = {"messages": "", "partitions": "", "batches": "", "topic_ids": "", "records": ",followers=yes,source=yes"}
 # The tables that are stored for each window, without merging.
-MEASUREMENTS = ("summary", "producers", "consumers", "slow", "measurements")
+MEASUREMENTS = ("summary", "producers", "consumers", "slow", "measurements", "connections")
 # The tables that need a whole window.
 EXAMINATIONS = ("findings", "timeline", *MEASUREMENTS)
 SQL_TYPES = {

@@ -107,7 +107,7 @@ def read_problems(directory: Path) -> list[Problem]:
         raise Error(f"{directory} has no tables; run kafka-pcap ingest to create them or to resume")
     if (directory / UNFINISHED).exists():
         log("warning: the latest ingest has not finished, so these tables are from an earlier one")
-    if not path.with_name("measurements.parquet").exists():
+    if not path.with_name("connections.parquet").exists():
         raise Error(f"the tables in {directory} are from an earlier version; run kafka-pcap ingest again")
     return [Problem(**each) for each in json.loads(path.read_bytes())]
 

@@ -95,7 +95,9 @@ def measurements(rows: list[Row], name: Namer, limit: int | None = None, is_filt
             title += f" ({name(first['file'])}{period})"
         yield from [""] * (start > 0) + [printable(title)]
         for row in rows[start + 1 : end]:
-            yield from _wrap(f"  {row['section']:13}", row["text"], breaks=BETWEEN_PHRASES)
+            items = re.split(r"(?<=;) ", row["text"]) if row["section"] == "encrypted" else filter(None, [row["text"]])
+            for index, item in enumerate(items):
+                yield from _wrap(f"  {'' if index else row['section']:13}", item, breaks=BETWEEN_PHRASES)
     if limit and len(starts) > limit:
         yield from ["", f"and {len(starts) - limit} more; see kafka-pcap measurements"]
 

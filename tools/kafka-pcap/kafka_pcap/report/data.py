@@ -323,6 +323,17 @@ class Tables:
         order = """place_of('group ' || "group"), end_lag DESC"""
         return self._measured("FROM summary WHERE section = 'group'", '"group"', order, "consumed")
 
+    def paths(self) -> Top:
+        """Returns the traffic from each host to each broker. The longest round trip and the most loss come first."""
+        source = """
+            SELECT *, bytes_sent::HUGEINT + bytes_received AS bytes,
+                name_broker(broker, cluster_id, broker_address) AS broker_name,
+                rtt = max(rtt) OVER () AND rtt >= 0.001
+                    OR retransmissions = max(retransmissions) OVER () AND retransmissions > 0 AS stands_out
+            FROM summary WHERE section = 'path'
+            """
+        return self._measured(source, "address, broker_address, encrypted IS NULL", "stands_out IS NOT true", "bytes")
+
     def topics(self) -> list[Row]:
         """Returns the records of the findings' topics and the busiest ones. The last row may stand for several.
 

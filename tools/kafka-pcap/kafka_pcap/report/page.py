@@ -115,6 +115,7 @@ def render(tables: Tables, problems: list[str], notes: list[str], unknowns: list
         producers=tables.clients_by_topic("producer"),
         consumers=tables.clients_by_topic("consumer"),
         groups=tables.groups(),
+        paths=tables.paths(),
         slowest=tables.slowest(),
         clients=tables.clients(),
         topics=tables.topics(),

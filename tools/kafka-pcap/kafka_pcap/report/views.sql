@@ -80,7 +80,7 @@ FROM slow LEFT JOIN broker_ids USING (broker_address);
 CREATE VIEW summarized_brokers AS
 SELECT DISTINCT name_broker(coalesce(broker, broker_id), cluster, address) AS broker_name, address AS broker_address,
     requests IS NULL AS is_uncounted
-FROM summary LEFT JOIN broker_ids ON address = broker_address WHERE section = 'broker';
+FROM summary LEFT JOIN broker_ids ON address = broker_ids.broker_address WHERE section = 'broker';
 
 -- What the findings are about, by labels such as "group billing". `place` ascends from the first finding.
 CREATE TABLE subjects AS WITH own AS (

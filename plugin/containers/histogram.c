@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "measure/histogram.h"
+#include "containers/histogram.h"
 
 #include "containers/list.h"
 

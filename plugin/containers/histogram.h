@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Percentiles in bounded space. The buckets are fixed: 32 for each power of two, of which only those in use are stored.
  */
-#ifndef KAFKA_MEASURE_HISTOGRAM_H
-#define KAFKA_MEASURE_HISTOGRAM_H
+#ifndef KAFKA_CONTAINERS_HISTOGRAM_H
+#define KAFKA_CONTAINERS_HISTOGRAM_H
 
 #include <wsutil/wmem/wmem.h>
 

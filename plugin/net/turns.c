@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "net/turns.h"
+
+/* The turns that one side has opened. If the client is unknown, they are counted for both sides. */
+struct kafka_turn_counter {
+    struct kafka_turns finished;
+    /* The current turn: */
+    struct kafka_tcp_span sent;     /* empty if there is none */
+    struct kafka_tcp_span received; /* empty until the peer has replied */
+    int64_t wait;
+};
+
+/* Adds the flow's current turn, if the peer has replied. */
+static void add_current(struct kafka_turns *turns, wmem_allocator_t *scope, const struct kafka_tcp_flow *flow)
+{
+    const struct kafka_turn_counter *turn = flow->turns;
+
+    if (turn->received.end > 0) {
+        kafka_histogram_add(&turns->sent, scope, turn->sent.end - turn->sent.start, 1);
+        kafka_histogram_add(&turns->received, scope, turn->received.end - turn->received.start, 1);
+        kafka_histogram_add(&turns->waits, scope,
+                            turn->wait + kafka_round_trip_measured(kafka_tcp_peer(flow)->round_trip.result), 1);
+    }
+}
+
+static void track_opening(struct kafka_tcp_flow *flow, int64_t start)
+{
+    wmem_allocator_t *scope = flow->tcp->all->scope;
+
+    flow->turns = flow->turns != NULL ? flow->turns : wmem_new0(scope, struct kafka_turn_counter);
+    if (flow->turns->sent.end == 0 || flow->turns->received.end > 0) {
+        add_current(&flow->turns->finished, scope, flow);
+        *flow->turns = (struct kafka_turn_counter){flow->turns->finished, .sent.start = start};
+    }
+    flow->turns->sent.end = flow->segment_end;
+}
+
+static void track_reply(const struct kafka_tcp_flow *flow, int64_t start)
+{
+    const struct kafka_tcp_flow *opener = kafka_tcp_peer(flow);
+    struct kafka_turn_counter *turn = opener->turns;
+
+    /* Ignores a reply to data that the capture lacks, because its turn is unknown. */
+    if (turn == NULL || opener->acknowledged > turn->sent.end) {
+        return;
+    }
+    /* Ignores the session tickets of TLS 1.3, which may cross the client's first data. */
+    if (turn->finished.waits.count == 0 && opener->acknowledged <= turn->sent.start) {
+        return;
+    }
+    if (turn->received.end == 0) {
+        turn->received.start = start;
+        turn->wait = MAX(kafka_time_between(&opener->last_payload.time, &flow->last_payload.time), 0);
+    }
+    turn->received.end = flow->segment_end;
+}
+
+void kafka_turns_track(struct kafka_tcp_flow *flow, int64_t start)
+{
+    const struct kafka_tcp *tcp = flow->tcp;
+    uint32_t frame = flow->last_payload.frame;
+
+    if (!tcp->has_tls_data || flow->last_retransmission.frame == frame ||
+        (flow->tls.alert.frame != 0 && flow->tls.data_frame != frame)) {
+        return;
+    }
+    track_reply(flow, start);
+    if (tcp->client != kafka_tcp_peer(flow) &&
+        (!flow->tls.has_hello || (flow->tls.finished.frame != 0 && flow->tls.finished.frame < frame))) {
+        track_opening(flow, start);
+    }
+}
+
+void kafka_turns_add(struct kafka_turns *sum, wmem_allocator_t *scope, const struct kafka_tcp_flow *client)
+{
+    if (client->turns != NULL) {
+        kafka_histogram_merge(&sum->sent, scope, &client->turns->finished.sent);
+        kafka_histogram_merge(&sum->received, scope, &client->turns->finished.received);
+        kafka_histogram_merge(&sum->waits, scope, &client->turns->finished.waits);
+        add_current(sum, scope, client);
+    }
+}
