@@ -77,6 +77,16 @@ def connections(count: int) -> Capture:
     return capture
 
 
+def encrypted_connections(count: int) -> Capture:
+    capture = Capture()
+    for i in range(count):
+        connection = Connection(capture, client_address=f"10.{1 + (i >> 16)}.{i >> 8 & 255}.{i & 255}").open()
+        for send in (connection.request, connection.response) * 3:
+            send(b"\x17\x03\x03\x00\x64" + bytes(100))
+        connection.close()
+    return capture
+
+
 def named_brokers(count: int) -> Capture:
     """Each connection identifies a broker at a new address, by writing to a partition that it leads."""
     traffic = Traffic()
@@ -318,6 +328,7 @@ class Kind(NamedTuple):
 
 KINDS = {
     "connections": Kind("connections, two requests each", connections, 1000),
+    "encrypted": Kind("TLS connections without keys, each from a new host", encrypted_connections, 12500),
     "names": Kind("connections to brokers with host names, each at a new address", named_brokers, 12500),
     "copies": Kind("connections that are captured twice", translated_connections, 12500),
     "exchanges": Kind("requests and responses", exchanges, 4000),
@@ -352,8 +363,8 @@ FILTER = " || ".join(
     )
 )
 TABLES = (
-    "batches changes clients consumers errors groups latency,by=topic producers records slow topics transactions tree "
-    "unanswered"
+    "batches changes clients connections consumers errors groups latency,by=topic producers records slow topics "
+    "transactions tree unanswered"
 ).split()
 MODES = {
     "first pass": ["-q", "-z", "io,phs"],
@@ -361,6 +372,7 @@ MODES = {
     "filter": ["-Y", FILTER],
     "`-V`": ["-V", "-O", "kafka"],
     "findings": ["-q", "-z", "kafka,findings"],
+    "connections": ["-q", "-z", "kafka,connections"],
     "tables": ["-q", *(word for table in TABLES for word in ("-z", f"kafka,{table}"))],
 }
 

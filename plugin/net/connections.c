@@ -372,7 +372,10 @@ static void count_repeat(struct kafka_tcp_flow *flow, const struct kafka_tcp_seg
 
     if (!kafka_tcp_lacks(flow, span)) {
         repeats->count++;
-        repeats->immediate += kafka_time_between(&flow->last_payload.time, &segment->at.time) < MIN_LOSS_TIME;
+        repeats->copies += repeats->timestamp != 0
+                               ? (int32_t)(kafka_tcp_timestamp(segment) - repeats->timestamp) <= 0 &&
+                                     flow->loss_frame <= flow->progress.frame
+                               : kafka_time_between(&flow->last_payload.time, &segment->at.time) < MAX_REORDERING;
     } else if (repeats->gap_timestamp != 0) {
         repeats->count += (int32_t)(kafka_tcp_timestamp(segment) - repeats->gap_timestamp) > 0;
     } else {
@@ -385,6 +388,7 @@ static void time_payload(struct kafka_tcp_flow *flow, const struct kafka_tcp_seg
     struct kafka_tcp_timer *timer = &flow->timer;
 
     flow->segments++;
+    flow->repeats.timestamp = kafka_tcp_timestamp(segment);
     flow->last_payload = segment->at;
     flow->max_length = MAX(flow->max_length, segment->length);
     if (flow->segment_end <= flow->acknowledged) {
@@ -443,8 +447,8 @@ static void track_payload(struct kafka_tcp_flow *flow, const struct kafka_tcp_se
     if (span.start < flow->reached || (may_be_keep_alive && span.end <= flow->sent.start)) {
         if (!may_be_keep_alive) {
             flow->last_retransmission = segment->at;
-            count_repeat(flow, segment, span);
             track_loss(flow, segment, span);
+            count_repeat(flow, segment, span);
         }
         if (kafka_ranges_next_gap(&flow->captured, MAX(span.start, flow->sent.start)) >= span.end) {
             return;

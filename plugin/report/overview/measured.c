@@ -130,17 +130,23 @@ static void put_own(const struct context *context, const char *name, struct kafk
     put(context, (struct kafka_measured_value){name, kafka_cell_if(owner != NULL, value), owner, value});
 }
 
-/* Appends ", 3 failed (checkout)" or ", 5 failed (checkout: 3)", unless the total is 0. */
-static void append_count(wmem_strbuf_t *line, const struct standout *count, const char *label)
+/* Appends " (checkout)", or " (checkout: 3)" if that is only a part of the total. */
+static void append_standout(wmem_strbuf_t *line, const struct standout *count)
 {
-    if (count->name == NULL) {
-        return;
-    }
-    wmem_strbuf_append_printf(line, ", %" PRId64 " %s (%s", count->total, label, count->name);
+    wmem_strbuf_append_printf(line, " (%s", count->name);
     if (count->largest < count->total) {
         wmem_strbuf_append_printf(line, ": %" PRId64, count->largest);
     }
     wmem_strbuf_append_c(line, ')');
+}
+
+/* Appends ", 5 failed (checkout: 3)", unless the total is 0. */
+static void append_count(wmem_strbuf_t *line, const struct standout *count, const char *label)
+{
+    if (count->name != NULL) {
+        wmem_strbuf_append_printf(line, ", %" PRId64 " %s", count->total, label);
+        append_standout(line, count);
+    }
 }
 
 /* Appends the highest median age of the records, and the first client that mostly uses one partition. */
@@ -672,20 +678,20 @@ static void append_traffic(const struct context *context, wmem_strbuf_t *line, i
     struct standout sent = {0};
     struct standout received = {0};
     struct standout repeated = {0};
-    bool has_duplicates = false;
+    bool is_incomplete = false;
 
     KAFKA_FOR_EACH (const struct kafka_tcp_path, path, context->paths) {
         const char *host = address_of(context, path->first->client);
         add_to(&sent, sums, path->bytes_sent, host);
         add_to(&received, sums, path->bytes_received, host);
         add(&repeated, path->retransmissions, path_name(context, path));
-        has_duplicates |= path->retransmissions < 0;
+        is_incomplete |= path->retransmissions < 0;
     }
     put_count(context, "segments", segments);
     put_sum(context, "bytes_sent", &sent);
     put_sum(context, "bytes_received", &received);
     put(context, (struct kafka_measured_value){"retransmissions",
-                                               kafka_cell_if(!has_duplicates, kafka_cell_integer(repeated.total)),
+                                               kafka_cell_if(!is_incomplete, kafka_cell_integer(repeated.total)),
                                                repeated.name, kafka_cell_integer(repeated.largest)});
     if (segments == 0) {
         wmem_strbuf_append(line, "no data seen");
@@ -695,10 +701,13 @@ static void append_traffic(const struct context *context, wmem_strbuf_t *line, i
     wmem_strbuf_append(line, ", ");
     append_throughput(context, line, &received, "received");
     if (repeated.total > 0) {
-        wmem_strbuf_append_printf(line, "; %s", kafka_describe_count(context->report, segments, "segment"));
-        append_count(line, &repeated, repeated.total == 1 ? "retransmission" : "retransmissions");
+        wmem_strbuf_append_printf(line, "; %s%s in %s", is_incomplete ? "at least " : "",
+                                  kafka_describe_count(context->report, repeated.total, "retransmission"),
+                                  kafka_describe_count(context->report, segments, "segment"));
+        append_standout(line, &repeated);
+    } else if (!is_incomplete) {
+        wmem_strbuf_append(line, "; 0 retransmissions");
     }
-    wmem_strbuf_append(line, has_duplicates ? "; duplicate packets" : repeated.total == 0 ? "; 0 retransmissions" : "");
 }
 
 static void describe_path(const struct context *context, wmem_strbuf_t *line)

@@ -28,8 +28,9 @@ void kafka_tcp_path_add(struct kafka_tcp_path *path, wmem_allocator_t *scope, co
     path->bytes_received = kafka_add64(path->bytes_received, count_bytes(link->server));
     for (const struct kafka_tcp_flow *flow = tcp->flows; flow < tcp->flows + 2; flow++) {
         int64_t zero_windows = kafka_flow_delays(flow, KAFKA_TCP_DELAY_ZERO_WINDOW).count;
-        kafka_add_known(&path->retransmissions, kafka_tcp_retransmissions(flow));
-        kafka_add_known(&path->zero_windows, tcp->all->has_empty_segments ? zero_windows : -1);
+        bool is_missing = flow->last.frame == 0 && count_bytes(flow) > 0;
+        kafka_add_known(&path->retransmissions, is_missing ? -1 : kafka_tcp_retransmissions(flow));
+        kafka_add_known(&path->zero_windows, tcp->all->has_empty_segments && !is_missing ? zero_windows : -1);
     }
     kafka_round_trip_merge(&path->to_broker, link->client->round_trip.result);
     kafka_round_trip_merge(&path->to_client, link->server->round_trip.result);
