@@ -71,6 +71,7 @@ struct series {
     int64_t aged; /* connections whose age at the close is known */
     int64_t min_age;
     int64_t max_age;
+    struct kafka_evidence closes; /* of those connections */
     int64_t max_working_age; /* at the last response */
 };
 
@@ -281,7 +282,8 @@ static void add_age(struct series *series, const struct kafka_link *link)
     series->min_age = series->aged++ == 0 ? age : MIN(series->min_age, age);
     series->max_age = MAX(series->max_age, age);
     series->max_working_age = MAX(series->max_working_age, kafka_time_between(&link->tcp->first.time, working));
-    series->lacks_sasl |= link->connection == NULL || link->connection->authentications == NULL;
+    series->lacks_sasl |= !link->is_encrypted && (link->connection == NULL || link->connection->authentications == NULL);
+    kafka_evidence_add(&series->closes, &(struct kafka_frame_time){link->closed.frame, link->closed.time});
 }
 
 static void add_drop(struct series *series, struct route *route, const struct kafka_link *link, const struct drop *drop)
@@ -332,16 +334,25 @@ static void describe_time_limit(struct kafka_finding_report *report, struct kafk
                                 const struct series *series)
 {
     int64_t tolerance = series->min_age / 50 + 100 * KAFKA_MILLISECOND;
-    bool is_exact = series->max_age - series->min_age <= tolerance;
-    bool may_be_session = !series->lacks_sasl && series->resets < series->links.count &&
-                          series->max_working_age <= series->min_age + tolerance;
+    int64_t spread = series->max_age - series->min_age;
+    bool is_similar = spread <= series->min_age / 5;
+    bool has_expired = !series->links.first->is_encrypted && series->max_working_age <= series->min_age + tolerance;
+    bool may_be_session = !series->lacks_sasl && series->resets < series->links.count && (is_similar || has_expired);
+    /* Connections that opened together also have the same age when one event closes them. */
+    bool is_one_event = kafka_evidence_duration(&series->closes) - spread < PROMPT;
 
-    if (series->aged < MIN_AGES || series->min_age < PROMPT || (!is_exact && !may_be_session)) {
+    if (series->aged < MIN_AGES || series->min_age < PROMPT || is_one_event || (!is_similar && !may_be_session)) {
         return;
     }
-    kafka_finding_observe(report, finding, "Each lasted about %s", kafka_describe_duration(report, series->min_age));
-    finding->advice =
-        may_be_session ? KAFKA_ADVICE_CONNECTION_DROPPED_SESSION : KAFKA_ADVICE_CONNECTION_DROPPED_LIFETIME;
+    const char *youngest = kafka_describe_duration(report, series->min_age);
+    const char *oldest = kafka_describe_duration(report, series->max_age);
+    kafka_finding_observe(report, finding, "All %" PRId64 "%s were %s old", series->aged,
+                          series->aged < series->links.count ? " whose start was captured" : "",
+                          g_str_equal(youngest, oldest) ? oldest : wmem_strdup_printf(report->scope, "%s to %s", youngest, oldest));
+    if (may_be_session || spread <= tolerance) {
+        finding->advice =
+            may_be_session ? KAFKA_ADVICE_CONNECTION_DROPPED_SESSION : KAFKA_ADVICE_CONNECTION_DROPPED_LIFETIME;
+    }
 }
 
 static const char *describe_request(const struct kafka_finding_report *report, const struct kafka_exchange *request)

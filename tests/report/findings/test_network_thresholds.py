@@ -220,6 +220,37 @@ def test_recurring_closes(t: Traffic, ages=(0, 0, 500), is_pending=True, closer=
         client.tcp.flags(closer, close | ACK)
 
 
+@expect(
+    "connection-dropped",
+    found().having("All 3 were 10.0 s to 12.0 s old").advising("authenticates again"),
+    found(is_encrypted=False).having("All 3 were 10.0 s to 12.0 s old").advising("Read the logs"),
+    found(ages=(10000, 11000, 12001)).advising("Read the logs"),
+    found(ages=(3000, 9000, 9000, 9000), unseen=1).having("All 3 whose start was captured were 9.0 s old"),
+    found(unseen=1).advising("Read the logs"),
+)
+def test_ages_at_the_close(t: Traffic, ages=(10000, 11000, 12000), is_encrypted=True, unseen=0):
+    for number, age in enumerate(ages):
+        tcp = t.connection() if number < unseen else t.connection().open()
+        for step, pause in enumerate((0, age, 0)):
+            t.wait(pause)
+            tcp.request(tls_record() if is_encrypted else messages.heartbeat_request(step))
+            if step < 2:
+                tcp.response(tls_record() if is_encrypted else messages.heartbeat_response(step))
+        tcp.flags(SERVER, FIN | ACK)
+
+
+@expect("connection-dropped", found().having(count=3).advising("Read the logs"))
+def test_one_event_is_no_time_limit(t: Traffic):
+    clients = [Client(t) for _ in range(3)]
+    t.wait(9000)
+    for client in clients:
+        client.heartbeat()
+        client.produce(t.batch(), None)
+        client.tcp.flags(SERVER, RST | ACK)
+    t.wait(2000)
+    Client(t).produce(t.batch(), 0, delay=1)
+
+
 @expect("connection-dropped", found().having(severity="warning"), absent(retry=2001), absent(close=FIN))
 def test_one_reset(t: Traffic, retry=2000, close=RST):
     """A broker that accepts the retry so soon has not restarted."""
