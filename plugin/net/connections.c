@@ -496,6 +496,19 @@ static void track_payload(struct kafka_tcp_flow *flow, const struct kafka_tcp_se
     track_tls(flow, segment, span.start);
 }
 
+const uint8_t *kafka_tcp_find_option(const struct kafka_tcp_segment *segment, uint8_t kind, uint32_t size)
+{
+    const uint8_t *options = segment->options;
+
+    for (uint32_t i = 0; i + 2 + size <= segment->options_length && options[i] != KAFKA_TCP_OPTIONS_END;
+         i += options[i] == KAFKA_TCP_NOP ? 1U : MAX(options[i + 1], 2U)) {
+        if (options[i] == kind) {
+            return options + i + 2;
+        }
+    }
+    return NULL;
+}
+
 static void track_sequence(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
 {
     bool is_syn = (segment->flags & KAFKA_TCP_SYN) != 0;
@@ -503,6 +516,8 @@ static void track_sequence(struct kafka_tcp_flow *flow, const struct kafka_tcp_s
 
     if (is_syn) {
         set_once(&flow->syn, segment);
+        flow->has_window_scale = kafka_tcp_find_option(segment, KAFKA_TCP_WINDOW_SCALE, 1) != NULL;
+        flow->lacks_window_scale = !flow->has_window_scale && !segment->has_truncated_options;
         flow->syn_count +=
             flow->syn_count == 0 || kafka_time_between(&flow->last.time, &segment->at.time) >= MIN_LOSS_TIME;
         flow->tcp->client = (segment->flags & KAFKA_TCP_ACK) != 0 ? kafka_tcp_peer(flow) : flow;

@@ -14,8 +14,6 @@
 
 #define COMPARED_BYTES 64
 
-enum { OPTION_END, OPTION_NOP, OPTION_TIMESTAMPS = 8 };
-
 /* The latest segment with a sequence and an acknowledgment number. */
 struct sighting {
     int64_t numbers;
@@ -25,24 +23,12 @@ struct sighting {
     struct kafka_tcp_flow *flow;
 };
 
-/* Reads TSval (RFC 7323, section 3.2). Returns false if there is none. */
-static bool read_timestamp(const struct kafka_tcp_segment *segment, uint64_t *value)
-{
-    const uint8_t *options = segment->options;
-
-    for (uint32_t i = 0; i + 6 <= segment->options_length && options[i] != OPTION_END;
-         i += options[i] == OPTION_NOP ? 1U : MAX(options[i + 1], 2U)) {
-        if (options[i] == OPTION_TIMESTAMPS) {
-            *value = kafka_load32(options + i + 2);
-            return true;
-        }
-    }
-    return false;
-}
-
 static void read_content(struct sighting *sighting, const struct kafka_tcp_segment *segment)
 {
-    sighting->has_timestamp = read_timestamp(segment, &sighting->content);
+    const uint8_t *timestamp = kafka_tcp_find_option(segment, KAFKA_TCP_TIMESTAMPS, 4);
+
+    sighting->has_timestamp = timestamp != NULL;
+    sighting->content = timestamp != NULL ? kafka_load32(timestamp) : 0;
     if (!sighting->has_timestamp) {
         sighting->content = kafka_fingerprint(segment->flags & (KAFKA_TCP_SYN | KAFKA_TCP_FIN), segment->payload,
                                               MIN(segment->captured, COMPARED_BYTES));

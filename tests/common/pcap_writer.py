@@ -57,6 +57,7 @@ class Connection:
     server_address: str = "10.0.0.2"
     first_seq: dict[str, int] = field(default_factory=lambda: {CLIENT: 1000, SERVER: 7000})
     sent: dict[str, int] = field(default_factory=lambda: {CLIENT: 0, SERVER: 0})
+    syn_options: dict[str, bytes] = field(default_factory=dict)  # By side; a multiple of 4 bytes.
 
     def open(self) -> "Connection":
         self.send_syn()
@@ -110,7 +111,10 @@ class Connection:
         source, target = (ipaddress.IPv4Address(addresses[name]).packed for name in (side, other))
         seq = (self.first_seq[side] + 1 + offset) % (1 << 32)
         ack = (self.first_seq[other] + 1 + self.sent[other]) % (1 << 32) if flags & ACK else 0
-        tcp = struct.pack(">HHIIBBHHH", ports[side], ports[other], seq, ack, 5 << 4, flags, window, 0, 0) + payload
+        options = self.syn_options.get(side, b"") if flags & SYN else b""
+        words = 5 + len(options) // 4
+        tcp = struct.pack(">HHIIBBHHH", ports[side], ports[other], seq, ack, words << 4, flags, window, 0, 0)
+        tcp += options + payload
         pseudo = source + target + struct.pack(">BBH", 0, 6, len(tcp))
         tcp = tcp[:16] + struct.pack(">H", _checksum(pseudo + tcp)) + tcp[18:]
         ip = struct.pack(">BBHHHBBH4s4s", 0x45, 0, 20 + len(tcp), 0, 0, 64, 6, 0, source, target)

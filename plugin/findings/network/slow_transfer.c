@@ -100,17 +100,13 @@ static struct kafka_finding *report_requests(struct kafka_finding_report *report
 static struct kafka_finding *report_responses(struct kafka_finding_report *report, const struct transfers *transfers)
 {
     const struct kafka_connection *connection = kafka_lru_key(transfers)->connection;
-    const struct kafka_tcp_flow *flows = connection->tcp->flows;
     int64_t duration = kafka_evidence_duration(&transfers->evidence);
 
     if (transfers->count < MIN_RESPONSES || duration < MIN_DURATION ||
         2 * transfers->seconds < (double)duration / 1e9) {
         return NULL;
     }
-    /* The point of capture divides the round trip between the two flows. */
-    int64_t round_trip = kafka_round_trip_sum(flows[0].round_trip.result, flows[1].round_trip.result).time;
     double rate = transfers->bytes / transfers->seconds;
-    double in_flight = rate * (double)round_trip / 1e9;
     const struct kafka_key subject = {
         .partition = transfers->partition, .client = transfers->client, .group = kafka_client_group(transfers->client)};
     struct kafka_finding *finding = kafka_finding_add(
@@ -124,13 +120,33 @@ static struct kafka_finding *report_responses(struct kafka_finding_report *repor
         kafka_describe_client(report, transfers->client), subject.group != NULL ? " in group " : "",
         subject.group != NULL ? subject.group->id : "", kafka_describe_partition(report, transfers->partition),
         transfers->first_lag, transfers->last_lag);
-    if (round_trip >= MIN_ROUND_TRIP && in_flight >= MIN_BUFFER && in_flight <= MAX_BUFFER) {
-        kafka_finding_observe(report, finding, "The rate is %.0f kB per round trip of %s", in_flight / 1000,
-                              kafka_describe_duration(report, round_trip));
-        finding->advice = KAFKA_ADVICE_SLOW_TRANSFER_WINDOW;
-    }
     finding->severity = transfers->last_lag <= transfers->first_lag ? KAFKA_FINDING_NOTE : finding->severity;
     return finding;
+}
+
+/* Observes a rate of about one TCP window per round trip. Scaling needs the option in both SYNs (RFC 7323). */
+static void observe_window(const struct kafka_finding_report *report, struct kafka_finding *finding,
+                           const struct transfers *transfers)
+{
+    const struct kafka_tcp_flow *client = kafka_lru_key(transfers)->connection->tcp->client;
+    const struct kafka_tcp_flow *broker = kafka_tcp_peer(client);
+    /* The point of capture divides the round trip between the two flows. */
+    int64_t round_trip = kafka_round_trip_sum(client->round_trip.result, broker->round_trip.result).time;
+    double in_flight = transfers->bytes / transfers->seconds * (double)round_trip / 1e9;
+
+    if (round_trip < MIN_ROUND_TRIP || in_flight < MIN_BUFFER || in_flight > MAX_BUFFER) {
+        return;
+    }
+    kafka_finding_observe(report, finding, "The rate is %.0f kB per round trip of %s", in_flight / 1000,
+                          kafka_describe_duration(report, round_trip));
+    finding->advice = transfers->partition != NULL ? KAFKA_ADVICE_SLOW_TRANSFER_WINDOW : finding->advice;
+    if (client->lacks_window_scale || broker->lacks_window_scale) {
+        kafka_finding_observe(report, finding, "TCP window scaling is off: the %s lacks the option",
+                              client->lacks_window_scale ? "client's SYN" : "broker's SYN-ACK");
+        finding->advice = KAFKA_ADVICE_SLOW_TRANSFER_NO_SCALING;
+    } else if (!broker->has_window_scale) {
+        kafka_finding_observe(report, finding, "Without the handshake, it is unknown whether TCP window scaling is on");
+    }
 }
 
 static void report_findings(const void *state, struct kafka_finding_report *report)
@@ -140,6 +156,7 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
         struct kafka_finding *finding =
             each->partition != NULL ? report_responses(report, each) : report_requests(report, each);
         if (finding != NULL) {
+            observe_window(report, finding, each);
             finding->count = each->count;
             finding->broker = kafka_finding_broker_id(report, broker);
             finding->address = broker->known.host;

@@ -403,6 +403,27 @@ def test_slow_transfer(t: Traffic, count=3, transfer=2500, pause=0, growth=10):
         client.fetch(offset, Batch([Record(0, None, bytes(500))], base_offset=offset), 100 + offset * (1 + growth))
 
 
+@expect(
+    "slow-transfer",
+    found().having("scaling is off: the client's SYN").advising("Enable window scaling"),
+    found(scaling=[CLIENT]).having("scaling is off: the broker's SYN-ACK").advising("Enable window scaling"),
+    found(scaling=[CLIENT, SERVER]).advising("Add bandwidth"),
+    found(handshake=False).having("unknown whether TCP window scaling"),
+    found(window=20000).advising("Add bandwidth"),
+)
+def test_window_scaling(t: Traffic, scaling=(), handshake=True, window=60000):
+    tcp = t.connection()
+    tcp.syn_options = dict.fromkeys(scaling, bytes.fromhex("020405b4 01 030307"))
+    if handshake:
+        tcp.open()
+    message = messages.produce_request(1, records=Batch([Record(0, None, bytes(20 * window))]).encode())
+    for start in range(0, len(message), window):
+        tcp.request(message[start : start + window])
+        t.wait(300)
+        tcp.flags(SERVER, ACK)
+    tcp.response(messages.produce_response(1))
+
+
 @expect("connection-leak", found().having(count=10), absent(count=9), absent(idle=9999), absent(closes=True))
 def test_connection_leak(t: Traffic, count=10, idle=10000, closes=False):
     for _ in range(count):
