@@ -368,10 +368,11 @@ void kafka_times_track_response(wmem_allocator_t *scope, struct kafka_exchange *
         .frame = response->arrival.last.frame,
         .request_frame = exchange != NULL ? exchange->request_frame : 0,
         .api_key = (int16_t)(exchange != NULL ? exchange->api_key : -1),
-        .throttling = computed.throttling,
+        .throttling = exchange != NULL ? computed.throttling : response->throttling,
         .throttle_time = response->throttle_time,
         .first = response->arrival.first,
         .last = response->arrival.last.time,
+        .unmatched_end = exchange != NULL ? previous->unmatched_end : kafka_time_add(response->arrival.last.time, ms_to_ns(response->throttle_time)),
         .cause = previous->cause,
         .delays = previous->delays,
     };

@@ -82,6 +82,7 @@ struct kafka_last_response {
     int64_t throttle_time;       /* milliseconds */
     nstime_t first;              /* arrival time of the first byte */
     nstime_t last;               /* arrival time of the last byte */
+    nstime_t unmatched_end;      /* the latest unmatched response plus its throttle time; 0 if there was none */
     struct kafka_cause cause;    /* what most recently held up the connection */
     struct kafka_periods delays; /* when it did so */
 };

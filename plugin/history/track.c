@@ -19,6 +19,7 @@
 #include "model/partitions.h"
 #include "history/group/rebalances.h"
 #include "history/cluster/metadata.h"
+#include "history/inference.h"
 #include "history/order.h"
 #include "history/produce/acks.h"
 #include "history/produce/outcome.h"
@@ -474,15 +475,37 @@ static void track_response(const struct kafka_decoded *response, struct kafka_wa
     kafka_metadata_track(response);
 }
 
-/* Computes the response time breakdown. `exchange` and `api` are NULL for an unmatched response. */
-static void track_times(const struct kafka_history *history, struct kafka_connection *connection,
-                        struct kafka_exchange *exchange, const struct kafka_api *api,
-                        const struct kafka_arrival *arrival, const struct kafka_cursor *bytes,
-                        const struct kafka_wait *wait)
+/* The default of max.in.flight.requests.per.connection. */
+#define MAX_EARLY_INFERENCES 5
+
+/* Reads the throttle time of a response whose request was not captured. If its candidates disagree, it is uncertain. */
+static void assume_throttling(struct kafka_response_timing *response, const struct kafka_assumption *assumption,
+                              const struct kafka_cursor *bytes)
 {
+    bool is_flexible = true;
+    bool is_certain = true;
+
+    for (size_t i = 0; assumption != NULL && i < MIN(assumption->count, KAFKA_MAX_GUESSES); i++) {
+        const struct kafka_api *api = assumption->guesses[i].api;
+        int16_t version = kafka_guess_min_version(&assumption->guesses[i]);
+        int64_t time = kafka_throttle_time(api, version, bytes);
+        is_certain &= i == 0 || time == response->throttle_time;
+        is_flexible &= kafka_versions_has(api->response->flexible, version);
+        response->throttle_time = MAX(response->throttle_time, time);
+    }
+    response->throttling = !is_certain ? KAFKA_THROTTLING_UNKNOWN : is_flexible ? KAFKA_THROTTLING_MUTES : response->throttling;
+}
+
+/* Computes the response time breakdown. `api` is NULL for an unmatched response. */
+static void track_times(struct kafka_history *history, const struct kafka_received_pdu *received,
+                        const struct kafka_api *api, const struct kafka_wait *wait)
+{
+    struct kafka_connection *connection = received->connection;
+    struct kafka_exchange *exchange = received->pdu->exchange;
+    const struct kafka_cursor bytes = kafka_pdu_valid_bytes(received->pdu, &received->bytes);
     struct kafka_response_timing response = {
-        .arrival = *arrival,
-        .throttle_time = api != NULL && exchange != NULL ? kafka_throttle_time(api, exchange->api_version, bytes) : 0,
+        .arrival = received->arrival,
+        .throttle_time = api != NULL && exchange != NULL ? kafka_throttle_time(api, exchange->api_version, &bytes) : 0,
         .wait = *wait,
         .tcp = connection->tcp,
     };
@@ -492,6 +515,12 @@ static void track_times(const struct kafka_history *history, struct kafka_connec
         connection->throttling = KAFKA_THROTTLING_MUTES;
     }
     response.throttling = connection->throttling;
+    /* Inference is expensive, so it stops early on a connection whose requests are not captured. */
+    if (exchange == NULL && !kafka_tcp_is_copy(connection->tcp) &&
+        (connection->last_request != NULL ||
+         (connection->lost_frame != 0 && connection->early_inferences++ < MAX_EARLY_INFERENCES))) {
+        assume_throttling(&response, kafka_infer_response(history, connection, received->pdu, &bytes), &bytes);
+    }
     kafka_times_track_response(history->scope, exchange, &connection->last_response, &response);
 }
 
@@ -626,8 +655,7 @@ const struct kafka_decoded *kafka_track(struct kafka_history *history, wmem_allo
         kafka_connection_check_order(connection, pdu);
     }
     if (!received->to_broker) {
-        const struct kafka_cursor valid = kafka_pdu_valid_bytes(pdu, &received->bytes);
-        track_times(history, connection, exchange, api, arrival, &valid, &wait);
+        track_times(history, received, api, &wait);
     } else if (exchange != NULL) {
         kafka_times_track_request(history->scope, exchange, &arrival->first);
         kafka_order_find_response(history, connection, exchange);

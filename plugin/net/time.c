@@ -16,3 +16,11 @@ int64_t kafka_time_between(const nstime_t *from, const nstime_t *to)
     return seconds < MAX_SECONDS ? seconds * NANOSECONDS_PER_SECOND + to->nsecs - from->nsecs
                                  : MAX_SECONDS * NANOSECONDS_PER_SECOND;
 }
+
+nstime_t kafka_time_add(nstime_t time, int64_t nanoseconds)
+{
+    const nstime_t delta = {(time_t)(nanoseconds / 1000000000), (int)(nanoseconds % 1000000000)};
+
+    nstime_add(&time, &delta);
+    return time;
+}

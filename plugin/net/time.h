@@ -18,4 +18,7 @@ struct kafka_frame_time {
 /* Returns to - from in nanoseconds. The result may be negative and saturates at about 30 years. */
 int64_t kafka_time_between(const nstime_t *from, const nstime_t *to);
 
+/* Returns a time that is `nanoseconds` later, or earlier if they are negative. */
+nstime_t kafka_time_add(nstime_t time, int64_t nanoseconds);
+
 #endif

@@ -26,8 +26,9 @@ from tests.common.messages import (
     response,
     string,
 )
-from tests.common.pcap_writer import CLIENT, SERVER, Capture, Connection
+from tests.common.pcap_writer import ACK, CLIENT, SERVER, Capture, Connection
 from tests.common.records import sample_batch
+from tests.common.tables import table
 from tests.common.tshark import Tshark
 
 COMPONENTS = ["queued", "throttled", "waiting", "network", "unknown", "processing", "transfer"]
@@ -155,6 +156,33 @@ def test_throttling(tshark: Tshark, scratch: Path, passes: tuple[str, ...], vers
     suffix = {None: "", 1: ", and delayed this response", 2: ", starting with this response"}[version]
     notes = [(e.frame, e.severity, e.message) for e in dissect(tshark, pcap, scratch, passes).kafka_experts]
     assert notes == [(frames[0], "note", f"The broker throttles this client for 200 ms{suffix}")]
+
+
+@PASSES
+@pytest.mark.parametrize("is_queued", [True, False])
+@pytest.mark.parametrize(
+    ("body", "component"),
+    [
+        (b"\0" + int32(9000) + int16(0) + int32(123456789) + b"\1\0", "throttled"),
+        (int32(9000) + int16(0) + int32(123456789) + array([]), "unknown"),
+    ],
+    ids=["flexible", "old"],
+)
+def test_throttling_by_unmatched_response(
+    tshark: Tshark, scratch: Path, passes: tuple[str, ...], is_queued: bool, body: bytes, component: str
+) -> None:
+    pcap = Capture()
+    connection = Connection(pcap)
+    steps = [(CLIENT, heartbeat_request(8)), (SERVER, response(7, body))]
+    for side, message in steps if is_queued else reversed(steps):
+        connection.send(side, message)
+    pcap.time_ns += 9000 * 10**6
+    connection.flags(SERVER, ACK)
+    assert table(pcap.write(scratch / "unanswered.pcap"), "findings", check_stderr=False) == []
+    connection.response(heartbeat_response(8))
+    (found,) = breakdowns(tshark, pcap, scratch, passes)
+    assert found[component] >= 8999 and found.get("processing", 0) <= 3
+    assert table(scratch / "times.pcap", "findings", check_stderr=False) == []
 
 
 @PASSES

@@ -230,12 +230,15 @@ static struct kafka_key classify(const struct request_wait *wait)
     return make_key(wait, silence == KAFKA_NOT_SILENT ? UNKNOWN : is_frozen ? FROZEN : SILENT);
 }
 
-static nstime_t add_nanoseconds(nstime_t time, int64_t nanoseconds)
+/* Returns the nanoseconds of a request's `period` in which earlier requests or a quota let the broker wait. */
+static int64_t find_allowed(const struct connection *connection, struct kafka_period period)
 {
-    const nstime_t delta = {(time_t)(nanoseconds / 1000000000), (int)(nanoseconds % 1000000000)};
+    /* What a request that was not captured allowed is unknown. */
+    const struct kafka_period unseen = {period.start, connection->connection->last_response.unmatched_end};
+    int64_t unknown = kafka_period_length(kafka_period_intersect(period, unseen));
 
-    nstime_add(&time, &delta);
-    return time;
+    period.start = kafka_time_add(period.start, unknown);
+    return unknown + kafka_periods_overlap(&connection->allowed, period);
 }
 
 /* Followers fetch by topic ID, so the cause of a long wait may be unknown only because the name is. */
@@ -285,11 +288,7 @@ static void track_response(const struct state *state, const struct kafka_decoded
     int64_t handling = elapsed - times.queued - times.transfer;
     bool follows_gap = exchange->follows_gap || kafka_has_drops_since(exchange, message->connection);
     int64_t own = (follows_gap ? handling : MIN(handling, MAX(find_allowance(exchange), throttle))) + times.transfer;
-    /* What was ahead of the first request in the capture, or of one after a gap, is unknown. */
-    int64_t queued = times.queued > 0 && times.queued_api < 0
-                         ? times.queued
-                         : kafka_periods_overlap(&connection->allowed,
-                                                 (struct kafka_period){exchange->request_time, response->last});
+    int64_t queued = find_allowed(connection, (struct kafka_period){exchange->request_time, response->last});
     struct request_wait wait = {message->connection, exchange, message->info.at, elapsed - own - queued, false};
 
     if (wait.delay >= MIN_DELAY) {
@@ -300,8 +299,8 @@ static void track_response(const struct state *state, const struct kafka_decoded
         (void)add_wait(state->stalls, &key, &wait);
     }
     if (own > 0 || queued > 0 || throttle > 0) {
-        const struct kafka_period period = {add_nanoseconds(response->last, -own - (times.queued_api < 0 ? queued : 0)),
-                                            add_nanoseconds(response->last, throttle)};
+        const struct kafka_period period = {kafka_time_add(response->last, -own),
+                                            kafka_time_add(response->last, throttle)};
         kafka_periods_add(&connection->allowed, message->history->scope, period);
     }
 }
@@ -437,7 +436,7 @@ static void add_unanswered(struct kafka_lru *stalls, struct kafka_lru *timeouts,
     const struct kafka_close_info close = kafka_tcp_find_close(tcp);
     const struct kafka_period period = {exchange->request_time, kafka_tcp_observed_until(tcp->client)};
     int64_t age = kafka_period_length(period);
-    int64_t handling = age - kafka_periods_overlap(&connection->allowed, period);
+    int64_t handling = age - find_allowed(connection, period);
     const struct request_wait wait = {
         connection->connection,
         exchange,
