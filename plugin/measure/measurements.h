@@ -136,6 +136,7 @@ struct kafka_client_row {
     int64_t without_acks; /* among them, Produce requests with acks=0 */
     int64_t responses;
     int64_t errors;             /* codes, except those that healthy clients receive */
+    int64_t routine;            /* the other codes */
     int64_t slowest;            /* processing time in nanoseconds; see kafka_times_processing() */
     int16_t slowest_api;        /* valid if `slowest` is positive */
     int64_t slowest_round_trip; /* likewise; in nanoseconds, or -1 if it is unknown and part of `slowest` */

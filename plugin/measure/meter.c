@@ -343,7 +343,9 @@ static void count_for_client(struct kafka_meter *meter, const struct kafka_decod
     nstime_delta(&elapsed, &message->info.at.time, &message->exchange->request_time);
     int64_t processing = kafka_times_processing(&times, &elapsed);
     client->row.responses++;
-    client->row.errors += kafka_count_errors(message);
+    uint32_t errors = kafka_count_errors(message);
+    client->row.errors += errors;
+    client->row.routine += kafka_list_count(kafka_response_errors(message)->list) - errors;
     if (processing > client->row.slowest) {
         client->row.slowest = processing;
         client->row.slowest_round_trip = times.has_round_trip ? times.round_trip : -1;

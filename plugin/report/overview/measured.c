@@ -25,6 +25,9 @@
 /* Healthy clients look up a topic once or twice before they use it. */
 #define MIN_LOOKUPS 3
 
+/* A healthy client receives a few routine errors when it starts. A finding about them needs this many. */
+#define MIN_ROUTINE_ERRORS 5
+
 /* A producer with records for a leader connects to it, or asks for Metadata again, well within this time. */
 #define CONTACT_TIME (10000 * KAFKA_MILLISECOND)
 
@@ -272,6 +275,7 @@ static void describe_requests(const struct context *context, wmem_strbuf_t *line
 {
     const struct kafka_client_row *slowest = NULL;
     struct standout errors = {0};
+    struct standout routine = {0};
     int64_t requests = 0;
     int64_t responses = 0;
     int64_t without_acks = 0;
@@ -280,12 +284,14 @@ static void describe_requests(const struct context *context, wmem_strbuf_t *line
         requests += row->requests;
         responses += row->responses;
         without_acks += row->without_acks;
+        add(&routine, row->routine, name_of(context, row->key.client));
         add(&errors, row->errors, name_of(context, row->key.client));
         slowest = row->slowest > (slowest != NULL ? slowest->slowest : 0) ? row : slowest;
     }
     put_count(context, "sent", requests);
     put_count(context, "answered", responses);
     put_count(context, "without_acks", without_acks);
+    put_sum(context, "routine_errors", &routine);
     put_sum(context, "errors", &errors);
     put_own(context, "max_processing_time", kafka_cell_nanoseconds(slowest != NULL ? slowest->slowest : 0),
             slowest != NULL ? name_of(context, slowest->key.client) : NULL);
@@ -298,6 +304,9 @@ static void describe_requests(const struct context *context, wmem_strbuf_t *line
             wmem_strbuf_append_printf(line, ", %" PRId64 " with acks=0", without_acks);
         }
         append_count(line, &errors, errors.total == 1 ? "error" : "errors");
+        if (routine.largest >= MIN_ROUTINE_ERRORS) {
+            append_count(line, &routine, "normally transient errors");
+        }
     }
     if (slowest != NULL) {
         wmem_strbuf_append_printf(line, "; %s time up to %s (%s from %s)",

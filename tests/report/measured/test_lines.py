@@ -38,6 +38,7 @@ def measured(path: Path) -> dict[str, str]:
         ("measured/min-bytes", "reads", "median age up to 4.5 s (door-controller)"),
         ("measured/scale-up", "reads", "117 redelivered (log-shippers)"),
         ("measured/inside-names", "requests", "web-orders looked up 54 times but not seen in use (my-app)"),
+        ("incidents/no-coordinator", "requests", "219 answered, 91 normally transient errors (welcome-mail)"),
         ("measured/hot-key", "reads", "98 % in one partition (enricher-a)"),
         ("measured/range-assignor", "groups", "2 without partitions (assay-results)"),
         ("measured/dead-thread", "reads", "no Fetch seen (location-in-0)"),
@@ -228,3 +229,16 @@ def test_failed_fetches_before_a_rebalance(traffic: Traffic, rebalances: bool = 
         client.fetch(0, error=NOT_LEADER)
     if rebalances:
         client.join()
+
+
+@pytest.mark.parametrize("count", [4, 5])
+def test_routine_errors_are_shown_if_they_recur(scratch: Path, count: int) -> None:
+    client = Client(Traffic())
+    for _ in range(count):
+        client.heartbeat(error=14)  # COORDINATOR_LOAD_IN_PROGRESS
+    line = measured(client.traffic.write(scratch / "a.pcap"))["requests"]
+    assert (f"{count} normally transient errors (app)" in line) == (count == 5)
+
+
+def test_quota_from_before_the_capture_is_not_processing() -> None:
+    assert re.search(r"up to \d+ ms", measured(case("incidents/throttled-mid-stream"))["requests"])
