@@ -100,6 +100,9 @@ def test_omitted_lines_are_counted(compare) -> None:
         ("audit-f8b76e58-61ae-4e69-a4ff-0872fc932bfe", "audit-ac75843d-44f8-4226-9070-6d0ebaa8aaa6"),
         ("app@3f2a9c1be0d4 (github.com/segmentio/kafka-go)", "app@aa0b7c55e1f9 (github.com/segmentio/kafka-go)"),
         ("agent-x2k4q-StreamThread-1-producer", "agent-bqbsz-StreamThread-2-producer"),
+        ("payments-4a8e-0", "payments-0085-1"),
+        ("job_c01fe", "job_9ab3d"),
+        ("job-fcadebba", "job-19c0ffe2"),
         ("console-12345-1", "console-24567-1"),
         ("worker-ip-10-0-1-17", "worker-ip-10-0-22-3"),
     ],
@@ -111,6 +114,18 @@ def test_client_ids_across_a_deployment(one: str, other: str) -> None:
 def test_words_in_client_ids_stay() -> None:
     for name in "orders-facade", "billing-retry", "decade-sync-worker":
         assert pattern(name) == name
+
+
+@pytest.mark.parametrize(("one", "other"), [("b2b-api", "b2c-api"), ("a-feed-4a8e", "a-face-4a8e"), ("ec2", "db2")])
+def test_different_names_stay_different(one: str, other: str) -> None:
+    assert pattern(one) != pattern(other)
+
+
+def test_constant_key() -> None:
+    found = lines(kafka_pcap("compare", *(case(f"incidents/constant-key-{name}") for name in ("before", "after"))))
+    assert "producer checkout (sa.orders): busiest partition's share 22 % → 100 %" in found
+    assert "group sa.payments: idle members 0 → 1" in found
+    assert not re.search("client ID|sa.clicks", str(found))
 
 
 def batch(client: Client, count: int, offset: int = 0) -> Batch:
@@ -202,6 +217,23 @@ def test_single_new_error(compare) -> None:
     assert compare([({}, lambda client, second: step(client, second + 4))], [({}, step)]) == [
         "error NOT_LEADER_OR_FOLLOWER (Produce): errors/s 0 → 0.033"
     ]
+
+
+def test_nothing_falls_to_zero_under_tls(compare) -> None:
+    def plain(client: Client, second: int) -> None:
+        consume(client, second)
+        client.heartbeat(error=16 * (second == 3))
+
+    def encrypted(client: Client, second: int) -> None:
+        client.fetch(0, b"", 0)
+        if second == 0:
+            tcp = client.traffic.connection(2)
+            for send in [tcp.request, tcp.response] * 3:
+                send(b"\x17\3\3" + int16(100) + bytes(100))
+
+    found = compare([({}, plain)], [({}, encrypted)])
+    assert "not seen: error NOT_COORDINATOR (Heartbeat)" in found
+    assert not [line for line in found if line.endswith("→ 0")]
 
 
 def test_rare_requests_must_be_much_slower(compare) -> None:

@@ -6,7 +6,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from kafka_pcap.compare.subjects import Names, Subject, Tables, Values, collect, pattern
+from kafka_pcap.compare.subjects import Names, Subject, Tables, Values, collect, is_encrypted, pattern
 from kafka_pcap.compare.values import Rate, Setting, format_value
 from kafka_pcap.console import plural
 from kafka_pcap.findings import SEVERITIES
@@ -126,6 +126,8 @@ def _client_ids(*captures: Tables) -> dict[str, str]:
 
 
 def _add_missing_errors(subjects: dict[Subject, Values], other: dict[Subject, Values], tables: Tables) -> None:
+    if is_encrypted(tables):
+        return
     duration = tables["summary"][0]["duration"]
     for subject, values in other.items():
         if subject.kind == "error" and subject not in subjects:

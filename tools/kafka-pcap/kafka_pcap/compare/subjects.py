@@ -21,10 +21,12 @@ TIME_NOISE = 0.01
 TAIL_NOISE = 0.1
 AGE_NOISE = 0.05
 LAG_NOISE = 100  # Offsets.
+SHARE_NOISE = 25  # Percentage points.
+MIN_SHARE_SAMPLES = 30  # Requests with records. A producer may put all records of one into the same partition.
 GENERATED = re.compile(
     r"""(?<=-)(?: (?:[b-df-hj-np-tv-xz24-9]{5,10}-)? [b-df-hj-np-tv-xz24-9]{5} )(?![a-z\d])  # a Kubernetes pod
     | [\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}  # a UUID
-    | (?<![a-z\d])(?=[a-f]*\d)[\da-f]{6,}(?![a-z\d])  # a hash or a container ID
+    | (?<![a-z\d])(?=[a-f]*\d|[a-f]{8})[\da-f]{4,}(?![a-z\d])  # a hash or a container ID
     | \d+""",
     re.VERBOSE | re.IGNORECASE,
 )
@@ -77,6 +79,32 @@ def _time(rows: list[Row], column: str, samples: str, noise: float, needed: int 
     return Level(max(times), 2, noise, "seconds") if times else None
 
 
+def _deliveries(row: Row) -> int:
+    return (row["fetches"] or 0) - (row["empty_fetches"] or 0)
+
+
+def _top_share(rows: list[Row], samples: Callable[[Row], int]) -> Level | None:
+    """Returns the average of the instances, weighted by their records."""
+    known = [row for row in rows if row["top_share"] is not None and samples(row) >= MIN_SHARE_SAMPLES]
+    if not (records := _total(known, "records")):
+        return None
+    return Level(sum(row["top_share"] * row["records"] for row in known) / records, 1.5, SHARE_NOISE, "percent")
+
+
+def _idle_members(rows: list[Row]) -> Level | None:
+    """Counts the members of a busy group that received nothing. One without Fetch requests may use another broker."""
+    if sum(map(_deliveries, rows)) < MIN_SHARE_SAMPLES:
+        return None
+    members = _grouped((row for row in rows if not row["left"]), lambda row: (row["client_id"], row["address"]))
+    empty = [own for _, own in members if _total(own, "records") == 0]
+    return Level(sum(bool(_total(own, "fetches")) or _total(own, "assigned") == 0 for own in empty), 1)
+
+
+def is_encrypted(tables: Tables) -> bool:
+    """Returns whether messages may be hidden in TLS, so that a count of 0 is unknown."""
+    return not tables["clients"] or any(row["encrypted"] for row in tables["summary"])
+
+
 def _producer(rows: list[Row], duration: float) -> Values:
     records, requests = _total(rows, "records"), sum(row["requests"] for row in rows)
     sent = _total(rows, "records", "failed", "unanswered")
@@ -87,6 +115,7 @@ def _producer(rows: list[Row], duration: float) -> Values:
         "codec": _setting(codec for each in codecs for codec in each),
         **_settings(rows, idempotent="idempotent", transactional="transactional"),
         "records/s": _rate(records, duration, (sent or 0) / requests),
+        "busiest partition's share": _top_share(rows, lambda row: row["requests"]),
         "records per request": _average(sent, requests),
         "bytes per record": _average(_total(rows, "bytes"), sent),
         "median response time": _time(rows, "time_p50", "requests", TIME_NOISE),
@@ -105,13 +134,14 @@ def _lag(rows: list[Row]) -> Level | None:
 
 def _consumer(rows: list[Row], duration: float) -> Values:
     records = _total(rows, "records")
-    burst = (records or 0) / max(sum((row["fetches"] or 0) - (row["empty_fetches"] or 0) for row in rows), 1)
+    burst = (records or 0) / max(sum(map(_deliveries, rows)), 1)
     waits = (None if row["max_wait"] is None else round(row["max_wait"] * 1000) for row in rows)
     return {
         **_settings(rows, group="group", protocol="group.protocol", isolation="isolation.level"),
         **_settings(rows, min_bytes="fetch.min.bytes"),
         "fetch.max.wait.ms": _setting(waits),
         "records/s": _rate(records, duration, burst),
+        "busiest partition's share": _top_share(rows, _deliveries),
         "redelivered records/s": _rate(_total(rows, "redelivered"), duration, burst),
         "median age": _time(rows, "age_p50", "records", AGE_NOISE),
     } | ({"committed lag at the end": _lag(rows)} if any(row["group"] for row in rows) else {})
@@ -182,8 +212,9 @@ def collect(tables: Tables, names: Names) -> dict[Subject, Values]:
     users = dict(_grouped(tables["producers"] + tables["consumers"], names.topic))
     for name in map(names.topic, sections["topic"]):
         subjects[Subject("topic", name)] = _settings(users.get(name, []), partitions="partitions")
+    readers = dict(_grouped(tables["consumers"], lambda row: row["group"]))
     for name, rows in _grouped(sections["group"], lambda row: row["group"]):
-        subjects[Subject("group", name)] = {"rebalances/s": _rate(_total(rows, "rebalances"), duration)}
+        subjects[Subject("group", name)] = {"rebalances/s": _rate(_total(rows, "rebalances"), duration), "idle members": _idle_members(readers.get(name, [])),}
     for name, rows in _grouped(tables["clients"], lambda row: pattern(row["client_id"])):
         subjects[Subject("client", name)] = _client(rows, duration)
     for kind, describe, rows in (
@@ -198,4 +229,7 @@ def collect(tables: Tables, names: Names) -> dict[Subject, Values]:
         for key, same in _grouped(rows, lambda row: (pattern(row["client_id"]), names.topic(row))):
             if Subject("client", key[0]) in subjects:  # A response without its request has no client.
                 subjects[Subject(kind, *key)] = describe(same, duration)
+    if is_encrypted(tables):
+        for values in subjects.values():
+            values.update({name: None for name, value in values.items() if isinstance(value, Rate) and not value.count})
     return subjects

@@ -19,6 +19,8 @@ def _ratio(one: float, other: float) -> float:
 def format_value(value: float | list[str], unit: str | None) -> str:
     if isinstance(value, list):
         return ", ".join(value)
+    if unit == "percent":
+        return f"{value:.0f} %"
     if unit == "seconds":
         return f"{format_value(value * 1000, None)} ms" if abs(value) < 1 else f"{format_value(value, None)} s"
     return f"{value:,.0f}" if abs(value) >= 10 else f"{value:.2g}"
