@@ -132,15 +132,18 @@ struct counter {
     uint16_t port; /* server port of the current connection */
 };
 
-static void add(const struct counter *counter, enum kafka_omitted_kind kind, int64_t count)
+static void add_to(const struct counter *counter, struct kafka_omitted *omitted, int64_t count)
 {
-    struct kafka_omitted *omitted = &counter->total->omitted[kind];
-
     if (count > 0) {
         omitted->count += (uint64_t)count;
         omitted->has_other_ports |= omitted->port != 0 && omitted->port != counter->port;
         omitted->port = omitted->port != 0 ? MIN(omitted->port, counter->port) : counter->port;
     }
+}
+
+static void add(const struct counter *counter, enum kafka_omitted_kind kind, int64_t count)
+{
+    add_to(counter, &counter->total->omitted[kind], count);
 }
 
 /* Returns the first uncaptured offset in `span`, or its end. Keep-alives and FINs make the edges inexact by 1. */
@@ -366,17 +369,15 @@ static uint16_t server_port(const struct counter *counter, const struct kafka_tc
     return is_broker_port(counter, high) ? high : low;
 }
 
-static enum kafka_omitted_kind classify_encrypted(const struct counter *counter, const struct kafka_tcp *tcp)
+static void count_encrypted(const struct counter *counter, const struct kafka_tcp *tcp)
 {
-    if (!kafka_is_related_port(counter->all, counter->settings, counter->port) &&
-        !kafka_is_related_port(counter->all, counter->settings, tcp->translated.port)) {
-        return KAFKA_OMITTED_TLS_OTHER;
+    add_to(counter, &counter->total->unread_tls, 1);
+    if (kafka_is_related_port(counter->all, counter->settings, counter->port) ||
+        kafka_is_related_port(counter->all, counter->settings, tcp->translated.port)) {
+        add(counter, KAFKA_OMITTED_TLS_NO_KEYS,
+            !tcp->has_tls_handshake || has_undecrypted_data(&tcp->flows[0]) || has_undecrypted_data(&tcp->flows[1]));
+        counter->total->missing_handshakes += !tcp->has_tls_handshake;
     }
-    if (!tcp->has_tls_handshake) {
-        return KAFKA_OMITTED_TLS_NO_HANDSHAKE;
-    }
-    return has_undecrypted_data(&tcp->flows[0]) || has_undecrypted_data(&tcp->flows[1]) ? KAFKA_OMITTED_TLS_NO_KEYS
-                                                                                        : KAFKA_OMITTED_TLS_OTHER;
 }
 
 /* Returns whether a connection without Kafka messages should have had some, if it had any data. */
@@ -422,7 +423,7 @@ void kafka_coverage_count(const struct kafka_coverage *tracked, const struct kaf
         } else if (!is_readable && tcp->tls_failure != NULL && kafka_is_related_port(all, settings, counter.port)) {
             add(&counter, KAFKA_OMITTED_TLS_FAILED, 1);
         } else if (!is_readable && (tcp->has_tls_handshake || tcp->has_tls_data)) {
-            add(&counter, classify_encrypted(&counter, tcp), 1);
+            count_encrypted(&counter, tcp);
         } else if (is_readable || may_be_kafka(&counter, tcp) ||
                    (tcp->client != NULL && tcp->client->copy_messages > 0)) {
             count_kafka(&counter, tcp);

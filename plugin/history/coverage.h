@@ -34,10 +34,8 @@ enum kafka_omitted_kind {
     KAFKA_OMITTED_ONE_WAY,
     KAFKA_OMITTED_OTHER_DISSECTOR,
     KAFKA_OMITTED_TLS_NO_KEYS,
-    KAFKA_OMITTED_TLS_NO_HANDSHAKE,
     KAFKA_OMITTED_TLS_PARTIAL,
     KAFKA_OMITTED_TLS_FAILED, /* in the handshake; relevant only if there are no messages */
-    KAFKA_OMITTED_TLS_OTHER,  /* on unrelated ports or without data; relevant only if there are no messages */
     KAFKA_OMISSION_KINDS,
 };
 
@@ -66,6 +64,8 @@ struct kafka_relay {
 struct kafka_coverage {
     uint64_t messages;  /* messages and log file chunks that were read */
     uint64_t truncated; /* among them, those whose end is missing */
+    struct kafka_omitted unread_tls; /* KAFKA_OMITTED_TLS_NO_KEYS, plus connections on unrelated ports or without data */
+    uint64_t missing_handshakes;     /* among KAFKA_OMITTED_TLS_NO_KEYS */
     struct kafka_omitted omitted[KAFKA_OMISSION_KINDS];
     bool has_kafka;  /* the start of a request or an ICMP error was seen, even if `messages` is 0 */
     bool has_copies; /* of Kafka connections (net/copies.h) */

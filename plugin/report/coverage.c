@@ -12,7 +12,6 @@
 #include "model/usage.h"
 #include "report/names.h"
 
-#define KEY_LOG_OPTION "-o tls.keylog_file:FILE"
 #define COPY_COMMAND   "tshark -r FILE -w NEW -Y '{filter}'"
 
 static const struct {
@@ -118,12 +117,8 @@ static const struct {
     [KAFKA_OMITTED_TLS_NO_KEYS] = {KAFKA_GAP_TLS_CONNECTIONS,
                                    {.kind = "tls-no-keys",
                                     "not decrypted",
-                                    "if this is Kafka traffic, supply its keys with {option}",
-                                    .option = KEY_LOG_OPTION}},
-    [KAFKA_OMITTED_TLS_NO_HANDSHAKE] = {KAFKA_GAP_TLS_CONNECTIONS,
-                                        {.kind = "tls-no-handshake",
-                                         "not decrypted because the capture lacks the handshake",
-                                         "start capturing before the clients connect"}},
+                                    "if this is Kafka, capture it with kafka-pcap record, or supply keys with {option}",
+                                    .option = "-o tls.keylog_file:FILE"}},
     [KAFKA_OMITTED_TLS_PARTIAL] = {KAFKA_GAP_TLS_CONNECTIONS,
                                    {.kind = "tls-partial",
                                     "only partly decrypted",
@@ -131,11 +126,6 @@ static const struct {
     [KAFKA_OMITTED_TLS_FAILED] =
         {KAFKA_GAP_TLS_CONNECTIONS,
          {.kind = "tls-failed", "not established", "{option} lists failed handshakes", .option = "-z kafka,errors"}},
-    [KAFKA_OMITTED_TLS_OTHER] = {KAFKA_GAP_TLS_CONNECTIONS,
-                                 {.kind = "tls-other",
-                                  "not decrypted or carried no Kafka messages",
-                                  "decryption needs the handshake and {option}",
-                                  .option = KEY_LOG_OPTION}},
 };
 
 /* Fewer equal batches may be a coincidence, unless there are no others. */
@@ -157,9 +147,13 @@ struct kafka_coverage kafka_coverage_counts(enum kafka_extent extent)
     kafka_tcp_hook_add_coverage(&coverage);
     if (coverage.messages > 0) {
         coverage.omitted[KAFKA_OMITTED_TLS_FAILED] = (struct kafka_omitted){0};
-        coverage.omitted[KAFKA_OMITTED_TLS_OTHER] = (struct kafka_omitted){0};
     } else if (kafka_options().use_builtin) {
         coverage = (struct kafka_coverage){0};
+    } else {
+        /* Any TLS connection may be the missing traffic. A broker's port is the best one to name. */
+        struct kafka_omitted *encrypted = &coverage.omitted[KAFKA_OMITTED_TLS_NO_KEYS];
+        coverage.unread_tls.port = encrypted->count > 0 ? encrypted->port : coverage.unread_tls.port;
+        *encrypted = coverage.unread_tls;
     }
     return coverage;
 }
@@ -197,24 +191,31 @@ static const char *leg_filter(wmem_allocator_t *scope, const struct kafka_covera
     return wmem_strbuf_get_str(filter);
 }
 
+static bool is_empty(const struct kafka_coverage *coverage)
+{
+    return coverage->messages + before_resets.messages == 0 && !coverage->has_kafka && coverage->tunnel_count == 0;
+}
+
 /* Returns the warning of a kind, with the remedy that suits this capture. */
 static struct kafka_warning select_warning(wmem_allocator_t *scope, const struct kafka_coverage *coverage,
                                            enum kafka_omitted_kind kind)
 {
     const struct kafka_omitted *omitted = coverage->omitted;
     struct kafka_warning warning = omissions[kind].warning;
-    bool needs_keys = kind == KAFKA_OMITTED_TLS_NO_KEYS || kind == KAFKA_OMITTED_TLS_OTHER;
+    bool needs_keys = kind == KAFKA_OMITTED_TLS_NO_KEYS;
 
     if (needs_keys && coverage->is_redacted) {
         warning = (struct kafka_warning){.kind = "tls-redacted",
                                          "not decrypted, and overwritten by the redaction",
                                          "do not share the keys, but redact the original again with --keylog"};
+    } else if (needs_keys && coverage->missing_handshakes == omitted[kind].count) {
+        warning.option = NULL;
+        warning.problem = "not decrypted because the capture lacks the handshake";
+        warning.remedy = "capture and log keys before the clients connect, as kafka-pcap record does";
     } else if (needs_keys && has_key_log()) {
         warning.option = NULL;
-        warning.remedy =
-            kind == KAFKA_OMITTED_TLS_OTHER
-                ? "decryption needs the handshake and its keys in the key log"
-                : "if this is Kafka traffic, the key log may lack its keys: start logging before clients connect";
+        warning.problem = coverage->messages == 0 ? "not decrypted or carried no Kafka messages" : warning.problem;
+        warning.remedy = "if this is Kafka, the key log may lack its keys: capture and log before the clients connect";
     } else if (kind == KAFKA_OMITTED_REORDERED &&
                omitted[KAFKA_OMITTED_LOST].count + omitted[KAFKA_OMITTED_TRUNCATED].count > 0) {
         warning.kind = "reordered-with-gaps";
@@ -223,6 +224,9 @@ static struct kafka_warning select_warning(wmem_allocator_t *scope, const struct
         warning.filter = leg_filter(scope, coverage);
     } else if (kind == KAFKA_OMITTED_OTHER_DISSECTOR) {
         warning.option = wmem_strdup_printf(scope, "-d tcp.port==%u,kafka", omitted[kind].port);
+    }
+    if (needs_keys && is_empty(coverage) && !coverage->is_redacted) {
+        warning.kind = "only-tls";
     }
     return warning;
 }
@@ -422,19 +426,15 @@ static void check_key_log(struct kafka_warnings *warnings, wmem_allocator_t *sco
 
 static void warn_about_absence(struct kafka_warnings *warnings, const struct kafka_coverage *coverage)
 {
-    const struct kafka_omitted *omitted = coverage->omitted;
-    bool is_empty = before_resets.messages == 0 && !coverage->has_kafka && coverage->tunnel_count == 0;
+    bool has_tls = coverage->unread_tls.count > 0;
 
     if (kafka_options().use_builtin) {
         KAFKA_WARN(warnings, "builtin-dissector",
                    "no Kafka messages were read because the built-in dissector is selected", "use {option}",
                    .option = "-o kafka.use_builtin:FALSE");
-    } else if (is_empty &&
-               omitted[KAFKA_OMITTED_TLS_NO_KEYS].count + omitted[KAFKA_OMITTED_TLS_NO_HANDSHAKE].count > 0) {
-        KAFKA_WARN(warnings, "only-tls", "no Kafka messages were found outside TLS");
-    } else if (is_empty) {
+    } else if (is_empty(coverage) && (!has_tls || coverage->is_redacted)) {
         KAFKA_WARN(warnings, "no-messages", "no Kafka messages were found",
-                   "check the capture filter, and that kafka.tcp.ports lists the brokers' ports");
+                   has_tls ? NULL : "check the capture filter, and that kafka.tcp.ports lists the brokers' ports");
     }
 }
 

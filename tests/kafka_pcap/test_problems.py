@@ -132,3 +132,18 @@ EMPTY, ONLY_TLS = Problem("warning", "no-messages", "empty"), Problem("warning",
 )
 def test_warnings_of_chunks_are_condensed(chunks: list[Problem], expected: list[str]) -> None:
     assert [each.message for each in summarize([[each] for each in chunks])] == expected
+
+
+@pytest.mark.usefixtures("installed")
+@pytest.mark.parametrize("command", ["findings", "summary", "compare", pytest.param("report", marks=pytest.mark.slow)])
+def test_one_warning_about_keys(scratch: Path, command: str) -> None:
+    paths = (case(f"incidents/{name}-tls") for name in ("closed-at-fixed-age", "flush-each-record"))
+    stderr = kafka_pcap(command, *paths, *(["-o", scratch / "a.html"] if command == "report" else [])).stderr
+    (line,) = (line for line in stderr.splitlines() if "TLS" in line)
+    assert "36 TLS connections" in line and "kafka-pcap record" in line and "--keylog FILE" in line
+
+
+@pytest.mark.parametrize("kind", problems.NO_KEYS)
+def test_chunks_have_one_warning_about_keys(kind: str) -> None:
+    (found,) = summarize([[replace(ONLY_TLS, count=3, option="a")], [replace(ONLY_TLS, kind=kind, count=2)]])
+    assert (found.kind, found.problem) == (kind, "at least 3 TLS connections were not decrypted")

@@ -110,7 +110,7 @@ def test_incomplete_capture() -> None:
     rows, (warning,) = dialog(case("segment-not-captured"), "records")
     assert (len(rows), parse_omissions(warning)) == (20, {"lost": 1})
     rows, warnings = dialog(case("tls-without-keys"), "topics")
-    assert (rows, parse_omissions("\n".join(warnings))) == ([], {"no Kafka": 1, "no keys": 1})
+    assert (rows, parse_omissions("\n".join(warnings))) == ([], {"no keys": 1})
 
 
 def test_row_limit(scratch: Path) -> None:

@@ -494,7 +494,7 @@ static bool is_unreadable(void)
     return !kafka_wants_findings() || coverage.truncated > coverage.messages / 2 ||
            omitted[KAFKA_OMITTED_ONLY_IN_COPY].count > coverage.messages ||
            coverage.messages <= omitted[KAFKA_OMITTED_UNKNOWN].count + omitted[KAFKA_OMITTED_UNIDENTIFIED].count ||
-           omitted[KAFKA_OMITTED_TLS_NO_KEYS].count > 0 || omitted[KAFKA_OMITTED_TLS_NO_HANDSHAKE].count > 0;
+           omitted[KAFKA_OMITTED_TLS_NO_KEYS].count > 0;
 }
 
 static void set_outcome(struct kafka_report *report)

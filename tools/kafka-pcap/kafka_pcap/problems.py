@@ -13,6 +13,9 @@ from kafka_pcap.console import log
 
 # These hold for a ring only if each of its chunks has one of them.
 NO_MESSAGES = ("only-tls", "no-messages", "builtin-dissector")
+# A run has at most one of these: the first if it found no message.
+NO_KEYS = ("only-tls", "tls-no-keys")
+KEYS_REMEDY = "if this is Kafka, capture it with kafka-pcap record, or supply the handshakes and --keylog FILE"
 # The notes on --topic and --group.
 NOT_SEEN, FILTERED = ("topic-not-seen", "group-not-seen"), ("filtered-findings", "filtered-events")
 # In warnings about the input, the plugin excludes the overlap from counts with these units.
@@ -92,7 +95,8 @@ def read_table(path: Path) -> list[Problem]:
     for row in map(json.loads, path.read_bytes().splitlines() if path.exists() else []):
         if row["remedy"] and row["option"]:
             row["remedy"] = row["remedy"].replace(row["option"], _own_option(row["option"]))
-        row |= OWN_WORDING.get(row["kind"], {})
+        if row["remedy"] or row["kind"] != "no-messages":
+            row |= OWN_WORDING.get(row["kind"], {})
         found.append(Problem(**{field.name: row.get(field.name) for field in fields(Problem)}))
     return found
 
@@ -106,8 +110,20 @@ def has_error(problems: Iterable[Problem]) -> bool:
     return any(problem.severity == "error" for problem in problems)
 
 
+def join_encrypted(problems: list[Problem]) -> list[Problem]:
+    """Replaces the warnings of several captures about missing keys with one."""
+    copies = distinct(each for each in problems if each.kind in NO_KEYS)
+    if len(copies) < 2:
+        return problems
+    remedy = copies[0].remedy if len({each.remedy for each in copies}) == 1 else KEYS_REMEDY
+    template = f"{{count}} TLS connections in {len(copies)} captures were not decrypted"
+    joined = Problem("warning", "tls-no-keys", "", remedy, template=template)
+    joined = joined.with_count(sum(each.count or 1 for each in copies), any(each.at_least for each in copies))
+    return [*(each for each in problems if each.kind not in NO_KEYS), joined]
+
+
 def log_all(problems: Iterable[Problem]) -> None:
-    for problem in distinct(problems):
+    for problem in join_encrypted(distinct(problems)):
         log(f"{problem.severity}: {problem.message}")
 
 
@@ -138,15 +154,22 @@ def _subtract_rechecked(combined: list[Problem]) -> list[Problem]:
 
 def summarize(chunks: list[list[Problem]]) -> list[Problem]:
     """Returns one warning of each kind and remedy, given the warnings of every chunk of a ring or file."""
+    is_empty = all(any(each.kind in NO_MESSAGES for each in warnings) for warnings in chunks)
     kinds = defaultdict(list)
-    for position, warnings in enumerate(chunks):
+    for warnings in chunks:
         for each in distinct(warnings):
-            if position > 0 and each.kind == "tls-no-handshake":  # It may be in an earlier chunk.
-                remedy = "this needs --keylog FILE and each connection's handshake"
-                each = Problem("warning", "tls-no-keys", "TLS was not decrypted", remedy)
+            if len(chunks) > 1 and each.kind in NO_KEYS and each.count:  # A handshake may be in another chunk.
+                each = replace(
+                    each,
+                    kind="only-tls" if is_empty else "tls-no-keys",
+                    problem="1 TLS connection was not decrypted",
+                    template="{count} TLS connections were not decrypted",
+                    remedy=KEYS_REMEDY,
+                    option="-o tls.keylog_file:FILE",
+                ).with_count(each.count, at_least=False)
             kinds[each.kind, each.option, each.filter, each.count is None and each.message].append(each)
     combined = _subtract_rechecked(list(map(_combine, kinds.values())))
     others = [each for each in combined if each.kind not in NO_MESSAGES]
-    if all(any(each.kind in NO_MESSAGES for each in warnings) for warnings in chunks):
+    if is_empty:
         return [each for kind in NO_MESSAGES for each in combined if each.kind == kind][:1] + others
     return others

@@ -43,13 +43,13 @@ def _scan(path: Path) -> captures.Capture:
     raise Error(f"{name}: compare needs a capture that fits in memory; select a period with editcap -A and -B")
 
 
-def _read(capture: captures.Capture, args: argparse.Namespace) -> tuple[Tables, int]:
-    """Returns the tables and the exit status. Logs the warnings."""
+def _read(capture: captures.Capture, args: argparse.Namespace, warnings: list[problems.Problem]) -> tuple[Tables, int]:
+    """Returns the tables and the exit status. Adds to `warnings`."""
     ran = whole.read(
         Joined([capture]), args.tshark, ingest.tshark_arguments(args), dict.fromkeys(TABLES, ",format=json")
     )
     tables, name = {table: ran.rows(table) for table in TABLES}, captures.label(capture.path, is_short=True)
-    problems.log_all(
+    warnings.extend(
         replace(each, source=name) for each in ran.problems if each.severity != "note" or each.kind == "remedy"
     )
     if not (tables["summary"] and tables["summary"][0]["duration"] and (tables["clients"] or tables["findings"])):
@@ -76,7 +76,11 @@ def run(args: argparse.Namespace) -> int:
     """Returns 0, or 2 if a part of a file could not be read. Raises Error or OSError."""
     with pipes.as_files([args.before, args.after]) as paths:
         scanned = list(map(_scan, paths))
-        (before, old_status), (after, new_status) = (_read(capture, args) for capture in scanned)
+        warnings: list[problems.Problem] = []
+        try:
+            (before, old_status), (after, new_status) = (_read(capture, args, warnings) for capture in scanned)
+        finally:
+            problems.log_all(warnings)
     found, unknown = differences.find(before, after)
     use_utf8_output()
     if args.format == "json":

@@ -29,7 +29,7 @@ REMEDIES = {
     ),
 }
 # The kinds of warnings whose remedy does not apply, because the recording has the ports and the keys.
-IRRELEVANT_REMEDIES = ("no-messages", "unrecognized-bytes", "tls-no-keys", "tls-other")
+IRRELEVANT_REMEDIES = ("no-messages", "unrecognized-bytes", "tls-no-keys", "only-tls")
 TLS_COST = 3  # The bytes that tshark keeps for each byte that it decrypts.
 MAX_WARNINGS = 10
 QUIET_TIME = 20  # Seconds without any packet, until the user is warned.

@@ -75,7 +75,7 @@ def _check_traffic(tables: Tables, found: list[Problem]) -> None:
 def _render(tables: Tables, found: list[Problem]) -> str:
     """Sorts the problems into the sections of the page. Their details are omitted, because they quote the capture."""
     gaps, unnamed, notes, unknowns = [], [], [], []
-    for each in found:
+    for each in problems.join_encrypted(found):
         text = replace(each, detail=None).message
         if each.kind == "unconfirmed-names":
             unnamed.append(text)
