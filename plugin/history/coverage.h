@@ -64,8 +64,9 @@ struct kafka_relay {
 struct kafka_coverage {
     uint64_t messages;  /* messages and log file chunks that were read */
     uint64_t truncated; /* among them, those whose end is missing */
-    struct kafka_omitted unread_tls; /* KAFKA_OMITTED_TLS_NO_KEYS, plus connections on unrelated ports or without data */
-    uint64_t missing_handshakes;     /* among KAFKA_OMITTED_TLS_NO_KEYS */
+    struct kafka_omitted
+        unread_tls;              /* KAFKA_OMITTED_TLS_NO_KEYS, plus connections on unrelated ports or without data */
+    uint64_t missing_handshakes; /* among KAFKA_OMITTED_TLS_NO_KEYS */
     struct kafka_omitted omitted[KAFKA_OMISSION_KINDS];
     bool has_kafka;  /* the start of a request or an ICMP error was seen, even if `messages` is 0 */
     bool has_copies; /* of Kafka connections (net/copies.h) */

@@ -372,7 +372,9 @@ void kafka_times_track_response(wmem_allocator_t *scope, struct kafka_exchange *
         .throttle_time = response->throttle_time,
         .first = response->arrival.first,
         .last = response->arrival.last.time,
-        .unmatched_end = exchange != NULL ? previous->unmatched_end : kafka_time_add(response->arrival.last.time, ms_to_ns(response->throttle_time)),
+        .unmatched_end = exchange != NULL
+                             ? previous->unmatched_end
+                             : kafka_time_add(response->arrival.last.time, ms_to_ns(response->throttle_time)),
         .cause = previous->cause,
         .delays = previous->delays,
     };

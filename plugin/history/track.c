@@ -475,8 +475,23 @@ static void track_response(const struct kafka_decoded *response, struct kafka_wa
     kafka_metadata_track(response);
 }
 
-/* The default of max.in.flight.requests.per.connection. */
-#define MAX_EARLY_INFERENCES 5
+/* A throttled response is small: that to a Fetch has no records. */
+#define MAX_DEFERRED_SIZE 16384
+
+/* Keeps a copy of the latest response before a connection's first request, because inferring its API is expensive. */
+static void defer_response(const struct kafka_received_pdu *received)
+{
+    struct kafka_connection *connection = received->connection;
+    size_t size = MIN(received->bytes.captured, received->bytes.limit);
+
+    wmem_free(connection->scope, g_steal_pointer(&connection->deferred));
+    if (size <= MAX_DEFERRED_SIZE) {
+        connection->deferred = wmem_alloc(connection->scope, sizeof *received + size);
+        *connection->deferred = *received;
+        connection->deferred->bytes.data = memcpy(connection->deferred + 1, received->bytes.data, size);
+        connection->deferred->bytes.captured = size;
+    }
+}
 
 /* Reads the throttle time of a response whose request was not captured. If its candidates disagree, it is uncertain. */
 static void assume_throttling(struct kafka_response_timing *response, const struct kafka_assumption *assumption,
@@ -493,7 +508,9 @@ static void assume_throttling(struct kafka_response_timing *response, const stru
         is_flexible &= kafka_versions_has(api->response->flexible, version);
         response->throttle_time = MAX(response->throttle_time, time);
     }
-    response->throttling = !is_certain ? KAFKA_THROTTLING_UNKNOWN : is_flexible ? KAFKA_THROTTLING_MUTES : response->throttling;
+    response->throttling = !is_certain   ? KAFKA_THROTTLING_UNKNOWN
+                           : is_flexible ? KAFKA_THROTTLING_MUTES
+                                         : response->throttling;
 }
 
 /* Computes the response time breakdown. `api` is NULL for an unmatched response. */
@@ -515,10 +532,9 @@ static void track_times(struct kafka_history *history, const struct kafka_receiv
         connection->throttling = KAFKA_THROTTLING_MUTES;
     }
     response.throttling = connection->throttling;
-    /* Inference is expensive, so it stops early on a connection whose requests are not captured. */
-    if (exchange == NULL && !kafka_tcp_is_copy(connection->tcp) &&
-        (connection->last_request != NULL ||
-         (connection->lost_frame != 0 && connection->early_inferences++ < MAX_EARLY_INFERENCES))) {
+    if (exchange == NULL && connection->last_request == NULL) {
+        defer_response(received);
+    } else if (exchange == NULL && !kafka_tcp_is_copy(connection->tcp)) {
         assume_throttling(&response, kafka_infer_response(history, connection, received->pdu, &bytes), &bytes);
     }
     kafka_times_track_response(history->scope, exchange, &connection->last_response, &response);
@@ -657,6 +673,11 @@ const struct kafka_decoded *kafka_track(struct kafka_history *history, wmem_allo
     if (!received->to_broker) {
         track_times(history, received, api, &wait);
     } else if (exchange != NULL) {
+        if (connection->deferred != NULL &&
+            connection->deferred->arrival.last.frame == connection->last_response.frame) {
+            track_times(history, connection->deferred, NULL, &wait);
+        }
+        wmem_free(connection->scope, g_steal_pointer(&connection->deferred));
         kafka_times_track_request(history->scope, exchange, &arrival->first);
         kafka_order_find_response(history, connection, exchange);
     }

@@ -28,8 +28,9 @@ static void read_content(struct sighting *sighting, const struct kafka_tcp_segme
     const uint8_t *timestamp = kafka_tcp_find_option(segment, KAFKA_TCP_TIMESTAMPS, 4);
 
     sighting->has_timestamp = timestamp != NULL;
-    sighting->content = timestamp != NULL ? kafka_load32(timestamp) : 0;
-    if (!sighting->has_timestamp) {
+    if (timestamp != NULL) {
+        sighting->content = kafka_load32(timestamp);
+    } else {
         sighting->content = kafka_fingerprint(segment->flags & (KAFKA_TCP_SYN | KAFKA_TCP_FIN), segment->payload,
                                               MIN(segment->captured, COMPARED_BYTES));
     }

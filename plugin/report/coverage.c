@@ -12,7 +12,7 @@
 #include "model/usage.h"
 #include "report/names.h"
 
-#define COPY_COMMAND   "tshark -r FILE -w NEW -Y '{filter}'"
+#define COPY_COMMAND "tshark -r FILE -w NEW -Y '{filter}'"
 
 static const struct {
     const char *noun;

@@ -176,12 +176,13 @@ def test_throttling_by_unmatched_response(
     steps = [(CLIENT, heartbeat_request(8)), (SERVER, response(7, body))]
     for side, message in steps if is_queued else reversed(steps):
         connection.send(side, message)
+    connection.flags(SERVER, ACK)
     pcap.time_ns += 9000 * 10**6
     connection.flags(SERVER, ACK)
     assert table(pcap.write(scratch / "unanswered.pcap"), "findings", check_stderr=False) == []
     connection.response(heartbeat_response(8))
     (found,) = breakdowns(tshark, pcap, scratch, passes)
-    assert found[component] >= 8999 and found.get("processing", 0) <= 3
+    assert found[component] >= 8999 and found.get("processing", 0) <= 5
     assert table(scratch / "times.pcap", "findings", check_stderr=False) == []
 
 

@@ -72,7 +72,7 @@ struct series {
     int64_t min_age;
     int64_t max_age;
     struct kafka_evidence closes; /* of those connections */
-    int64_t max_working_age; /* at the last response */
+    int64_t max_working_age;      /* at the last response */
 };
 
 /* The drops between one client address and one listener. */
@@ -282,7 +282,8 @@ static void add_age(struct series *series, const struct kafka_link *link)
     series->min_age = series->aged++ == 0 ? age : MIN(series->min_age, age);
     series->max_age = MAX(series->max_age, age);
     series->max_working_age = MAX(series->max_working_age, kafka_time_between(&link->tcp->first.time, working));
-    series->lacks_sasl |= !link->is_encrypted && (link->connection == NULL || link->connection->authentications == NULL);
+    series->lacks_sasl |=
+        !link->is_encrypted && (link->connection == NULL || link->connection->authentications == NULL);
     kafka_evidence_add(&series->closes, &(struct kafka_frame_time){link->closed.frame, link->closed.time});
 }
 
@@ -346,9 +347,10 @@ static void describe_time_limit(struct kafka_finding_report *report, struct kafk
     }
     const char *youngest = kafka_describe_duration(report, series->min_age);
     const char *oldest = kafka_describe_duration(report, series->max_age);
-    kafka_finding_observe(report, finding, "All %" PRId64 "%s were %s old", series->aged,
-                          series->aged < series->links.count ? " whose start was captured" : "",
-                          g_str_equal(youngest, oldest) ? oldest : wmem_strdup_printf(report->scope, "%s to %s", youngest, oldest));
+    kafka_finding_observe(
+        report, finding, "All %" PRId64 "%s were %s old", series->aged,
+        series->aged < series->links.count ? " whose start was captured" : "",
+        g_str_equal(youngest, oldest) ? oldest : wmem_strdup_printf(report->scope, "%s to %s", youngest, oldest));
     if (may_be_session || spread <= tolerance) {
         finding->advice =
             may_be_session ? KAFKA_ADVICE_CONNECTION_DROPPED_SESSION : KAFKA_ADVICE_CONNECTION_DROPPED_LIFETIME;

@@ -233,9 +233,9 @@ def test_ages_at_the_close(t: Traffic, ages=(10000, 11000, 12000), is_encrypted=
         tcp = t.connection() if number < unseen else t.connection().open()
         for step, pause in enumerate((0, age, 0)):
             t.wait(pause)
-            tcp.request(tls_record() if is_encrypted else messages.heartbeat_request(step))
+            tcp.request(tls_record() if is_encrypted else messages.metadata_request(step, []))
             if step < 2:
-                tcp.response(tls_record() if is_encrypted else messages.heartbeat_response(step))
+                tcp.response(tls_record() if is_encrypted else messages.metadata_response(step, []))
         tcp.flags(SERVER, FIN | ACK)
 
 
@@ -416,7 +416,7 @@ def test_window_scaling(t: Traffic, scaling=(), handshake=True, window=60000):
     tcp.syn_options = dict.fromkeys(scaling, bytes.fromhex("020405b4 01 030307"))
     if handshake:
         tcp.open()
-    message = messages.produce_request(1, records=Batch([Record(0, None, bytes(20 * window))]).encode())
+    message = messages.produce_request(1, bytes(Batch([Record(0, None, bytes(20 * window))])))
     for start in range(0, len(message), window):
         tcp.request(message[start : start + window])
         t.wait(300)
