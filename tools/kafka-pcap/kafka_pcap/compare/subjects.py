@@ -214,7 +214,10 @@ def collect(tables: Tables, names: Names) -> dict[Subject, Values]:
         subjects[Subject("topic", name)] = _settings(users.get(name, []), partitions="partitions")
     readers = dict(_grouped(tables["consumers"], lambda row: row["group"]))
     for name, rows in _grouped(sections["group"], lambda row: row["group"]):
-        subjects[Subject("group", name)] = {"rebalances/s": _rate(_total(rows, "rebalances"), duration), "idle members": _idle_members(readers.get(name, [])),}
+        subjects[Subject("group", name)] = {
+            "rebalances/s": _rate(_total(rows, "rebalances"), duration),
+            "idle members": _idle_members(readers.get(name, [])),
+        }
     for name, rows in _grouped(tables["clients"], lambda row: pattern(row["client_id"])):
         subjects[Subject("client", name)] = _client(rows, duration)
     for kind, describe, rows in (
