@@ -182,7 +182,7 @@ def test_throttling_by_unmatched_response(
     assert table(pcap.write(scratch / "unanswered.pcap"), "findings", check_stderr=False) == []
     connection.response(heartbeat_response(8))
     (found,) = breakdowns(tshark, pcap, scratch, passes)
-    assert found[component] >= 8999 and found.get("processing", 0) <= 5
+    assert found[component] == pytest.approx(9000, abs=2) and found.get("processing", 0) <= 5
     assert table(scratch / "times.pcap", "findings", check_stderr=False) == []
 
 

@@ -415,7 +415,9 @@ def test_window_scaling(t: Traffic, scaling=(), handshake=True, window=60000):
     tcp = t.connection()
     tcp.syn_options = dict.fromkeys(scaling, bytes.fromhex("020405b4 01 030307"))
     if handshake:
-        tcp.open()
+        tcp.send_syn()
+        t.wait(300)
+        tcp.complete_handshake()
     message = messages.produce_request(1, bytes(Batch([Record(0, None, bytes(20 * window))])))
     for start in range(0, len(message), window):
         tcp.request(message[start : start + window])
