@@ -80,15 +80,9 @@ struct kafka_tcp_connections *kafka_tcp_connections_new(wmem_allocator_t *scope)
 
 uint32_t kafka_tcp_timestamp(const struct kafka_tcp_segment *segment)
 {
-    const uint8_t *options = segment->options;
+    const uint8_t *value = kafka_tcp_find_option(segment, KAFKA_TCP_TIMESTAMPS, 4);
 
-    for (uint32_t i = 0; i + 6 <= segment->options_length && options[i] != 0;
-         i += options[i] == 1 ? 1U : MAX(options[i + 1], 2U)) {
-        if (options[i] == 8) {
-            return kafka_load32(options + i + 2);
-        }
-    }
-    return 0;
+    return value != NULL ? kafka_load32(value) : 0;
 }
 
 /* The first sequence number becomes offset 0. */

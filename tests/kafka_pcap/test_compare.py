@@ -23,6 +23,7 @@ from tests.common.traffic import Client, Topic, Traffic
 from tests.common.tshark import REPO
 from tests.kafka_pcap.command import Outcome, kafka_pcap
 from tests.report.findings.test_independent import outage_and_errors
+from tests.report.measured.test_connections import connect, record
 
 pytestmark = pytest.mark.usefixtures("installed")
 
@@ -85,6 +86,41 @@ def test_slower_broker() -> None:
     found = lines(compare_shop("slow-broker"))
     assert re.fullmatch(r"broker 1: median processing time of Fetch 1\.\d ms → 8\d ms", found[1])
     assert re.fullmatch(r"producer checkout-\* \(orders\): median response time 0\.\d+ ms → 8\d ms", found[2])
+
+
+def test_without_keys(scratch: Path) -> None:
+    def encrypted(delay: int) -> Path:
+        traffic = Traffic()
+        tcp = connect(traffic, delay)
+        for _ in range(10000 // delay):
+            tcp.request(record(1000))
+            traffic.wait(delay)
+            tcp.response(record(50))
+        return traffic.write(scratch / f"{delay}.pcap")
+
+    assert lines(kafka_pcap("compare", encrypted(10), encrypted(100))) == [
+        f"path from 10.0.0.1 to 10.0.1.1:9092: {change}"
+        for change in (
+            "round trip 10 ms → 100 ms",
+            "turns/s 100 → 9.9",
+            "median wait in a turn 10 ms → 100 ms",
+            "bytes/s sent 99,900 → 9,901",
+        )
+    ] + ["and 1 more; see --format json"]
+    ends = (case(f"delayed/80-ms-tls-1-2-at-{end}") for end in ("client", "broker"))
+    assert not [line for line in lines(kafka_pcap("compare", *ends)) if "path" in line]
+
+
+def test_an_unknown_round_trip_is_no_slower_broker(scratch: Path) -> None:
+    def distant(has_handshake: bool) -> Path:
+        traffic = Traffic()
+        client = Client(traffic)
+        client.tcp = connect(traffic, 200) if has_handshake else traffic.connection()
+        for offset in range(20):
+            client.commit(offset, delay=203)
+        return traffic.write(scratch / f"{has_handshake}.pcap")
+
+    assert lines(kafka_pcap("compare", distant(True), distant(False))) == ["No clear differences"]
 
 
 def test_omitted_lines_are_counted(compare) -> None:

@@ -164,3 +164,11 @@ def test_partitions_that_need_an_old_request_are_counted(scratch, capsys):
     assert db.fetchall() == [("AddPartitionsToTxn", "answered", None)]
     assert db.execute("FROM partitions").fetchall() == []
     assert "partitions, batches and errors may be missing: 1\n" in capsys.readouterr().err
+
+
+def test_connections_span_the_chunks() -> None:
+    path = case("incidents/flush-each-record-tls")
+    db = ingest(path, "--chunk-size=500K", "--overlap=100K")
+    names = "first_frame", "client_port", "bytes_sent", "bytes_received", "rtt", "turns"
+    rows = db.execute(f"SELECT {', '.join(names)} FROM connections ORDER BY 1").fetchall()
+    assert len(rows) == 12 and rows == [pick(row, *names) for row in table(path, "connections", check_stderr=False)]

@@ -34,8 +34,8 @@
 /* Limits the partitions whose leaders are checked, over all producers. */
 #define MAX_LEADER_CHECKS 1000000
 
-/* An upper bound is mentioned if it exceeds the longest measured round trip by this much. */
-#define MIN_EXCESS_BOUND (10 * KAFKA_MILLISECOND)
+/* A second path is mentioned for its round trip if that may be longer by this much. */
+#define MIN_EXCESS_TIME (10 * KAFKA_MILLISECOND)
 
 /* A sum, and the subject with the largest term. */
 struct standout {
@@ -591,46 +591,47 @@ static const char *path_name(const struct context *context, const struct kafka_t
                               broker->node.id >= 0 ? kafka_name_broker(context->report, broker) : broker->target);
 }
 
+static void append_turns(const struct context *context, wmem_strbuf_t *line, const struct kafka_tcp_path *path)
+{
+    wmem_strbuf_append_printf(line, "%s%s: %s, median %s sent, %s wait, %s back",
+                              wmem_strbuf_get_len(line) > 0 ? "; " : "", path_name(context, path),
+                              kafka_describe_count(context->report, path->turns.waits.count, "turn"),
+                              size(context, kafka_histogram_median(&path->turns.sent)),
+                              duration(context, kafka_histogram_median(&path->turns.waits)),
+                              size(context, kafka_histogram_median(&path->turns.received)));
+}
+
 /* Shows the encrypted paths with the most turns, the most bytes and the longest round trip. Empty if there are none. */
 static void describe_encrypted(const struct context *context, wmem_strbuf_t *line)
 {
-    enum { TURNS, BYTES, ROUND_TRIP, RANKINGS };
-    struct kafka_lru *shown = kafka_lru_new_totals(context->report->scope, 0);
+    const struct kafka_tcp_path *busiest = NULL;
+    const struct kafka_tcp_path *largest = NULL;
+    const struct kafka_tcp_path *longest = NULL;
     struct standout turns = {0};
     int64_t others = 0;
 
     KAFKA_FOR_EACH (const struct kafka_tcp_path, path, context->paths) {
         others += path->first->is_encrypted;
-        add(&turns, path->first->is_encrypted ? path->turns.waits.count : 0, path_name(context, path));
+        if (!path->first->is_encrypted || path->turns.waits.count == 0) {
+            continue;
+        }
+        largest = largest != NULL ? largest : path;
+        busiest = path->turns.waits.count > turns.largest ? path : busiest;
+        longest =
+            longest == NULL || path->round_trip.time > longest->round_trip.time + MIN_EXCESS_TIME ? path : longest;
+        add(&turns, path->turns.waits.count, path_name(context, path));
     }
     put_count(context, "connections", context->encrypted);
     put_sum(context, "turns", &turns);
-    for (int ranking = TURNS; ranking < RANKINGS; ranking++) {
-        const struct kafka_tcp_path *top = NULL;
-        int64_t highest = -1;
-        KAFKA_FOR_EACH (const struct kafka_tcp_path, path, context->paths) {
-            const int64_t values[RANKINGS] = {path->turns.waits.count,
-                                              kafka_add64(path->bytes_sent, path->bytes_received),
-                                              kafka_round_trip_sum(path->to_client, path->to_broker).time};
-            if (path->first->is_encrypted && values[TURNS] > 0 && values[ranking] > highest &&
-                kafka_lru_find(shown, &(struct kafka_key){.object = path}) == NULL) {
-                top = path;
-                highest = values[ranking];
-            }
+    KAFKA_FOR_EACH (const struct kafka_tcp_path, path, context->paths) {
+        if (path == busiest || path == largest || path == longest) {
+            append_turns(context, line, path);
+            others--;
         }
-        if (top == NULL) {
-            break;
-        }
-        others -= kafka_lru_add(shown, &(struct kafka_key){.object = top});
-        wmem_strbuf_append_printf(line, "%s%s: %s, median %s sent, %s wait, %s back", ranking == TURNS ? "" : "; ",
-                                  path_name(context, top),
-                                  kafka_describe_count(context->report, top->turns.waits.count, "turn"),
-                                  size(context, kafka_histogram_median(&top->turns.sent)),
-                                  duration(context, kafka_histogram_median(&top->turns.waits)),
-                                  size(context, kafka_histogram_median(&top->turns.received)));
     }
     if (turns.total > 0 && others > 0) {
-        wmem_strbuf_append_printf(line, "; %" PRId64 " more in kafka,connections", others);
+        wmem_strbuf_append_printf(line, "; %s in kafka,connections",
+                                  kafka_describe_count(context->report, others, "more path"));
     }
 }
 
@@ -652,7 +653,7 @@ static void append_round_trip(const struct context *context, wmem_strbuf_t *line
     struct standout bound = {0};
 
     KAFKA_FOR_EACH (const struct kafka_tcp_path, path, context->paths) {
-        const struct kafka_round_trip each = kafka_round_trip_sum(path->to_client, path->to_broker);
+        const struct kafka_round_trip each = path->round_trip;
         add(each.quality == KAFKA_ROUND_TRIP_MEASURED ? &longest : &bound, each.time, path_name(context, path));
     }
     put_own(context, "max_rtt", kafka_cell_nanoseconds(longest.largest), longest.name);
@@ -660,7 +661,7 @@ static void append_round_trip(const struct context *context, wmem_strbuf_t *line
     if (longest.name != NULL) {
         append_time(context, line, "round trip", &longest);
     }
-    if (bound.name != NULL && (longest.name == NULL || bound.largest > longest.largest + MIN_EXCESS_BOUND)) {
+    if (bound.name != NULL && (longest.name == NULL || bound.largest > longest.largest + MIN_EXCESS_TIME)) {
         append_time(context, line, "round trip and ACK delay", &bound);
     }
 }

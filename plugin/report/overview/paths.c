@@ -34,6 +34,7 @@ void kafka_tcp_path_add(struct kafka_tcp_path *path, wmem_allocator_t *scope, co
     }
     kafka_round_trip_merge(&path->to_broker, link->client->round_trip.result);
     kafka_round_trip_merge(&path->to_client, link->server->round_trip.result);
+    path->round_trip = kafka_round_trip_sum(path->to_client, path->to_broker);
     if (tcp->has_tls_data && (link->is_encrypted || tcp->is_decrypted) && !kafka_link_is_one_way(link)) {
         path->has_turns = true;
         kafka_turns_add(&path->turns, scope, link->client);
@@ -75,7 +76,7 @@ wmem_array_t *kafka_tcp_paths_collect(const struct kafka_finding_report *report,
 
 void kafka_tcp_path_set_cells(const struct kafka_tcp_path *path, struct kafka_cell cells[KAFKA_TCP_PATH_COLUMN_COUNT])
 {
-    const struct kafka_round_trip round_trip = kafka_round_trip_sum(path->to_client, path->to_broker);
+    const struct kafka_round_trip round_trip = path->round_trip;
     const struct kafka_cell time = kafka_cell_nanoseconds(round_trip.time);
     const struct kafka_turns *turns = &path->turns;
 

@@ -18,6 +18,7 @@ struct kafka_tcp_path {
     int64_t zero_windows;              /* -1 if unknown */
     struct kafka_round_trip to_client; /* from the capture point */
     struct kafka_round_trip to_broker;
+    struct kafka_round_trip round_trip; /* their sum */
     struct kafka_turns turns;
     bool has_turns; /* a connection has TLS data, and packets in both directions */
 };

@@ -662,3 +662,10 @@ def test_findings_without_messages_are_reported(report, name: str) -> None:
     path = case(name)
     assert plugin(path, "summary")[0]["requests"] == 0
     assert report(path).page.locator(".finding").count() > 0
+
+
+def test_paths_without_keys(report) -> None:
+    path = case("incidents/flush-each-record-tls")
+    rows = report(path).table("paths")
+    assert [seconds(row["Round trip"]) for row in rows] == pytest.approx([0.07] * 3, rel=0.1)
+    assert sum(number(row["Turns"]) for row in rows) == sum(row["turns"] for row in plugin(path, "connections"))

@@ -52,7 +52,8 @@ def _read(capture: captures.Capture, args: argparse.Namespace, warnings: list[pr
     warnings.extend(
         replace(each, source=name) for each in ran.problems if each.severity != "note" or each.kind == "remedy"
     )
-    if not (tables["summary"] and tables["summary"][0]["duration"] and (tables["clients"] or tables["findings"])):
+    has_traffic = tables["clients"] or tables["findings"] or any(row["turns"] for row in tables["summary"])
+    if not (has_traffic and tables["summary"] and tables["summary"][0]["duration"]):
         raise Error(f"{captures.label(capture.path)} has too little readable Kafka traffic to compare")
     return tables, ran.status
 

@@ -12,7 +12,7 @@ from kafka_pcap.console import plural
 from kafka_pcap.findings import SEVERITIES
 
 CATEGORIES = ("coverage", "finding", "presence", "setting", "measurement")  # The most important first.
-KINDS = ("error", "cluster", "broker", "producer", "consumer", "client", "group", "topic")  # Likewise.
+KINDS = ("error", "cluster", "broker", "producer", "consumer", "client", "group", "topic", "path")  # Likewise.
 FLOWS = ("producer", "consumer")
 # If one of these is unknown, the user would otherwise assume that it has not changed.
 MAIN_PROPERTIES = ("library", "records/s", "committed lag at the end")
@@ -101,8 +101,9 @@ def _label(subject: Subject, client_ids: dict[str, str]) -> str:
 def _presence(
     change: str, own: dict[Subject, Values], other: dict[Subject, Values], client_ids: dict[str, str]
 ) -> Iterator[Difference]:
-    """A producer or consumer stands for its client."""
+    """A producer or consumer stands for its client. A path is listed only if it is busy and encrypted."""
     missing = [subject for subject in own if subject not in other and subject.kind != "broker"]
+    missing = [subject for subject in missing if subject.kind != "path" or own[subject].get("median wait in a turn")]
     covered = {Subject("client", subject.name) for subject in missing if subject.kind in FLOWS}
     for subject in sorted(set(missing) - covered, key=lambda subject: (KINDS.index(subject.kind), subject)):
         yield Difference("presence", _label(subject, client_ids), change)
@@ -181,6 +182,6 @@ def find(old_tables: Tables, new_tables: Tables) -> tuple[list[Difference], list
             changed.append((KINDS.index(subject.kind), -max(size for _, size in changes), subject, changes))
     found += [difference for *_, changes in sorted(changed) for difference, _ in changes]
     found = _with_gaps(found, old_tables, new_tables)
-    # A library change often explains the other changes, so list it first.
-    found.sort(key=lambda each: (CATEGORIES.index(each.category), each.change != "library"))
+    # Another library or round trip often explains the other changes, so list it first.
+    found.sort(key=lambda each: (CATEGORIES.index(each.category), each.change not in ("library", "round trip")))
     return found, _unknown(before, after)

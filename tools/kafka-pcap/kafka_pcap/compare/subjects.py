@@ -4,6 +4,7 @@
 import re
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable
+from dataclasses import replace
 from typing import Any, NamedTuple
 
 from kafka_pcap.compare.values import Level, Rate, Setting, Value
@@ -20,6 +21,10 @@ MIN_TAIL_SAMPLES = 500  # For a 99th percentile.
 TIME_NOISE = 0.01
 TAIL_NOISE = 0.1
 AGE_NOISE = 0.05
+ROUND_TRIP_NOISE = 0.002
+MIN_TURNS = 30  # Fewer may all be from bootstrapping.
+TURN_NOISE = 200  # Bytes.
+HANDSHAKE_SIZE = 4000  # Bytes of a typical TLS handshake.
 LAG_NOISE = 100  # Offsets.
 SHARE_NOISE = 25  # Percentage points.
 MIN_SHARE_SAMPLES = 30  # Requests with records. A producer may put all records of one into the same partition.
@@ -33,7 +38,7 @@ GENERATED = re.compile(
 
 
 class Subject(NamedTuple):
-    kind: str  # cluster, broker, topic, group, client, producer, consumer or error
+    kind: str  # cluster, broker, topic, group, client, producer, consumer, error or path
     name: str = ""
     detail: str = ""  # The topic of a producer or consumer, or the API of an error.
 
@@ -160,13 +165,53 @@ def _client(rows: list[Row], duration: float) -> Values:
     }
 
 
-def _broker(rows: list[Row]) -> Values:
+def _broker(rows: list[Row], with_network: set[str]) -> Values:
+    """`with_network` has the APIs whose round trip is unknown in either capture. It is then included on both sides."""
     values: Values = {}
     for api, same in _grouped(sorted(rows, key=lambda row: -row["requests"]), lambda row: row["api"]):
-        noise = TIME_NOISE if sum(row["requests"] for row in same) >= MIN_STEADY_SAMPLES else TAIL_NOISE
-        values[f"median processing time of {api}"] = _time(same, "p50", "requests", noise)
-        values[f"p99 processing time of {api}"] = _time(same, "p99", "requests", TAIL_NOISE, MIN_TAIL_SAMPLES)
+        requests = sum(row["requests"] for row in same)
+        noise = TIME_NOISE if requests >= MIN_STEADY_SAMPLES else TAIL_NOISE
+        label, added = "processing", 0.0
+        if api in with_network:
+            label, added = "broker and network", sum(row["round_trip"] or 0 for row in same) / requests
+        for name, time in (
+            ("median", _time(same, "p50", "requests", noise)),
+            ("p99", _time(same, "p99", "requests", TAIL_NOISE, MIN_TAIL_SAMPLES)),
+        ):
+            values[f"{name} {label} time of {api}"] = time and replace(time, value=time.value + added)
     return values
+
+
+def _path(rows: list[Row], duration: float, has_tls: bool) -> Values:
+    """Volumes are compared only if a capture is encrypted. Otherwise, the producers and consumers show them."""
+    longest = max((row["rtt"] for row in rows if row["rtt"] is not None), default=None)
+    values: Values = {
+        "round trip": None if longest is None else Level(longest, 1.5, ROUND_TRIP_NOISE, "seconds"),
+        "retransmissions/s": _rate(_total(rows, "retransmissions"), duration, 3),
+        "zero windows/s": _rate(_total(rows, "zero_windows"), duration),
+    }
+    if has_tls:
+        turns, busiest = _total(rows, "turns"), max(rows, key=lambda row: row["turns"] or 0)
+        values["turns/s"] = _rate(turns, duration, 10)  # Each new connection takes several.
+        values["median wait in a turn"] = _time(rows, "turn_wait", "turns", TIME_NOISE, MIN_TURNS)
+        for side in "sent", "received":
+            size = sum(row[f"bytes_{side}"] for row in rows)
+            values[f"bytes/s {side}"] = Rate(size, duration, max(size / (turns or MIN_STEADY_SAMPLES), HANDSHAKE_SIZE))
+            if (busiest["turns"] or 0) >= MIN_TURNS:
+                values[f"median bytes {side} in a turn"] = Level(busiest[f"turn_{side}"], 2, TURN_NOISE)
+    return values
+
+
+def _paths(tables: Tables) -> list[Row]:
+    return [row for row in tables["summary"] if row["section"] == "path"]
+
+
+def _replaced(captures: Iterable[Tables], column: str, noun: str) -> dict[str, str]:
+    """Gives one name to the addresses that only one capture has, if each has some: pods get new addresses."""
+    seen = [{row[column] for row in _paths(tables)} for tables in captures]
+    own = [each - set.intersection(*seen) for each in seen]
+    addresses = [address for each in own for address in each] if all(own) else []
+    return dict.fromkeys(addresses, " or ".join(addresses) if len(addresses) == 2 else f"{noun} with changed addresses")
 
 
 class Names:
@@ -179,6 +224,16 @@ class Names:
         self.topics = {row["topic_id"]: row["topic"] for row in ids if row["topic"]}
         names = [(at, set(map(self.broker, rows))) for at, rows in _grouped(brokers, lambda row: row["broker_address"])]
         self.brokers = {address: found.pop() for address, found in names if len(found) == 1}
+        self.has_tls = any(map(is_encrypted, captures))
+        self.replaced = _replaced(captures, "address", "hosts") | _replaced(captures, "broker_address", "brokers")
+        self.with_network = defaultdict[str, set[str]](set)  # The APIs of each broker, for _broker().
+        for row in (row for tables in captures for row in tables["latency"]):
+            if 2 * row["round_trip_unknown"] >= row["requests"]:
+                self.with_network[self.broker(row)].add(row["api"])
+
+    def path(self, row: Row) -> str:
+        host, broker = row["address"], row["broker_address"]
+        return f"from {self.replaced.get(host, host)} to {self.replaced.get(broker, broker)}"
 
     def topic(self, row: Row) -> str:
         return row["topic"] or self.topics.get(row["topic_id"]) or f"ID {row['topic_id']}"
@@ -208,7 +263,7 @@ def collect(tables: Tables, names: Names) -> dict[Subject, Values]:
         **{Subject("error", *key): {"errors/s": Rate(count, duration, is_rare=True)} for key, count in errors.items()},
     }
     for name, rows in _grouped(tables["latency"], names.broker):
-        subjects[Subject("broker", name)] = _broker(rows)
+        subjects[Subject("broker", name)] = _broker(rows, names.with_network[name])
     users = dict(_grouped(tables["producers"] + tables["consumers"], names.topic))
     for name in map(names.topic, sections["topic"]):
         subjects[Subject("topic", name)] = _settings(users.get(name, []), partitions="partitions")
@@ -235,4 +290,6 @@ def collect(tables: Tables, names: Names) -> dict[Subject, Values]:
     if is_encrypted(tables):
         for values in subjects.values():
             values.update({name: None for name, value in values.items() if isinstance(value, Rate) and not value.count})
+    for name, rows in _grouped(sections["path"], names.path):
+        subjects[Subject("path", name)] = _path(rows, duration, names.has_tls)
     return subjects
