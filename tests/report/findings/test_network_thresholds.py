@@ -424,6 +424,7 @@ def test_window_scaling(t: Traffic, scaling=(), handshake=True, window=60000):
         t.wait(300)
         tcp.flags(SERVER, ACK)
     tcp.response(messages.produce_response(1))
+    tcp.flags(CLIENT, ACK)
 
 
 @expect("connection-leak", found().having(count=10), absent(count=9), absent(idle=9999), absent(closes=True))
