@@ -503,6 +503,29 @@ const uint8_t *kafka_tcp_find_option(const struct kafka_tcp_segment *segment, ui
     return NULL;
 }
 
+static void start_round_trip(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment, int64_t offset)
+{
+    struct kafka_tcp_flow *peer = kafka_tcp_peer(flow);
+
+    if (offset < 0 ? peer->syn.frame != 0 && flow == flow->tcp->client : offset < flow->acknowledged) {
+        kafka_round_trip_add_early(&flow->round_trip, &peer->round_trip, kafka_time_between(&peer->last.time, &segment->at.time));
+    } else {
+        kafka_round_trip_start(&flow->round_trip, &segment->at, offset);
+    }
+}
+
+static void stop_round_trip(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment, int64_t acknowledged)
+{
+    struct kafka_tcp_flow *peer = kafka_tcp_peer(flow);
+    bool is_empty = segment->length == 0 && (segment->flags & KAFKA_TCP_FIN) == 0;
+    bool is_next = flow == flow->tcp->client ? peer->syn.frame == segment->at.frame
+                                             : is_empty && peer->segment_end == 0 && flow->sent.end == 0;
+    const struct kafka_round_trip_ack ack = {segment->at.time, acknowledged, is_empty, kafka_tcp_timestamp(segment) != 0,
+                                             is_next && flow->syn_count == 1};
+
+    kafka_round_trip_stop(&flow->round_trip, &peer->round_trip, &ack);
+}
+
 static void track_sequence(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
 {
     bool is_syn = (segment->flags & KAFKA_TCP_SYN) != 0;
@@ -530,7 +553,7 @@ static void track_sequence(struct kafka_tcp_flow *flow, const struct kafka_tcp_s
         flow->repeats.gap_timestamp = kafka_tcp_timestamp(segment);
     }
     if (is_syn ? flow->last.frame == 0 : segment->length > 1 && start >= MAX(flow->reached, flow->sent.start)) {
-        kafka_round_trip_start(flow, segment, start - is_syn);
+        start_round_trip(flow, segment, start - is_syn);
     }
     if (segment->length > 0) {
         track_payload(flow, segment, (struct kafka_tcp_span){start, flow->segment_end});
@@ -730,7 +753,7 @@ static void track_acknowledgment(struct kafka_tcp_flow *flow, const struct kafka
     int64_t acknowledged = offset_of(peer, segment->acknowledgment);
 
     track_delivery(peer, segment, acknowledged);
-    kafka_round_trip_stop(peer, segment, acknowledged);
+    stop_round_trip(peer, segment, acknowledged);
     if (acknowledged > peer->acknowledged && peer->acknowledged < peer->reached &&
         kafka_time_between(&peer->progress.time, &segment->at.time) >= MIN_LOSS_TIME) {
         peer->hole_ack = segment->at.time;

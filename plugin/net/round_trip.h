@@ -13,9 +13,6 @@
 
 #include "net/time.h"
 
-struct kafka_tcp_flow;
-struct kafka_tcp_segment;
-
 enum kafka_round_trip_quality { KAFKA_ROUND_TRIP_UNKNOWN, KAFKA_ROUND_TRIP_UPPER_BOUND, KAFKA_ROUND_TRIP_MEASURED };
 
 struct kafka_round_trip {
@@ -32,11 +29,24 @@ struct kafka_round_trip_timer {
     bool is_skewed;                 /* an ACK has an earlier time than its data, so `result` stays unknown */
 };
 
-/* Starts timing a SYN or new data at a stream offset, unless another segment is being timed. */
-void kafka_round_trip_start(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment, int64_t offset);
+/* A segment with the ACK flag. */
+struct kafka_round_trip_ack {
+    nstime_t time;
+    int64_t acknowledged; /* stream offset */
+    bool is_empty;        /* it has neither data nor a FIN */
+    bool has_timestamp;
+    bool continues_handshake; /* it is the next step of a handshake without retransmissions */
+};
 
-/* Takes a sample if `ack`, which covers the flow's data before `acknowledged`, includes the timed byte. */
-void kafka_round_trip_stop(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *ack, int64_t acknowledged);
+/* Starts timing a SYN or new data at a stream offset, unless another segment is being timed. */
+void kafka_round_trip_start(struct kafka_round_trip_timer *timer, const struct kafka_frame_time *now, int64_t offset);
+
+/* Takes a sample if `ack` covers the timed byte. `peer` times the other direction. */
+void kafka_round_trip_stop(struct kafka_round_trip_timer *timer, struct kafka_round_trip_timer *peer,
+                           const struct kafka_round_trip_ack *ack);
+
+/* Takes a sample for data that was captured `lead` nanoseconds after its ACK. */
+void kafka_round_trip_add_early(struct kafka_round_trip_timer *timer, struct kafka_round_trip_timer *peer, int64_t lead);
 
 /* Adds another result for the same end. */
 void kafka_round_trip_merge(struct kafka_round_trip *result, struct kafka_round_trip other);

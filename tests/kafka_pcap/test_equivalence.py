@@ -13,6 +13,7 @@ from tests.common.cases import CASES, case
 from tests.common.marks import sweeps
 from tests.common.pcap_writer import CLIENT, SERVER, Capture, Connection
 from tests.common.records import sample_batch
+from tests.common.tables import pick, table as run_table
 from tests.common.tshark import REPO, scratch_dir
 
 pytestmark = pytest.mark.usefixtures("installed", "worker_threads")
@@ -39,6 +40,14 @@ def rows(db: duckdb.DuckDBPyConnection, table: str) -> list[dict[str, str | None
     db.execute(f"SELECT COLUMNS(*)::VARCHAR FROM {table} ORDER BY file, frame, {key}")
     names = [column[0] for column in db.description]
     return [dict(zip(names, row, strict=True)) for row in db.fetchall()]
+
+
+def check_parts(row: dict, expected: dict) -> None:
+    """Checks and removes the parts of the latency that differ because each chunk measures the round trip anew."""
+    difference = abs(float(row.pop("round_trip") or 0) - float(expected.pop("round_trip") or 0))
+    for name in "queued", "throttled", "waiting", "processing", "network":
+        if row[name] is not None and expected[name] is not None:
+            assert float(row.pop(name)) == pytest.approx(float(expected.pop(name)), abs=difference + 2e-6)
 
 
 @pytest.mark.slow
@@ -84,6 +93,8 @@ def test_many_chunks_equal_one(name, size, overlap):
                 expected["status_inferred"] = "true"
             if row.get("unconfirmed") == "true":
                 expected["unconfirmed"] = "true"
+            if table == "messages":
+                check_parts(row, expected)
             assert row == expected | {name: None for name in nullable & row.keys() if row[name] is None}
 
 
@@ -171,4 +182,4 @@ def test_connections_span_the_chunks() -> None:
     db = ingest(path, "--chunk-size=500K", "--overlap=100K")
     names = "first_frame", "client_port", "bytes_sent", "bytes_received", "rtt", "turns"
     rows = db.execute(f"SELECT {', '.join(names)} FROM connections ORDER BY 1").fetchall()
-    assert len(rows) == 12 and rows == [pick(row, *names) for row in table(path, "connections", check_stderr=False)]
+    assert len(rows) == 12 and rows == [pick(row, *names) for row in run_table(path, "connections", check_stderr=False)]
