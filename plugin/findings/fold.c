@@ -32,9 +32,10 @@ enum {
     MISSING = 256, /* one of them is UNKNOWN_TOPIC_OR_PARTITION */
     EARLIER = 512, /* the cause began well before the effect */
     STALE = 1024,  /* the cause is the use of an old address, and the effect began with it */
-    /* These require nothing: */
-    REVERSED = 2048, /* the cause follows the effect in kinds.h */
-    DELAYED = 4096,  /* the cause shows only after a timeout, so the effect may be its first sign */
+    /* These change how a rule applies: */
+    REVERSED = 2048,  /* the cause follows the effect in kinds.h */
+    DELAYED = 4096,   /* the cause shows only after a timeout, so the effect may be its first sign */
+    NO_COMMIT = 8192, /* instead of the time: both show that the group does not commit */
 };
 
 _Static_assert(KAFKA_FINDING_KINDS <= 64, "sets of kinds have 64 bits");
@@ -120,6 +121,7 @@ static const struct rule {
     {KIND(COORDINATOR_MOVING), KIND(PERSISTENT_ERROR), GROUP | OUTAGE},
     {KIND(UNASSIGNED_PARTITIONS), KIND(PERSISTENT_ERROR), CLIENT | MISSING | REVERSED},
     {KIND(PERSISTENT_ERROR), KIND(UNASSIGNED_PARTITIONS), CLIENT | MISSING},
+    {KIND(OFFSET_RESET) | KIND(RECORDS_REREAD), KIND(CONSUMER_STALLED), GROUP | NO_COMMIT | REVERSED},
     {GROUP_FAULTS, KIND(MEMBER_EVICTED), GROUP},
     {KIND(REBALANCE_STORM), KIND(RESTART_LOOP), GROUP | EARLIER | REVERSED},
     {KIND(RESTART_LOOP) | KIND(POLL_INTERVAL), GROUP_EFFECTS, GROUP | DELAYED},
@@ -200,6 +202,11 @@ static bool explains(const struct kafka_finding *cause, const struct kafka_findi
         (effect->error == KAFKA_ERROR_REQUEST_TIMED_OUT ? TIMEOUT : 0U) | (lead < -LEAD ? EARLIER : 0U) |
         (cause->advice == KAFKA_ADVICE_NAME_RESOLUTION_STALE && lead >= -LEAD ? STALE : 0U);
 
+    if ((required & NO_COMMIT) != 0) {
+        return (shared & GROUP) != 0 && effect->advice == KAFKA_ADVICE_CONSUMER_STALLED_UNCOMMITTED &&
+               effect->offset < 0 &&
+               (cause->advice == KAFKA_ADVICE_OFFSET_RESET_UNCOMMITTED || cause->advice == KAFKA_ADVICE_RECORDS_REREAD);
+    }
     /* Timing alone does not override a cause that the packets show, and writes with acks=0 may be lost. */
     if ((required == 0 && effect->cause != NULL) || effect->advice == KAFKA_ADVICE_CONNECTION_DROPPED_ACKS_ZERO) {
         return false;

@@ -9,6 +9,7 @@
 #include "history/fetch/followers.h"
 #include "history/fetch/internal_topics.h"
 #include "history/fetch/response.h"
+#include "history/fetch/skips.h"
 #include "history/fetch/share.h"
 #include "history/fetch/topic_inference.h"
 #include "history/forwarded.h"
@@ -385,6 +386,9 @@ static void track_request(const struct kafka_decoded *request)
     case KAFKA_API_DELETE_TOPICS:
         kafka_auto_create_track_request(request);
         break;
+    case KAFKA_API_LIST_OFFSETS:
+        kafka_skips_track_lookup(request);
+        break;
     default:
         break;
     }
@@ -438,6 +442,7 @@ static void track_response(const struct kafka_decoded *response, struct kafka_wa
         break;
     case KAFKA_API_OFFSET_FETCH:
         kafka_offsets_track_fetch(response);
+        kafka_skips_track_lookup(response);
         break;
     case KAFKA_API_OFFSET_COMMIT:
         kafka_offsets_track_commit(response, NULL);

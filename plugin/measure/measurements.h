@@ -63,7 +63,7 @@ struct kafka_reading {
     int64_t fetch_lag;                       /* in the latest response without an error */
     int64_t refetched;                       /* records that this client had received before */
     int64_t redelivered;                     /* records that its group had received before */
-    int64_t skipped;                         /* offsets that it jumped over after OFFSET_OUT_OF_RANGE */
+    int64_t skipped;                         /* offsets; see history/fetch/skips.h */
     struct kafka_connection *connections[2]; /* the current and the previous one */
     int64_t max_age;                         /* milliseconds, if `has_age` */
     bool has_age;
@@ -119,6 +119,7 @@ struct kafka_topic_row {
     int64_t assigned;      /* partitions of the topic, at that time */
     bool is_member;        /* at the end */
     int64_t redelivered;
+    int64_t skipped; /* offsets */
     int64_t fetches;
     int64_t empty_fetches;
     int64_t commits;
@@ -149,6 +150,8 @@ struct kafka_group_row {
     int64_t idle;                       /* known to have no partitions */
     int64_t stable;                     /* nanoseconds since the last rebalance, or since the start */
     int64_t committing;                 /* among the others, those with an accepted commit in that time */
+    bool has_left;                      /* it has no members, and the last one left or was evicted */
+    uint32_t answered_frame;            /* of the latest response to a member */
     const struct kafka_member *fullest; /* with the most partitions; NULL if there are no members */
 };
 
@@ -159,6 +162,8 @@ struct kafka_subscription_row {
     int64_t partitions;  /* in their Fetch responses */
     int64_t top_records; /* in the busiest of those */
     int32_t top_partition;
+    int64_t written; /* partitions of the topic with acknowledged writes */
+    int64_t read;    /* among them, those that they fetched, committed or were assigned */
     int64_t commits;
     int64_t single_commits;
 };

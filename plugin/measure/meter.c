@@ -3,10 +3,10 @@
 
 #include "history/errors.h"
 #include "history/exchange_state.h"
+#include "history/fetch/skips.h"
 #include "history/group/offsets.h"
 #include "measure/rows.h"
 #include "model/clusters.h"
-#include "wire/schema/errors.h"
 
 /* Bounds the time for one incremental Fetch request, which need not list the partitions that it covers. */
 #define MAX_SESSION_PARTITIONS 4096
@@ -74,7 +74,7 @@ static struct kafka_metered_partition *get_partition(const struct kafka_meter *m
     struct kafka_metered_partition *row = kafka_rows_get(&meter->partitions, key);
 
     if (row->partition == NULL) {
-        *row = (struct kafka_metered_partition){key, origin, partition, .out_of_range = -1};
+        *row = (struct kafka_metered_partition){key, origin, .partition = partition};
         kafka_totals_init(&row->totals, meter->partitions.scope);
     }
     return row;
@@ -418,10 +418,9 @@ static void add_fetched_set(const struct kafka_meter *meter, struct kafka_metere
             row->end->offset = CLAMP(set->fetch_offset, 0, set->high_watermark);
         }
     }
-    if (row->out_of_range >= 0 && set->fetch_offset > row->out_of_range) {
-        reading->skipped = kafka_add64(reading->skipped, set->fetch_offset - row->out_of_range);
+    if (set->skip != NULL) {
+        reading->skipped = kafka_add64(reading->skipped, set->skip->count);
     }
-    row->out_of_range = set->error == KAFKA_ERROR_OFFSET_OUT_OF_RANGE ? set->fetch_offset : -1;
 }
 
 /* Returns whether the broker took long to collect little more than the minimum bytes, or gave up on that. */

@@ -178,6 +178,9 @@ wmem_array_t *kafka_meter_read_partitions(const struct kafka_meter *meter, const
         if (row->reading.connections[1] != NULL && kafka_meter_mixes(meter, row->key.topic)) {
             row->reading.refetched = row->reading.skipped = row->reading.fetch_lag = -1;
         }
+        if (row->origin != KAFKA_SET_FETCH || (row->reading.skipped > 0 && row->reading.is_concurrent)) {
+            row->reading.skipped = -1;
+        }
         if (row->origin == KAFKA_SET_PRODUCE && row->totals.last_offset >= 0 && row->totals.last_offset < INT64_MAX) {
             add_write(written, row);
         }

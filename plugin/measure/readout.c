@@ -153,6 +153,7 @@ static void add_partition(const struct builder *builder, const struct kafka_part
     sum->row.top_records = MAX(sum->row.top_records, kafka_totals_records(&part->totals));
     sum->row.used++;
     sum->row.redelivered += part->reading.redelivered;
+    kafka_add_known(&sum->row.skipped, part->reading.skipped);
     sum->is_shared |= part->reading.is_concurrent && part->origin == KAFKA_SET_FETCH;
     sum->has_reconnected |= part->reading.connections[1] != NULL;
     KAFKA_FOR_EACH (const struct kafka_group, group, part->has_offsets ? part->groups : NULL) {
@@ -185,6 +186,10 @@ static void count_member(const struct builder *builder, const struct kafka_meter
     if (latest == NULL || member->is_active > latest->is_active ||
         (member->is_active == latest->is_active && member->answered.frame > latest->answered.frame)) {
         membership->latest = member;
+    }
+    if (member->answered.frame >= group->answered_frame) {
+        group->answered_frame = member->answered.frame;
+        group->has_left = member->is_gone && member->group->active.length == 0;
     }
     if (!member->is_active || kafka_group_is_shared(member->group)) {
         return;
@@ -406,6 +411,7 @@ static void complete_consumer(const struct builder *builder, struct topic_sum *s
         kafka_meter_mixes(builder->meter, row->key.topic)) {
         row->redelivered = -1;
     }
+    row->skipped = row->records < 0 && row->skipped == 0 ? -1 : row->skipped;
     /* The row of the topic's ID may count the same partitions. */
     if (row->held > 0 && !is_unnamed && row->used == 0 && activity->requests.count == 0 && client->has_unnamed_fetch) {
         row->held = -1;
@@ -472,11 +478,22 @@ static wmem_array_t *list_rows(const struct builder *builder, enum role role)
 static wmem_array_t *list_subscriptions(const struct builder *builder, wmem_array_t *consumers)
 {
     const struct kafka_rows rows = kafka_rows_new(builder->sums.scope, sizeof(struct kafka_subscription_row));
+    const struct kafka_rows topics = kafka_rows_new(builder->sums.scope, sizeof(struct kafka_subscription_row));
 
+    KAFKA_FOR_EACH (const struct kafka_written_end, end, builder->written.list) {
+        struct kafka_subscription_row *topic = kafka_rows_get(&topics, (struct kafka_row_key){.topic = end->key.topic});
+        topic->written++;
+    }
     KAFKA_FOR_EACH (const struct holder, holder, builder->holders.list) {
         struct kafka_row_key key = holder->key;
         key.partition = 0;
         struct kafka_subscription_row *row = kafka_rows_get(&rows, key);
+        const struct kafka_subscription_row *topic =
+            kafka_rows_get(&topics, (struct kafka_row_key){.topic = key.topic});
+        row->written = kafka_topic_is_shared(key.topic, KAFKA_USE_LEADERS) ? -1 : topic->written;
+        row->read +=
+            kafka_rows_find(&builder->written,
+                            (struct kafka_row_key){.topic = key.topic, .partition = holder->key.partition}) != NULL;
         row->partitions += holder->is_fetched;
         row->top_partition = holder->records > row->top_records ? holder->key.partition : row->top_partition;
         row->top_records = MAX(row->top_records, holder->records);

@@ -93,7 +93,6 @@ struct kafka_metered_partition {
     struct kafka_delivered_end *end;   /* NULL unless the client has sent Fetch requests */
     struct kafka_offset_set delivered; /* only with kafka_meter_options.counts_refetched */
     nstime_t sent;                     /* when the latest batch was produced; zero before the first */
-    int64_t out_of_range;              /* fetch offset that was just rejected, or -1 */
 };
 
 struct kafka_metered_client {

@@ -245,6 +245,7 @@ static void read_partition_field(struct reader *reader, const struct kafka_leaf 
     case KAFKA_PATH_OffsetFetchResponse_Topics_Partitions_CommittedOffset:
     case KAFKA_PATH_OffsetFetchResponse_Groups_Topics_Partitions_CommittedOffset:
     case KAFKA_PATH_OffsetForLeaderEpochResponse_Topics_Partitions_EndOffset:
+    case KAFKA_PATH_ListOffsetsRequest_Topics_Partitions_Timestamp:
         item->has_offset = true;
         item->offset = leaf->integer;
         break;

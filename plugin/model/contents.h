@@ -27,7 +27,7 @@ struct kafka_share_range {
 /* What a message says about one partition. The flags are false for fields that are absent or were not captured. */
 struct kafka_item {
     struct kafka_partition *partition; /* never NULL, but its topic may be */
-    /* The fetch offset, base offset, committed offset, or end offset of a leader epoch, depending on the message. */
+    /* The fetch offset, base offset, committed offset, end offset of a leader epoch, or ListOffsets timestamp. */
     int64_t offset;
     bool has_offset;
     bool has_error;

@@ -75,7 +75,7 @@ struct kafka_group {
     /* Since when the capture has shown its coordinator; frame 0 if it does not, or the coordinator has moved away. */
     struct kafka_frame_time coordinated;
     struct kafka_drops unreadable; /* of the clients that name it (clients.h) */
-    /* Only if kafka_events_are_wanted(): */
+    uint32_t unseen_frame;         /* of the latest assignment that may have come from a member outside the capture */
     wmem_array_t *roster; /* classic: the interned IDs of all members, as last sent to the group leader; or NULL */
     int32_t roster_generation;
     /* Private to history/group/rebalances.c: */
@@ -84,8 +84,9 @@ struct kafka_group {
     uint32_t advanced_frame; /* when a member last received a new generation */
     int64_t counted_epoch;
     uint32_t reconciled;
-    uint64_t assigned;      /* sum of the active members' counted_size */
-    uint64_t peak_assigned; /* its maximum since the group was stable */
+    bool has_unseen_members; /* classic: in the stable generation */
+    uint64_t assigned;       /* sum of the active members' counted_size */
+    uint64_t peak_assigned;  /* its maximum since the group was stable */
 };
 
 struct kafka_member {

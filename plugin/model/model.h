@@ -24,6 +24,7 @@ struct kafka_model {
     wmem_map_t *clients;       /* set of struct kafka_client, or NULL */
     wmem_map_t *groups;        /* struct kafka_name → struct kafka_group, or NULL */
     wmem_map_t *progress;      /* private to progress.c */
+    wmem_map_t *positions;     /* see progress.h */
     wmem_array_t *subscribers; /* private to events.c; NULL if there are none */
 };
 

@@ -6,7 +6,7 @@
 
 struct entry {
     struct key {
-        const struct kafka_group *group;
+        const void *reader;
         const struct kafka_partition *partition;
     } key;
     struct kafka_progress progress;
@@ -46,6 +46,26 @@ struct kafka_progress *kafka_progress_ensure(struct kafka_model *model, const st
     entry->key = (struct key){group, partition};
     wmem_map_insert(model->progress, &entry->key, entry);
     return &entry->progress;
+}
+
+struct kafka_position *kafka_position_ensure(struct kafka_model *model, const void *reader,
+                                             const struct kafka_partition *partition)
+{
+    const struct kafka_partition_forms forms = kafka_partition_forms(partition);
+    struct kafka_position *position = NULL;
+
+    if (model->positions == NULL) {
+        model->positions = wmem_map_new(model->scope, hash_key, keys_equal);
+    }
+    for (unsigned i = 0; position == NULL && i < forms.count; i++) {
+        position = wmem_map_lookup(model->positions, &(struct key){reader, forms.all[i]});
+    }
+    if (position == NULL) {
+        position = wmem_new0(model->scope, struct kafka_position);
+        wmem_map_insert(model->positions,
+                        wmem_memdup(model->scope, &(struct key){reader, partition}, sizeof(struct key)), position);
+    }
+    return position;
 }
 
 /* `part` may be NULL. A commit from before `first_frame` is ignored. */

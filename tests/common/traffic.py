@@ -21,12 +21,13 @@ from tests.common.messages import (
     int64,
     request,
     response,
+    string,
 )
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import Batch, Record
 
 OFFSET_COMMIT, OFFSET_FETCH, JOIN_GROUP, HEARTBEAT, LEAVE_GROUP = 8, 9, 11, 12, 13
-OFFSET_FOR_LEADER_EPOCH, CONSUMER_GROUP_HEARTBEAT = 23, 68
+SYNC_GROUP, OFFSET_FOR_LEADER_EPOCH, CONSUMER_GROUP_HEARTBEAT = 14, 23, 68
 
 # The first version with topic IDs. The version before it differs only in having names.
 ID_VERSIONS = {PRODUCE: 13, FETCH: 13, OFFSET_COMMIT: 10, OFFSET_FETCH: 10}
@@ -245,9 +246,35 @@ class Client:
         body = compact(self.group) + structs(member + compact(reason))
         self.exchange(LEAVE_GROUP, 5, body, int32(0) + int16(error) + structs(member + int16(error)))
 
-    def consumer_heartbeat(self, epoch: int) -> None:
+    def consumer_heartbeat(self, epoch: int, granted: int = 1, is_assigned: bool = True) -> None:
         """Joins a KIP-848 group with epoch 0 and is assigned partition 0, by topic ID, or leaves with epoch -1."""
         body = compact(self.group) + compact(self.member) + int32(epoch) + bytes(2) + int32(10000) + bytes(4)
-        assignment = b"\xff" if epoch < 0 else b"\1" + structs(self.topic.id + compact_array([int32(0)])) + b"\0"
-        answer = bytes(7) + compact(self.member) + int32(epoch or 1) + int32(5000) + assignment
+        assignment = (
+            b"\xff"
+            if epoch < 0 or not is_assigned
+            else b"\1" + structs(self.topic.id + compact_array([int32(0)])) + b"\0"
+        )
+        answer = bytes(7) + compact(self.member) + int32(epoch or granted) + int32(5000) + assignment
         self.exchange(CONSUMER_GROUP_HEARTBEAT, 1, body, answer)
+
+
+def join(
+    client: Client,
+    generation: int | None,
+    topics: Sequence[str] = ("orders",),
+    assigned: Sequence[str] = ("orders",),
+    roster: Sequence[str] = (),
+    delay: float = 0,
+) -> None:
+    """Joins with a rebalance timeout of 60 s, and is assigned partition 0 of each topic. None is never answered."""
+    subscription = int16(0) + int32(len(topics)) + b"".join(map(string, topics)) + int32(-1)
+    body = compact(client.group) + int32(45000) + int32(60000) + compact(client.member) + compact(None)
+    body += compact("consumer") + structs(compact("range") + compact(subscription))
+    answer = int32(0) + int16(0) + int32(generation or 0) + compact("range") + compact("") + compact(client.member)
+    answer += structs(*(compact(member) + compact(None) + compact(subscription) for member in roster))
+    client.exchange(JOIN_GROUP, 6, body, None if generation is None else answer, delay)
+    if generation is not None:
+        partitions = b"".join(string(topic) + int32(1) + int32(0) for topic in assigned)
+        body = compact(client.group) + int32(generation) + compact(client.member) + compact(None) + structs()
+        assignment = int16(0) + int32(len(assigned)) + partitions + int32(-1)
+        client.exchange(SYNC_GROUP, 4, body, int32(0) + int16(0) + compact(assignment))

@@ -2,16 +2,14 @@
 /*
  * offset-reset: a consumer's position is outside the log, and it continues elsewhere. Some clients learn this from
  * OFFSET_OUT_OF_RANGE. Others compare the committed offset with ListOffsets and never provoke an error. The same
- * happens if a consumer no longer finds the offset that it has committed.
+ * happens if a consumer no longer finds the offset that it has committed, or restarts without ever committing.
  */
 #include "findings/detector.h"
+#include "history/fetch/skips.h"
 #include "model/partitions.h"
 #include "model/progress.h"
 #include "net/connections.h"
 #include "wire/schema/errors.h"
-
-/* A member begins to fetch within this time. If it is first seen later, it may have used another leader so far. */
-#define MAX_START_DELAY (10000 * KAFKA_MILLISECOND)
 
 /* Where a consumer should continue in a partition. */
 struct position {
@@ -21,6 +19,7 @@ struct position {
     const struct kafka_connection *rejected; /* where it was out of range, or NULL */
     const struct kafka_group *successor;     /* in which it then found no offset, or NULL */
     bool is_member;                          /* the partition had been assigned to a member in the capture */
+    bool is_uncommitted;                     /* the group had only fetched up to the offset */
 };
 
 /* The resets of one consumer in one partition and direction. The offsets are those of the first. */
@@ -33,7 +32,8 @@ struct reset {
     int64_t last_to;
     unsigned times;
     bool was_rejected;
-    const struct kafka_group *successor; /* as in struct position */
+    const struct kafka_group *successor;  /* as in struct position */
+    const struct kafka_skip *uncommitted; /* the first skip, if the group had no commit; otherwise NULL */
     struct kafka_evidence evidence;
 };
 
@@ -45,8 +45,9 @@ struct input {
     int64_t log_start_offset;
     uint32_t unseen_frame; /* of a Fetch response: up to here, the consumer may have fetched unseen */
     bool is_out_of_range;
-    bool is_member; /* of a lookup, as in struct position */
-    bool is_commit; /* of the client itself, instead of a lookup */
+    bool is_member;                /* of a lookup, as in struct position */
+    bool is_commit;                /* of the client itself, instead of a lookup */
+    const struct kafka_skip *skip; /* of a Fetch response, or NULL */
 };
 
 struct state {
@@ -67,8 +68,9 @@ static bool is_reset(const struct position *position, const struct input *fetch)
         /* Without a commit, offset 0 is a way to ask for the beginning. */
         return position->offset > 0 || position->group != NULL;
     }
-    bool is_start = position->is_member &&
-                    kafka_time_between(&position->at.time, &fetch->response.exchange->request_time) <= MAX_START_DELAY;
+    bool is_start =
+        position->is_member &&
+        kafka_time_between(&position->at.time, &fetch->response.exchange->request_time) <= KAFKA_MAX_START_DELAY;
     return position->successor != NULL ||
            (position->offset < fetch->offset && (position->offset < fetch->log_start_offset || is_start));
 }
@@ -85,6 +87,7 @@ static void add_reset(const struct state *state, const struct input *fetch, stru
     struct reset *reset = kafka_lru_get(state->resets, &key);
     if (reset->times++ == 0) {
         *reset = (struct reset){position->group, from, to, .times = 1, .successor = position->successor};
+        reset->uncommitted = position->is_uncommitted ? fetch->skip : NULL;
     } else if (to > from) {
         from = CLAMP(reset->last_to, from, to); /* A restart without a commit skips the same offsets again. */
     }
@@ -148,6 +151,10 @@ static void process(void *context, const void *data)
         kafka_lru_remove(state->positions, position);
     } else if (position != NULL && response->exchange->request_frame > position->at.frame) {
         position->is_member = false; /* The member may have kept the partition, and be ahead of its commit. */
+    } else if (input->skip != NULL && input->skip->no_commit.frame != 0) {
+        add_reset(state, input, key,
+                  &(struct position){input->offset - input->skip->count, input->skip->no_commit, input->skip->group,
+                                     .is_uncommitted = true});
     }
     (void)kafka_lru_get(state->readers, &reader);
 }
@@ -229,9 +236,9 @@ static void on_set(void *context, const struct kafka_decoded *message, const str
         uint32_t unseen_frame =
             MAX(MAX(kafka_drops_frame(&message->sender->client->unreadable), message->connection->lost_frame),
                 kafka_partition_leadership(set->partition)->leader_frame);
-        kafka_backlog_add(state->backlog,
-                          &(struct input){kafka_occurrence_in(message, set->partition), NULL, set->fetch_offset,
-                                          set->log_start_offset, unseen_frame, .is_out_of_range = is_out_of_range});
+        kafka_backlog_add(state->backlog, &(struct input){kafka_occurrence_in(message, set->partition), NULL,
+                                                          set->fetch_offset, set->log_start_offset, unseen_frame,
+                                                          .is_out_of_range = is_out_of_range, .skip = set->skip});
     }
 }
 
@@ -244,7 +251,12 @@ static void describe_cause(const struct kafka_finding_report *report, struct kaf
                                   ? "These offsets"
                                   : wmem_strdup_printf(report->scope, "%" PRId64 " of these offsets", reset->deleted));
     }
-    if (reset->successor != NULL) {
+    if (reset->uncommitted != NULL) {
+        finding->severity = KAFKA_FINDING_WARNING;
+        finding->advice = KAFKA_ADVICE_OFFSET_RESET_UNCOMMITTED;
+        kafka_finding_explain(report, finding, "The group had no committed offset%s",
+                              reset->uncommitted->wants_latest ? ", and asked for the latest offset" : "");
+    } else if (reset->successor != NULL) {
         finding->severity = reset->to > reset->from ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
         if (reset->successor == reset->group) {
             kafka_finding_observe(report, finding, "It no longer found the offset that it had committed");

@@ -54,8 +54,8 @@ static bool is_new_partition(const struct response *response, const struct kafka
                                    message->exchange->request_frame);
 }
 
-/* Finds out whether the log has more data after a record set. */
-static void scan_records(struct response *response, const struct kafka_item *item, int64_t fetch_offset)
+/* Finds out whether the log has more data after a record set. Returns the next offset to fetch, or -1. */
+static int64_t scan_records(struct response *response, const struct kafka_item *item, int64_t fetch_offset)
 {
     struct kafka_cursor cursor = kafka_item_records(response->message, item);
     struct kafka_record_set_entry entry;
@@ -74,21 +74,7 @@ static void scan_records(struct response *response, const struct kafka_item *ite
     response->has_more_data |= position >= 0 && position < readable_end(response, item);
     response->has_new_partition =
         response->has_new_partition || (end >= 0 && is_new_partition(response, item->partition));
-}
-
-/* Stores and returns the partition's fetch offset, or returns -1. */
-static int64_t track_fetch_offset(struct response *response, const struct kafka_item *item)
-{
-    const struct kafka_history *history = response->message->history;
-    const struct kafka_fetch_request *request = response->request;
-    struct kafka_fetch_position position = {.offset = item->records_field - response->message->info.start};
-
-    if (request == NULL || !kafka_sessions_fetch_offset(history->sessions, request->session, request->offsets,
-                                                        item->partition, &position.fetch_offset)) {
-        return -1;
-    }
-    kafka_list_add(&response->positions, history->scope, &position, sizeof position);
-    return position.fetch_offset;
+    return is_readable ? position : -1;
 }
 
 /* Finds the last offset in a record set, ignoring partial and malformed entries. Returns false if there is none. */
@@ -134,11 +120,20 @@ static void track_records(struct response *response, const struct kafka_item *it
     const struct kafka_history *history = message->history;
     const struct kafka_cursor records = kafka_item_records(message, item);
     const struct kafka_partition_ref ref = kafka_partition_to_ref(item->partition);
-    int64_t fetch_offset = track_fetch_offset(response, item);
+    const struct kafka_fetch_request *request = response->request;
+    int64_t requested = -1;
+    bool has_offset = request != NULL && kafka_sessions_fetch_offset(history->sessions, request->session,
+                                                                     request->offsets, item->partition, &requested);
+    int64_t fetch_offset = has_offset ? requested : -1;
 
     kafka_transaction_log_track_fetch(message, item, &response->markers);
-    if (item->high_watermark >= 0) {
-        scan_records(response, item, fetch_offset);
+    int64_t next = item->high_watermark >= 0 ? scan_records(response, item, fetch_offset) : -1;
+    bool is_consumer = request != NULL && request->replica < 0;
+    const struct kafka_fetch_position position = {
+        item->records_field - message->info.start, fetch_offset,
+        is_consumer ? kafka_skips_track_fetch(message, item, fetch_offset, next) : NULL};
+    if (has_offset) {
+        kafka_list_add(&response->positions, history->scope, &position, sizeof position);
     }
     /* The scan may have recognized an internal topic. */
     if (item->records.length > 0) {

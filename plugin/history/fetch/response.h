@@ -7,11 +7,13 @@
 #define KAFKA_HISTORY_FETCH_RESPONSE_H
 
 #include "history/exchange_state.h"
+#include "history/fetch/skips.h"
 
 /* The offset at which one partition of a Fetch response was requested. */
 struct kafka_fetch_position {
     size_t offset; /* byte offset of the records field in the PDU */
     int64_t fetch_offset;
+    const struct kafka_skip *skip; /* or NULL */
 };
 
 /* Returns the fetch offset for the records field at byte `offset` of the PDU, or -1 if unknown. `state` may be NULL. */

@@ -88,9 +88,6 @@ void kafka_assignments_track_lists(const struct kafka_decoded *message, struct k
     if (lists->topics != NULL) {
         track_subscription(message, member, lists->topics);
     }
-    if (!kafka_events_are_wanted(model)) {
-        return;
-    }
     if (lists->members != NULL) {
         group->roster = NULL;
         group->roster_generation = lists->generation;

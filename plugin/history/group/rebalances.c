@@ -282,12 +282,30 @@ static bool track_change(const struct kafka_decoded *message, struct kafka_membe
     return is_new;
 }
 
+/* Notes whether a member outside the capture may have held a new assignment. `epoch` is the group's previous one. */
+static void track_unseen(const struct kafka_decoded *response, const struct kafka_member *member, int64_t epoch)
+{
+    struct kafka_group *group = member->group;
+    /* A join receives only partitions that have no owner, and each join or leave takes one epoch (KIP-848). */
+    bool is_seen = kafka_exchange_state(response)->member_event != NULL && member->generation == epoch + 1;
+
+    if (member->is_classic) {
+        bool is_whole = group->roster_generation == member->generation &&
+                        kafka_list_count(group->roster) == *reconciled_count(group);
+        /* An empty group takes one generation. A member that came and went in between would take another. */
+        is_seen = is_whole && !group->has_unseen_members && member->generation <= group->stable_epoch + 2;
+        group->has_unseen_members = !is_whole;
+    }
+    group->unseen_frame = is_seen ? group->unseen_frame : response->info.at.frame;
+}
+
 static void track_acceptance(const struct kafka_decoded *message, struct kafka_member *member,
                              struct kafka_membership now)
 {
     struct kafka_group *group = member->group;
     const struct kafka_member_event *request = kafka_exchange_state(message)->member_event;
     const wmem_array_t *previous = member->assignment;
+    int64_t epoch = group->epoch;
 
     if (request != NULL && now.generation != KAFKA_EPOCH_STATIC_LEAVE) {
         complete_previous(message, request);
@@ -316,6 +334,7 @@ static void track_acceptance(const struct kafka_decoded *message, struct kafka_m
     }
     if (member->assignment != NULL && member->assignment != previous) {
         group->changed = message->info.at;
+        track_unseen(message, member, epoch);
         kafka_assignments_track(message, member);
         publish(message, member, (struct kafka_event){.kind = KAFKA_EVENT_ASSIGNMENT_CHANGED});
     }

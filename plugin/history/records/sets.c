@@ -111,7 +111,10 @@ static void describe_fetch(const struct kafka_decoded *message, struct descripti
     struct kafka_record_set *set = &ctx->set;
 
     set->status = KAFKA_STATUS_DELIVERED;
-    set->fetch_offset = kafka_fetch_offset_find(state, field_offset);
+    const struct kafka_fetch_position *position =
+        state != NULL ? kafka_list_find(state->positions, field_offset, sizeof *position) : NULL;
+    set->fetch_offset = position != NULL ? position->fetch_offset : -1;
+    set->skip = position != NULL ? position->skip : NULL;
     set->is_inferred = set->fetch_offset < 0;
     const struct kafka_fetch_lag lag = kafka_fetch_lag_find(state, set->records, field_offset, set->high_watermark);
     set->fetch_lag = lag.lag;

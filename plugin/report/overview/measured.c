@@ -487,10 +487,31 @@ static void append_pause(const struct context *context, wmem_strbuf_t *line)
     }
 }
 
+/* Appends the group that was not seen to read the most written partitions of a topic that it fetches. */
+static void append_unread(const struct context *context, wmem_strbuf_t *line)
+{
+    struct kafka_subscription_row worst = {0};
+
+    KAFKA_FOR_EACH (const struct kafka_subscription_row, row, context->measured->subscriptions) {
+        if (row->key.group != NULL && row->partitions > 0 && row->written - row->read > worst.written - worst.read) {
+            worst = *row;
+        }
+    }
+    const char *name = worst.key.group != NULL ? worst.key.group->id : NULL;
+    put_own(context, "read_partitions", kafka_cell_integer(worst.read), name);
+    put_own(context, "written_partitions", kafka_cell_integer(worst.written), name);
+    if (name != NULL) {
+        wmem_strbuf_append_printf(line, "; seen to read %" PRId64 " of %" PRId64 " written partitions of %s (%s)",
+                                  worst.read, worst.written, kafka_describe_topic(context->report, worst.key.topic),
+                                  name);
+    }
+}
+
 static void describe_reads(const struct context *context, wmem_strbuf_t *line)
 {
     struct kafka_lru *sums = new_sums(context);
     struct standout redelivered = {0};
+    struct standout skipped = {0};
     struct standout lag = {0};
     int64_t delivered = 0;
     bool has_lag = false;
@@ -502,11 +523,13 @@ static void describe_reads(const struct context *context, wmem_strbuf_t *line)
         has_consumer |= !row->is_idle;
         is_incomplete |= row->records < 0;
         add_to(&redelivered, sums, row->redelivered, group_or_client(context, row));
+        add_to(&skipped, sums, row->skipped, group_or_client(context, row));
         add_to(&lag, sums, row->end_lag, group_or_client(context, row));
         has_lag |= row->end_lag >= 0;
     }
     put_count(context, "consumed", delivered);
     put_sum(context, "redelivered", &redelivered);
+    put_sum(context, "skipped", &skipped);
     put(context,
         (struct kafka_measured_value){"max_committed_lag", kafka_cell_if(has_lag, kafka_cell_integer(lag.largest)),
                                       lag.name, kafka_cell_integer(lag.largest)});
@@ -516,15 +539,37 @@ static void describe_reads(const struct context *context, wmem_strbuf_t *line)
                                  : wmem_strdup_printf(context->report->scope, "%s%" PRId64 " consumed",
                                                       is_incomplete ? "at least " : "", delivered));
     append_count(line, &redelivered, "redelivered");
+    append_count(line, &skipped, "skipped");
     append_records(context, line, context->measured->consumers);
     if (lag.largest >= MIN_LAG) {
         wmem_strbuf_append_printf(line, "; committed lag of at least %" PRId64 " (%s)", lag.largest, lag.name);
     }
+    append_unread(context, line);
     append_pause(context, line);
     if (!has_consumer) {
         wmem_strbuf_truncate(line, 0);
     }
     append_gap(context, line, "no consumer seen");
+}
+
+/* Appends the group with the highest lag whose last member in the capture has left. */
+static void append_departed(const struct context *context, wmem_strbuf_t *line)
+{
+    struct kafka_lru *lags = new_sums(context);
+    struct standout worst = {0};
+
+    KAFKA_FOR_EACH (const struct kafka_topic_row, row, context->measured->consumers) {
+        kafka_add_known(kafka_lru_get(lags, &(struct kafka_key){.group = row->group}),
+                        MAX(row->end_lag >= 0 ? row->end_lag : row->fetch_lag, 0));
+    }
+    KAFKA_FOR_EACH (const struct kafka_group_row, row, context->measured->groups) {
+        const int64_t *lag = kafka_lru_get(lags, &(struct kafka_key){.group = row->key.group});
+        add(&worst, row->has_left && *lag >= MIN_LAG ? *lag : 0, row->key.group->id);
+    }
+    put_own(context, "lag_after_leaving", kafka_cell_integer(worst.largest), worst.name);
+    if (worst.name != NULL) {
+        wmem_strbuf_append_printf(line, "; last visible member left, lag %" PRId64 " (%s)", worst.largest, worst.name);
+    }
 }
 
 static void describe_groups(const struct context *context, wmem_strbuf_t *line)
@@ -568,6 +613,7 @@ static void describe_groups(const struct context *context, wmem_strbuf_t *line)
                                   silent->committing, silent->members, duration(context, silent->stable),
                                   silent->key.group->id);
     }
+    append_departed(context, line);
     append_gap(context, line, "no members seen");
 }
 

@@ -75,6 +75,8 @@ static const struct kafka_column columns[KAFKA_SUMMARY_COLUMNS] = {
                                       .text = KAFKA_SHOW_NEVER, .unit = KAFKA_UNIT_BYTES},
     [KAFKA_SUMMARY_REDELIVERED] = {"redelivered", KAFKA_CELL_INTEGER, "As in kafka,consumers",
                                    .text = KAFKA_SHOW_IF_NOTABLE},
+    [KAFKA_SUMMARY_SKIPPED] = {"skipped", KAFKA_CELL_INTEGER, "As in kafka,consumers", .text = KAFKA_SHOW_IF_NOTABLE,
+                               .unit = KAFKA_UNIT_OFFSETS},
     [KAFKA_SUMMARY_AGE] = {"age_p50", KAFKA_CELL_SECONDS,
                            "Median age of a record's batch when it was sent or delivered", .text = KAFKA_SHOW_ALWAYS},
     [KAFKA_SUMMARY_END_LAG] = {"end_lag", KAFKA_CELL_INTEGER,
@@ -310,6 +312,7 @@ static void add_topic_row(const struct kafka_report *report, enum section sectio
         cells[KAFKA_SUMMARY_CONSUMED] = kafka_cell_nonnegative(row->records);
         cells[KAFKA_SUMMARY_CONSUMED_BYTES] = bytes;
         cells[KAFKA_SUMMARY_REDELIVERED] = kafka_cell_nonnegative(row->redelivered);
+        cells[KAFKA_SUMMARY_SKIPPED] = kafka_cell_nonnegative(row->skipped);
         cells[KAFKA_SUMMARY_END_LAG] = kafka_cell_nonnegative(row->end_lag);
     }
 }

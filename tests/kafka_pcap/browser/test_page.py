@@ -233,7 +233,7 @@ def test_numbers_equal_those_of_the_plugin(report, name: str) -> None:
         for heading in columns.keys() - (found[0] if found else {}):
             assert {columns[heading](row) for row in rows} <= {
                 "–",
-                "0" if heading in ("Failed", "Redelivered") else "–",
+                "0" if heading in ("Failed", "Redelivered", "Skipped") else "–",
             }
         expected = [{heading: value(row) for heading, value in columns.items()} for row in rows]
         for row in found:
@@ -265,7 +265,11 @@ def test_numbers_equal_those_of_the_plugin(report, name: str) -> None:
         "Median response time": lambda row: duration(row["time_p50"]),
     }
     assert_table("producers", active("producer"), common | columns)
-    assert_table("consumers", active("consumer"), common | lag | counts(Consumed="records", Redelivered="redelivered"))
+    assert_table(
+        "consumers",
+        active("consumer"),
+        common | lag | counts(Consumed="records", Redelivered="redelivered", Skipped="skipped"),
+    )
 
     slow = plugin(path, "slow")
     assert [(row["Duration"], row["API"], int(row["Frame"])) for row in shown.table("slow")] == [

@@ -55,6 +55,9 @@ def claims(path: Path) -> dict[tuple, str]:
         if row["severity"] != "note" or row["kind"] in ABOUT_OFFSETS:
             found[row["kind"], row["severity"], row["group"]] = row["title"]
         found |= {(kind, "effect", None): row["title"] for kind in ABOUT_OFFSETS & set(row["effect_kinds"])}
+    for row in table(path, "consumers", check_stderr=False):
+        if row["skipped"]:
+            found["skipped", "measurement", row["group"]] = f"{row['skipped']} offsets of {row['topic']}"
     return found
 
 

@@ -2,43 +2,16 @@
 """Both sides of the thresholds and exemptions of the checks of reads and groups. Times are in milliseconds."""
 
 import subprocess
-from collections.abc import Sequence
 from pathlib import Path
 
 from tests.common.cases import case
 from tests.common.messages import FETCH, compact, compact_array, int8, int16, int32, int64
 from tests.common.tables import table
-from tests.common.traffic import CONSUMER_GROUP_HEARTBEAT, JOIN_GROUP, Client, Topic, Traffic, structs
+from tests.common.traffic import CONSUMER_GROUP_HEARTBEAT, Client, Topic, Traffic, join, structs
 from tests.report.findings.sides import absent, expect, found
 
-SYNC_GROUP, SHARE_FETCH = 14, 78
+SHARE_FETCH = 78
 NOT_COORDINATOR, UNKNOWN_MEMBER, REBALANCE, INVALID_RECORD_STATE = 16, 25, 27, 121
-
-
-def string(text: str) -> bytes:
-    return int16(len(text)) + text.encode()
-
-
-def join(
-    client: Client,
-    generation: int | None,
-    topics: Sequence[str] = ("orders",),
-    assigned: Sequence[str] = ("orders",),
-    roster: Sequence[str] = (),
-    delay: float = 0,
-) -> None:
-    """Joins with a rebalance timeout of 60 s, and is assigned partition 0 of each topic. None is never answered."""
-    subscription = int16(0) + int32(len(topics)) + b"".join(map(string, topics)) + int32(-1)
-    body = compact(client.group) + int32(45000) + int32(60000) + compact(client.member) + compact(None)
-    body += compact("consumer") + structs(compact("range") + compact(subscription))
-    answer = int32(0) + int16(0) + int32(generation or 0) + compact("range") + compact("") + compact(client.member)
-    answer += structs(*(compact(member) + compact(None) + compact(subscription) for member in roster))
-    client.exchange(JOIN_GROUP, 6, body, None if generation is None else answer, delay)
-    if generation is not None:
-        partitions = b"".join(string(topic) + int32(1) + int32(0) for topic in assigned)
-        body = compact(client.group) + int32(generation) + compact(client.member) + compact(None) + structs()
-        assignment = int16(0) + int32(len(assigned)) + partitions + int32(-1)
-        client.exchange(SYNC_GROUP, 4, body, int32(0) + int16(0) + compact(assignment))
 
 
 def idle(client: Client, duration: float, error: int = 0, position: int | None = None) -> None:

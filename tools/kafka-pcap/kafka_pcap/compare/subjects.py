@@ -148,6 +148,7 @@ def _consumer(rows: list[Row], duration: float) -> Values:
         "records/s": _rate(records, duration, burst),
         "busiest partition's share": _top_share(rows, _deliveries),
         "redelivered records/s": _rate(_total(rows, "redelivered"), duration, burst),
+        "skipped offsets/s": _rate(_total(rows, "skipped"), duration, burst),
         "median age": _time(rows, "age_p50", "records", AGE_NOISE),
     } | ({"committed lag at the end": _lag(rows)} if any(row["group"] for row in rows) else {})
 

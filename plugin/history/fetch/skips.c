@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "history/fetch/skips.h"
+
+#include "history/close.h"
+#include "model/partitions.h"
+#include "model/progress.h"
+#include "net/connections.h"
+#include "wire/schema/errors.h"
+
+#define LATEST_TIMESTAMP (-1)
+
+static bool is_recent(const struct kafka_frame_time *at, const struct kafka_decoded *message)
+{
+    return at->frame != 0 && kafka_time_between(&at->time, &message->exchange->request_time) <= KAFKA_MAX_START_DELAY;
+}
+
+void kafka_skips_track_lookup(const struct kafka_decoded *message)
+{
+    KAFKA_FOR_EACH_ITEM (item, message) {
+        struct kafka_position *start =
+            kafka_position_ensure(message->history->model, message->sender->client, item->partition);
+        const struct kafka_group *group = item->group != NULL ? item->group : message->sender->group;
+        if (message->info.is_request) {
+            start->wants_latest |= item->has_offset && item->offset == LATEST_TIMESTAMP;
+        } else if (item->has_offset && !kafka_contents(message)->has_errors && !start->is_rejected) {
+            /* If two groups with one client ID start together, the next fetch may belong to either. */
+            bool is_ambiguous = start->group != group && is_recent(&start->at, message);
+            *start = (struct kafka_position){is_ambiguous ? -1 : item->offset, start->highest, message->info.at,
+                                             .group = is_ambiguous ? NULL : group};
+        }
+    }
+}
+
+/* Returns whether the capture has every fetch of a group since its position `last`. */
+static bool is_followed(const struct kafka_decoded *response, const struct kafka_position *last, uint32_t unseen_frame)
+{
+    const struct kafka_group *group = last->group;
+
+    if (group == NULL || last->offset < 0 || group->coordinated.frame == 0 || group->active.tail == NULL ||
+        !is_recent(&((const struct kafka_member *)group->active.tail->data)->answered, response)) {
+        return false;
+    }
+    if (last->connection != response->connection) {
+        /* Without a new assignment, this may be another consumer with the same client ID. */
+        if (!is_recent(&group->changed, response)) {
+            return false;
+        }
+        /* Unless the previous connection was seen to end, it may have continued during a pause of the capture. */
+        if (!kafka_tcp_close_info(last->connection).by_client) {
+            unseen_frame = MAX(unseen_frame, kafka_tcp_resumed_frame(response->history->tcp));
+        }
+    }
+    return MAX(unseen_frame, kafka_drops_frame(&group->unreadable)) <= last->at.frame &&
+           MAX(group->coordinated.frame, group->unseen_frame) <= last->at.frame &&
+           (last->connection == response->connection || group->changed.frame > last->at.frame);
+}
+
+/* Returns the offset at which a consumer should have continued, or -1 if the capture does not show it. */
+static int64_t find_expected(const struct kafka_decoded *response, const struct kafka_item *item,
+                             const struct kafka_position *start, const struct kafka_position *last)
+{
+    /* The previous leader may be outside the capture. */
+    uint32_t unseen_frame =
+        MAX(MAX(kafka_drops_frame(&response->sender->client->unreadable), response->connection->lost_frame),
+            kafka_partition_leadership(item->partition)->leader_frame);
+
+    if (start->at.frame > unseen_frame && start->offset >= 0 &&
+        (start->is_rejected || (start->offset < item->log_start_offset && is_recent(&start->at, response)))) {
+        return MAX(start->offset, last->group != NULL ? last->highest : 0);
+    }
+    if (!is_followed(response, last, unseen_frame)) {
+        return -1;
+    }
+    /* A consumer that is no member may have committed. The client's fetches without a known group may be this one's. */
+    int64_t committed = kafka_group_progress(response->history->model, last->group, item->partition).committed.offset;
+    return MAX(committed, MAX(last->highest, start->highest));
+}
+
+/* Handles a fetch that does not continue at `own`, the position of its connection. */
+static struct kafka_skip track_jump(const struct kafka_decoded *response, const struct kafka_item *item, int64_t offset,
+                                    struct kafka_position *own)
+{
+    struct kafka_model *model = response->history->model;
+    struct kafka_position *start = kafka_position_ensure(model, response->sender->client, item->partition);
+    bool has_lookup = is_recent(&start->at, response) && !start->is_rejected;
+
+    if (response->exchange->request_frame < start->at.frame) {
+        return (struct kafka_skip){0};
+    }
+    own->group = has_lookup ? start->group : own->group;
+    if (item->error == KAFKA_ERROR_OFFSET_OUT_OF_RANGE) {
+        /* Without a commit, offset 0 is a way to ask for the beginning. */
+        start->offset = offset > 0 || (start->at.frame != 0 && start->offset == 0) ? offset : -1;
+        start->at = response->info.at;
+        start->is_rejected = true;
+        return (struct kafka_skip){0};
+    }
+    int64_t expected = find_expected(
+        response, item, start, own->group != NULL ? kafka_position_ensure(model, own->group, item->partition) : own);
+    const struct kafka_skip skip = {expected >= 0 ? offset - expected : 0, own->group,
+                                    has_lookup && start->offset < 0 ? start->at : (struct kafka_frame_time){0},
+                                    start->wants_latest};
+    *start = (struct kafka_position){.highest = start->highest};
+    return skip;
+}
+
+const struct kafka_skip *kafka_skips_track_fetch(const struct kafka_decoded *response, const struct kafka_item *item,
+                                                 int64_t offset, int64_t next)
+{
+    struct kafka_model *model = response->history->model;
+    const struct kafka_client *client = response->sender->client;
+    struct kafka_position *own = kafka_position_ensure(model, response->connection, item->partition);
+    bool continues = own->at.frame != 0 && own->offset == offset;
+    struct kafka_skip skip = {0};
+
+    own->group = own->group != NULL ? own->group : kafka_client_group(client);
+    if (offset >= 0 && !response->exchange->is_late &&
+        (item->error == 0 ? !continues : item->error == KAFKA_ERROR_OFFSET_OUT_OF_RANGE)) {
+        skip = track_jump(response, item, offset, own);
+    }
+    /* After an error or a redirection to a follower (KIP-392), the client may fetch outside the capture. */
+    bool may_leave = item->error != 0 || (client->rack != NULL && !continues && item->records.length == 0);
+    struct kafka_position *shared =
+        kafka_position_ensure(model, own->group != NULL ? (const void *)own->group : client, item->partition);
+    shared->highest = MAX(shared->highest, next);
+    *own = (struct kafka_position){may_leave ? -1 : next, shared->highest, response->info.at, own->group,
+                                   .connection = response->connection};
+    if (own->group != NULL) {
+        *shared = *own;
+    }
+    return skip.count > 0 ? wmem_memdup(model->scope, &skip, sizeof skip) : NULL;
+}

@@ -1,0 +1,205 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Skipped offsets, unread partitions, and groups that left with a lag."""
+
+from pathlib import Path
+
+import pytest
+
+from tests.common.cases import case
+from tests.common.messages import int16, int32
+from tests.common.records import Batch, Record
+from tests.common.tables import pick, table
+from tests.common.traffic import Client, Traffic, join
+from tests.common.tshark import scratch_dir
+
+OUT_OF_RANGE, NOT_LEADER = 1, 6
+TRANSACTIONAL, CONTROL = 0x10, 0x20
+
+
+@pytest.fixture
+def t() -> Traffic:
+    return Traffic()
+
+
+def rows(source: Traffic | Path, name: str, *options: str) -> list[dict]:
+    path = source if isinstance(source, Path) else source.write(scratch_dir() / "traffic.pcap")
+    return table(path, name, options, check_stderr=False)
+
+
+def line(source: Traffic | Path, section: str) -> dict:
+    return next(row for row in rows(source, "measurements") if row["section"] == section)
+
+
+def outcome(source: Traffic | Path) -> tuple[int, int]:
+    """Returns the skipped offsets, on which all tables must agree, and those in findings."""
+    total = line(source, "reads")["values"]["skipped"] or 0
+    for arguments in ["topics"], ["consumers"], ["consumers", "-2"], ["summary"]:
+        assert sum(row["skipped"] or 0 for row in rows(source, *arguments)) == total, arguments
+    return total, sum(row["count"] for row in rows(source, "findings,merge=no") if row["kind"] == "offset-reset")
+
+
+def start(t: Traffic, generation: int, offset: int, *others: str, commit: int = -1, name: str = "app") -> Client:
+    """Starts a member that reads 30 records. The `others` are outside the capture."""
+    client = Client(t, name, member=f"member-{generation}")
+    join(client, generation, roster=[client.member, *others])
+    client.resume(commit)
+    client.fetch(offset, t.batch(30, offset), 200)
+    return client
+
+
+def stop(client: Client) -> None:
+    client.leave()
+    client.tcp.close()
+    client.traffic.wait(20000)
+
+
+@pytest.mark.parametrize(
+    ("name", "count"),
+    [("incidents/restart-skips-records", 40), ("incidents/offset-reset", 903), ("staged/offset-reset", 287)],
+)
+def test_recorded(name: str, count: int) -> None:
+    assert outcome(case(name)) == (count, count)
+
+
+def test_skipped_offsets_are_those_that_were_not_delivered() -> None:
+    """The finding counts from the commit, and so includes 4 offsets that were fetched but not committed."""
+    path = case("drills/seek-to-end-on-assignment")
+    fetched = [row for row in rows(path, "topics") if row["skipped"]]
+    assert sum(row["last_offset"] + 1 - row["first_offset"] - row["records"] for row in fetched) == 316
+    assert outcome(path) == (316, 320)
+
+
+def test_missing_commits_are_no_hang() -> None:
+    [row] = rows(case("incidents/restart-skips-records"), "findings")
+    assert row["cause"].startswith("The group had no committed offset") and "thread dump" not in str(row)
+
+
+@pytest.mark.parametrize("name", ["app", "renamed"])
+def test_restart_without_a_commit(t: Traffic, name: str) -> None:
+    stop(start(t, 1, 50))
+    assert outcome(t) == (0, 0)
+    start(t, 3, 100, name=name)
+    assert outcome(t) == (20, 20)
+
+
+def test_restart_of_a_member_that_joined_before_the_capture(t: Traffic) -> None:
+    old = Client(t)
+    old.heartbeat()
+    old.fetch(50, t.batch(30, 50))
+    stop(old)
+    start(t, 3, 100)
+    assert outcome(t) == (20, 20)
+
+
+def test_restart_at_the_beginning(t: Traffic) -> None:
+    stop(start(t, 1, 0))
+    client = start(t, 3, 0)
+    for offset in range(30, 60):
+        t.wait(3000)
+        client.heartbeat()
+        client.fetch(offset, t.batch(1, offset), 200)
+    assert pick(line(t, "reads")["values"], "redelivered", "skipped") == (30, 0)
+    [row] = rows(t, "findings")
+    assert pick(row, "kind", "count") == ("records-reread", 30) and "thread dump" not in str(row)
+
+
+@pytest.mark.parametrize("commit", [-1, 100])
+@pytest.mark.parametrize(("before", "generation", "after"), [(["far"], 3, []), ([], 3, ["far"]), ([], 5, [])])
+def test_member_on_another_host(t: Traffic, before: list, generation: int, after: list, commit: int) -> None:
+    stop(start(t, 1, 50, *before))
+    start(t, generation, 100, *after, commit=commit)
+    assert outcome(t) == (0, 0)
+
+
+@pytest.mark.parametrize("commit", [-1, 100])
+def test_partition_moves_away_and_returns(t: Traffic, commit: int) -> None:
+    client = start(t, 1, 50)
+    join(client, 2, assigned=[], roster=[client.member, "far"])
+    join(client, 3, roster=[client.member])
+    client.resume(commit)
+    client.fetch(100)
+    assert outcome(t) == (0, 0)
+
+
+@pytest.mark.parametrize(("epoch", "waits", "count"), [(3, False, 20), (5, False, 0), (3, True, 0)])
+def test_consumer_protocol(t: Traffic, epoch: int, waits: bool, count: int) -> None:
+    """A new member waits for a partition that another one holds."""
+    for granted, offset in (1, 50), (epoch, 100):
+        client = Client(t, member=f"member-{granted}")
+        client.metadata([1], [[1]], has_id=True)
+        client.consumer_heartbeat(0, granted, is_assigned=not waits)
+        client.consumer_heartbeat(granted)
+        client.resume(-1)
+        client.fetch(offset, t.batch(30, offset))
+        client.consumer_heartbeat(-1)
+        client.tcp.close()
+    assert outcome(t) == (count, count)
+
+
+@pytest.mark.parametrize("jump", [0, 1])
+@pytest.mark.parametrize("is_compacted", [False, True])
+def test_offsets_without_delivered_records(t: Traffic, is_compacted: bool, jump: int) -> None:
+    client = start(t, 1, 50)
+    if is_compacted:
+        client.fetch(80, t.batch(2, 90, last_offset_delta=9))
+    else:
+        marker = Batch(
+            [Record(0, bytes(4), int16(0) + int32(0))],
+            base_offset=99,
+            attributes=TRANSACTIONAL | CONTROL,
+            producer_id=7,
+        )
+        aborted = t.batch(19, 80, attributes=TRANSACTIONAL, producer_id=7)
+        client.fetch(80, bytes(aborted) + bytes(marker), stable=200, aborted=[(7, 80)])
+    stop(client)
+    start(t, 3, 100 + jump)
+    assert outcome(t) == (jump, jump)
+
+
+@pytest.mark.parametrize("then", ["continues", "restarts", "restarts-in-the-gap"])
+def test_gap_in_the_capture(t: Traffic, then: str) -> None:
+    client = start(t, 1, 50)
+    seen = len(t.frames)
+    client.fetch(80, t.batch(20, 80))
+    if then == "restarts-in-the-gap":
+        stop(client)
+    del t.frames[seen:]
+    if then == "restarts":
+        stop(client)
+    if then == "continues":
+        client.fetch(100)
+    else:
+        start(t, 3, 100)
+    assert outcome(t) == (0, 0)
+
+
+@pytest.mark.parametrize(("error", "expected"), [(0, (20, 0)), (OUT_OF_RANGE, (20, 20)), (NOT_LEADER, (0, 0))])
+def test_jump_on_one_connection(t: Traffic, error: int, expected: tuple) -> None:
+    client = start(t, 1, 50)
+    client.fetch(80, error=error)
+    client.fetch(100)
+    assert outcome(t) == expected
+
+
+def test_a_filter_causes_no_skip(t: Traffic) -> None:
+    stop(start(t, 1, 0))
+    stop(start(t, 3, 30, name="hidden"))
+    start(t, 5, 60)
+    assert [pick(row, "records", "skipped") for row in rows(t, 'consumers,kafka.client_id == "app"')] == [(60, 0)]
+
+
+def test_unread_partitions() -> None:
+    reads = line(case("incidents/unread-partitions"), "reads")
+    assert "seen to read 3 of 5 written partitions of bookings (confirmations)" in reads["text"]
+    assert pick(reads["values"], "read_partitions", "written_partitions") == (3, 5)
+
+
+@pytest.mark.parametrize(("commit", "leaves", "lag"), [(190, True, 10), (191, True, None), (190, False, None)])
+def test_last_member_leaves(t: Traffic, commit: int, leaves: bool, lag: int | None) -> None:
+    client = start(t, 1, 165)
+    client.commit(commit)
+    if leaves:
+        stop(client)
+    groups = line(t, "groups")
+    assert groups["values"]["lag_after_leaving"] == lag
+    assert ("last visible member left, lag 10 (group)" in groups["text"]) == (lag is not None)
