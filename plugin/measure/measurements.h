@@ -162,8 +162,10 @@ struct kafka_subscription_row {
     int64_t partitions;  /* in their Fetch responses */
     int64_t top_records; /* in the busiest of those */
     int32_t top_partition;
-    int64_t written; /* partitions of the topic with acknowledged writes */
-    int64_t read;    /* among them, those that they fetched, committed or were assigned */
+    int64_t fetch_lag;     /* sum of the known ones, in offsets */
+    int64_t top_fetch_lag; /* the part of `top_partition` */
+    int64_t written;       /* partitions of the topic with acknowledged writes */
+    int64_t read;          /* among them, those that they fetched, committed or were assigned */
     int64_t commits;
     int64_t single_commits;
 };

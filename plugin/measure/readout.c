@@ -495,8 +495,12 @@ static wmem_array_t *list_subscriptions(const struct builder *builder, wmem_arra
             kafka_rows_find(&builder->written,
                             (struct kafka_row_key){.topic = key.topic, .partition = holder->key.partition}) != NULL;
         row->partitions += holder->is_fetched;
-        row->top_partition = holder->records > row->top_records ? holder->key.partition : row->top_partition;
-        row->top_records = MAX(row->top_records, holder->records);
+        row->fetch_lag = kafka_add64(row->fetch_lag, MAX(holder->fetch_lag, 0));
+        if (holder->records > row->top_records) {
+            row->top_partition = holder->key.partition;
+            row->top_records = holder->records;
+            row->top_fetch_lag = MAX(holder->fetch_lag, 0);
+        }
     }
     KAFKA_FOR_EACH (const struct kafka_topic_row, consumer, consumers) {
         struct kafka_subscription_row *row = kafka_rows_get(

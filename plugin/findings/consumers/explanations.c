@@ -14,7 +14,11 @@ static struct kafka_key key_of(const struct kafka_group *group, const struct kaf
 static void explain_records(const struct kafka_finding_report *report, struct kafka_finding *finding,
                             const struct kafka_subscription_row *consumer)
 {
-    if (kafka_is_skewed(consumer->top_records, consumer->records, consumer->partitions) &&
+    /* Includes the records not yet fetched, because a consumer with a backlog may drain one partition at a time. */
+    bool is_log_skewed = kafka_is_skewed(kafka_add64(consumer->top_records, consumer->top_fetch_lag),
+                                         kafka_add64(consumer->records, consumer->fetch_lag), consumer->partitions);
+
+    if (is_log_skewed && kafka_is_skewed(consumer->top_records, consumer->records, consumer->partitions) &&
         (finding->partition < 0 || finding->partition == consumer->top_partition)) {
         kafka_finding_observe(report, finding, "%" PRId64 " of the %" PRId64 " records fetched are in partition %d",
                               consumer->top_records, consumer->records, consumer->top_partition);
