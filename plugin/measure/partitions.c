@@ -2,6 +2,7 @@
 /* Builds the rows of partitions, and the lags of groups. */
 #include "measure/rows.h"
 
+#include "history/fetch/skips.h"
 #include "model/partitions.h"
 
 /* Under another topic ID, the same offsets are different records. */
@@ -59,6 +60,10 @@ static void add_part(const struct kafka_meter *meter, const struct kafka_rows *r
     row->is_replication |= is_replication;
     kafka_totals_merge(&row->totals, meter->history, &part->totals);
     merge_reading(&row->reading, &part->reading);
+    if (part->late_skip != NULL) {
+        kafka_add_known(&row->reading.skipped,
+                        kafka_skips_count_late(meter->history->model, part->late_skip, part->partition));
+    }
     if (meter->options.counts_refetched) {
         merge_offsets(row, part);
     }

@@ -88,11 +88,12 @@ struct kafka_metered_partition {
     const struct kafka_partition *partition;
     struct kafka_totals totals;
     struct kafka_reading reading;
-    struct kafka_metered_topic *topic; /* NULL in a row of commits */
-    struct kafka_metered_log *log;     /* NULL until there is a high watermark */
-    struct kafka_delivered_end *end;   /* NULL unless the client has sent Fetch requests */
-    struct kafka_offset_set delivered; /* only with kafka_meter_options.counts_refetched */
-    nstime_t sent;                     /* when the latest batch was produced; zero before the first */
+    struct kafka_metered_topic *topic;  /* NULL in a row of commits */
+    struct kafka_metered_log *log;      /* NULL until there is a high watermark */
+    struct kafka_delivered_end *end;    /* NULL unless the client has sent Fetch requests */
+    struct kafka_offset_set delivered;  /* only with kafka_meter_options.counts_refetched */
+    nstime_t sent;                      /* when the latest batch was produced; zero before the first */
+    const struct kafka_skip *late_skip; /* of its first fetch, if that lacked the topic's name; or NULL */
 };
 
 struct kafka_metered_client {

@@ -48,6 +48,12 @@ struct kafka_progress *kafka_progress_ensure(struct kafka_model *model, const st
     return &entry->progress;
 }
 
+struct kafka_position *kafka_position_find(const struct kafka_model *model, const void *reader,
+                                           const struct kafka_partition *partition)
+{
+    return model->positions != NULL ? wmem_map_lookup(model->positions, &(struct key){reader, partition}) : NULL;
+}
+
 struct kafka_position *kafka_position_ensure(struct kafka_model *model, const void *reader,
                                              const struct kafka_partition *partition)
 {
@@ -57,8 +63,10 @@ struct kafka_position *kafka_position_ensure(struct kafka_model *model, const vo
     if (model->positions == NULL) {
         model->positions = wmem_map_new(model->scope, hash_key, keys_equal);
     }
-    for (unsigned i = 0; position == NULL && i < forms.count; i++) {
-        position = wmem_map_lookup(model->positions, &(struct key){reader, forms.all[i]});
+    /* If both forms had a position before they were linked, that of the ID stays in use. */
+    for (unsigned i = 0; i < forms.count; i++) {
+        struct kafka_position *found = kafka_position_find(model, reader, forms.all[i]);
+        position = found != NULL && (position == NULL || forms.all[i]->topic->ref.is_id) ? found : position;
     }
     if (position == NULL) {
         position = wmem_new0(model->scope, struct kafka_position);

@@ -49,4 +49,8 @@ struct kafka_position {
 struct kafka_position *kafka_position_ensure(struct kafka_model *model, const void *reader,
                                              const struct kafka_partition *partition);
 
+/* Returns the position that is stored under this form of the partition, or NULL. */
+struct kafka_position *kafka_position_find(const struct kafka_model *model, const void *reader,
+                                           const struct kafka_partition *partition);
+
 #endif

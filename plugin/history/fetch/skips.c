@@ -9,9 +9,9 @@
 
 #define LATEST_TIMESTAMP (-1)
 
-static bool is_recent(const struct kafka_frame_time *at, const struct kafka_decoded *message)
+static bool is_recent(const struct kafka_frame_time *at, const struct kafka_exchange *exchange)
 {
-    return at->frame != 0 && kafka_time_between(&at->time, &message->exchange->request_time) <= KAFKA_MAX_START_DELAY;
+    return at->frame != 0 && kafka_time_between(&at->time, &exchange->request_time) <= KAFKA_MAX_START_DELAY;
 }
 
 void kafka_skips_track_lookup(const struct kafka_decoded *message)
@@ -24,7 +24,7 @@ void kafka_skips_track_lookup(const struct kafka_decoded *message)
             start->wants_latest |= item->has_offset && item->offset == LATEST_TIMESTAMP;
         } else if (item->has_offset && !kafka_contents(message)->has_errors && !start->is_rejected) {
             /* If two groups with one client ID start together, the next fetch may belong to either. */
-            bool is_ambiguous = start->group != group && is_recent(&start->at, message);
+            bool is_ambiguous = start->group != group && is_recent(&start->at, message->exchange);
             *start = (struct kafka_position){is_ambiguous ? -1 : item->offset, start->highest, message->info.at,
                                              .group = is_ambiguous ? NULL : group};
         }
@@ -37,12 +37,12 @@ static bool is_followed(const struct kafka_decoded *response, const struct kafka
     const struct kafka_group *group = last->group;
 
     if (group == NULL || last->offset < 0 || group->coordinated.frame == 0 || group->active.tail == NULL ||
-        !is_recent(&((const struct kafka_member *)group->active.tail->data)->answered, response)) {
+        !is_recent(&((const struct kafka_member *)group->active.tail->data)->answered, response->exchange)) {
         return false;
     }
     if (last->connection != response->connection) {
         /* Without a new assignment, this may be another consumer with the same client ID. */
-        if (!is_recent(&group->changed, response)) {
+        if (!is_recent(&group->changed, response->exchange)) {
             return false;
         }
         /* Unless the previous connection was seen to end, it may have continued during a pause of the capture. */
@@ -55,17 +55,21 @@ static bool is_followed(const struct kafka_decoded *response, const struct kafka
            (last->connection == response->connection || group->changed.frame > last->at.frame);
 }
 
+/* Returns the frame up to which the client may have fetched unseen: in a gap, or from the previous leader. */
+static uint32_t find_unseen_frame(const struct kafka_decoded *response, const struct kafka_item *item)
+{
+    return MAX(MAX(kafka_drops_frame(&response->sender->client->unreadable), response->connection->lost_frame),
+               kafka_partition_leadership(item->partition)->leader_frame);
+}
+
 /* Returns the offset at which a consumer should have continued, or -1 if the capture does not show it. */
 static int64_t find_expected(const struct kafka_decoded *response, const struct kafka_item *item,
                              const struct kafka_position *start, const struct kafka_position *last)
 {
-    /* The previous leader may be outside the capture. */
-    uint32_t unseen_frame =
-        MAX(MAX(kafka_drops_frame(&response->sender->client->unreadable), response->connection->lost_frame),
-            kafka_partition_leadership(item->partition)->leader_frame);
+    uint32_t unseen_frame = find_unseen_frame(response, item);
 
     if (start->at.frame > unseen_frame && start->offset >= 0 &&
-        (start->is_rejected || (start->offset < item->log_start_offset && is_recent(&start->at, response)))) {
+        (start->is_rejected || (start->offset < item->log_start_offset && is_recent(&start->at, response->exchange)))) {
         return MAX(start->offset, last->group != NULL ? last->highest : 0);
     }
     if (!is_followed(response, last, unseen_frame)) {
@@ -82,7 +86,7 @@ static struct kafka_skip track_jump(const struct kafka_decoded *response, const 
 {
     struct kafka_model *model = response->history->model;
     struct kafka_position *start = kafka_position_ensure(model, response->sender->client, item->partition);
-    bool has_lookup = is_recent(&start->at, response) && !start->is_rejected;
+    bool has_lookup = is_recent(&start->at, response->exchange) && !start->is_rejected;
 
     if (response->exchange->request_frame < start->at.frame) {
         return (struct kafka_skip){0};
@@ -97,9 +101,14 @@ static struct kafka_skip track_jump(const struct kafka_decoded *response, const 
     }
     int64_t expected = find_expected(
         response, item, start, own->group != NULL ? kafka_position_ensure(model, own->group, item->partition) : own);
-    const struct kafka_skip skip = {expected >= 0 ? offset - expected : 0, own->group,
-                                    has_lookup && start->offset < 0 ? start->at : (struct kafka_frame_time){0},
-                                    start->wants_latest};
+    struct kafka_skip skip = {expected >= 0 ? offset - expected : 0, own->group,
+                              has_lookup && start->offset < 0 ? start->at : (struct kafka_frame_time){0},
+                              .wants_latest = start->wants_latest};
+    if (expected < 0 && start->at.frame == 0 && item->log_start_offset > 0 && find_unseen_frame(response, item) == 0 &&
+        item->partition->topic != NULL && kafka_topic_named(item->partition->topic)->ref.is_id) {
+        skip =
+            (struct kafka_skip){.client = response->sender->client, response->exchange, offset, item->log_start_offset};
+    }
     *start = (struct kafka_position){.highest = start->highest};
     return skip;
 }
@@ -128,5 +137,17 @@ const struct kafka_skip *kafka_skips_track_fetch(const struct kafka_decoded *res
     if (own->group != NULL) {
         *shared = *own;
     }
-    return skip.count > 0 ? wmem_memdup(model->scope, &skip, sizeof skip) : NULL;
+    return skip.count > 0 || skip.exchange != NULL ? wmem_memdup(model->scope, &skip, sizeof skip) : NULL;
+}
+
+int64_t kafka_skips_count_late(const struct kafka_model *model, const struct kafka_skip *skip,
+                               const struct kafka_partition *partition)
+{
+    const struct kafka_partition *named =
+        kafka_partition_get(model->topics, kafka_topic_named(partition->topic), partition->index);
+    const struct kafka_position *start = kafka_position_find(model, skip->client, named);
+    bool is_start =
+        start != NULL && start->at.frame < skip->exchange->request_frame && is_recent(&start->at, skip->exchange);
+
+    return is_start && start->offset >= 0 && start->offset < skip->log_start ? MAX(skip->offset - start->offset, 0) : 0;
 }

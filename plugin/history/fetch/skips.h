@@ -17,6 +17,11 @@ struct kafka_skip {
     const struct kafka_group *group;   /* NULL if unknown */
     struct kafka_frame_time no_commit; /* the OffsetFetch response that had no offset; otherwise frame 0 */
     bool wants_latest;                 /* the client then asked ListOffsets for the latest offset */
+    /* For kafka_skips_count_late(), if `count` is 0 because the topic had no name: */
+    const struct kafka_client *client;
+    const struct kafka_exchange *exchange;
+    int64_t offset;
+    int64_t log_start;
 };
 
 /* Tracks an OffsetFetch response or a ListOffsets request. */
@@ -28,5 +33,10 @@ void kafka_skips_track_lookup(const struct kafka_decoded *message);
  */
 const struct kafka_skip *kafka_skips_track_fetch(const struct kafka_decoded *response, const struct kafka_item *item,
                                                  int64_t offset, int64_t next);
+
+/* Returns the offsets skipped from an expired commit that was looked up under a name which the fetch did not have yet.
+ */
+int64_t kafka_skips_count_late(const struct kafka_model *model, const struct kafka_skip *skip,
+                               const struct kafka_partition *partition);
 
 #endif
