@@ -58,11 +58,18 @@ void kafka_histogram_add(struct kafka_histogram *histogram, wmem_allocator_t *sc
 void kafka_histogram_merge(struct kafka_histogram *histogram, wmem_allocator_t *scope,
                            const struct kafka_histogram *other)
 {
+    kafka_histogram_merge_shifted(histogram, scope, other, 0);
+}
+
+void kafka_histogram_merge_shifted(struct kafka_histogram *histogram, wmem_allocator_t *scope,
+                                   const struct kafka_histogram *other, int64_t shift)
+{
     if (other->count > 0) {
-        extend_range(histogram, other->minimum, other->maximum);
+        extend_range(histogram, other->minimum + shift, other->maximum + shift);
     }
     for (uint32_t i = 0; i < other->bucket_count; i++) {
-        add_to_bucket(histogram, scope, other->buckets[i]);
+        add_to_bucket(histogram, scope,
+                      (struct kafka_bucket){find_center(other->buckets[i].center + shift), other->buckets[i].count});
     }
 }
 

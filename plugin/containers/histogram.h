@@ -24,6 +24,10 @@ void kafka_histogram_add(struct kafka_histogram *histogram, wmem_allocator_t *sc
 void kafka_histogram_merge(struct kafka_histogram *histogram, wmem_allocator_t *scope,
                            const struct kafka_histogram *other);
 
+/* Like kafka_histogram_merge(), but adds `shift` to each value. The sums must not overflow. */
+void kafka_histogram_merge_shifted(struct kafka_histogram *histogram, wmem_allocator_t *scope,
+                                   const struct kafka_histogram *other, int64_t shift);
+
 /* Returns the median by nearest rank, within 2 %, or 0 if the histogram is empty. */
 int64_t kafka_histogram_median(const struct kafka_histogram *histogram);
 

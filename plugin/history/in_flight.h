@@ -63,6 +63,7 @@ struct kafka_exchange {
     uint32_t queued_frame;
     int16_t queued_api;
     bool has_round_trip;
+    bool has_slow_ack;
     int64_t round_trip;
 };
 

@@ -116,7 +116,9 @@ const char *kafka_times_reason(wmem_allocator_t *scope, const struct kafka_times
         wmem_strbuf_append(text, "unexplained");
         break;
     case PART_PROCESSING:
-        wmem_strbuf_append(text, times->includes_replication ? "processing or replication" : "broker processing");
+        wmem_strbuf_append(text, times->has_slow_ack           ? "broker or network"
+                                 : times->includes_replication ? "processing or replication"
+                                                               : "broker processing");
         break;
     case PART_FOLLOWERS:
         wmem_strbuf_append(text, kafka_cause_text(scope, &times->replication, frame != 0));

@@ -45,6 +45,7 @@ struct kafka_times kafka_times_get(const struct kafka_exchange *exchange)
 
     times.round_trip = exchange->round_trip;
     times.has_round_trip = exchange->has_round_trip;
+    times.has_slow_ack = exchange->has_slow_ack;
     times.includes_replication = !times.is_replication_known && awaits_replication(exchange);
     return times;
 }
@@ -348,6 +349,8 @@ static void set_round_trip(struct kafka_exchange *exchange, const struct kafka_r
 
     exchange->has_round_trip = path.quality == KAFKA_ROUND_TRIP_MEASURED;
     exchange->round_trip = CLAMP(elapsed, 0, kafka_round_trip_measured(path));
+    exchange->has_slow_ack =
+        response->tcp->client->round_trip.latest - exchange->round_trip > MAX(KAFKA_LINUX_ACK_DELAY, elapsed / 2);
 }
 
 void kafka_times_track_response(wmem_allocator_t *scope, struct kafka_exchange *exchange,

@@ -68,6 +68,7 @@ struct kafka_times {
     struct kafka_cause replication;   /* the follower that `waiting` is due to, if any */
     struct kafka_cause queued_cause;  /* what held up the earlier requests for most of `queued`, if known */
     bool has_round_trip;              /* otherwise the other components include it */
+    bool has_slow_ack;                /* the ACK of the request took much longer than `round_trip` */
     bool is_replication_known;        /* `waiting` is all the time spent waiting for followers */
     bool includes_replication;        /* the processing time may include waiting for followers */
     int16_t queued_api;               /* API key of the preceding request, or -1 */

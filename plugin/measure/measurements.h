@@ -141,6 +141,7 @@ struct kafka_client_row {
     int64_t slowest;            /* processing time in nanoseconds; see kafka_times_processing() */
     int16_t slowest_api;        /* valid if `slowest` is positive */
     int64_t slowest_round_trip; /* likewise; in nanoseconds, or -1 if it is unknown and part of `slowest` */
+    bool slowest_includes_network;
 };
 
 /* A group, and those of its members that are active at the end. */

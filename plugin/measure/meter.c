@@ -349,6 +349,7 @@ static void count_for_client(struct kafka_meter *meter, const struct kafka_decod
     if (processing > client->row.slowest) {
         client->row.slowest = processing;
         client->row.slowest_round_trip = times.has_round_trip ? times.round_trip : -1;
+        client->row.slowest_includes_network = !times.has_round_trip || times.has_slow_ack;
         client->row.slowest_api = message->exchange->api_key;
     }
 }

@@ -31,7 +31,7 @@
 /* Segments that follow within this time are timed together, because they may share an ACK. */
 #define MAX_TIMED_BURST (10 * KAFKA_MILLISECOND)
 
-/* Without TCP timestamps, a segment that fills a gap sooner than this counts as reordered. */
+/* Without TCP timestamps, old data that follows sooner than this counts as reordered or duplicated. */
 #define MAX_REORDERING (3 * KAFKA_MILLISECOND)
 
 /* Older drops become final. */
@@ -355,25 +355,40 @@ static void track_loss(struct kafka_tcp_flow *flow, const struct kafka_tcp_segme
     }
 }
 
-/*
- * Counts a segment that repeats captured bytes. One that fills a gap counts if it was sent after the data behind the
- * gap, because the original was then lost before the capture point, and not merely overtaken.
- */
-static void count_repeat(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment,
+/* Returns whether a segment was sent after all those so far, and then remembers it. A captured duplicate was not. */
+static bool track_newest(struct kafka_tcp_resent *resent, const struct kafka_tcp_segment *segment,
                          struct kafka_tcp_span span)
 {
-    struct kafka_tcp_repeats *repeats = &flow->repeats;
+    uint32_t timestamp = kafka_tcp_timestamp(segment);
+    int32_t order = timestamp != 0 && resent->newest_timestamp != 0
+                        ? (int32_t)(timestamp - resent->newest_timestamp)
+                        : kafka_time_between(&resent->newest_time, &segment->at.time) >= MAX_REORDERING;
+
+    if (order < 0 || (order == 0 && span.start < resent->newest_end)) {
+        return false;
+    }
+    resent->newest_timestamp = timestamp;
+    resent->newest_time = segment->at.time;
+    resent->newest_end = span.end;
+    return true;
+}
+
+/*
+ * Counts a segment that repeats captured bytes. One that fills a gap counts if it was sent later than the data after
+ * the gap, because the original was then lost before the capture point, and not merely overtaken.
+ */
+static void count_retransmission(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment,
+                                 struct kafka_tcp_span span, bool is_newest)
+{
+    struct kafka_tcp_resent *resent = &flow->resent;
 
     if (!kafka_tcp_lacks(flow, span)) {
-        repeats->count++;
-        repeats->copies += repeats->timestamp != 0
-                               ? (int32_t)(kafka_tcp_timestamp(segment) - repeats->timestamp) <= 0 &&
-                                     flow->loss_frame <= flow->progress.frame
-                               : kafka_time_between(&flow->last_payload.time, &segment->at.time) < MAX_REORDERING;
-    } else if (repeats->gap_timestamp != 0) {
-        repeats->count += (int32_t)(kafka_tcp_timestamp(segment) - repeats->gap_timestamp) > 0;
-    } else {
-        repeats->count += kafka_time_between(&repeats->gap_time, &segment->at.time) >= MAX_REORDERING;
+        resent->count++;
+        resent->copies += !is_newest;
+    } else if (resent->gap_timestamp != 0) {
+        resent->count += (int32_t)(kafka_tcp_timestamp(segment) - resent->gap_timestamp) > 0;
+    } else if (resent->gap.frame != 0) {
+        resent->count += kafka_time_between(&resent->gap.time, &segment->at.time) >= MAX_REORDERING;
     }
 }
 
@@ -382,7 +397,6 @@ static void time_payload(struct kafka_tcp_flow *flow, const struct kafka_tcp_seg
     struct kafka_tcp_timer *timer = &flow->timer;
 
     flow->segments++;
-    flow->repeats.timestamp = kafka_tcp_timestamp(segment);
     flow->last_payload = segment->at;
     flow->max_length = MAX(flow->max_length, segment->length);
     if (flow->segment_end <= flow->acknowledged) {
@@ -437,12 +451,13 @@ static void track_payload(struct kafka_tcp_flow *flow, const struct kafka_tcp_se
     struct kafka_tcp_flow *peer = kafka_tcp_peer(flow);
     /* A keep-alive may repeat the last byte (RFC 9293, section 3.8.4). */
     bool may_be_keep_alive = segment->length == 1 && span.end == flow->sent.end;
+    bool is_newest = track_newest(&flow->resent, segment, span);
 
     if (span.start < flow->reached || (may_be_keep_alive && span.end <= flow->sent.start)) {
         if (!may_be_keep_alive) {
             flow->last_retransmission = segment->at;
             track_loss(flow, segment, span);
-            count_repeat(flow, segment, span);
+            count_retransmission(flow, segment, span, is_newest);
         }
         if (kafka_ranges_next_gap(&flow->captured, MAX(span.start, flow->sent.start)) >= span.end) {
             return;
@@ -508,7 +523,8 @@ static void start_round_trip(struct kafka_tcp_flow *flow, const struct kafka_tcp
     struct kafka_tcp_flow *peer = kafka_tcp_peer(flow);
 
     if (offset < 0 ? peer->syn.frame != 0 && flow == flow->tcp->client : offset < flow->acknowledged) {
-        kafka_round_trip_add_early(&flow->round_trip, &peer->round_trip, kafka_time_between(&peer->last.time, &segment->at.time));
+        kafka_round_trip_add_early(&flow->round_trip, &peer->round_trip,
+                                   kafka_time_between(&peer->last.time, &segment->at.time));
     } else {
         kafka_round_trip_start(&flow->round_trip, &segment->at, offset);
     }
@@ -520,10 +536,20 @@ static void stop_round_trip(struct kafka_tcp_flow *flow, const struct kafka_tcp_
     bool is_empty = segment->length == 0 && (segment->flags & KAFKA_TCP_FIN) == 0;
     bool is_next = flow == flow->tcp->client ? peer->syn.frame == segment->at.frame
                                              : is_empty && peer->segment_end == 0 && flow->sent.end == 0;
-    const struct kafka_round_trip_ack ack = {segment->at.time, acknowledged, is_empty, kafka_tcp_timestamp(segment) != 0,
-                                             is_next && flow->syn_count == 1};
+    const struct kafka_round_trip_ack ack = {segment->at.time, acknowledged,
+                                             is_empty,         kafka_tcp_timestamp(segment) != 0,
+                                             flow->max_length, is_next && flow->syn_count == 1};
 
     kafka_round_trip_stop(&flow->round_trip, &peer->round_trip, &ack);
+    /* Without its handshake, a flow takes a similar result of another one from the same host to the same endpoint. */
+    const struct kafka_tcp_flow *other = peer->source->measured;
+    if (flow->round_trip.result.quality == KAFKA_ROUND_TRIP_MEASURED) {
+        peer->source->measured = flow;
+    } else if (flow->syn.frame == 0 && flow->round_trip.result.quality == KAFKA_ROUND_TRIP_UPPER_BOUND &&
+               other != NULL && kafka_addresses_equal(&other->sender, &flow->sender) &&
+               flow->round_trip.result.time <= other->round_trip.result.time + KAFKA_LINUX_ACK_DELAY) {
+        kafka_round_trip_merge(&flow->round_trip.result, other->round_trip.result);
+    }
 }
 
 static void track_sequence(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
@@ -548,9 +574,10 @@ static void track_sequence(struct kafka_tcp_flow *flow, const struct kafka_tcp_s
         flow->progress = segment->at;
     }
     flow->segment_end = start + segment->length;
-    if (start > flow->reached && !kafka_tcp_lacks(flow, (struct kafka_tcp_span){flow->acknowledged, flow->reached})) {
-        flow->repeats.gap_time = segment->at.time;
-        flow->repeats.gap_timestamp = kafka_tcp_timestamp(segment);
+    if (start > flow->reached) {
+        bool has_gap = kafka_tcp_lacks(flow, (struct kafka_tcp_span){flow->acknowledged, flow->reached});
+        flow->resent.gap = has_gap ? flow->resent.gap : segment->at;
+        flow->resent.gap_timestamp = kafka_tcp_timestamp(segment);
     }
     if (is_syn ? flow->last.frame == 0 : segment->length > 1 && start >= MAX(flow->reached, flow->sent.start)) {
         start_round_trip(flow, segment, start - is_syn);

@@ -3,11 +3,13 @@
 
 #include <glib.h>
 
-/* The range in which the delayed-ACK timer of Linux (40 ms) expires. Other systems wait at least as long. */
+/* No common delayed-ACK timer expires sooner. */
 #define MIN_ACK_DELAY (35 * KAFKA_MILLISECOND)
-#define MAX_ACK_DELAY (50 * KAFKA_MILLISECOND)
 
-/* After that timer has expired, Linux acknowledges at once. So this many ACKs without data include an immediate one. */
+/* Every second full segment is acknowledged at once (RFC 5681, section 4.2). One has at least this many bytes. */
+#define MIN_FULL_SEGMENT 1200
+
+/* After its timer has expired, Linux acknowledges at once. So this many ACKs without data include an immediate one. */
 #define MIN_EMPTY_ACKS 4
 
 /* A longer time may include a retransmission that was not captured. */
@@ -36,13 +38,21 @@ struct kafka_round_trip kafka_round_trip_sum(struct kafka_round_trip one, struct
                                                                     : KAFKA_ROUND_TRIP_UPPER_BOUND};
 }
 
-static void add_sample(struct kafka_round_trip_timer *timer, struct kafka_round_trip_timer *peer, int64_t elapsed, bool is_immediate)
+static void add_sample(struct kafka_round_trip_timer *timer, struct kafka_round_trip_timer *peer, int64_t elapsed,
+                       bool is_immediate)
 {
-    const struct kafka_round_trip sample = {MAX(elapsed, 0), is_immediate ? KAFKA_ROUND_TRIP_MEASURED : KAFKA_ROUND_TRIP_UPPER_BOUND};
+    struct kafka_round_trip sample = {MAX(elapsed, 0),
+                                      is_immediate ? KAFKA_ROUND_TRIP_MEASURED : KAFKA_ROUND_TRIP_UPPER_BOUND};
+    /* A single short sample may be of a retransmission whose original was delivered, but not captured. */
+    bool is_outlier = elapsed + MAX_JITTER < kafka_round_trip_measured(timer->result) / 2;
 
     if (elapsed < -MAX_JITTER) {
         *timer = *peer = (struct kafka_round_trip_timer){.is_skewed = true};
+    } else if (is_outlier && timer->outlier == 0) {
+        timer->outlier = MAX(elapsed, 1);
     } else if (!timer->is_skewed) {
+        sample.time = is_outlier ? MAX(sample.time, timer->outlier) : sample.time;
+        timer->outlier = is_outlier ? 0 : timer->outlier;
         kafka_round_trip_merge(&timer->result, sample);
     }
 }
@@ -54,10 +64,21 @@ void kafka_round_trip_add_early(struct kafka_round_trip_timer *timer, struct kaf
 
 void kafka_round_trip_start(struct kafka_round_trip_timer *timer, const struct kafka_frame_time *now, int64_t offset)
 {
-    if (timer->start.frame == 0) {
+    if (timer->start.frame == 0 || timer->offset < 0) {
         timer->start = *now;
         timer->offset = offset;
     }
+}
+
+static bool is_immediate_ack(const struct kafka_round_trip_timer *timer, const struct kafka_round_trip_ack *ack,
+                             int64_t elapsed)
+{
+    bool covers_several =
+        ack->segment_size >= MIN_FULL_SEGMENT && ack->acknowledged - timer->offset > ack->segment_size;
+    bool ends_series = timer->empty_acks >= MIN_EMPTY_ACKS && MIN(timer->result.time, elapsed) > KAFKA_LINUX_ACK_DELAY;
+
+    return timer->offset < 0 ? ack->continues_handshake
+                             : ack->is_empty && (elapsed < MIN_ACK_DELAY || covers_several || ends_series);
 }
 
 void kafka_round_trip_stop(struct kafka_round_trip_timer *timer, struct kafka_round_trip_timer *peer,
@@ -69,9 +90,11 @@ void kafka_round_trip_stop(struct kafka_round_trip_timer *timer, struct kafka_ro
     int64_t elapsed = kafka_time_between(&timer->start.time, &ack->time);
     /* Linux sends the timestamp option by default. Windows, which may delay every ACK, does not. */
     timer->empty_acks = ack->is_empty && ack->has_timestamp ? timer->empty_acks + 1 : 0;
-    bool ends_series = timer->empty_acks >= MIN_EMPTY_ACKS && MIN(timer->result.time, elapsed) > MAX_ACK_DELAY;
-    bool is_immediate = timer->offset < 0 ? ack->continues_handshake : ends_series || (ack->is_empty && elapsed < MIN_ACK_DELAY);
-
-    timer->start.frame = 0;
+    timer->latest = ack->is_empty || ack->has_timestamp ? elapsed : 0;
+    bool is_immediate = is_immediate_ack(timer, ack, elapsed);
+    /* Keeps timing a SYN, because data may have overtaken the last ACK of the handshake. */
+    if (timer->offset >= 0 || is_immediate) {
+        timer->start.frame = 0;
+    }
     add_sample(timer, peer, elapsed, is_immediate && elapsed < MAX_ROUND_TRIP);
 }

@@ -7,7 +7,8 @@ struct kafka_turn_counter {
     /* The current turn: */
     struct kafka_tcp_span sent;     /* empty if there is none */
     struct kafka_tcp_span received; /* empty until the peer has replied */
-    int64_t wait;
+    nstime_t sent_time;             /* of the end of `sent` */
+    int64_t wait;                   /* nanoseconds, at the capture point; so are those in `finished` */
 };
 
 /* Adds the flow's current turn, if the peer has replied. */
@@ -18,8 +19,7 @@ static void add_current(struct kafka_turns *turns, wmem_allocator_t *scope, cons
     if (turn->received.end > 0) {
         kafka_histogram_add(&turns->sent, scope, turn->sent.end - turn->sent.start, 1);
         kafka_histogram_add(&turns->received, scope, turn->received.end - turn->received.start, 1);
-        kafka_histogram_add(&turns->waits, scope,
-                            turn->wait + kafka_round_trip_measured(kafka_tcp_peer(flow)->round_trip.result), 1);
+        kafka_histogram_add(&turns->waits, scope, turn->wait, 1);
     }
 }
 
@@ -33,6 +33,7 @@ static void track_opening(struct kafka_tcp_flow *flow, int64_t start)
         *flow->turns = (struct kafka_turn_counter){flow->turns->finished, .sent.start = start};
     }
     flow->turns->sent.end = flow->segment_end;
+    flow->turns->sent_time = flow->last_payload.time;
 }
 
 static void track_reply(const struct kafka_tcp_flow *flow, int64_t start)
@@ -50,7 +51,7 @@ static void track_reply(const struct kafka_tcp_flow *flow, int64_t start)
     }
     if (turn->received.end == 0) {
         turn->received.start = start;
-        turn->wait = MAX(kafka_time_between(&opener->last_payload.time, &flow->last_payload.time), 0);
+        turn->wait = MAX(kafka_time_between(&turn->sent_time, &flow->last_payload.time), 0);
     }
     turn->received.end = flow->segment_end;
 }
@@ -73,10 +74,28 @@ void kafka_turns_track(struct kafka_tcp_flow *flow, int64_t start)
 
 void kafka_turns_add(struct kafka_turns *sum, wmem_allocator_t *scope, const struct kafka_tcp_flow *client)
 {
-    if (client->turns != NULL) {
-        kafka_histogram_merge(&sum->sent, scope, &client->turns->finished.sent);
-        kafka_histogram_merge(&sum->received, scope, &client->turns->finished.received);
-        kafka_histogram_merge(&sum->waits, scope, &client->turns->finished.waits);
-        add_current(sum, scope, client);
+    const struct kafka_round_trip to_client = kafka_tcp_peer(client)->round_trip.result;
+    struct kafka_turns current = {0};
+
+    if (client->turns == NULL) {
+        return;
     }
+    add_current(&current, scope, client);
+    const struct kafka_turns *parts[] = {&client->turns->finished, &current};
+    /* The client also waits for the way to the capture point and back, so that must be known or negligible. */
+    int64_t negligible = MAX(kafka_histogram_median(&parts[0]->waits) / 10, KAFKA_MILLISECOND);
+    bool has_waits = to_client.quality == KAFKA_ROUND_TRIP_MEASURED ||
+                     (to_client.quality == KAFKA_ROUND_TRIP_UPPER_BOUND && to_client.time <= negligible);
+    for (size_t i = 0; i < G_N_ELEMENTS(parts); i++) {
+        kafka_histogram_merge(&sum->sent, scope, &parts[i]->sent);
+        kafka_histogram_merge(&sum->received, scope, &parts[i]->received);
+        if (has_waits) {
+            kafka_histogram_merge_shifted(&sum->waits, scope, &parts[i]->waits, kafka_round_trip_measured(to_client));
+        }
+    }
+}
+
+int64_t kafka_turns_median_wait(const struct kafka_turns *turns)
+{
+    return turns->waits.count > turns->sent.count / 2 ? kafka_histogram_median(&turns->waits) : -1;
 }

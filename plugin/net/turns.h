@@ -9,7 +9,7 @@
 #include "containers/histogram.h"
 #include "net/connections.h"
 
-/* One value for each turn. Must be zero-initialized. */
+/* One value for each turn, except for unknown waits. Must be zero-initialized. */
 struct kafka_turns {
     struct kafka_histogram sent;     /* bytes from the client */
     struct kafka_histogram received; /* bytes from the server */
@@ -21,5 +21,8 @@ void kafka_turns_track(struct kafka_tcp_flow *flow, int64_t start);
 
 /* Adds the turns of the connection whose client has sent the flow `client`. `sum` allocates from `scope`. */
 void kafka_turns_add(struct kafka_turns *sum, wmem_allocator_t *scope, const struct kafka_tcp_flow *client);
+
+/* Returns nanoseconds, or -1 unless the waits of most turns are known. */
+int64_t kafka_turns_median_wait(const struct kafka_turns *turns);
 
 #endif

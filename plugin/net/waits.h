@@ -25,7 +25,8 @@ struct kafka_name_use {
 
 /* When an endpoint sent data, on any of its connections. Must be zero-initialized. */
 struct kafka_tcp_source {
-    struct kafka_tcp_flow *latest; /* its flow in the connection that started last */
+    struct kafka_tcp_flow *latest;         /* its flow in the connection that started last */
+    const struct kafka_tcp_flow *measured; /* the latest flow to it with a measured round trip, or NULL */
     bool has_sent;
     bool is_plaintext;            /* it has sent a Kafka message without TLS */
     bool may_accept_proxy_header; /* it has served a connection with a PROXY header, or whose start is missing */

@@ -37,6 +37,9 @@
 /* A second path is mentioned for its round trip if that may be longer by this much. */
 #define MIN_EXCESS_TIME (10 * KAFKA_MILLISECOND)
 
+/* Fewer turns may all be from the start of a connection, so the totals are shown instead. */
+#define MIN_TURNS 10
+
 /* A sum, and the subject with the largest term. */
 struct standout {
     int64_t total;
@@ -305,12 +308,12 @@ static void describe_requests(const struct context *context, wmem_strbuf_t *line
         }
         append_count(line, &errors, errors.total == 1 ? "error" : "errors");
         if (routine.largest >= MIN_ROUTINE_ERRORS) {
-            append_count(line, &routine, "normally transient errors");
+            append_count(line, &routine, "retriable errors");
         }
     }
     if (slowest != NULL) {
         wmem_strbuf_append_printf(line, "; %s time up to %s (%s from %s)",
-                                  round_trip >= 0 ? "processing" : "broker and network",
+                                  slowest->slowest_includes_network ? "broker and network" : "processing",
                                   duration(context, slowest->slowest), kafka_api_text(slowest->slowest_api),
                                   name_of(context, slowest->key.client));
     }
@@ -639,12 +642,21 @@ static const char *path_name(const struct context *context, const struct kafka_t
 
 static void append_turns(const struct context *context, wmem_strbuf_t *line, const struct kafka_tcp_path *path)
 {
-    wmem_strbuf_append_printf(line, "%s%s: %s, median %s sent, %s wait, %s back",
-                              wmem_strbuf_get_len(line) > 0 ? "; " : "", path_name(context, path),
-                              kafka_describe_count(context->report, path->turns.waits.count, "turn"),
-                              size(context, kafka_histogram_median(&path->turns.sent)),
-                              duration(context, kafka_histogram_median(&path->turns.waits)),
-                              size(context, kafka_histogram_median(&path->turns.received)));
+    const struct kafka_turns *turns = &path->turns;
+    int64_t wait = kafka_turns_median_wait(turns);
+
+    wmem_strbuf_append_printf(line, "%s%s: ", wmem_strbuf_get_len(line) > 0 ? "; " : "", path_name(context, path));
+    if (turns->sent.count < MIN_TURNS) {
+        wmem_strbuf_append_printf(line, "%s sent, %s received", size(context, path->bytes_sent),
+                                  size(context, path->bytes_received));
+        return;
+    }
+    wmem_strbuf_append_printf(line, "%" PRId64 " turns, median %s sent, ", turns->sent.count,
+                              size(context, kafka_histogram_median(&turns->sent)));
+    if (wait >= 0) {
+        wmem_strbuf_append_printf(line, "%s wait, ", duration(context, wait));
+    }
+    wmem_strbuf_append_printf(line, "%s received", size(context, kafka_histogram_median(&turns->received)));
 }
 
 /* Shows the encrypted paths with the most turns, the most bytes and the longest round trip. Empty if there are none. */
@@ -657,15 +669,15 @@ static void describe_encrypted(const struct context *context, wmem_strbuf_t *lin
     int64_t others = 0;
 
     KAFKA_FOR_EACH (const struct kafka_tcp_path, path, context->paths) {
-        others += path->first->is_encrypted;
-        if (!path->first->is_encrypted || path->turns.waits.count == 0) {
+        if (!path->first->is_encrypted || context->encrypted == 0) {
             continue;
         }
+        others++;
         largest = largest != NULL ? largest : path;
-        busiest = path->turns.waits.count > turns.largest ? path : busiest;
+        busiest = path->turns.sent.count > turns.largest ? path : busiest;
         longest =
             longest == NULL || path->round_trip.time > longest->round_trip.time + MIN_EXCESS_TIME ? path : longest;
-        add(&turns, path->turns.waits.count, path_name(context, path));
+        add(&turns, path->turns.sent.count, path_name(context, path));
     }
     put_count(context, "connections", context->encrypted);
     put_sum(context, "turns", &turns);
@@ -675,17 +687,16 @@ static void describe_encrypted(const struct context *context, wmem_strbuf_t *lin
             others--;
         }
     }
-    if (turns.total > 0 && others > 0) {
-        wmem_strbuf_append_printf(line, "; %s in kafka,connections",
-                                  kafka_describe_count(context->report, others, "more path"));
+    if (others > 0) {
+        wmem_strbuf_append_printf(line, ", and %s", kafka_describe_count(context->report, others, "more path"));
     }
 }
 
-/* Appends "round trip up to 70 ms (10.0.0.5 to broker 1); ". No path stands out below a millisecond. */
+/* Appends "base round trip 70 ms (10.0.0.5 to broker 1); ". No path stands out below a millisecond. */
 static void append_time(const struct context *context, wmem_strbuf_t *line, const char *label,
                         const struct standout *time)
 {
-    wmem_strbuf_append_printf(line, "%s up to %s", label, duration(context, time->largest));
+    wmem_strbuf_append_printf(line, "%s %s", label, duration(context, time->largest));
     if (time->largest >= KAFKA_MILLISECOND) {
         wmem_strbuf_append_printf(line, " (%s)", time->name);
     }
@@ -705,10 +716,10 @@ static void append_round_trip(const struct context *context, wmem_strbuf_t *line
     put_own(context, "max_rtt", kafka_cell_nanoseconds(longest.largest), longest.name);
     put_own(context, "max_rtt_at_most", kafka_cell_nanoseconds(bound.largest), bound.name);
     if (longest.name != NULL) {
-        append_time(context, line, "round trip", &longest);
+        append_time(context, line, "base round trip", &longest);
     }
     if (bound.name != NULL && (longest.name == NULL || bound.largest > longest.largest + MIN_EXCESS_TIME)) {
-        append_time(context, line, "round trip and ACK delay", &bound);
+        append_time(context, line, "base round trip at most", &bound);
     }
 }
 
@@ -761,8 +772,8 @@ static void append_traffic(const struct context *context, wmem_strbuf_t *line, i
                                   kafka_describe_count(context->report, repeated.total, "retransmission"),
                                   kafka_describe_count(context->report, segments, "segment"));
         append_standout(line, &repeated);
-    } else if (!is_incomplete) {
-        wmem_strbuf_append(line, "; 0 retransmissions");
+    } else {
+        wmem_strbuf_append(line, is_incomplete ? "; retransmissions not counted" : "; 0 retransmissions");
     }
 }
 

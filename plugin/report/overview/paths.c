@@ -5,10 +5,11 @@
 
 #include "measure/totals.h"
 
-/* Counts by sequence numbers, so that packets missing from the capture are included. */
+/* Counts up to the last captured or acknowledged byte, so that packets missing from the capture are included. */
 static int64_t count_bytes(const struct kafka_tcp_flow *flow)
 {
-    int64_t size = flow->sent.end - flow->sent.start;
+    int64_t captured = flow->captured.count > 0 ? flow->captured.spans[flow->captured.count - 1].end : 0;
+    int64_t size = MIN(MAX(captured, flow->acknowledged), flow->sent.end) - flow->sent.start;
 
     return size > 1 ? size : 0; /* a keep-alive or an uncaptured FIN looks like one byte */
 }
@@ -86,9 +87,10 @@ void kafka_tcp_path_set_cells(const struct kafka_tcp_path *path, struct kafka_ce
     cells[KAFKA_TCP_PATH_RTT_AT_MOST] = kafka_cell_if(round_trip.quality == KAFKA_ROUND_TRIP_UPPER_BOUND, time);
     cells[KAFKA_TCP_PATH_RETRANSMISSIONS] = kafka_cell_nonnegative(path->retransmissions);
     cells[KAFKA_TCP_PATH_ZERO_WINDOWS] = kafka_cell_nonnegative(path->zero_windows);
-    cells[KAFKA_TCP_PATH_TURNS] = kafka_cell_if(path->has_turns, kafka_cell_integer(turns->waits.count));
-    if (turns->waits.count > 0) {
-        cells[KAFKA_TCP_PATH_TURN_WAIT] = kafka_cell_nanoseconds(kafka_histogram_median(&turns->waits));
+    cells[KAFKA_TCP_PATH_TURNS] = kafka_cell_if(path->has_turns, kafka_cell_integer(turns->sent.count));
+    if (turns->sent.count > 0) {
+        int64_t wait = kafka_turns_median_wait(turns);
+        cells[KAFKA_TCP_PATH_TURN_WAIT] = kafka_cell_if(wait >= 0, kafka_cell_nanoseconds(wait));
         cells[KAFKA_TCP_PATH_TURN_SENT] = kafka_cell_integer(kafka_histogram_median(&turns->sent));
         cells[KAFKA_TCP_PATH_TURN_RECEIVED] = kafka_cell_integer(kafka_histogram_median(&turns->received));
     }

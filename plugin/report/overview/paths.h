@@ -49,7 +49,8 @@ enum {
 #define KAFKA_TCP_PATH_COLUMNS \
     {"bytes_sent", KAFKA_CELL_INTEGER, "TCP payload from the client, without retransmissions", \
      .unit = KAFKA_UNIT_BYTES}, \
-    {"bytes_received", KAFKA_CELL_INTEGER, "The same from the broker", .unit = KAFKA_UNIT_BYTES}, \
+    {"bytes_received", KAFKA_CELL_INTEGER, "TCP payload from the broker, without retransmissions", \
+     .unit = KAFKA_UNIT_BYTES}, \
     {"rtt", KAFKA_CELL_SECONDS, "Shortest round-trip time between the two ends of the TCP connection", \
      .text = KAFKA_SHOW_ALWAYS}, \
     {"rtt_at_most", KAFKA_CELL_SECONDS, "An upper bound, if that time is unknown", .text = KAFKA_SHOW_IF_NOTABLE}, \

@@ -103,6 +103,7 @@ struct series {
 struct latency {
     GHashTable *series; /* struct key → struct series */
     const struct kafka_tapped *message;
+    bool lacks_round_trip;
 };
 
 static unsigned hash_key(const void *key)
@@ -152,6 +153,7 @@ static void add_response(struct latency *latency, struct key key)
                                                  times.waiting, times.network,    times.transfer,
                                                  times.unknown, times.round_trip, !times.has_round_trip};
     key.api = kafka_api_text(exchange->api_key);
+    latency->lacks_round_trip |= !times.has_round_trip;
     add_samples(latency->series, &key, &processing, 1, components);
 }
 
@@ -276,8 +278,11 @@ static void finish(struct kafka_report *report)
     g_hash_table_destroy(merged);
     if (report->rows->len > 0 && kafka_format_is_text(report->writer->format)) {
         KAFKA_NOTE(&report->warnings, "legend",
-                   "min to max are the broker's processing times, without a Fetch's wait for data; the "
-                   "other times are totals");
+                   latency->lacks_round_trip
+                       ? "min to max are processing times plus any unknown round trip, without a Fetch's wait for "
+                         "data; the other times are totals"
+                       : "min to max are the broker's processing times, without a Fetch's wait for data; the "
+                         "other times are totals");
     }
 }
 
