@@ -10,8 +10,6 @@ from kafka_pcap.chunks import Chunk
 from kafka_pcap.convert import Job
 from kafka_pcap.parquet import create_table, read_parquet
 
-# The conversion adds these beside the frame numbers.
-FILE_COLUMNS = {"slow": {"file": "VARCHAR"}, "connections": {"first_file": "VARCHAR"}}
 QUERIES = {
     table: f"""
     SELECT w.file, w.start_time, w.end_time, t.* EXCLUDE (source, position) REPLACE (
@@ -42,8 +40,12 @@ QUERIES["slow"] = """
 def create_tables(db: duckdb.DuckDBPyConnection, job: Job, windows: list[Chunk], scratch: Path) -> None:
     """Creates what QUERIES read. Call findings.create_tables() first, with the same windows."""
     for table in plugin.MEASUREMENTS:
-        added = {"source": "BIGINT", "position": "BIGINT"} | FILE_COLUMNS.get(table, {})
-        create_table(db, f"window_{table}", job.sql_types(table) | added, [], scratch)
+        types = {"source": "BIGINT", "position": "BIGINT"}
+        for name, kind in job.sql_types(table).items():
+            if name in ("frame", "first_frame"):  # The conversion has added its file.
+                types[name.replace("frame", "file")] = "VARCHAR"
+            types[name] = kind
+        create_table(db, f"window_{table}", types, [], scratch)
         for source, window in enumerate(windows):
             if (path := job.folder(window) / f"{table}.parquet").exists():
                 rows = f"SELECT *, {source} AS source, file_row_number AS position FROM {read_parquet(path)}"

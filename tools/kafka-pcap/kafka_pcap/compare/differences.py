@@ -6,7 +6,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from kafka_pcap.compare.subjects import Names, Subject, Tables, Values, collect, is_encrypted, pattern
+from kafka_pcap.compare.subjects import Names, Paths, Subject, Tables, Values, collect, is_encrypted, pattern
 from kafka_pcap.compare.values import Rate, Setting, format_value
 from kafka_pcap.console import plural
 from kafka_pcap.findings import SEVERITIES
@@ -160,7 +160,8 @@ def _unknown(before: dict[Subject, Values], after: dict[Subject, Values]) -> lis
 def find(old_tables: Tables, new_tables: Tables) -> tuple[list[Difference], list[str]]:
     """Returns the differences, the most important first, and phrases for what could not be compared."""
     names, client_ids = Names(old_tables, new_tables), _client_ids(old_tables, new_tables)
-    before, after = collect(old_tables, names), collect(new_tables, names)
+    paths = Paths(old_tables, new_tables)
+    before, after = (collect(tables, names) | paths.collect(tables) for tables in (old_tables, new_tables))
     _add_missing_errors(before, after, old_tables)
     _add_missing_errors(after, before, new_tables)
     found = list(_findings(old_tables, new_tables, names))
@@ -183,5 +184,7 @@ def find(old_tables: Tables, new_tables: Tables) -> tuple[list[Difference], list
     found += [difference for *_, changes in sorted(changed) for difference, _ in changes]
     found = _with_gaps(found, old_tables, new_tables)
     # Another library or round trip often explains the other changes, so list it first.
-    found.sort(key=lambda each: (CATEGORIES.index(each.category), each.change not in ("library", "round trip")))
+    found.sort(
+        key=lambda each: (CATEGORIES.index(each.category), not each.change.startswith(("library", "round trip")))
+    )
     return found, _unknown(before, after)

@@ -13,7 +13,7 @@ from kafka_pcap.parquet import Row
 Tables = dict[str, list[Row]]
 Values = dict[str, Value | None]  # None is unknown.
 
-TABLES = ("summary", "findings", "producers", "consumers", "clients", "latency", "errors", "topic_ids")
+TABLES = ("summary", "findings", "producers", "consumers", "clients", "latency", "errors", "topic_ids", "connections")
 MIN_SAMPLES = 10  # For a median or an average.
 MIN_STEADY_SAMPLES = 100  # Fewer requests may all be from the start of the clients.
 MIN_TAIL_SAMPLES = 500  # For a 99th percentile.
@@ -22,8 +22,8 @@ TIME_NOISE = 0.01
 TAIL_NOISE = 0.1
 AGE_NOISE = 0.05
 ROUND_TRIP_NOISE = 0.002
+ACK_DELAY = 0.05
 MIN_TURNS = 30  # Fewer may all be from bootstrapping.
-TURN_NOISE = 200  # Bytes.
 HANDSHAKE_SIZE = 4000  # Bytes of a typical TLS handshake.
 LAG_NOISE = 100  # Offsets.
 SHARE_NOISE = 25  # Percentage points.
@@ -183,36 +183,72 @@ def _broker(rows: list[Row], with_network: set[str]) -> Values:
     return values
 
 
-def _path(rows: list[Row], duration: float, has_tls: bool) -> Values:
-    """Volumes are compared only if a capture is encrypted. Otherwise, the producers and consumers show them."""
-    longest = max((row["rtt"] for row in rows if row["rtt"] is not None), default=None)
-    values: Values = {
-        "round trip": None if longest is None else Level(longest, 1.5, ROUND_TRIP_NOISE, "seconds"),
-        "retransmissions/s": _rate(_total(rows, "retransmissions"), duration, 3),
-        "zero windows/s": _rate(_total(rows, "zero_windows"), duration),
-    }
-    if has_tls:
-        turns, busiest = _total(rows, "turns"), max(rows, key=lambda row: row["turns"] or 0)
-        values["turns/s"] = _rate(turns, duration, 10)  # Each new connection takes several.
-        values["median wait in a turn"] = _time(rows, "turn_wait", "turns", TIME_NOISE, MIN_TURNS)
-        for side in "sent", "received":
-            size = sum(row[f"bytes_{side}"] for row in rows)
-            values[f"bytes/s {side}"] = Rate(size, duration, max(size / (turns or MIN_STEADY_SAMPLES), HANDSHAKE_SIZE))
-            if (busiest["turns"] or 0) >= MIN_TURNS:
-                values[f"median bytes {side} in a turn"] = Level(busiest[f"turn_{side}"], 2, TURN_NOISE)
-    return values
+def _connections(tables: Tables) -> list[Row]:
+    return [row for row in tables["connections"] if row["bytes_sent"] or row["bytes_received"]]
 
 
-def _paths(tables: Tables) -> list[Row]:
-    return [row for row in tables["summary"] if row["section"] == "path"]
-
-
-def _replaced(captures: Iterable[Tables], column: str, noun: str) -> dict[str, str]:
+def _replaced(seen: list[set[str]], noun: str) -> dict[str, str]:
     """Gives one name to the addresses that only one capture has, if each has some: pods get new addresses."""
-    seen = [{row[column] for row in _paths(tables)} for tables in captures]
     own = [each - set.intersection(*seen) for each in seen]
     addresses = [address for each in own for address in each] if all(own) else []
     return dict.fromkeys(addresses, " or ".join(addresses) if len(addresses) == 2 else f"{noun} with changed addresses")
+
+
+def _round_trip(rows: list[Row], columns: tuple[str, ...], noise: float) -> Level | None:
+    """Takes the shortest time between each pair of hosts, and returns the longest of those."""
+    pairs = _grouped(rows, lambda row: (row["client_address"], row["broker_endpoint"]))
+    times = [[row[name] for row in same for name in columns if row[name] is not None] for _, same in pairs]
+    return Level(max(min(each) for each in times if each), 1.5, noise, "seconds") if any(times) else None
+
+
+def _volumes(rows: list[Row], duration: float) -> Values:
+    """The wait is that of the fastest busy connection, because the others may be long polls."""
+    counts = [row["turns"] for row in rows if row["turns"] is not None]
+    needed = max(MIN_TURNS, max(counts, default=0) / 4)
+    waits = [row["turn_wait"] for row in rows if (row["turns"] or 0) >= needed]
+    values: Values = {
+        "turns/s": Rate(sum(counts), duration, 10) if counts else None,  # Each new connection takes several.
+        "median wait in a turn": Level(min(waits), 2, TIME_NOISE, "seconds") if waits and None not in waits else None,
+    }
+    for side in "sent", "received":
+        size = sum(row[f"bytes_{side}"] for row in rows)
+        values[f"bytes/s {side}"] = Rate(size, duration, max(size / max(sum(counts), MIN_TURNS), HANDSHAKE_SIZE))
+    return values
+
+
+class Paths:
+    """Groups the connections by host and broker, under names that suit both captures."""
+
+    def __init__(self, *captures: Tables) -> None:
+        sides = list(map(_connections, captures))
+        # A capture without the TLS handshake lacks the server name.
+        self._unnamed = {row["broker_endpoint"] for rows in sides for row in rows if not row["server_name"]}
+        self._replaced = _replaced([{row["client_address"] for row in rows} for rows in sides], "hosts")
+        self._replaced |= _replaced([set(map(self._broker, rows)) for rows in sides], "brokers")
+        paths = [path for rows in sides for path in _grouped(rows, self._name)]
+        self._unmeasured = {name for name, rows in paths if all(row["rtt"] is None for row in rows)}
+        self._encrypted = {name for name, rows in paths if any(row["encrypted"] for row in rows)}
+
+    def _broker(self, row: Row) -> str:
+        return str(row["broker_endpoint" if row["broker_endpoint"] in self._unnamed else "broker_address"])
+
+    def _name(self, row: Row) -> str:
+        host, broker = row["client_address"], self._broker(row)
+        return f"from {self._replaced.get(host, host)} to {self._replaced.get(broker, broker)}"
+
+    def collect(self, tables: Tables) -> dict[Subject, Values]:
+        """Only encrypted paths have volumes. For the others, the producers and consumers show them."""
+        duration, subjects = tables["summary"][0]["duration"], {}
+        for name, rows in _grouped(_connections(tables), self._name):
+            bound = _round_trip(rows, ("rtt", "rtt_at_most"), ACK_DELAY) if name in self._unmeasured else None
+            subjects[Subject("path", name)] = {
+                "round trip": _round_trip(rows, ("rtt",), ROUND_TRIP_NOISE),
+                "round trip at most": bound,
+                "retransmissions/s": _rate(_total(rows, "retransmissions"), duration, 3),
+                "zero windows/s": _rate(_total(rows, "zero_windows"), duration),
+                **(_volumes(rows, duration) if name in self._encrypted else {}),
+            }
+        return subjects
 
 
 class Names:
@@ -225,16 +261,10 @@ class Names:
         self.topics = {row["topic_id"]: row["topic"] for row in ids if row["topic"]}
         names = [(at, set(map(self.broker, rows))) for at, rows in _grouped(brokers, lambda row: row["broker_address"])]
         self.brokers = {address: found.pop() for address, found in names if len(found) == 1}
-        self.has_tls = any(map(is_encrypted, captures))
-        self.replaced = _replaced(captures, "address", "hosts") | _replaced(captures, "broker_address", "brokers")
         self.with_network = defaultdict[str, set[str]](set)  # The APIs of each broker, for _broker().
         for row in (row for tables in captures for row in tables["latency"]):
             if 2 * row["round_trip_unknown"] >= row["requests"]:
                 self.with_network[self.broker(row)].add(row["api"])
-
-    def path(self, row: Row) -> str:
-        host, broker = row["address"], row["broker_address"]
-        return f"from {self.replaced.get(host, host)} to {self.replaced.get(broker, broker)}"
 
     def topic(self, row: Row) -> str:
         return row["topic"] or self.topics.get(row["topic_id"]) or f"ID {row['topic_id']}"
@@ -288,9 +318,9 @@ def collect(tables: Tables, names: Names) -> dict[Subject, Values]:
         for key, same in _grouped(rows, lambda row: (pattern(row["client_id"]), names.topic(row))):
             if Subject("client", key[0]) in subjects:  # A response without its request has no client.
                 subjects[Subject(kind, *key)] = describe(same, duration)
-    if is_encrypted(tables):
+    # A client's other requests may be in the encrypted connections of its host.
+    encrypted = {row["address"] for row in sections["path"] if row["encrypted"]}
+    if any(row["address"] in encrypted for row in tables["clients"]):
         for values in subjects.values():
             values.update({name: None for name, value in values.items() if isinstance(value, Rate) and not value.count})
-    for name, rows in _grouped(sections["path"], names.path):
-        subjects[Subject("path", name)] = _path(rows, duration, names.has_tls)
     return subjects
