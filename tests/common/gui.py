@@ -16,6 +16,7 @@ MENU = {
     "latency": "Latency",
     "slow": "Slow Responses",
     "records": "Records",
+    "connections": "Connections",
 }
 
 

@@ -31,13 +31,22 @@ from tests.common.records import sample_batch
 from tests.common.tables import table
 from tests.common.tshark import Tshark
 
-COMPONENTS = ["queued", "throttled", "waiting", "network", "unknown", "processing", "transfer"]
+COMPONENTS = ["round_trip", "queued", "throttled", "waiting", "network", "unknown", "processing", "transfer"]
 
 Breakdown = dict[str, int]
 
 
 def milliseconds(time: str) -> int:
     return round(Decimal(time) * 1000)
+
+
+def open_at_broker(pcap: Capture) -> Connection:
+    """Returns a connection whose SYN was answered at once, so that its response times have no round trip."""
+    connection = Connection(pcap)
+    connection.send_syn()
+    pcap.time_ns -= 10**6
+    connection.complete_handshake()
+    return connection
 
 
 def breakdowns(tshark: Tshark, pcap: Capture, directory: Path, passes: Sequence[str]) -> list[Breakdown]:
@@ -58,7 +67,7 @@ def breakdowns(tshark: Tshark, pcap: Capture, directory: Path, passes: Sequence[
 @PASSES
 def test_queued_behind_long_poll(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -> None:
     pcap = Capture()
-    connection = Connection(pcap).open()
+    connection = open_at_broker(pcap)
     [fetch] = connection.request(fetch_request(1, 0, -1, [("a", [0])]))
     connection.request(heartbeat_request(2))
     pcap.time_ns += 500 * 10**6
@@ -72,7 +81,7 @@ def test_queued_behind_long_poll(tshark: Tshark, scratch: Path, passes: tuple[st
 def test_info_explains_slow_response(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -> None:
     """Info shows the largest component other than waiting. The threshold is a preference."""
     pcap = Capture()
-    connection = Connection(pcap).open()
+    connection = open_at_broker(pcap)
     connection.request(fetch_request(1, 0, -1, [("a", [0])], wait=1000))
     connection.request(heartbeat_request(2))
     pcap.time_ns += 1000 * 10**6
@@ -95,7 +104,7 @@ def test_info_explains_slow_response(tshark: Tshark, scratch: Path, passes: tupl
 def test_possible_long_poll_is_not_reported_as_slow(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -> None:
     """For the first Fetch on a connection, it is unknown whether the broker had to wait for data."""
     pcap = Capture()
-    connection = Connection(pcap).open()
+    connection = open_at_broker(pcap)
     for number, (wait, delay) in enumerate([(1000, 900), (0, 800)]):
         connection.request(fetch_request(number, 0, -1, [("a", [0])], wait=wait))
         pcap.time_ns += delay * 10**6
@@ -109,7 +118,7 @@ def test_possible_long_poll_is_not_reported_as_slow(tshark: Tshark, scratch: Pat
 def test_multi_segment_messages(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -> None:
     """The request spans two segments and its response three; the next response starts in the third."""
     pcap = Capture()
-    connection = Connection(pcap).open()
+    connection = open_at_broker(pcap)
     metadata = request(3, 1, 1, array([string("topic")]))
     connection.request(metadata[:9])
     pcap.time_ns += 39 * 10**6
@@ -135,7 +144,7 @@ def throttled_response(number: int, throttle_time: int) -> bytes:
 def test_throttling(tshark: Tshark, scratch: Path, passes: tuple[str, ...], version: int | None) -> None:
     """Before 2.0, brokers delay the response that reports the throttle time. Newer ones delay the next request."""
     pcap = Capture()
-    connection = Connection(pcap).open()
+    connection = open_at_broker(pcap)
     if version is not None:
         connection.request(api_versions_request(9))
         connection.response(api_versions_response(9, keys=[(0, 0, 7), (18, 0, version), (19, 0, 3)]))
@@ -190,7 +199,7 @@ def test_throttling_by_unmatched_response(
 def test_waiting_for_data(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -> None:
     """A Fetch counts as waiting if it returns too little data or the previous one reached the end of the log."""
     pcap = Capture()
-    connection = Connection(pcap).open()
+    connection = open_at_broker(pcap)
     offset = 0
     # Each tuple is (response delay in ms, records returned, records remaining in the log).
     for number, (delay, count, remaining) in enumerate(
@@ -218,7 +227,7 @@ def test_waiting_for_data_with_new_partitions(
 ) -> None:
     """When a partition is fetched for the first time, it is unknown whether it already had data."""
     pcap = Capture()
-    connection = Connection(pcap).open()
+    connection = open_at_broker(pcap)
     # Each tuple is (topics requested, topics that return a record).
     exchanges = [(["a"], []), (["a", "b"], ["a"]), (["b", "c"], ["c"]), (["d"], ["d"]), (["d"], ["d"])]
     previous: list[str] = []
@@ -248,7 +257,7 @@ def join_group(number: int) -> bytes:
 @PASSES
 def test_waiting_for_other_members(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -> None:
     pcap = Capture()
-    connection = Connection(pcap).open()
+    connection = open_at_broker(pcap)
     joined = int32(1) + string("range") + string("m") + string("m") + array([])
     sync = string("g") + int32(1) + string("m")
     exchanges = [
@@ -269,7 +278,7 @@ def test_waiting_for_other_members(tshark: Tshark, scratch: Path, passes: tuple[
 def test_unattributable_time(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -> None:
     """Time is unattributed if the previous response is missing or the previous request expects none."""
     pcap = Capture()
-    connection = Connection(pcap).open()
+    connection = open_at_broker(pcap)
     connection.request(heartbeat_request(1))
     connection.request(heartbeat_request(2))
     connection.response(heartbeat_response(2))
@@ -345,7 +354,7 @@ REASONS = {
     "java-4.4-slow-responses": {
         104: "618 ms waiting for follower 3 (frame 102)",
         119: "608 ms queued: waiting for follower 3 (frame 102)",
-        221: "700 ms queued behind Fetch (frame 216)",
+        221: "699 ms queued behind Fetch (frame 216)",
         542: "900 ms transfer (client zero window)",
         577: "893 ms transfer (client zero window)",
     },
@@ -431,7 +440,7 @@ def test_components_add_up_in_all_captures(tshark: Tshark, scratch: Path) -> Non
 @PASSES
 def test_in_flight(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -> None:
     pcap = Capture()
-    connection = Connection(pcap).open()
+    connection = open_at_broker(pcap)
     connection.request(heartbeat_request(1))
     connection.request(heartbeat_request(2) + produce_request(3, b"", acks=0) + heartbeat_request(4))
     connection.response(heartbeat_response(1))
@@ -447,7 +456,7 @@ def test_in_flight(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -> No
 def test_in_flight_with_multi_segment_requests(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -> None:
     """A request registered from its first segment is counted once, or not at all if it expects no response."""
     pcap = Capture()
-    connection = Connection(pcap).open()
+    connection = open_at_broker(pcap)
     connection.request(produce_request(1, sample_batch(0, 50), acks=1), 100)
     connection.request(produce_request(2, sample_batch(0, 50), acks=0), 13)
     connection.request(heartbeat_request(3), 9)
@@ -459,7 +468,7 @@ def test_in_flight_with_multi_segment_requests(tshark: Tshark, scratch: Path, pa
 def test_in_flight_with_lost_response(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -> None:
     """Brokers respond in order, so a response also retires all earlier requests."""
     pcap = Capture()
-    connection = Connection(pcap).open()
+    connection = open_at_broker(pcap)
     for number in (1, 2, 3):
         connection.request(heartbeat_request(number))
     connection.response(heartbeat_response(2))

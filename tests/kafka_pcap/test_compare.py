@@ -81,11 +81,12 @@ def test_library() -> None:
     ]
 
 
-def test_slower_broker() -> None:
-    """All that it sends is delayed by 80 ms."""
+def test_slower_network() -> None:
+    """Every packet that the broker sends is delayed by 80 ms."""
     found = lines(compare_shop("slow-broker"))
-    assert re.fullmatch(r"broker 1: median processing time of Fetch 1\.\d ms → 8\d ms", found[1])
-    assert re.fullmatch(r"producer checkout-\* \(orders\): median response time 0\.\d+ ms → 8\d ms", found[2])
+    assert re.fullmatch(r"path from .*: round trip 0\.\d+ ms → 80 ms", found[0])
+    assert not [line for line in found if "processing" in line]
+    assert re.fullmatch(r"producer checkout-\* \(orders\): median response time 0\.\d+ ms → 8\d ms", found[1])
 
 
 def test_without_keys(scratch: Path) -> None:

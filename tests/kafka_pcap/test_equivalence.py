@@ -13,7 +13,8 @@ from tests.common.cases import CASES, case
 from tests.common.marks import sweeps
 from tests.common.pcap_writer import CLIENT, SERVER, Capture, Connection
 from tests.common.records import sample_batch
-from tests.common.tables import pick, table as run_table
+from tests.common.tables import pick
+from tests.common.tables import table as run_table
 from tests.common.tshark import REPO, scratch_dir
 
 pytestmark = pytest.mark.usefixtures("installed", "worker_threads")

@@ -85,7 +85,7 @@ def test_tls(ingest, query, out, capsys) -> None:
     assert ingest(TLS).count("--keylog FILE") == 1
     assert query("SELECT count(*) FROM messages") == "0"
     assert main(["sql", str(out), "findings"]) == 0
-    assert re.search(r"measured requests: unknown; \d+ connections? encrypted", capsys.readouterr().err)
+    assert re.search(r"measured requests: unknown, as are .*; \d+ connections? encrypted", capsys.readouterr().err)
     stderr = ingest(TLS, "--keylog", TLS.with_suffix(".keylog"), "--window-size=10K")
     assert "processed whole despite --window-size" in stderr
     assert "not decrypted" not in stderr

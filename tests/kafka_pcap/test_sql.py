@@ -34,6 +34,7 @@ def traffic(delay: int) -> Capture:
     client.request(produce_request(2, {"orders": BATCH}))
     client.response(produce_response(2, {"orders": (0, 0)}))
     client.request(fetch_request(3, 0, -1, [("orders", [0])]))
+    capture.time_ns += 10**6
     client.response(fetch_response(3, 0, [("orders", [(0, 50, BATCH)])]))
     client.request(request(9, 0, 4, string("billing") + array([string("orders") + array([int32(0)])]), "legacy"))
     return capture

@@ -261,7 +261,7 @@ def test_latency_counts_every_response_once(by: str) -> None:
     assert sum(row["requests"] for row in rows) == len(times)
     # For an API with a single request, the processing time and the other components add up to the response time.
     totals = [
-        sum(pick(row, "min", "queued", "throttled", "waiting", "network", "transfer", "unknown"))
+        sum(pick(row, "min", "queued", "throttled", "waiting", "network", "transfer", "unknown", "round_trip"))
         for row in rows
         if row["requests"] == 1
     ]

@@ -107,7 +107,7 @@ def test_summary_fits_with_long_names(scratch: Path) -> None:
 
 def test_summary_says_what_is_encrypted() -> None:
     summary = text(case("drills/healthy-tls-rolling-restart"), "summary")
-    assert re.search(r"\nClients\n.* encrypted\n.* \d+ connections\n", summary)
+    assert re.search(r"\nEncrypted traffic\naddress +broker_address +bytes_sent .* rtt .*\n10\..* kB .* ms", summary)
 
 
 @pytest.mark.parametrize("options", [(), ("-l",)])

@@ -351,7 +351,8 @@ def test_late_acks(t: Traffic, count=3, delay=1000, has_acks=True, brokers=(1,))
 
 
 @pytest.mark.parametrize(
-    "delay, reason", [(2000, "2.0 s network (late TCP ACK"), (600, "600 ms network (late"), (450, "ms processing")]
+    "delay, reason",
+    [(2000, "2.0 s network (late TCP ACK"), (600, "600 ms network (late"), (450, "ms broker or network")],
 )
 def test_a_late_ack_is_not_processing_time(scratch: Path, delay: int, reason: str) -> None:
     traffic = Traffic()
@@ -362,7 +363,7 @@ def test_a_late_ack_is_not_processing_time(scratch: Path, delay: int, reason: st
         traffic.wait(100)
     (row,) = table(traffic.write(scratch / "late.pcap"), "slow")
     assert reason in row["reason"]
-    assert (f"frame {frame})" in row["reason"]) == ("network" in reason)
+    assert (f"frame {frame})" in row["reason"]) == ("late" in reason)
 
 
 @expect(

@@ -114,15 +114,17 @@ def test_a_clean_result_says_what_was_measured() -> None:
         "writes": "290 records acknowledged, 4 failed (basket-api); median age up to 9 ms (basket-api)",
         "reads": "290 consumed; median age up to 24 ms (basket-view)",
         "groups": "1 member at the end",
-        "path": "1560 TCP segments with data",
+        "path": "base round trip 0.016 ms; 1.99 kB/s sent, 1.88 kB/s received; "
+        "2 retransmissions in 1560 segments (10.77.0.210 to broker 3: 1)",
     }
 
 
 def test_only_connections_and_path_are_measured_in_encrypted_traffic() -> None:
     assert measured(case("drills/healthy-tls-long-polls")) == {
         "connections": "4 seen, 1 new",
-        **dict.fromkeys(["requests", "writes", "reads", "groups"], "unknown; 4 connections encrypted"),
-        "path": "180 TCP segments with data",
+        "requests": "unknown, as are writes, reads and groups; 4 connections encrypted",
+        "encrypted": "10.77.0.145 to 10.77.0.23:9093: 32 turns, median 119 B sent, 15 ms wait, 54 B received",
+        "path": "base round trip 0.021 ms; 343 B/s sent, 55 B/s received; 0 retransmissions",
     }
 
 
@@ -140,7 +142,9 @@ def test_a_capture_without_empty_segments_says_so(tshark: Tshark, scratch: Path)
     tshark.run(["-r", case("drills/healthy-broker-restart"), "-Y", "tcp.len > 0", "-w", scratch / "part.pcapng"])
     lines = measured(scratch / "part.pcapng")
     assert lines["connections"] == "13 seen; no handshakes or closes captured"
-    assert lines["path"] == "1560 TCP segments with data; delays unknown without the ACKs"
+    assert lines["path"].startswith("base round trip at most") and lines["path"].endswith(
+        "; delays unknown without the ACKs"
+    )
 
 
 def test_a_truncated_capture_says_so(scratch: Path) -> None:

@@ -71,7 +71,7 @@ def test_round_trip_without_the_handshake(link: str, end: str, tshark: Tshark, s
 
 def test_the_round_trip_ends_at_a_proxy() -> None:
     assert max(row["rtt"] for row in connections(case("delayed/80-ms-behind-proxy-at-client"))) < 0.001
-    assert "round trip up to 80 ms (10.72.1.40 to" in measured(case("delayed/80-ms-behind-proxy-at-broker"))["path"]
+    assert "base round trip 80 ms (10.72.1.40 to" in measured(case("delayed/80-ms-behind-proxy-at-broker"))["path"]
 
 
 @at_each_end
@@ -89,15 +89,17 @@ def test_bytes_and_retransmissions_match_the_tcp_dissector(end: str, tshark: Tsh
     path = case(f"delayed/80-ms-lossy-tls-1-3-at-{end}")
     fields = "tcp.srcport tcp.dstport tcp.seq tcp.len tcp.analysis.retransmission tcp.analysis.out_of_order".split()
     sizes, repeats = Counter[tuple[int, int]](), Counter[int]()
-    for line in tshark.read(path, ["-Y", "tcp.len > 0", "-T", "fields", *(f"-e{each}" for each in fields)]).text.splitlines():
+    for line in tshark.read(
+        path, ["-Y", "tcp.len > 0", "-T", "fields", *(f"-e{each}" for each in fields)]
+    ).text.splitlines():
         source, target, sequence, length, *marks = line.split("\t")
         ports = int(source), int(target)
         sizes[ports] = max(sizes[ports], int(sequence) + int(length) - 1)
         repeats[max(ports)] += any(marks)
     assert repeats.total() > 5
-    assert {row["client_port"]: pick(row, "bytes_sent", "bytes_received", "retransmissions") for row in connections(path)} == {
-        port: (sizes[port, 9093], sizes[9093, port], count) for port, count in repeats.items()
-    }
+    assert {
+        row["client_port"]: pick(row, "bytes_sent", "bytes_received", "retransmissions") for row in connections(path)
+    } == {port: (sizes[port, 9093], sizes[9093, port], count) for port, count in repeats.items()}
 
 
 def test_both_ends_agree_on_the_processing_time_and_the_wait() -> None:
@@ -157,10 +159,12 @@ def test_a_segment_that_fills_a_gap(delay: float, count: int, scratch: Path) -> 
 
 def test_packets_that_were_captured_twice_are_not_retransmissions(scratch: Path) -> None:
     traffic = Traffic()
-    connect(traffic, 10).request(record(100) * 5, 100)
+    tcp = connect(traffic, 10)
+    tcp.request(record(100) * 5, 100)
+    traffic.wait(200)
+    tcp.segment(CLIENT, 0, record(100))
     traffic.frames = [frame for frame in traffic.frames for _ in range(2)]
-    assert cells(traffic, scratch, "bytes_sent", "rtt", "retransmissions") == [(500, 0.01, None)]
-    assert None not in [row["retransmissions"] for row in connections(case("drills/mtu-black-hole"))]
+    assert cells(traffic, scratch, "bytes_sent", "rtt", "retransmissions") == [(500, 0.01, 1)]
 
 
 def test_turns(scratch: Path) -> None:
@@ -224,22 +228,26 @@ def test_the_round_trip_is_not_processing_time(is_known: bool, scratch: Path) ->
     for _ in range(2):
         client.commit(1, delay=603)
     path = traffic.write(scratch / "distant.pcap")
-    assert pick(table(path, "messages")[-1], "round_trip", "processing") == ((0.6, 0.003) if is_known else (None, 0.603))
-    assert ("processing time up to 3 ms" if is_known else "broker and network time up to 603 ms") in measured(path)["requests"]
+    assert pick(table(path, "messages")[-1], "round_trip", "processing") == (
+        (0.6, 0.003) if is_known else (None, 0.603)
+    )
+    assert ("processing time up to 3 ms" if is_known else "broker and network time up to 603 ms") in measured(path)[
+        "requests"
+    ]
     assert (table(path, "slow")[0]["reason"] == "600 ms network (round trip)") == is_known
 
 
 def test_a_distant_consumer() -> None:
     lines = measured(case("incidents/no-window-scaling"))
     assert "processing time up to 13 ms" in lines["requests"]
-    assert lines["path"].startswith("round trip up to 200 ms (10.64.8.106 to broker")
+    assert lines["path"].startswith("base round trip 200 ms (10.64.8.106 to broker")
 
 
 @pytest.mark.parametrize("name", ["findings", "summary"])
 def test_a_producer_that_waits_after_each_record(name: str) -> None:
     text = run_table(case("incidents/flush-each-record-tls"), name, [], "text", check_stderr=False).text
-    assert text.count("unknown") == 1 and "round trip up to 70 ms (10.64.8.121" in text
-    assert re.search(r"10.64.8.121 to \S+ \d+ turns, median 242 B sent, 74 ms wait, 99 B back", text)
+    assert text.count("unknown") == 1 and "base round trip 70 ms (10.64.8.121" in text
+    assert re.search(r"10.64.8.121 to \S+ \d+ turns, median 242 B sent, 74 ms wait,\s+99 B received", text)
 
 
 def test_the_paths_that_stand_out(scratch: Path) -> None:
@@ -251,8 +259,53 @@ def test_the_paths_that_stand_out(scratch: Path) -> None:
             traffic.wait(delay)
             tcp.response(record(50))
     lines = measured(traffic.write(scratch / "hosts.pcap"))
-    assert [item.split()[0] for item in lines["encrypted"].split("; ")] == ["10.0.2.2", "10.0.2.3", "10.0.2.1", "1"]
+    assert [item.split()[0] for item in lines["encrypted"].split("; ")] == ["10.0.2.2", "10.0.2.3", "10.0.2.1"]
+    assert lines["encrypted"].endswith(", and 1 more path")
     assert lines["path"] == (
-        "round trip up to 90 ms (10.0.2.1 to 10.0.1.1:9092); 19.4 kB sent (10.0.2.2: 92 %), 800 B received "
+        "base round trip 90 ms (10.0.2.1 to 10.0.1.1:9092); 19.4 kB sent (10.0.2.2: 92 %), 800 B received "
         "(10.0.2.3: 56 %); 0 retransmissions"
     )
+
+
+def test_a_sender_without_turns_is_listed(scratch: Path) -> None:
+    traffic = Traffic()
+    connect(traffic, 1).request(record(1000) * 500, 1000)
+    assert measured(traffic.write(scratch / "acks.pcap"))["encrypted"].endswith(": 500 kB sent, 0 B received")
+
+
+def test_one_packet_changes_neither_the_round_trip_nor_the_bytes(scratch: Path) -> None:
+    traffic = Traffic()
+    tcp = connect(traffic, 70)
+    tcp.request(record(100))  # A retransmission; the original was not captured.
+    traffic.wait(2)
+    tcp.response(record(50))
+    tcp._frame(SERVER, 10**9, ACK)
+    assert cells(traffic, scratch, "rtt", "bytes_received") == [(0.07, 50)]
+
+
+def test_a_slow_ack_is_not_processing_time(scratch: Path) -> None:
+    traffic = Traffic()
+    client = Client(traffic)
+    with client.late_responses():
+        client.commit(1, delay=150)
+        client.tcp.flags(SERVER, ACK)
+    path = traffic.write(scratch / "congested.pcap")
+    assert "broker and network time up to 150 ms" in measured(path)["requests"]
+    assert table(path, "slow")[0]["reason"] == "150 ms broker or network"
+
+
+def test_connections_from_one_host_share_the_round_trip(scratch: Path) -> None:
+    traffic = Traffic()
+    connect(traffic, 80)
+    for address in "10.0.0.1", "10.0.0.9":
+        tcp = traffic.connection(address=address)
+        tcp.request(record(100))
+        traffic.wait(90)
+        tcp.response(record(100))
+    assert cells(traffic, scratch, "broker_rtt", "turn_wait") == [(0.08, None), (0.08, None), (None, None)]
+
+
+def test_jitter_without_loss() -> None:
+    """The client's kernel counted 2 retransmissions on all its connections."""
+    (row,) = connections(case("delayed/reordered-at-broker"))
+    assert row["retransmissions"] <= 2 and 0.04 <= row["rtt"] <= 0.06

@@ -23,11 +23,11 @@ def text_of(path: Path, spec: str = "findings") -> str:
     return run_table(path, spec, output_format="text", check_stderr=False).text
 
 
-def measured(path: Path) -> dict[str, str]:
+def measured(path: Path, labels: list[str] = LABELS) -> dict[str, str]:
     block = text_of(path).split("\nMeasured in ")[1]
     assert max(map(len, block.splitlines())) <= 100
     lines = dict(line.split(maxsplit=1) for line in re.sub(r"\n {15}", " ", block).splitlines()[1:])
-    assert list(lines) == LABELS
+    assert list(lines) == labels
     return lines
 
 
@@ -38,7 +38,7 @@ def measured(path: Path) -> dict[str, str]:
         ("measured/min-bytes", "reads", "median age up to 4.5 s (door-controller)"),
         ("measured/scale-up", "reads", "117 redelivered (log-shippers)"),
         ("measured/inside-names", "requests", "web-orders looked up 54 times but not seen in use (my-app)"),
-        ("incidents/no-coordinator", "requests", "219 answered, 91 normally transient errors (welcome-mail)"),
+        ("incidents/no-coordinator", "requests", "219 answered, 91 retriable errors (welcome-mail)"),
         ("measured/hot-key", "reads", "98 % in one partition (enricher-a)"),
         ("measured/range-assignor", "groups", "2 without partitions (assay-results)"),
         ("measured/dead-thread", "reads", "no Fetch seen (location-in-0)"),
@@ -107,13 +107,13 @@ def test_brief_failures_are_only_measured(scratch: Path) -> None:
         "median age up to 5 ms (healthy)",
         "reads": "no consumer seen",
         "groups": "no members seen",
-        "path": "8 TCP segments with data",
+        "path": "base round trip 0 ms; 201 B/s sent, 76 B/s received; 0 retransmissions",
     }
 
 
 def test_what_cannot_be_read_is_unknown() -> None:
-    lines = measured(case("tls-without-keys"))
-    assert {lines[label] for label in LABELS[1:5]} == {"unknown; 1 connection encrypted"}
+    lines = measured(case("tls-without-keys"), ["connections", "requests", "encrypted", "path"])
+    assert lines["requests"] == "unknown, as are writes, reads and groups; 1 connection encrypted"
     assert "outcome unknown" in measured(case("setups/requests-only"))["writes"]
 
 
@@ -237,7 +237,7 @@ def test_routine_errors_are_shown_if_they_recur(scratch: Path, count: int) -> No
     for _ in range(count):
         client.heartbeat(error=14)  # COORDINATOR_LOAD_IN_PROGRESS
     line = measured(client.traffic.write(scratch / "a.pcap"))["requests"]
-    assert (f"{count} normally transient errors (app)" in line) == (count == 5)
+    assert (f"{count} retriable errors (app)" in line) == (count == 5)
 
 
 def test_quota_from_before_the_capture_is_not_processing() -> None:

@@ -46,14 +46,17 @@ def test_counts_in_the_text_are_values(name: str) -> None:
     text = run_table(case(name), "measurements", [], "text", check_stderr=False).text
     assert run_table(case(name), "findings", [], "text", check_stderr=False).text.endswith(f"\n\n{text}")
     for row in sections(case(name)).values():
-        counts = re.findall(r"(?<!\S)(\d+) (?!m?s\b|messages? not read)", row["text"])
+        counts = re.findall(r"(?<!\S)(\d+) (?!m?s\b|[kM]?B/s|%\)|messages? not read)", row["text"])
         assert set(map(int, counts)) - {0} <= set(row["values"].values()), row
 
 
 @pytest.mark.parametrize("name", ["measured/range-assignor", "tls-without-keys"])
 def test_names_are_the_documented_ones(name: str) -> None:
-    page = (REPO / "docs/scripts.md").read_text(encoding="utf-8").partition("| `contents`")[0]
+    page = (REPO / "docs/scripts.md").read_text(encoding="utf-8").partition("## Warnings")[0]
     documented: dict[str, set[str]] = {}
     for section, names in re.findall(r"^\| (?:`(\w+)` )?\| (`.*?) \|", page, re.M):
         documented.setdefault(section or list(documented)[-1], set()).update(re.findall(r"\w+", names))
+    del documented["contents"]
+    if "tls" not in name:
+        del documented["encrypted"]
     assert {section: set(row["values"]) for section, row in sections(case(name)).items()} == documented

@@ -16,7 +16,7 @@ from tests.common.tables import pick, table
 from tests.common.tshark import Tshark
 
 GZIP = capture("java-4.4-produce-fetch-gzip").path
-COMPONENTS = ("queued", "throttled", "waiting", "processing", "network", "transfer")
+COMPONENTS = ("queued", "throttled", "waiting", "processing", "network", "transfer", "round_trip")
 SAMPLES = pytest.mark.parametrize(
     "name", ["java-4.4-transactions", "raw-4.4-slow-responses", "go-franz-4.4-tls13-dsb", "broker-0.11.0-kcat"]
 )
@@ -136,7 +136,10 @@ def test_late_start_only_loses_values(scratch: Path) -> None:
     late = table(pcap.write(scratch / "late.pcap"), "messages")
     same = ("client_address", "client_port", "broker_address", "request_key", "response_key", "time", "latency")
     assert [pick(row, *same) for row in late] == [pick(row, *same) for row in whole[1:]]
-    assert [row["processing"] for row in whole + late] == [0.001, 0.001, 0.001, None, 0.001]
+    assert [pick(row, "round_trip", "processing") for row in whole + late] == [(0.001, 0)] * 3 + [
+        (None, None),
+        (None, 0.001),
+    ]
 
 
 def test_partition_offsets() -> None:

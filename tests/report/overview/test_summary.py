@@ -137,7 +137,7 @@ def test_text_fits_a_screen_and_json_is_complete(scratch: Path) -> None:
     assert Counter(row["section"] for row in table(path, "summary")) == {
         "capture": 1,
         "finding": 1,
-        **dict.fromkeys(["broker", "producer", "consumer", "topic", "group"], 200),
+        **dict.fromkeys(["broker", "producer", "consumer", "topic", "group", "path"], 200),
     }
     lines = run_table(path, "summary", output_format="text").text.splitlines()
     assert len(lines) <= 51

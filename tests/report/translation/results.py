@@ -50,7 +50,8 @@ def results(path: Path, options: Sequence[str] = (), exact_times: bool = False) 
             }
             for row in rows
         ]
-    return Results(tables, {_without_frames(line.partition(": ")[2]) for line in run.stderr.splitlines()})
+    stderr = run.stderr if exact_times else str(_without_times(run.stderr))
+    return Results(tables, {_without_frames(line.partition(": ")[2]) for line in stderr.splitlines()})
 
 
 def record_counts(found: Results) -> dict[tuple[str, int, str], int]:
