@@ -67,9 +67,10 @@ struct kafka_reading {
     struct kafka_connection *connections[2]; /* the current and the previous one */
     int64_t max_age;                         /* milliseconds, if `has_age` */
     bool has_age;
-    uint32_t lag_frame; /* of `fetch_lag` */
-    uint32_t frame;     /* of the latest record set or commit */
-    bool is_concurrent; /* two connections alternated, so the row may cover several consumers */
+    uint32_t lag_frame;    /* of `fetch_lag` */
+    uint32_t frame;        /* of the latest record set or commit */
+    bool is_concurrent;    /* two connections alternated, so the row may cover several consumers */
+    bool may_have_skipped; /* `skipped` omits a jump that the capture does not explain */
 };
 
 /* Offsets between a group's commit and the end of the log. */
@@ -119,7 +120,8 @@ struct kafka_topic_row {
     int64_t assigned;      /* partitions of the topic, at that time */
     bool is_member;        /* at the end */
     int64_t redelivered;
-    int64_t skipped; /* offsets */
+    int64_t skipped;       /* offsets */
+    bool may_have_skipped; /* as in struct kafka_reading */
     int64_t fetches;
     int64_t empty_fetches;
     int64_t commits;

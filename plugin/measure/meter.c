@@ -404,7 +404,7 @@ static void add_fetched_set(const struct kafka_meter *meter, struct kafka_metere
 
     if (response->exchange != NULL && !set->is_replication) {
         if (row->end == NULL) {
-            row->late_skip = set->skip != NULL && set->skip->count == 0 ? set->skip : NULL;
+            row->late_skip = set->skip != NULL && set->skip->exchange != NULL ? set->skip : NULL;
             kafka_list_add(&meter->client->fetched, meter->clients.scope, (const void *)&row, sizeof(void *));
         }
         attach_end(meter, row);
@@ -422,6 +422,7 @@ static void add_fetched_set(const struct kafka_meter *meter, struct kafka_metere
     }
     if (set->skip != NULL) {
         reading->skipped = kafka_add64(reading->skipped, set->skip->count);
+        reading->may_have_skipped |= set->skip->is_unknown;
     }
 }
 

@@ -39,6 +39,7 @@ static void merge_reading(struct kafka_reading *sum, const struct kafka_reading 
     sum->redelivered += part->redelivered;
     sum->skipped = kafka_add64(sum->skipped, part->skipped);
     sum->frame = MAX(sum->frame, part->frame);
+    sum->may_have_skipped |= part->may_have_skipped;
     sum->is_concurrent |= part->is_concurrent;
 }
 

@@ -154,6 +154,7 @@ static void add_partition(const struct builder *builder, const struct kafka_part
     sum->row.used++;
     sum->row.redelivered += part->reading.redelivered;
     kafka_add_known(&sum->row.skipped, part->reading.skipped);
+    sum->row.may_have_skipped |= part->reading.may_have_skipped;
     sum->is_shared |= part->reading.is_concurrent && part->origin == KAFKA_SET_FETCH;
     sum->has_reconnected |= part->reading.connections[1] != NULL;
     KAFKA_FOR_EACH (const struct kafka_group, group, part->has_offsets ? part->groups : NULL) {
@@ -341,10 +342,26 @@ static void hold_partition(const struct builder *builder, const struct kafka_par
     }
 }
 
+/* Returns whether the holder's assignment no longer has the partition. Its new owner commits outside the capture. */
+static bool is_revoked(const struct builder *builder, const struct holder *holder)
+{
+    const struct kafka_topic_row *row = &holder->sum->row;
+    const struct membership *membership =
+        kafka_rows_find(&builder->memberships, (struct kafka_row_key){.client = row->key.client, .group = row->group});
+    const struct client_sum *client = get_client(builder, row->key.client, CONSUMER);
+    struct kafka_row_key key = row->key;
+
+    key.partition = holder->key.partition;
+    /* Only the last of several former members has its partitions listed. A topic's other form has its own row. */
+    return membership != NULL && !membership->lacks_assignment &&
+           (membership->latest->is_active || client->members == 1) &&
+           (row->assigned > 0 || !client->has_unnamed_fetch) && kafka_rows_find(&builder->assigned, key) == NULL;
+}
+
 static void add_lags(const struct builder *builder, const struct holder *holder)
 {
     struct kafka_topic_row *row = &holder->sum->row;
-    const struct kafka_lags lags = row->group != NULL && row->group == holder->key.group
+    const struct kafka_lags lags = row->group != NULL && row->group == holder->key.group && !is_revoked(builder, holder)
                                        ? kafka_meter_find_lags(builder->meter, &builder->written, holder->key)
                                        : (struct kafka_lags){-1, -1, -1};
     const int64_t terms[] = {lags.first, lags.end, holder->fetch_lag};
@@ -411,7 +428,7 @@ static void complete_consumer(const struct builder *builder, struct topic_sum *s
         kafka_meter_mixes(builder->meter, row->key.topic)) {
         row->redelivered = -1;
     }
-    row->skipped = row->records < 0 && row->skipped == 0 ? -1 : row->skipped;
+    row->skipped = (row->records < 0 || row->may_have_skipped) && row->skipped == 0 ? -1 : row->skipped;
     /* The row of the topic's ID may count the same partitions. */
     if (row->held > 0 && !is_unnamed && row->used == 0 && activity->requests.count == 0 && client->has_unnamed_fetch) {
         row->held = -1;

@@ -114,6 +114,7 @@ struct kafka_member {
     uint32_t request_frame;       /* of its last membership request */
     bool is_pending;              /* that request has no complete response */
     bool needs_sync;              /* it has sent JoinGroup, but not yet SyncGroup */
+    bool is_resuming;             /* it awaits the assignment of a static member that it replaced in one generation */
     uint32_t counted_size;        /* of its assignment, as counted in group->assigned */
     unsigned carried;             /* epochs since the assignment was sent */
     int64_t counted_epoch;        /* it counts in group->reconciled for this one */

@@ -48,32 +48,51 @@ struct kafka_progress *kafka_progress_ensure(struct kafka_model *model, const st
     return &entry->progress;
 }
 
-struct kafka_position *kafka_position_find(const struct kafka_model *model, const void *reader,
+const struct kafka_start *kafka_start_find(const struct kafka_model *model, const struct kafka_client *client,
                                            const struct kafka_partition *partition)
 {
-    return model->positions != NULL ? wmem_map_lookup(model->positions, &(struct key){reader, partition}) : NULL;
+    return model->positions != NULL ? wmem_map_lookup(model->positions, &(struct key){client, partition}) : NULL;
 }
 
-struct kafka_position *kafka_position_ensure(struct kafka_model *model, const void *reader,
-                                             const struct kafka_partition *partition)
+/* Returns the `size` bytes of state that a connection, group or client has in a partition. */
+static void *ensure_position(struct kafka_model *model, const void *reader, const struct kafka_partition *partition,
+                             size_t size)
 {
     const struct kafka_partition_forms forms = kafka_partition_forms(partition);
-    struct kafka_position *position = NULL;
+    void *position = NULL;
 
     if (model->positions == NULL) {
         model->positions = wmem_map_new(model->scope, hash_key, keys_equal);
     }
     /* If both forms had a position before they were linked, that of the ID stays in use. */
     for (unsigned i = 0; i < forms.count; i++) {
-        struct kafka_position *found = kafka_position_find(model, reader, forms.all[i]);
+        void *found = wmem_map_lookup(model->positions, &(struct key){reader, forms.all[i]});
         position = found != NULL && (position == NULL || forms.all[i]->topic->ref.is_id) ? found : position;
     }
     if (position == NULL) {
-        position = wmem_new0(model->scope, struct kafka_position);
+        position = wmem_alloc0(model->scope, size);
         wmem_map_insert(model->positions,
                         wmem_memdup(model->scope, &(struct key){reader, partition}, sizeof(struct key)), position);
     }
     return position;
+}
+
+struct kafka_position *kafka_connection_position(struct kafka_model *model, const struct kafka_connection *connection,
+                                                 const struct kafka_partition *partition)
+{
+    return ensure_position(model, connection, partition, sizeof(struct kafka_position));
+}
+
+struct kafka_position *kafka_group_position(struct kafka_model *model, const struct kafka_group *group,
+                                            const struct kafka_partition *partition)
+{
+    return ensure_position(model, group, partition, sizeof(struct kafka_position));
+}
+
+struct kafka_start *kafka_start_ensure(struct kafka_model *model, const struct kafka_client *client,
+                                       const struct kafka_partition *partition)
+{
+    return ensure_position(model, client, partition, sizeof(struct kafka_start));
 }
 
 /* `part` may be NULL. A commit from before `first_frame` is ignored. */

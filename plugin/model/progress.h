@@ -34,23 +34,35 @@ struct kafka_progress *kafka_progress_ensure(struct kafka_model *model, const st
 struct kafka_progress kafka_group_progress(const struct kafka_model *model, const struct kafka_group *group,
                                            const struct kafka_partition *partition);
 
-/* Where a connection or a group last fetched in a partition, or where a client is about to start. */
+/* The latest fetch of a partition, on one connection or by any member of a group. */
 struct kafka_position {
     int64_t offset;                  /* to continue at; -1 if unknown */
-    int64_t highest;                 /* follows all that was fetched; for a client, only without a known group */
+    int64_t highest;                 /* follows all that the group, or else the client, had fetched by then */
     struct kafka_frame_time at;      /* of the response; frame 0 if there is none */
     const struct kafka_group *group; /* NULL if unknown */
-    const struct kafka_connection *connection; /* NULL for a client */
-    bool is_rejected;                          /* of a client: `offset` was out of range, and not looked up */
-    bool wants_latest;                         /* of a client: it has since asked for the latest offset */
+    const struct kafka_connection *connection;
 };
 
-/* Returns the position of a connection, group or client, adding a zeroed one if needed. For history/fetch/skips.c. */
-struct kafka_position *kafka_position_ensure(struct kafka_model *model, const void *reader,
-                                             const struct kafka_partition *partition);
+/* What a client has learned about where to start in a partition. The fetch that follows clears all but `highest`. */
+struct kafka_start {
+    int64_t offset;                  /* the commit that it looked up, or the rejected offset; -1 if there is none */
+    int64_t highest;                 /* follows all that it has fetched without a known group */
+    struct kafka_frame_time at;      /* of the response; frame 0 if there is none */
+    const struct kafka_group *group; /* of the lookup; NULL if unknown */
+    bool is_rejected;                /* a fetch at `offset` received OFFSET_OUT_OF_RANGE */
+    bool wants_latest;               /* it has since asked for the latest offset */
+};
 
-/* Returns the position that is stored under this form of the partition, or NULL. */
-struct kafka_position *kafka_position_find(const struct kafka_model *model, const void *reader,
+/* These return the state to update, adding a zeroed one if needed. The model owns it. For history/fetch/skips.c. */
+struct kafka_position *kafka_connection_position(struct kafka_model *model, const struct kafka_connection *connection,
+                                                 const struct kafka_partition *partition);
+struct kafka_position *kafka_group_position(struct kafka_model *model, const struct kafka_group *group,
+                                            const struct kafka_partition *partition);
+struct kafka_start *kafka_start_ensure(struct kafka_model *model, const struct kafka_client *client,
+                                       const struct kafka_partition *partition);
+
+/* Returns the start that is stored under this form of the partition, or NULL. */
+const struct kafka_start *kafka_start_find(const struct kafka_model *model, const struct kafka_client *client,
                                            const struct kafka_partition *partition);
 
 #endif

@@ -246,7 +246,7 @@ class Client:
         body = compact(self.group) + structs(member + compact(reason))
         self.exchange(LEAVE_GROUP, 5, body, int32(0) + int16(error) + structs(member + int16(error)))
 
-    def consumer_heartbeat(self, epoch: int, granted: int = 1, is_assigned: bool = True) -> None:
+    def consumer_heartbeat(self, epoch: int, granted: int | None = None, is_assigned: bool = True) -> None:
         """Joins a KIP-848 group with epoch 0 and is assigned partition 0, by topic ID, or leaves with epoch -1."""
         body = compact(self.group) + compact(self.member) + int32(epoch) + bytes(2) + int32(10000) + bytes(4)
         assignment = (
@@ -254,7 +254,7 @@ class Client:
             if epoch < 0 or not is_assigned
             else b"\1" + structs(self.topic.id + compact_array([int32(0)])) + b"\0"
         )
-        answer = bytes(7) + compact(self.member) + int32(epoch or granted) + int32(5000) + assignment
+        answer = bytes(7) + compact(self.member) + int32(granted or epoch or 1) + int32(5000) + assignment
         self.exchange(CONSUMER_GROUP_HEARTBEAT, 1, body, answer)
 
 

@@ -241,7 +241,8 @@ static enum status find_status(const struct context *context, const struct kafka
         has_moved_away(context)) {
         return UNCERTAIN;
     }
-    if (context->group != NULL && context->group->changed.frame > reader->seen.frame &&
+    /* A fetch that was in flight is still answered after the partition is revoked. */
+    if (context->group != NULL && context->group->changed.frame > reader->exchange->request_frame &&
         (owner == NULL || owner->client != reader->client)) {
         return REASSIGNED;
     }

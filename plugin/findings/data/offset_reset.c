@@ -66,7 +66,9 @@ static bool is_reset(const struct position *position, const struct input *fetch)
     }
     if (position->rejected != NULL) {
         /* Without a commit, offset 0 is a way to ask for the beginning. */
-        return position->offset > 0 || position->group != NULL;
+        bool has_position = position->offset > 0 || position->group != NULL;
+        /* A member outside the capture may have had the partition since the rejection. */
+        return has_position && (fetch->skip == NULL || !fetch->skip->is_unknown);
     }
     bool is_start =
         position->is_member &&
@@ -135,7 +137,8 @@ static void process(void *context, const void *data)
     }
     if (input->group != NULL || input->is_out_of_range) {
         struct position *known = kafka_lru_get(state->positions, &key);
-        if (known->rejected == NULL) {
+        /* A rejection lasts until the client finds a different commit. */
+        if (known->rejected == NULL || (input->group != NULL && input->offset != known->offset)) {
             *known = input->is_out_of_range ? (struct position){input->offset, response->at, known->group,
                                                                 .rejected = response->connection}
                                             : (struct position){input->offset, response->at, .group = input->group,
@@ -151,7 +154,7 @@ static void process(void *context, const void *data)
         kafka_lru_remove(state->positions, position);
     } else if (position != NULL && response->exchange->request_frame > position->at.frame) {
         position->is_member = false; /* The member may have kept the partition, and be ahead of its commit. */
-    } else if (input->skip != NULL && input->skip->no_commit.frame != 0) {
+    } else if (input->skip != NULL && input->skip->count > 0 && input->skip->no_commit.frame != 0) {
         add_reset(state, input, key,
                   &(struct position){input->offset - input->skip->count, input->skip->no_commit, input->skip->group,
                                      .is_uncommitted = true});

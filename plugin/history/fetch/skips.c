@@ -17,16 +17,20 @@ static bool is_recent(const struct kafka_frame_time *at, const struct kafka_exch
 void kafka_skips_track_lookup(const struct kafka_decoded *message)
 {
     KAFKA_FOR_EACH_ITEM (item, message) {
-        struct kafka_position *start =
-            kafka_position_ensure(message->history->model, message->sender->client, item->partition);
+        struct kafka_start *start =
+            kafka_start_ensure(message->history->model, message->sender->client, item->partition);
         const struct kafka_group *group = item->group != NULL ? item->group : message->sender->group;
+        bool is_answer = item->has_offset && !kafka_contents(message)->has_errors;
         if (message->info.is_request) {
             start->wants_latest |= item->has_offset && item->offset == LATEST_TIMESTAMP;
-        } else if (item->has_offset && !kafka_contents(message)->has_errors && !start->is_rejected) {
+        } else if (is_answer && start->is_rejected && item->offset == start->offset) {
+            start->at = message->info.at; /* The group is still at the rejected offset. */
+        } else if (is_answer && (!start->is_rejected || item->offset >= 0)) {
             /* If two groups with one client ID start together, the next fetch may belong to either. */
-            bool is_ambiguous = start->group != group && is_recent(&start->at, message->exchange);
-            *start = (struct kafka_position){is_ambiguous ? -1 : item->offset, start->highest, message->info.at,
-                                             .group = is_ambiguous ? NULL : group};
+            bool is_ambiguous =
+                !start->is_rejected && start->group != group && is_recent(&start->at, message->exchange);
+            *start = (struct kafka_start){is_ambiguous ? -1 : item->offset, start->highest, message->info.at,
+                                          .group = is_ambiguous ? NULL : group};
         }
     }
 }
@@ -64,20 +68,18 @@ static uint32_t find_unseen_frame(const struct kafka_decoded *response, const st
 
 /* Returns the offset at which a consumer should have continued, or -1 if the capture does not show it. */
 static int64_t find_expected(const struct kafka_decoded *response, const struct kafka_item *item,
-                             const struct kafka_position *start, const struct kafka_position *last)
+                             const struct kafka_start *start, const struct kafka_position *last, int64_t reached)
 {
     uint32_t unseen_frame = find_unseen_frame(response, item);
+    /* A rejection expires with an assignment that may have come from a member outside the capture. */
+    bool is_outside_log = start->is_rejected
+                              ? last->group == NULL || last->group->unseen_frame < start->at.frame
+                              : start->offset < item->log_start_offset && is_recent(&start->at, response->exchange);
 
-    if (start->at.frame > unseen_frame && start->offset >= 0 &&
-        (start->is_rejected || (start->offset < item->log_start_offset && is_recent(&start->at, response->exchange)))) {
+    if (start->at.frame > unseen_frame && start->offset >= 0 && is_outside_log) {
         return MAX(start->offset, last->group != NULL ? last->highest : 0);
     }
-    if (!is_followed(response, last, unseen_frame)) {
-        return -1;
-    }
-    /* A consumer that is no member may have committed. The client's fetches without a known group may be this one's. */
-    int64_t committed = kafka_group_progress(response->history->model, last->group, item->partition).committed.offset;
-    return MAX(committed, MAX(last->highest, start->highest));
+    return is_followed(response, last, unseen_frame) ? reached : -1;
 }
 
 /* Handles a fetch that does not continue at `own`, the position of its connection. */
@@ -85,7 +87,7 @@ static struct kafka_skip track_jump(const struct kafka_decoded *response, const 
                                     struct kafka_position *own)
 {
     struct kafka_model *model = response->history->model;
-    struct kafka_position *start = kafka_position_ensure(model, response->sender->client, item->partition);
+    struct kafka_start *start = kafka_start_ensure(model, response->sender->client, item->partition);
     bool has_lookup = is_recent(&start->at, response->exchange) && !start->is_rejected;
 
     if (response->exchange->request_frame < start->at.frame) {
@@ -99,17 +101,23 @@ static struct kafka_skip track_jump(const struct kafka_decoded *response, const 
         start->is_rejected = true;
         return (struct kafka_skip){0};
     }
-    int64_t expected = find_expected(
-        response, item, start, own->group != NULL ? kafka_position_ensure(model, own->group, item->partition) : own);
+    const struct kafka_position *last =
+        own->group != NULL ? kafka_group_position(model, own->group, item->partition) : own;
+    /* A consumer that is no member may have committed. The client's fetches without a known group may be this one's. */
+    int64_t committed = kafka_group_progress(model, own->group, item->partition).committed.offset;
+    int64_t reached = MAX(committed, MAX(last->highest, start->highest));
+    int64_t expected = find_expected(response, item, start, last, reached);
+    bool is_first = last->at.frame == 0 && start->highest == 0 && (start->at.frame == 0 || start->offset < 0);
     struct kafka_skip skip = {expected >= 0 ? offset - expected : 0, own->group,
                               has_lookup && start->offset < 0 ? start->at : (struct kafka_frame_time){0},
-                              .wants_latest = start->wants_latest};
-    if (expected < 0 && start->at.frame == 0 && item->log_start_offset > 0 && find_unseen_frame(response, item) == 0 &&
+                              .wants_latest = start->wants_latest,
+                              .is_unknown = expected < 0 && !is_first && offset > MAX(reached, start->offset)};
+    if (is_first && start->at.frame == 0 && item->log_start_offset > 0 && find_unseen_frame(response, item) == 0 &&
         item->partition->topic != NULL && kafka_topic_named(item->partition->topic)->ref.is_id) {
         skip =
             (struct kafka_skip){.client = response->sender->client, response->exchange, offset, item->log_start_offset};
     }
-    *start = (struct kafka_position){.highest = start->highest};
+    *start = (struct kafka_start){.highest = start->highest};
     return skip;
 }
 
@@ -118,7 +126,7 @@ const struct kafka_skip *kafka_skips_track_fetch(const struct kafka_decoded *res
 {
     struct kafka_model *model = response->history->model;
     const struct kafka_client *client = response->sender->client;
-    struct kafka_position *own = kafka_position_ensure(model, response->connection, item->partition);
+    struct kafka_position *own = kafka_connection_position(model, response->connection, item->partition);
     bool continues = own->at.frame != 0 && own->offset == offset;
     struct kafka_skip skip = {0};
 
@@ -130,14 +138,16 @@ const struct kafka_skip *kafka_skips_track_fetch(const struct kafka_decoded *res
     /* After an error or a redirection to a follower (KIP-392), the client may fetch outside the capture. */
     bool may_leave = item->error != 0 || (client->rack != NULL && !continues && item->records.length == 0);
     struct kafka_position *shared =
-        kafka_position_ensure(model, own->group != NULL ? (const void *)own->group : client, item->partition);
-    shared->highest = MAX(shared->highest, next);
-    *own = (struct kafka_position){may_leave ? -1 : next, shared->highest, response->info.at, own->group,
-                                   .connection = response->connection};
-    if (own->group != NULL) {
+        own->group != NULL ? kafka_group_position(model, own->group, item->partition) : NULL;
+    int64_t *highest = shared != NULL ? &shared->highest : &kafka_start_ensure(model, client, item->partition)->highest;
+    *highest = MAX(*highest, next);
+    *own =
+        (struct kafka_position){may_leave ? -1 : next, *highest, response->info.at, own->group, response->connection};
+    if (shared != NULL) {
         *shared = *own;
     }
-    return skip.count > 0 || skip.exchange != NULL ? wmem_memdup(model->scope, &skip, sizeof skip) : NULL;
+    return skip.count > 0 || skip.is_unknown || skip.exchange != NULL ? wmem_memdup(model->scope, &skip, sizeof skip)
+                                                                      : NULL;
 }
 
 int64_t kafka_skips_count_late(const struct kafka_model *model, const struct kafka_skip *skip,
@@ -145,7 +155,7 @@ int64_t kafka_skips_count_late(const struct kafka_model *model, const struct kaf
 {
     const struct kafka_partition *named =
         kafka_partition_get(model->topics, kafka_topic_named(partition->topic), partition->index);
-    const struct kafka_position *start = kafka_position_find(model, skip->client, named);
+    const struct kafka_start *start = kafka_start_find(model, skip->client, named);
     bool is_start =
         start != NULL && start->at.frame < skip->exchange->request_frame && is_recent(&start->at, skip->exchange);
 

@@ -17,6 +17,7 @@ struct kafka_skip {
     const struct kafka_group *group;   /* NULL if unknown */
     struct kafka_frame_time no_commit; /* the OffsetFetch response that had no offset; otherwise frame 0 */
     bool wants_latest;                 /* the client then asked ListOffsets for the latest offset */
+    bool is_unknown;                   /* `count` is 0, because the offsets may have been fetched outside the capture */
     /* For kafka_skips_count_late(), if `count` is 0 because the topic had no name: */
     const struct kafka_client *client;
     const struct kafka_exchange *exchange;

@@ -4,6 +4,7 @@
 #include "containers/list.h"
 #include "history/group/assignments.h"
 #include "history/group/groups.h"
+#include "history/group/members.h"
 
 /* An assignment with more elements than this is carried over to at most this many epochs, to keep the output linear. */
 #define MAX_CARRIED 64
@@ -282,13 +283,35 @@ static bool track_change(const struct kafka_decoded *message, struct kafka_membe
     return is_new;
 }
 
-/* Notes whether a member outside the capture may have held a new assignment. `epoch` is the group's previous one. */
-static void track_unseen(const struct kafka_decoded *response, const struct kafka_member *member, int64_t epoch)
+/* Removes the member whose instance ID an accepted join has taken over (KIP-345). Returns whether there was one. */
+static bool replace_instance(const struct kafka_decoded *response, const struct kafka_member *member,
+                             const char *instance)
+{
+    const struct kafka_member_ref ref = {member->group, &member->name, .frame = response->info.at.frame};
+    const struct kafka_member_event *join = kafka_members_find_instance_owner(&ref, instance);
+    struct kafka_member *replaced =
+        join != NULL ? kafka_member_intern(response->history->model, member->group, kafka_name_of(join->member)) : NULL;
+
+    if (replaced != NULL) {
+        deactivate(replaced);
+    }
+    return replaced != NULL;
+}
+
+/*
+ * Notes whether a member outside the capture may have held a new assignment. `epoch` is the group's previous one, and
+ * `silent` was its least recently answered member, or NULL.
+ */
+static void track_unseen(const struct kafka_decoded *response, const struct kafka_member *member, int64_t epoch,
+                         const struct kafka_member *silent)
 {
     struct kafka_group *group = member->group;
     /* A join receives only partitions that have no owner, and each join or leave takes one epoch (KIP-848). */
     bool is_seen = kafka_exchange_state(response)->member_event != NULL && member->generation == epoch + 1;
 
+    /* A crashed member keeps its partitions until it is evicted. That takes one epoch, and this join took the other. */
+    is_seen |= silent != NULL && member->join != NULL && silent->answered.frame < member->join->at.frame &&
+               member->generation > epoch && member->generation - 2 == silent->generation;
     if (member->is_classic) {
         bool is_whole = group->roster_generation == member->generation &&
                         kafka_list_count(group->roster) == *reconciled_count(group);
@@ -296,7 +319,7 @@ static void track_unseen(const struct kafka_decoded *response, const struct kafk
         is_seen = is_whole && !group->has_unseen_members && member->generation <= group->stable_epoch + 2;
         group->has_unseen_members = !is_whole;
     }
-    group->unseen_frame = is_seen ? group->unseen_frame : response->info.at.frame;
+    group->unseen_frame = is_seen || member->is_resuming ? group->unseen_frame : response->info.at.frame;
 }
 
 static void track_acceptance(const struct kafka_decoded *message, struct kafka_member *member,
@@ -305,6 +328,7 @@ static void track_acceptance(const struct kafka_decoded *message, struct kafka_m
     struct kafka_group *group = member->group;
     const struct kafka_member_event *request = kafka_exchange_state(message)->member_event;
     const wmem_array_t *previous = member->assignment;
+    const struct kafka_member *silent = least_recent(group);
     int64_t epoch = group->epoch;
 
     if (request != NULL && now.generation != KAFKA_EPOCH_STATIC_LEAVE) {
@@ -318,6 +342,10 @@ static void track_acceptance(const struct kafka_decoded *message, struct kafka_m
     /* Whatever preceded the first member of an empty group is over. */
     if (request != NULL && group->active.length == 0) {
         reset_rebalance(group);
+    }
+    if (request != NULL && request->instance != NULL) {
+        member->is_resuming =
+            replace_instance(message, member, request->instance) && member->generation == group->stable_epoch;
     }
     activate(member, &message->info.at);
     if (request != NULL) {
@@ -334,7 +362,8 @@ static void track_acceptance(const struct kafka_decoded *message, struct kafka_m
     }
     if (member->assignment != NULL && member->assignment != previous) {
         group->changed = message->info.at;
-        track_unseen(message, member, epoch);
+        track_unseen(message, member, epoch, silent);
+        member->is_resuming = false;
         kafka_assignments_track(message, member);
         publish(message, member, (struct kafka_event){.kind = KAFKA_EVENT_ASSIGNMENT_CHANGED});
     }

@@ -518,6 +518,7 @@ static void describe_reads(const struct context *context, wmem_strbuf_t *line)
     struct standout lag = {0};
     int64_t delivered = 0;
     bool has_lag = false;
+    bool may_have_skipped = false;
     bool has_consumer = false;
     bool is_incomplete = false;
 
@@ -528,11 +529,14 @@ static void describe_reads(const struct context *context, wmem_strbuf_t *line)
         add_to(&redelivered, sums, row->redelivered, group_or_client(context, row));
         add_to(&skipped, sums, row->skipped, group_or_client(context, row));
         add_to(&lag, sums, row->end_lag, group_or_client(context, row));
+        may_have_skipped |= row->may_have_skipped;
         has_lag |= row->end_lag >= 0;
     }
     put_count(context, "consumed", delivered);
     put_sum(context, "redelivered", &redelivered);
-    put_sum(context, "skipped", &skipped);
+    const struct kafka_cell total =
+        kafka_cell_if(skipped.total > 0 || !may_have_skipped, kafka_cell_integer(skipped.total));
+    put(context, (struct kafka_measured_value){"skipped", total, skipped.name, kafka_cell_integer(skipped.largest)});
     put(context,
         (struct kafka_measured_value){"max_committed_lag", kafka_cell_if(has_lag, kafka_cell_integer(lag.largest)),
                                       lag.name, kafka_cell_integer(lag.largest)});
@@ -571,7 +575,8 @@ static void append_departed(const struct context *context, wmem_strbuf_t *line)
     }
     put_own(context, "lag_after_leaving", kafka_cell_integer(worst.largest), worst.name);
     if (worst.name != NULL) {
-        wmem_strbuf_append_printf(line, "; last visible member left, lag %" PRId64 " (%s)", worst.largest, worst.name);
+        wmem_strbuf_append_printf(line, "; last visible member left, lag of at least %" PRId64 " (%s)", worst.largest,
+                                  worst.name);
     }
 }
 

@@ -202,7 +202,7 @@ static void add_row(struct kafka_report *report, const struct kafka_partition_ro
         [COLUMN_UNACKNOWLEDGED] = count_if(is_produce, totals->records[KAFKA_STATUS_UNACKNOWLEDGED]),
         [COLUMN_ASSUMED] = count_if(is_fetch, totals->inferred),
         [COLUMN_REFETCHED] = count_if(is_fetch || is_share, find_refetched(row)),
-        [COLUMN_SKIPPED] = count_if(is_fetch, reading->skipped),
+        [COLUMN_SKIPPED] = count_if(is_fetch && (reading->skipped > 0 || !reading->may_have_skipped), reading->skipped),
         [COLUMN_BATCHES] = kafka_cell_integer(totals->batches),
         [COLUMN_PER_BATCH] = count_if(totals->batches > 0, kafka_totals_all_records(totals) / MAX(totals->batches, 1)),
         [COLUMN_UNCOMPRESSED_BYTES] = kafka_cell_nonnegative(totals->uncompressed_bytes),

@@ -30,11 +30,13 @@ def line(source: Traffic | Path, section: str) -> dict:
     return next(row for row in rows(source, "measurements") if row["section"] == section)
 
 
-def outcome(source: Traffic | Path) -> tuple[int, int]:
+def outcome(source: Traffic | Path) -> tuple[int | None, int]:
     """Returns the skipped offsets, on which all tables must agree, and those in findings."""
-    total = line(source, "reads")["values"]["skipped"] or 0
+    total = line(source, "reads")["values"]["skipped"]
     for arguments in ["topics"], ["consumers"], ["consumers", "-2"], ["summary"]:
-        assert sum(row["skipped"] or 0 for row in rows(source, *arguments)) == total, arguments
+        counts = [row["skipped"] for row in rows(source, *arguments)]
+        assert sum(count or 0 for count in counts) == (total or 0), arguments
+        assert all(count is None for count in counts) == (total is None), arguments
     return total, sum(row["count"] for row in rows(source, "findings,merge=no") if row["kind"] == "offset-reset")
 
 
@@ -55,7 +57,7 @@ def stop(client: Client) -> None:
 
 @pytest.mark.parametrize(
     ("name", "count"),
-    [("incidents/restart-skips-records", 40), ("incidents/offset-reset", 903), ("staged/offset-reset", 287)],
+    [("incidents/restart-skips-records", 40), ("incidents/offset-reset", 903), ("staged/offset-reset", 287), ("incidents/crash-skips-records-848", 236), ("incidents/static-crash-skips-records", 62), ("incidents/static-restart-skips-records-848", 64)],
 )
 def test_recorded(name: str, count: int) -> None:
     assert outcome(case(name)) == (count, count)
@@ -108,7 +110,7 @@ def test_restart_at_the_beginning(t: Traffic) -> None:
 def test_member_on_another_host(t: Traffic, before: list, generation: int, after: list, commit: int) -> None:
     stop(start(t, 1, 50, *before))
     start(t, generation, 100, *after, commit=commit)
-    assert outcome(t) == (0, 0)
+    assert outcome(t) == (None if commit < 0 else 0, 0)
 
 
 @pytest.mark.parametrize("commit", [-1, 100])
@@ -118,7 +120,7 @@ def test_partition_moves_away_and_returns(t: Traffic, commit: int) -> None:
     join(client, 3, roster=[client.member])
     client.resume(commit)
     client.fetch(100)
-    assert outcome(t) == (0, 0)
+    assert outcome(t) == (None if commit < 0 else 0, 0)
 
 
 @pytest.mark.parametrize(("epoch", "waits", "count"), [(3, False, 20), (5, False, 0), (3, True, 0)])
@@ -133,7 +135,7 @@ def test_consumer_protocol(t: Traffic, epoch: int, waits: bool, count: int) -> N
         client.fetch(offset, t.batch(30, offset))
         client.consumer_heartbeat(-1)
         client.tcp.close()
-    assert outcome(t) == (count, count)
+    assert outcome(t) == (count or None, count)
 
 
 @pytest.mark.parametrize("jump", [0, 1])
@@ -170,15 +172,63 @@ def test_gap_in_the_capture(t: Traffic, then: str) -> None:
         client.fetch(100)
     else:
         start(t, 3, 100)
-    assert outcome(t) == (0, 0)
+    assert outcome(t) == (None, 0)
 
 
-@pytest.mark.parametrize(("error", "expected"), [(0, (20, 0)), (OUT_OF_RANGE, (20, 20)), (NOT_LEADER, (0, 0))])
+@pytest.mark.parametrize(("error", "expected"), [(0, (20, 0)), (OUT_OF_RANGE, (20, 20)), (NOT_LEADER, (None, 0))])
 def test_jump_on_one_connection(t: Traffic, error: int, expected: tuple) -> None:
     client = start(t, 1, 50)
     client.fetch(80, error=error)
     client.fetch(100)
     assert outcome(t) == expected
+
+
+@pytest.mark.parametrize(("commit", "expected"), [(5000, (0, 0)), (-1, (None, 0)), (None, (None, 0)), (80, (4920, 4920))])
+def test_rejection_before_a_handover(t: Traffic, commit: int | None, expected: tuple) -> None:
+    client = start(t, 1, 50)
+    client.fetch(80, error=OUT_OF_RANGE)
+    join(client, 2, assigned=[], roster=[client.member, "far"])
+    join(client, 3, roster=[client.member])
+    if commit is not None:
+        client.resume(commit)
+    client.fetch(5000, t.batch(3, 5000), log_start=90)
+    assert outcome(t) == expected
+
+
+@pytest.mark.parametrize("partition", [0, 1])
+def test_unexplained_jump_hides_no_skip(t: Traffic, partition: int) -> None:
+    client = Client(t)
+    client.fetch(50, t.batch(30, 50))
+    assert outcome(t) == (0, 0)
+    client.fetch(1000, t.batch(3, 1000))
+    assert outcome(t) == (None, 0) and "skipped" not in line(t, "reads")["text"]
+    client.fetch(1003, error=OUT_OF_RANGE, partition=partition)
+    client.fetch(1010, t.batch(1, 1010), partition=partition)
+    assert outcome(t) == (7, 7)
+
+
+@pytest.mark.parametrize(("epochs", "count"), [([2, 3], 20), ([3], 20), ([3, 3], 0), ([2, 3, 4], 0), ([4], 0)])
+def test_crash_with_the_consumer_protocol(t: Traffic, epochs: list[int], count: int) -> None:
+    """The successor receives the partition in the last of its epochs."""
+    for granted, offset in ([1], 50), (epochs, 100):
+        t.wait(50000)
+        client = Client(t, member=f"member-{offset}")
+        client.metadata([1], [[1]], has_id=True)
+        for step, epoch in enumerate(granted):
+            client.consumer_heartbeat([0, *granted][step], epoch, is_assigned=step == len(granted) - 1)
+        client.resume(-1)
+        client.fetch(offset, t.batch(30, offset))
+        client.tcp.close()
+    assert outcome(t) == (count or None, count)
+
+
+def test_static_member_replaces_itself() -> None:
+    assert line(case("incidents/static-crash-skips-records"), "groups")["values"]["members"] == 1
+
+
+def test_revoked_partition_adds_no_lag() -> None:
+    [row] = rows(case("incidents/healthy-scale-out"), "consumers")
+    assert pick(row, "assigned", "end_lag", "lag_unknown") == (2, 11, 1)
 
 
 def test_a_filter_causes_no_skip(t: Traffic) -> None:
@@ -202,4 +252,4 @@ def test_last_member_leaves(t: Traffic, commit: int, leaves: bool, lag: int | No
         stop(client)
     groups = line(t, "groups")
     assert groups["values"]["lag_after_leaving"] == lag
-    assert ("last visible member left, lag 10 (group)" in groups["text"]) == (lag is not None)
+    assert ("last visible member left, lag of at least 10 (group)" in groups["text"]) == (lag is not None)
