@@ -57,7 +57,14 @@ def stop(client: Client) -> None:
 
 @pytest.mark.parametrize(
     ("name", "count"),
-    [("incidents/restart-skips-records", 40), ("incidents/offset-reset", 903), ("staged/offset-reset", 287), ("incidents/crash-skips-records-848", 236), ("incidents/static-crash-skips-records", 62), ("incidents/static-restart-skips-records-848", 64)],
+    [
+        ("incidents/restart-skips-records", 40),
+        ("incidents/offset-reset", 903),
+        ("staged/offset-reset", 287),
+        ("incidents/crash-skips-records-848", 236),
+        ("incidents/static-crash-skips-records", 62),
+        ("incidents/static-restart-skips-records-848", 64),
+    ],
 )
 def test_recorded(name: str, count: int) -> None:
     assert outcome(case(name)) == (count, count)
@@ -183,7 +190,9 @@ def test_jump_on_one_connection(t: Traffic, error: int, expected: tuple) -> None
     assert outcome(t) == expected
 
 
-@pytest.mark.parametrize(("commit", "expected"), [(5000, (0, 0)), (-1, (None, 0)), (None, (None, 0)), (80, (4920, 4920))])
+@pytest.mark.parametrize(
+    ("commit", "expected"), [(5000, (0, 0)), (-1, (None, 0)), (None, (None, 0)), (80, (4920, 4920))]
+)
 def test_rejection_before_a_handover(t: Traffic, commit: int | None, expected: tuple) -> None:
     client = start(t, 1, 50)
     client.fetch(80, error=OUT_OF_RANGE)

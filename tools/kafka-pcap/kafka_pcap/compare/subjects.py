@@ -140,6 +140,8 @@ def _lag(rows: list[Row]) -> Level | None:
 def _consumer(rows: list[Row], duration: float) -> Values:
     records = _total(rows, "records")
     burst = (records or 0) / max(sum(map(_deliveries, rows)), 1)
+    # The count is a lower bound, so an unknown row does not hide the others.
+    skipped = sum(row["skipped"] or 0 for row in rows) or _total(rows, "skipped")
     waits = (None if row["max_wait"] is None else round(row["max_wait"] * 1000) for row in rows)
     return {
         **_settings(rows, group="group", protocol="group.protocol", isolation="isolation.level"),
@@ -148,7 +150,7 @@ def _consumer(rows: list[Row], duration: float) -> Values:
         "records/s": _rate(records, duration, burst),
         "busiest partition's share": _top_share(rows, _deliveries),
         "redelivered records/s": _rate(_total(rows, "redelivered"), duration, burst),
-        "skipped offsets/s": _rate(_total(rows, "skipped"), duration, burst),
+        "skipped offsets/s": _rate(skipped, duration, burst),
         "median age": _time(rows, "age_p50", "records", AGE_NOISE),
     } | ({"committed lag at the end": _lag(rows)} if any(row["group"] for row in rows) else {})
 
