@@ -29,6 +29,7 @@ struct kafka_client {
     struct kafka_coordinator coordinator;  /* the latest that it looked up */
     struct kafka_frame_time last_delivery; /* when it last received records; frame 0 if never */
     struct kafka_frame_time last_fetch;    /* its latest Fetch request; frame 0 if there was none */
+    uint32_t partial_fetch_frame;          /* of its latest Fetch response that was not decoded to the end, or 0 */
     struct kafka_drops unreadable;         /* of its connections (net/connections.h); for the detectors */
     /* The struct kafka_group * that its requests name, up to one more than KAFKA_MAX_CLIENT_GROUPS; or NULL. */
     wmem_array_t *groups;

@@ -195,6 +195,9 @@ void kafka_track_fetch_response(const struct kafka_decoded *message, struct kafk
         reads_committed(&response)) {
         kafka_blocked_track_unchanged(message, response.has_partitions);
     }
+    if (contents->result != KAFKA_WALK_COMPLETE) {
+        message->sender->client->partial_fetch_frame = message->info.at.frame;
+    }
     track_wait(&response, wait);
     if (response.bytes > 0) {
         message->sender->client->last_delivery = message->info.at;

@@ -59,10 +59,14 @@ static bool is_followed(const struct kafka_decoded *response, const struct kafka
            (last->connection == response->connection || group->changed.frame > last->at.frame);
 }
 
-/* Returns the frame up to which the client may have fetched unseen: in a gap, or from the previous leader. */
+/* Returns the frame up to which the client may have fetched unseen: in a gap or an incomplete response, or from the
+ * previous leader. */
 static uint32_t find_unseen_frame(const struct kafka_decoded *response, const struct kafka_item *item)
 {
-    return MAX(MAX(kafka_drops_frame(&response->sender->client->unreadable), response->connection->lost_frame),
+    const struct kafka_client *client = response->sender->client;
+    uint32_t unreadable_frame = MAX(kafka_drops_frame(&client->unreadable), client->partial_fetch_frame);
+
+    return MAX(MAX(unreadable_frame, response->connection->lost_frame),
                kafka_partition_leadership(item->partition)->leader_frame);
 }
 

@@ -93,6 +93,7 @@ def test_all_periods(name: str) -> None:
 EXAMPLES = {
     "first-fetch-truncated": ("drills/healthy-blue-green", "snap-512"),
     "first-fetch-lost": ("drills/healthy-blue-green", "loss-0.2-1"),
+    "rest-of-response": ("drills/healthy-capture-gaps", "snap-256"),
     "watermark": ("drills/healthy-connect", "snap-256"),
     "fetches": ("drills/healthy-maintenance-at-client", "snap-200"),
     "commits": ("drills/healthy-partitions-added", "snap-200"),
