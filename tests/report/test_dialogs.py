@@ -54,8 +54,8 @@ def test_dialog_matches_json(name: str) -> None:
     for cells, row in zip(shown, table(path, spec), strict=True):
         for digest in set(printed) - set(row):
             assert cells.pop(digest)
-        if "time" in cells:
-            assert 0 <= row["time"] - datetime.fromisoformat(cells.pop("time").replace(" UTC", "Z")).timestamp() < 0.001
+        for column in {"time", "start"} & set(cells):
+            assert 0 <= row[column] - datetime.fromisoformat(cells.pop(column).replace(" UTC", "Z")).timestamp() < 0.001
         if name == "records":
             for column in ("key", "payload", "headers"):
                 assert row[column] is None or json.loads(cells.pop(column)) == row[column]
@@ -67,7 +67,7 @@ def test_dialog_matches_json(name: str) -> None:
                 assert cell == ", ".join(map(str, value or "-"))
             elif isinstance(value, float):
                 assert cell == f"{value:.6f} s"  # A column has one unit, so that it sorts.
-            elif column.endswith("bytes"):
+            elif column.endswith("bytes") or column.startswith("bytes_"):
                 assert cell == f"{value} B"
             elif column == "top_share":
                 assert re.fullmatch(r"\d+\.\d %", cell) and abs(float(cell[:-2]) - value) <= 0.5
