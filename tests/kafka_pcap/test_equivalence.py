@@ -44,7 +44,7 @@ def rows(db: duckdb.DuckDBPyConnection, table: str) -> list[dict[str, str | None
 
 
 def check_parts(row: dict, expected: dict) -> None:
-    """Checks and removes the parts of the latency that differ because each chunk measures the round trip anew."""
+    """Checks and removes the parts of the latency that differ because each chunk measures its own round trip."""
     difference = abs(float(row.pop("round_trip") or 0) - float(expected.pop("round_trip") or 0))
     for name in "queued", "throttled", "waiting", "processing", "network":
         if row[name] is not None and expected[name] is not None:
