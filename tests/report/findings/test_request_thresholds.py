@@ -412,7 +412,7 @@ def test_each_new_client_gets_a_routine_error_once(t: Traffic):
     "persistent-error",
     found().having("was 10.0 s old and had exceeded its timeout of 10.0 s").advising("raise transaction.timeout.ms"),
     found(age=9999).having(cause="Another producer uses the same transactional ID.").advising("own transactional.id"),
-    found(timeout=None).having("The transaction timed out. The coordinator logs that. Another producer", cause=None),
+    found(timeout=None).having("The transaction timed out. Check the coordinator's log. Another producer", cause=None),
 )
 def test_the_cause_of_fencing(t: Traffic, age=10000, timeout=10000):
     producer = Client(t, transactional_id="tx")
