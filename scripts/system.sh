@@ -105,7 +105,7 @@ check_system() {
         version=$(. /etc/os-release && echo "${VERSION_CODENAME:-}")
     fi
     if ! has_apt; then
-        fail "this script installs packages on Debian and Ubuntu only; this is $name. See CONTRIBUTING.md for" \
+        fail "this script installs packages on Debian and Ubuntu only; this is $name. See docs/porting.md for" \
             "the dependencies and a manual CMake build."
     fi
     case $id/$version in
